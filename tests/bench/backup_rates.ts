@@ -4,7 +4,7 @@
 import { join } from "node:path";
 import { catalogMigrations } from "../../server/engine/names/catalog_table.ts";
 import { Catalog } from "../../server/engine/names/catalog.ts";
-import { createPool, type PoolPorts } from "../../server/engine/files/pool_service.ts";
+import { createPool } from "../../server/engine/files/pool_service.ts";
 import { openDatabase } from "../../server/platform/disk/database.ts";
 import { listObjectsV2 } from "../../server/api/s3/lists.ts";
 import type { S3Ports, S3Request } from "../../server/api/s3/s3_request.ts";
@@ -16,6 +16,7 @@ import { quantile, type Report } from "./report.ts";
 import { areInstalled } from "./rival_process.ts";
 import { type Bench, formFive } from "./scenarios.ts";
 import { recordBody } from "../record_bytes.ts";
+import type { PoolPorts } from "../../server/engine/files/pool_ports.ts";
 
 const fileBytes = 4_096;
 const folderFiles = 100;

@@ -8,9 +8,10 @@ import { isOwnRecord } from "../../shared/names/own_names.ts";
 import { fileOf, infoOf, ownersUsable } from "../../server/engine/files/file_info.ts";
 import { isImpliedRecord } from "../../server/engine/files/folder_marks.ts";
 import type { FileInfo, Pool } from "../../server/engine/files/pool.ts";
-import { createPool, type PoolPorts } from "../../server/engine/files/pool_service.ts";
+import { createPool } from "../../server/engine/files/pool_service.ts";
 import { accessRules } from "../../server/engine/access/people/directory.ts";
 import { createPoolPorts } from "../unit/server/engine/files/real_pool.ts";
+import type { PoolPorts } from "../../server/engine/files/pool_ports.ts";
 
 export interface FixturePool extends Pool {
   readonly ports: ReturnType<typeof createPoolPorts>;

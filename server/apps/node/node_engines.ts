@@ -23,7 +23,7 @@ import type { Pool } from "../../engine/files/pool.ts";
 import { findAuthor } from "../../engine/access/people/authors.ts";
 import { sampleFile } from "../../engine/jobs/undo/change_grading.ts";
 import { Holds, type HoldsPorts } from "../../engine/jobs/undo/holds.ts";
-import { createPool, type PoolPorts } from "../../engine/files/pool_service.ts";
+import { createPool } from "../../engine/files/pool_service.ts";
 import { createFindContents } from "../../engine/access/links/kept_contents.ts";
 import type { LinkEngine } from "../../engine/access/links/link_records.ts";
 import { accessRules } from "../../engine/access/people/directory.ts";
@@ -64,6 +64,7 @@ import { isGone } from "../../../shared/cluster/membership/status.ts";
 import { waitUntilResumed } from "../../engine/cluster/membership/netmap.ts";
 import { Presence, presenceChannelLimits } from "../../engine/team/computers/presence.ts";
 import { isSplit } from "../../engine/jobs/folders/split_folders.ts";
+import type { PoolPorts } from "../../engine/files/pool_ports.ts";
 
 export interface NodeEngines extends NodeCatalog {
   readonly store: BlockStore;

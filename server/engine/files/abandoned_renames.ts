@@ -2,20 +2,18 @@
 
 import { markIn } from "../../../shared/files/file_entry.ts";
 import { markedFilesKey } from "../../../shared/files/rename_marks.ts";
-import type { Catalog } from "../names/catalog.ts";
-import { Histories, type HistoryPorts } from "./history_changes.ts";
+import { Histories } from "./history_changes.ts";
 import { recordsByContent } from "./indexed_reads.ts";
 import { isRefusal } from "../../../shared/base/errors.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
+import type { PoolPorts } from "./pool_ports.ts";
 
 /** An uncommitted rename hides nothing, so a slow node gets this many sweeps to commit it. */
 const sweepsBeforeCancel = 6;
 const renamesAtOnce = 32;
 
 /** Returns a function to call every few seconds. It reads nothing while no file changes. */
-export function createRenameSweep(
-  ports: HistoryPorts & { readonly catalog: Catalog },
-): () => Promise<void> {
+export function createRenameSweep(ports: PoolPorts): () => Promise<void> {
   const [{ catalog }, { renames }] = [ports, new Histories(ports)];
   let sweepsById = new Map<string, number>();
   let isDue = true;

@@ -17,37 +17,18 @@ import { fileKey } from "../../../shared/files/file_record.ts";
 import { assertLocksKept } from "../../../shared/files/object_lock.ts";
 import type { RenameMark, RenameReceipt } from "../../../shared/files/rename_marks.ts";
 import { clearSource } from "../../../shared/jobs/folders/cleared_source.ts";
-import type { Catalog } from "../names/catalog.ts";
 import type { RecordWrite } from "../names/records.ts";
 import { changeOf } from "../names/request_mark.ts";
 import type { EntryEdit, HistoryChange } from "./entry_edits.ts";
-import type { Histories, HoldRules } from "./history_changes.ts";
-import { type BucketRules, newVersionId } from "./new_versions.ts";
+import type { FilePorts } from "./history_changes.ts";
+import { newVersionId } from "./new_versions.ts";
 import type { ChangeCaller } from "./pool.ts";
 import { requireCurrent } from "./pool_reads.ts";
-import type { SettlementPorts } from "./rename_settlement.ts";
 import { assert } from "../../../shared/base/assert.ts";
 import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts";
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { owns } from "../../../shared/access/people/rights.ts";
-import type { Clock } from "../../platform/work/clock.ts";
 import { scopeAbove } from "../../../shared/files/scopes.ts";
-
-/** Comparisons of who reaches two names. A pool without users has none. */
-export interface AccessRules {
-  /** Whether some user may read the first name, but not the second. */
-  readonly losesReaders?: ((from: string, to: string) => Promise<boolean>) | undefined;
-  /** Whether some member owns the second name, but not the first. */
-  readonly gainsOwner?: ((from: string, to: string) => Promise<boolean>) | undefined;
-}
-
-export interface RenamePorts extends AccessRules, Pick<SettlementPorts, "now"> {
-  readonly catalog: Pick<Catalog, "getAny" | "preload">;
-  readonly buckets: BucketRules;
-  readonly histories: Histories;
-  readonly holds: HoldRules;
-  readonly clock: Pick<Clock, "sleep">;
-}
 
 interface RenameRequest extends ChangeCaller, Pick<RenameMark, "to" | "keepsCopy"> {
   readonly from: string;
@@ -79,7 +60,7 @@ const attemptsMax = 8;
  * @throws {SkyringError} busy, and what `work` throws for records that a quorum has confirmed
  */
 export async function attemptRename<Result>(
-  ports: RenamePorts,
+  ports: FilePorts,
   request: RenameRequest,
   work: (rename: AtomicRename) => Promise<Result>,
 ): Promise<Result> {
@@ -113,7 +94,7 @@ export async function attemptRename<Result>(
 }
 
 async function commitRename(
-  ports: RenamePorts,
+  ports: FilePorts,
   attempt: Attempt,
   { prepare, ...change }: Commit,
 ): Promise<RecordWrite> {
@@ -145,7 +126,7 @@ async function commitRename(
 }
 
 async function markSource(
-  { histories }: RenamePorts,
+  { histories }: FilePorts,
   { from: name, source: before, mark, prepare, signal }: Attempt & Pick<Commit, "prepare"> & {
     readonly mark: RenameMark;
   },
@@ -166,7 +147,7 @@ async function markSource(
   return { id: mark.id, from: name, version: written.value.version };
 }
 
-async function newMark(ports: RenamePorts, request: RenameRequest): Promise<RenameMark> {
+async function newMark(ports: FilePorts, request: RenameRequest): Promise<RenameMark> {
   const { from, to, keepsCopy, by, keyId, operation, movedFolder, inherited } = request;
   const common = { id: randomBytes(fileIdBytes).toString("hex"), to, at: ports.now() };
   if (keepsCopy) return { ...common, keepsCopy };

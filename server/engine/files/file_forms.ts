@@ -24,7 +24,6 @@ import {
 import {
   type Chosen,
   formOfWrite,
-  type PolicyForm,
   storedForm,
   type WantedForm,
   type WriteFacts,
@@ -32,26 +31,12 @@ import {
 import { linkContent } from "../blocks/link.ts";
 import { hasShards } from "../blocks/place.ts";
 import type { PullPorts } from "../blocks/pull.ts";
-import type { Catalog } from "../names/catalog.ts";
 import { changeOf } from "../names/request_mark.ts";
 import { conditionFailed, fileOf } from "./file_info.ts";
 import type { ChangeCaller, NameOptions } from "./pool.ts";
 import type { EntryEdit } from "./entry_edits.ts";
-import type { Histories } from "./history_changes.ts";
-import type { FileRecordsPorts } from "./file_records.ts";
-
-/** What policies ask of the pool. */
-export interface FormRules {
-  policyFor(name: string): PolicyForm | undefined;
-  /** Call it before the first shard. @throws {SkyringError} as Features.use() */
-  useCodes(signal: AbortSignal | undefined): Promise<void>;
-}
-
-export interface FormPorts extends PullPorts {
-  readonly catalog: Pick<Catalog, "getAny" | "whenCached">;
-  readonly policies: FormRules;
-  readonly replicas: number;
-}
+import type { FilePorts } from "./history_changes.ts";
+import type { PoolPorts } from "./pool_ports.ts";
 
 /** The form that a write is to have. */
 export interface WriteForm extends Form {
@@ -67,7 +52,7 @@ type Asked = Pick<NameOptions, "need" | "replicas" | "signal" | "isMember" | "by
  * forbidden: a member asks for the pool's first code
  */
 export async function formFor(
-  ports: FormPorts,
+  ports: PoolPorts,
   write: Asked & Pick<NameOptions, "name" | "partOf"> & {
     readonly cid?: Cid;
     /** How that content is stored under another name. */
@@ -105,7 +90,7 @@ function allowedForm(name: string, facts: WriteFacts & { readonly asked: Asked }
 }
 
 /** Makes the pool ready for a code. One that a request names must fit the pool. */
-export async function prepare(ports: FormPorts, code: Form, asked: Asked): Promise<void> {
+export async function prepare(ports: PoolPorts, code: Form, asked: Asked): Promise<void> {
   if (asked.need !== undefined) assertMembersFor(code, ports.ring.placement().members.length);
   // The feature cannot be switched off again.
   if (asked.need !== undefined && asked.isMember && !hasShards(ports.ring)) {
@@ -144,10 +129,7 @@ export async function storeInForm(
  * @throws {SkyringError} precondition_failed if the file was replaced meanwhile; as storeInForm()
  */
 export async function changeForm(
-  ports: FormPorts & FileRecordsPorts & {
-    readonly histories: Histories;
-    readonly sleptMs: () => number;
-  },
+  ports: FilePorts,
   { name, ...asked }: Asked & ChangeCaller & { readonly name: string },
 ): Promise<Value | undefined> {
   const sleptMs = ports.sleptMs();

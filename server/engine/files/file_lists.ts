@@ -2,24 +2,17 @@
 
 import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
 import { hiddenFrom, isSecretName } from "../../../shared/names/own_names.ts";
-import type { PullPorts } from "../blocks/pull.ts";
 import type { Catalog } from "../names/catalog.ts";
-import { freshPage, type FreshPagePorts } from "../names/fresh_page.ts";
+import { freshPage } from "../names/fresh_page.ts";
 import { findNames, listedNames, namesInTurn } from "../names/name_search.ts";
 import { type CopyCounts, createCopyCounts } from "./copy_counts.ts";
 import { infoOf, knownOf, ownersUsable } from "./file_info.ts";
 import { isImpliedRecord } from "./folder_marks.ts";
-import type { ChangePorts, EntryPage, EntryQuery, FilePage, KnownFile, Pool } from "./pool.ts";
+import type { EntryPage, EntryQuery, FilePage, KnownFile, Pool } from "./pool.ts";
 import { nextTurn } from "../../platform/work/clock.ts";
 import type { LevelPage, LevelRow } from "../names/catalog_table.ts";
 import { hasLeft, listedFile } from "./rename_settlement.ts";
-
-export interface FileListsPorts
-  extends PullPorts, FreshPagePorts, Pick<ChangePorts, "assertReadable"> {
-  readonly catalog: Catalog;
-  /** True for the pool that the store of own records uses. It reaches all names. */
-  readonly isOwn?: boolean;
-}
+import type { PoolPorts } from "./pool_ports.ts";
 
 type ListQuery = Parameters<Pool["list"]>[0];
 
@@ -27,7 +20,7 @@ const noCopies = { least: 0, zones: 0 };
 
 /** The lists of a pool. @throws as Pool */
 export function createFileLists(
-  ports: FileListsPorts,
+  ports: PoolPorts,
 ): Pick<Pool, "list" | "find" | "peek" | "entries"> {
   const copyCounts = createCopyCounts(ports);
   return {
@@ -65,7 +58,7 @@ export function createFileLists(
   };
 }
 
-function knownFiles(ports: FileListsPorts, names: readonly string[]): KnownFile[] {
+function knownFiles(ports: PoolPorts, names: readonly string[]): KnownFile[] {
   return served(ports, names).flatMap((name) => {
     const value = ports.catalog.get(fileKey(name))?.value;
     const file = value && listedFile(ports.catalog, { name, body: value.body });
@@ -74,7 +67,7 @@ function knownFiles(ports: FileListsPorts, names: readonly string[]): KnownFile[
 }
 
 async function filesOf(
-  ports: FileListsPorts,
+  ports: PoolPorts,
   { names, pieces = false, counted: asks = true, words = [], ...range }: ListQuery,
   copyCounts: CopyCounts,
 ): Promise<Omit<FilePage, "stale">> {
@@ -105,7 +98,7 @@ async function filesOf(
 }
 
 function entriesOf(
-  ports: FileListsPorts,
+  ports: PoolPorts,
   { prefix, delimiter = "", after, limit }: EntryQuery,
 ): Omit<EntryPage, "stale"> {
   const page = { prefix, delimiter, after, limit: limit + 1, hidden: hiddenIn(ports, prefix) };
@@ -133,10 +126,10 @@ function liveRows(catalog: Catalog, page: LevelPage): LevelRow[] {
   }
 }
 
-function hiddenIn({ isOwn }: FileListsPorts, prefix: string): string | undefined {
+function hiddenIn({ isOwn }: PoolPorts, prefix: string): string | undefined {
   return isOwn ? undefined : hiddenFrom(prefix);
 }
 
-function served({ isOwn }: FileListsPorts, names: readonly string[]): readonly string[] {
+function served({ isOwn }: PoolPorts, names: readonly string[]): readonly string[] {
   return names.filter((name) => isOwn || !isSecretName(name));
 }

@@ -9,23 +9,11 @@ import {
   isSecretName,
   ownNameRefused,
 } from "../../../shared/names/own_names.ts";
-import type {
-  ChangeOptions,
-  RecordEdit,
-  RecordRead,
-  Records,
-  RecordWrite,
-} from "../names/records.ts";
-import type { ChangePorts } from "./pool.ts";
-
-export interface FileRecordsPorts extends Pick<ChangePorts, "assertReadable" | "assertWritable"> {
-  readonly records: Pick<Records, "read" | "change">;
-  /** True for the pool that the store of own records uses. It reaches all names. */
-  readonly isOwn?: boolean;
-}
+import type { ChangeOptions, RecordEdit, RecordRead, RecordWrite } from "../names/records.ts";
+import type { PoolPorts } from "./pool_ports.ts";
 
 /** Reads the record of a name through a quorum. @throws {SkyringError} as Records.read() */
-export async function readRecord(ports: FileRecordsPorts, name: string): Promise<RecordRead> {
+export async function readRecord(ports: PoolPorts, name: string): Promise<RecordRead> {
   if (!ports.isOwn && isSecretName(name)) throw notFound(name);
   await ports.assertReadable();
   return await ports.records.read(fileKey(name));
@@ -33,7 +21,7 @@ export async function readRecord(ports: FileRecordsPorts, name: string): Promise
 
 /** Changes the record of a name. @throws {SkyringError} forbidden, and as Records.change() */
 export async function changeRecord(
-  ports: FileRecordsPorts,
+  ports: PoolPorts,
   { name, edit, wasChecked = false, ...options }: ChangeOptions & {
     readonly name: string;
     readonly edit: RecordEdit;
@@ -50,6 +38,6 @@ export async function changeRecord(
 }
 
 /** Refuses new content under a name before any of it is stored. @throws {SkyringError} forbidden */
-export function assertFreeToUse({ isOwn }: Pick<FileRecordsPorts, "isOwn">, name: string): void {
+export function assertFreeToUse({ isOwn }: Pick<PoolPorts, "isOwn">, name: string): void {
   if (!isOwn && isOwnName(name)) throw ownNameRefused(name);
 }

@@ -15,34 +15,22 @@ import {
   versionsThatLeft,
 } from "../../../shared/files/renames.ts";
 import { bucketOf } from "../../../shared/names/bucket_name.ts";
-import type { Catalog } from "../names/catalog.ts";
 import { changeOf } from "../names/request_mark.ts";
 import { conditionFailed, holdsFor } from "./file_info.ts";
-import { type FileRecordsPorts, readRecord } from "./file_records.ts";
+import { readRecord } from "./file_records.ts";
 import { keepFolder } from "./folder_marks.ts";
-import { Histories, type HistoryPorts } from "./history_changes.ts";
-import { type BucketRules, newVersionId } from "./new_versions.ts";
-import { type PastFilesPorts, versionsFor } from "./past_files.ts";
+import type { FilePorts } from "./history_changes.ts";
+import { newVersionId } from "./new_versions.ts";
+import { versionsFor } from "./past_files.ts";
 import type { Pool, RemoveOptions } from "./pool.ts";
 import type { EntryEdit } from "./entry_edits.ts";
-import { type AccessRules, attemptRename } from "./atomic_rename.ts";
+import { attemptRename } from "./atomic_rename.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
 import { underName } from "./rename_settlement.ts";
 
-export interface RemovalPorts
-  extends
-    FileRecordsPorts,
-    AccessRules,
-    Pick<HistoryPorts, "relocateLinks">,
-    Pick<PastFilesPorts, "now" | "keepVersionsMs" | "clock" | "holds" | "renames"> {
-  readonly catalog: Pick<Catalog, "get" | "getAny" | "preload" | "page" | "whenCached" | "cleared">;
-  readonly buckets: BucketRules;
-  readonly histories: Histories;
-}
-
 /** The part of the pool that deletes. */
 export function createFileRemoval(
-  ports: RemovalPorts,
+  ports: FilePorts,
   pool: Pick<Pool, "peek" | "push">,
 ): Pick<Pool, "remove"> {
   return {
@@ -87,7 +75,7 @@ export function createFileRemoval(
 
 /** Gives a file's bucket a marker, so that the bucket stays when the file leaves it. */
 export async function keepBucket(
-  { catalog }: Pick<RemovalPorts, "catalog">,
+  { catalog }: Pick<FilePorts, "catalog">,
   pool: Pick<Pool, "peek" | "push">,
   { name, value: { stamp: [writtenAt] } }: { readonly name: string; readonly value: Value },
 ): Promise<void> {
@@ -110,7 +98,7 @@ export async function keepBucket(
  * @returns false if the file needs an ordinary deletion instead
  */
 async function removeMoved(
-  ports: RemovalPorts,
+  ports: FilePorts,
   from: string,
   options: RemoveOptions,
 ): Promise<boolean> {
@@ -128,7 +116,7 @@ async function removeMoved(
 
 /** The earlier versions for a new file whose name was freed by a rename a moment ago. */
 export async function predecessorsOf(
-  ports: RemovalPorts,
+  ports: FilePorts,
   name: string,
 ): Promise<readonly ExpiringVersion[]> {
   const value = ports.catalog.getAny(fileKey(name))?.value;
@@ -143,7 +131,7 @@ export async function predecessorsOf(
 }
 
 /** The entry of a name by a quorum. It counts as empty if no quorum answers. */
-async function entryOf(ports: RemovalPorts, name: string): Promise<FileEntry> {
+async function entryOf(ports: FilePorts, name: string): Promise<FileEntry> {
   try {
     const { last, stale } = await readRecord(ports, name);
     return stale ? noEntry : decodeEntry(last);
@@ -153,7 +141,7 @@ async function entryOf(ports: RemovalPorts, name: string): Promise<FileEntry> {
   }
 }
 
-function changeTime({ now: clock, keepVersionsMs }: RemovalPorts): ChangeTime {
+function changeTime({ now: clock, keepVersionsMs }: FilePorts): ChangeTime {
   const now = clock();
   return { now, since: now - keepVersionsMs };
 }

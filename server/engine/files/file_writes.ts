@@ -36,14 +36,11 @@ import { allInOrder } from "../../platform/work/all_in_order.ts";
 import { joinContent } from "../blocks/join.ts";
 import { linkContent } from "../blocks/link.ts";
 import { pushBytes } from "../blocks/push.ts";
-import type { Catalog } from "../names/catalog.ts";
-import type { Records } from "../names/records.ts";
 import { changeOf, isMarkOfRequest } from "../names/request_mark.ts";
-import type { Activity } from "./activity.ts";
-import { formFor, type FormPorts } from "./file_forms.ts";
+import { formFor } from "./file_forms.ts";
 import { conditionFailed, formOfFile, holdsFor, infoOf, ownersUsable } from "./file_info.ts";
 import { assertFreeToUse } from "./file_records.ts";
-import { keepBucket, predecessorsOf, type RemovalPorts } from "./file_removal.ts";
+import { keepBucket, predecessorsOf } from "./file_removal.ts";
 import { clashGuard } from "./name_clashes.ts";
 import {
   assertLockAllowed,
@@ -54,7 +51,6 @@ import {
 } from "./new_versions.ts";
 import { versionsFor } from "./past_files.ts";
 import type {
-  ChangePorts,
   NameOptions,
   PastVersion,
   Pool,
@@ -66,20 +62,7 @@ import { trimToQuota } from "./spare_versions.ts";
 import type { EntryEdit } from "./entry_edits.ts";
 import { type AtomicRename, attemptRename } from "./atomic_rename.ts";
 import { isArrival } from "../../../shared/files/move_leftovers.ts";
-
-export interface WritePorts
-  extends
-    Omit<FormPorts, "catalog">,
-    Omit<RemovalPorts, "records" | "clock" | "catalog">,
-    Pick<ChangePorts, "assertRoom"> {
-  readonly records: Pick<Records, "read" | "change" | "assertDecidable">;
-  readonly catalog: RemovalPorts["catalog"] & Pick<Catalog, "namesOnly" | "clock">;
-  /** The name of this node, which becomes the writer of files pushed here. */
-  readonly nodeName: string;
-  /** How long this process has slept since its start, in milliseconds. */
-  readonly sleptMs: () => number;
-  readonly activity: Pick<Activity, "countPush" | "imports">;
-}
+import type { FilePorts } from "./history_changes.ts";
 
 /** What a write has once its blocks are stored. */
 interface Stored {
@@ -130,7 +113,7 @@ interface CheckedWrite extends PushOptions {
 type Writes = Pick<Pool, "push" | "copy" | "rename" | "restore" | "adopt" | "join" | "checkWrite">;
 
 /** The part of the pool that writes files. `pool.open` finds the versions that buckets keep. */
-export function createFileWrites(ports: WritePorts, pool: Pick<Pool, "open" | "peek">): Writes {
+export function createFileWrites(ports: FilePorts, pool: Pick<Pool, "open" | "peek">): Writes {
   // A restore, or a rename within a top folder, adds no content and must cost no versions.
   const trimmed = async (written: Promise<PushResult>): Promise<PushResult> => {
     const result = await written;
@@ -216,7 +199,7 @@ export function createFileWrites(ports: WritePorts, pool: Pick<Pool, "open" | "p
 }
 
 function push(
-  ports: WritePorts,
+  ports: FilePorts,
   body: AsyncIterable<Uint8Array>,
   options: PushOptions,
 ): Promise<PushResult> {
@@ -251,7 +234,7 @@ function push(
  * That record keeps the block from being garbage collected.
  * @returns the block's details, or undefined if the upload must store its own block
  */
-function storedEmptyBlock(ports: WritePorts, { contentLength, emptyRecord }: PushOptions) {
+function storedEmptyBlock(ports: FilePorts, { contentLength, emptyRecord }: PushOptions) {
   if (contentLength !== 0 || emptyRecord === undefined) return undefined;
   const { current: file } = knownEntry(ports, emptyRecord);
   if (file?.size !== 0) return undefined;
@@ -259,7 +242,7 @@ function storedEmptyBlock(ports: WritePorts, { contentLength, emptyRecord }: Pus
 }
 
 /** Held versions cannot be trimmed to a quota, so the folder takes no more content instead. */
-async function assertNotOverheld(ports: WritePorts, name: string): Promise<void> {
+async function assertNotOverheld(ports: FilePorts, name: string): Promise<void> {
   if (ports.holds.since(name) === undefined) return;
   const limit = await ports.buckets.quotas.overrunOf(name);
   if (limit === undefined) return;
@@ -271,7 +254,7 @@ async function assertNotOverheld(ports: WritePorts, name: string): Promise<void>
 
 /** A version that a name keeps. @throws {SkyringError} not_found, exists (another folder) */
 async function earlierVersion(
-  ports: WritePorts,
+  ports: FilePorts,
   cid: Cid,
   { name, mayRead = () => true }: NameOptions,
 ): Promise<Source> {
@@ -299,7 +282,7 @@ async function earlierVersion(
  * unless a file under another name keeps that ID.
  */
 function restorePast(
-  ports: WritePorts,
+  ports: FilePorts,
   { file, brought, movedFrom: from, endsNewName }: PastVersion,
   options: NameOptions,
 ): Promise<PushResult> {
@@ -322,13 +305,13 @@ function restorePast(
   });
 }
 
-function knownEntry({ catalog }: WritePorts, name: string): FileEntry {
+function knownEntry({ catalog }: FilePorts, name: string): FileEntry {
   return decodeEntry(catalog.getAny(fileKey(name))?.value);
 }
 
 /** The source of a rename, with the earlier versions of its old name. */
 async function renamed(
-  ports: WritePorts,
+  ports: FilePorts,
   { name: from, condition, rename }: RenameSource & { readonly rename: AtomicRename },
   { name, keepsCopy, movedFolder, signal }: Parameters<Pool["rename"]>[1],
 ): Promise<Source> {
@@ -367,13 +350,13 @@ async function renamed(
 /**
  * Whether a rename has left a copy of this file, or this is that copy. Only one is free of charge.
  */
-function hasTwin(ports: WritePorts, { current: file, timeline }: FileEntry): boolean {
+function hasTwin(ports: FilePorts, { current: file, timeline }: FileEntry): boolean {
   const other = file?.copyOf?.name ?? timeline?.find(isArrival)?.other;
   const twin = other === undefined ? undefined : knownEntry(ports, other).current;
   return twin?.cid === file?.cid && (file?.copyOf ?? twin?.copyOf) !== undefined;
 }
 
-function link(ports: WritePorts, source: Source, options: NameOptions): Promise<PushResult> {
+function link(ports: FilePorts, source: Source, options: NameOptions): Promise<PushResult> {
   const { cid, fields, like, entry, brought, provenance, rename, isCounted, origin, author } =
     source;
   const knownSize = entry?.current?.cid === cid ? entry.current.size : undefined;
@@ -410,7 +393,7 @@ function link(ports: WritePorts, source: Source, options: NameOptions): Promise<
 
 /** Checks, lets `store` bring the blocks to their holders, and decides the name. */
 async function write(
-  ports: WritePorts,
+  ports: FilePorts,
   options: CheckedWrite & Pick<QuotaWrite, "bytes" | "isCounted">,
   store: (reservation: Reservation) => Promise<Stored>,
 ): Promise<PushResult> {
@@ -439,7 +422,7 @@ async function write(
 }
 
 /** Refuses a write before its content is stored, if it would be refused afterwards. */
-async function assertMayWrite(ports: WritePorts, options: CheckedWrite): Promise<void> {
+async function assertMayWrite(ports: FilePorts, options: CheckedWrite): Promise<void> {
   const { name, lock, signal, condition, request } = options;
   assertFreeToUse(ports, name);
   await ports.assertReadable();
@@ -462,7 +445,7 @@ async function assertMayWrite(ports: WritePorts, options: CheckedWrite): Promise
 }
 
 async function decideName(
-  ports: WritePorts,
+  ports: FilePorts,
   {
     file: content,
     copies,

@@ -30,7 +30,7 @@ import {
   type VersionPage,
 } from "../../../shared/files/kept_list.ts";
 import { assertHistory } from "../../../shared/files/history_invariants.ts";
-import { type LinkedUntil, withLinkedVersions } from "../../../shared/files/linked_versions.ts";
+import { withLinkedVersions } from "../../../shared/files/linked_versions.ts";
 import { keepHeld } from "../../../shared/files/held_versions.ts";
 import { withTimeline } from "../../../shared/files/timeline_changes.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
@@ -39,32 +39,17 @@ import { joinContent, type JoinedPart } from "../blocks/join.ts";
 import { fetchBlock, openDag, type PullPorts } from "../blocks/pull.ts";
 import { pushBytes } from "../blocks/push.ts";
 import type { RecordWrite } from "../names/records.ts";
-import type { Activity } from "./activity.ts";
 import { changeRecord } from "./file_records.ts";
 import { randomBytes } from "../../platform/work/random.ts";
 import type { EntryEdit, HistoryChange } from "./entry_edits.ts";
-import { RenameSettlement, type SettlementPorts, underName } from "./rename_settlement.ts";
+import { RenameSettlement, underName } from "./rename_settlement.ts";
 import { sameBallot } from "../../../shared/cluster/consensus/ballot.ts";
 import { upgradeEntry } from "../../../shared/formats/v0_7/timed_traces.ts";
-import type { Lineage } from "../../../shared/files/lineage.ts";
+import type { PoolPorts } from "./pool_ports.ts";
 
-/** What holds ask of the pool (engine/jobs/undo/holds.ts). Times in ms since the epoch. */
-export interface HoldRules {
-  /** From when on the replaced versions of a name must stay; undefined without a hold. */
-  since(name: string): number | undefined;
-  /** The same after a look for a mass change that has no hold yet. @throws as Pool */
-  check(name: string): Promise<number | undefined>;
-  isAny(): boolean;
-}
-
-export interface HistoryPorts extends PullPorts, SettlementPorts {
-  readonly holds: HoldRules;
-  readonly renames: { lineage(): Promise<Lineage>; intactLineage(): Lineage };
-  /** Looks up when the last share link to a file version expires. Absent if links are unused. */
-  readonly linkedUntil?: LinkedUntil;
-  readonly activity: Pick<Activity, "countPush">;
-  /** The fewest copies of a page. */
-  readonly replicas: number;
+/** What the parts of a pool share: its node's ports, and one cache of histories. */
+export interface FilePorts extends PoolPorts {
+  readonly histories: Histories;
 }
 
 type Opened = Map<Cid, readonly Version[]>;
@@ -90,11 +75,11 @@ class Unsettled extends Error {}
 /** The histories of a pool's names. Methods throw as those of Pool. */
 export class Histories {
   readonly renames: RenameSettlement;
-  readonly #ports: HistoryPorts;
+  readonly #ports: PoolPorts;
   readonly #lists = new RecentMap<Cid, readonly Version[]>(cachedBytesMax);
   readonly #folding = new Map<string, Promise<void>>();
 
-  constructor(ports: HistoryPorts) {
+  constructor(ports: PoolPorts) {
     this.#ports = ports;
     this.renames = new RenameSettlement(ports, (name, change) => this.change(name, change));
   }

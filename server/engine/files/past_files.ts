@@ -5,61 +5,31 @@ import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
 import { retainedFrom } from "../../../shared/files/linked_versions.ts";
 import { endTimeOf } from "../../../shared/files/version_fates.ts";
-import { Histories, type HoldRules } from "./history_changes.ts";
+import type { FilePorts } from "./history_changes.ts";
 import { expireVersions, notFound } from "../../../shared/files/entry_changes.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import type { ExpiringVersion } from "../../../shared/files/file_record.ts";
-import type { FolderMove, Lineage, MayRead } from "../../../shared/files/lineage.ts";
+import type { MayRead } from "../../../shared/files/lineage.ts";
 import { labelsOfContent } from "../../../shared/files/file_labels.ts";
 import { visibleVersions } from "../../../shared/files/scopes.ts";
 import { hiddenFrom } from "../../../shared/names/own_names.ts";
-import type { Catalog } from "../names/catalog.ts";
-import type { FreshCatalog } from "../names/fresh_page.ts";
-import type { FileRecordsPorts } from "./file_records.ts";
-import type { Clock } from "../../platform/work/clock.ts";
 import type { DeletedFile, PastVersions, Pool, TrashPage } from "./pool.ts";
 import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
 import type { Cutoffs } from "../names/index/index_writer.ts";
 import type { FoundRecord } from "../names/index/trash_queries.ts";
 import type { DeletedPage } from "../names/catalog_table.ts";
 import { upgradeEntry } from "../../../shared/formats/v0_7/timed_traces.ts";
-
-/** What the pool knows about the renames of folders (engine/jobs/folders/rename_records.ts). */
-export interface RenameRules {
-  /** The renames that are recent enough to have a past. */
-  lineage(): Promise<Lineage>;
-  /** Like lineage(), but omits corrupt records instead of throwing. Not for permission checks. */
-  intactLineage(): Lineage;
-  /** Those whose trash is still under the old name, the oldest first. */
-  pending(): Promise<readonly FolderMove[]>;
-  /** Lists a folder's current and former names, and the former names of folders moved into it. */
-  originsOf(folder: string): Promise<string[]>;
-  noteTrashMoved(move: FolderMove): Promise<void>;
-}
-
-export interface PastFilesPorts extends FileRecordsPorts {
-  readonly catalog: Pick<Catalog, "deleted" | "index">;
-  readonly freshCatalog: FreshCatalog;
-  readonly holds: HoldRules;
-  readonly renames: RenameRules;
-  readonly clock: Pick<Clock, "now" | "sleep">;
-  /** How long replaced and deleted files stay, in milliseconds. */
-  readonly keepVersionsMs: number;
-  /** Wall time in milliseconds. */
-  readonly now: () => number;
-}
+import type { PoolPorts } from "./pool_ports.ts";
+import type { TrashMoves } from "./trash_moves.ts";
 
 const pageFiles = 500;
 
 /** The part of the pool that has replaced and deleted files. */
 export function createPastFiles(
-  ports: PastFilesPorts & {
-    readonly histories: Histories;
-    /** As TrashMoves. */
-    readonly trashMoves: Record<"follow" | "tryToFollow", (prefix: string) => Promise<void>>;
-  },
+  ports: FilePorts,
+  trashMoves: TrashMoves,
 ): Pick<Pool, "versions" | "deleted" | "followRenames" | "giveUp"> {
-  const { now, trashMoves } = ports;
+  const { now } = ports;
   return {
     async versions(name, mayRead): Promise<PastVersions> {
       await ports.assertReadable();
@@ -105,7 +75,7 @@ export function createPastFiles(
 
 /** The earlier versions of a name that a caller sees. Without `mayRead`, they see all. */
 export async function versionsFor(
-  { renames }: Pick<PastFilesPorts, "renames">,
+  { renames }: Pick<PoolPorts, "renames">,
   { name, entry, mayRead }: {
     readonly name: string;
     readonly entry: FileEntry;
@@ -119,7 +89,7 @@ export async function versionsFor(
 
 /** A fresh page ends at one of its files, since clients get its cursor, which contains a name. */
 export async function listTrash(
-  ports: PastFilesPorts,
+  ports: PoolPorts,
   { prefix = "", after, limit, fresh = false, mayRead }: Parameters<Pool["deleted"]>[0],
 ): Promise<TrashPage> {
   const items: DeletedFile[] = [];
@@ -142,7 +112,7 @@ export async function listTrash(
  * is not ready, because restores and purges need complete pages.
  */
 async function readTombstones(
-  ports: PastFilesPorts,
+  ports: PoolPorts,
   page: Pick<DeletedPage, "prefix" | "after" | "limit">,
 ): Promise<readonly FoundRecord[]> {
   const [{ catalog }, cutoffs] = [ports, cutoffsOf(ports)];
@@ -158,14 +128,14 @@ async function readTombstones(
 
 /** The retention cutoffs: versions replaced or deleted before these times have expired. */
 export function cutoffsOf(
-  { now, keepVersionsMs }: Pick<PastFilesPorts, "now" | "keepVersionsMs">,
+  { now, keepVersionsMs }: Pick<PoolPorts, "now" | "keepVersionsMs">,
 ): Cutoffs {
   return { live: now() - keepVersionsMs, trash: now() - Math.min(keepVersionsMs, tombstoneAgeMs) };
 }
 
 /** A tombstone as the trash shows it; undefined if its file was moved or purged, or has expired. */
 export async function deletedFileOf(
-  ports: PastFilesPorts,
+  ports: PoolPorts,
   { name, entry, mayRead }: {
     readonly name: string;
     readonly entry: FileEntry;
@@ -195,7 +165,7 @@ function shown(
 }
 
 function keptUntil(
-  { keepVersionsMs }: PastFilesPorts,
+  { keepVersionsMs }: PoolPorts,
   version: ExpiringVersion,
   isDeleted: boolean,
 ): number {

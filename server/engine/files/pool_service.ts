@@ -11,55 +11,31 @@ import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
 import { needOf, storedIdOf } from "../../../shared/blocks/shard_id.ts";
 import { checkedForm } from "../../../shared/upkeep/policies/form.ts";
 import { hasVersions, type Value } from "../../../shared/cluster/consensus/value.ts";
-import type { Catalog } from "../names/catalog.ts";
 import { holdersOf, weakest } from "../blocks/holders.ts";
 import { batchesOf, blocksOf } from "../blocks/dag_blocks.ts";
-import type { Durations } from "../../platform/work/durations.ts";
-import type { Activity } from "./activity.ts";
 import { blockRows } from "./block_rows.ts";
 import { createFileHeaders } from "./file_headers.ts";
 import { fileOf, infoOf, ownersUsable } from "./file_info.ts";
-import { changeForm, type FormRules, prepare } from "./file_forms.ts";
+import { changeForm, prepare } from "./file_forms.ts";
 import { createFileRemoval } from "./file_removal.ts";
 import { createFileLists } from "./file_lists.ts";
-import type { FreshCatalog } from "../names/fresh_page.ts";
-import type { ChangePorts, OpenFile, Pool } from "./pool.ts";
+import type { OpenFile, Pool } from "./pool.ts";
 import { createIndexedReads } from "./indexed_reads.ts";
 import { createTrashViews } from "./trash_views.ts";
-import { createPastFiles, type PastFilesPorts } from "./past_files.ts";
-import { fetchBlock, type OpenDag, openDag, type PullPorts } from "../blocks/pull.ts";
+import { createPastFiles } from "./past_files.ts";
+import { fetchBlock, type OpenDag, openDag } from "../blocks/pull.ts";
 import { storeBlocks } from "../blocks/store_blocks.ts";
-import { createFileWrites, type WritePorts } from "./file_writes.ts";
-import { Histories, type HistoryPorts, type HoldRules } from "./history_changes.ts";
-import type { BucketRules } from "./new_versions.ts";
+import { createFileWrites } from "./file_writes.ts";
+import { type FilePorts, Histories } from "./history_changes.ts";
 import { TrashMoves } from "./trash_moves.ts";
 import { createVersionChanges } from "./version_changes.ts";
 import { createVersionLists } from "./version_lists.ts";
-import type { AccessRules } from "./atomic_rename.ts";
-
-export interface PoolPorts
-  extends
-    PullPorts,
-    ChangePorts,
-    AccessRules,
-    Pick<WritePorts, "nodeName" | "sleptMs">,
-    Pick<HistoryPorts, "linkedUntil">,
-    Omit<PastFilesPorts, "records" | "catalog" | "clock"> {
-  readonly records: WritePorts["records"];
-  readonly catalog: Catalog;
-  readonly buckets: BucketRules;
-  readonly policies: FormRules;
-  readonly freshCatalog: FreshCatalog;
-  readonly activity: Pick<Activity, "countPush" | "readOn" | "imports">;
-  /** Gets the times of work that succeeds. */
-  readonly timings: Readonly<Record<"push" | "pull" | "first_byte", Durations>>;
-}
+import type { HoldRules, PoolPorts } from "./pool_ports.ts";
 
 /** Creates the pool on top of its engines. */
 export function createPool(given: PoolPorts): Pool {
-  const histories = new Histories(given);
-  const base = { ...given, histories };
-  const ports = { ...base, trashMoves: new TrashMoves(base) };
+  const ports = { ...given, histories: new Histories(given) };
+  const trashMoves = new TrashMoves(ports);
   const loadInner = (cid: Cid) => fetchBlock(ports, cid);
   const read = (name: string, versionId?: string) => readVersion(ports, { name, versionId });
 
@@ -82,7 +58,10 @@ export function createPool(given: PoolPorts): Pool {
     return { info, earlier, ...contentOf(ports, { file, startedAt }) };
   };
 
-  const pastFiles = { ...createPastFiles(ports), ...createTrashViews(ports) };
+  const pastFiles = {
+    ...createPastFiles(ports, trashMoves),
+    ...createTrashViews(ports, trashMoves),
+  };
   const lists = createFileLists(ports);
   const writes = createFileWrites(ports, { open, peek: lists.peek });
 
@@ -139,7 +118,7 @@ export function createPool(given: PoolPorts): Pool {
 
     ...lists,
 
-    ...createFileHeaders(histories),
+    ...createFileHeaders(ports.histories),
 
     kept: {
       ...createVersionLists(ports),
@@ -149,7 +128,7 @@ export function createPool(given: PoolPorts): Pool {
     ...createIndexedReads(ports),
 
     ...pastFiles,
-    moveTrash: (move, after) => ports.trashMoves.movePage(move, after),
+    moveTrash: (move, after) => trashMoves.movePage(move, after),
 
     async blocks(name, page) {
       const { file, stale } = await read(name);
@@ -182,7 +161,7 @@ async function withTrashSize(
 
 /** The present file, or a kept version. @throws {SkyringError} not_found, no_quorum */
 async function readVersion(
-  ports: PoolPorts & { readonly histories: Histories },
+  ports: FilePorts,
   { name, versionId }: { readonly name: string; readonly versionId: string | undefined },
 ): Promise<{ file: FileRecord; value: Value; stale: boolean }> {
   const { value, last, stale } = await ports.histories.renames.read(name).catch((error) => {

@@ -14,29 +14,16 @@ import {
   markIn,
   noEntry,
 } from "../../../shared/files/file_entry.ts";
-import type { Relocation } from "../../../shared/files/file_ids.ts";
 import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
 import type { RenameMark, RenameReceipt } from "../../../shared/files/rename_marks.ts";
 import { asCopy, clearSource } from "../../../shared/jobs/folders/cleared_source.ts";
 import type { Catalog } from "../names/catalog.ts";
 import type { RecordRead, RecordWrite } from "../names/records.ts";
 import type { HistoryChange } from "./entry_edits.ts";
-import { changeRecord, type FileRecordsPorts, readRecord } from "./file_records.ts";
+import { changeRecord, readRecord } from "./file_records.ts";
 import { requireCurrent } from "./pool_reads.ts";
 import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
-import type { Clock } from "../../platform/work/clock.ts";
-
-type Names = Pick<Catalog, "getAny" | "whenCached">;
-
-export interface SettlementPorts extends FileRecordsPorts {
-  readonly catalog: Names;
-  /** Records a renamed file's new name in the share links that serve its current version. */
-  readonly relocateLinks?: (catalog: Names, relocation: Relocation) => Promise<void>;
-  /** In ms since the epoch. */
-  readonly now: () => number;
-  readonly clock: Clock;
-  readonly keepVersionsMs: number;
-}
+import type { PoolPorts } from "./pool_ports.ts";
 
 type Change = (name: string, change: HistoryChange) => Promise<RecordWrite>;
 
@@ -80,10 +67,10 @@ function hasCommitted({ id }: RenameMark, target: Value | undefined): boolean {
 
 /** Settles renames. Its methods throw as those of Pool. */
 export class RenameSettlement {
-  readonly #ports: SettlementPorts;
+  readonly #ports: PoolPorts;
   readonly #change: Change;
 
-  constructor(ports: SettlementPorts, change: Change) {
+  constructor(ports: PoolPorts, change: Change) {
     this.#ports = ports;
     this.#change = change;
   }

@@ -12,10 +12,10 @@ import { spareVersions } from "../../../shared/files/file_versions.ts";
 import { topFolderOf } from "../../../shared/files/quota.ts";
 import { VersionAges } from "../../../shared/files/version_ages.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
-import { Histories, type HoldRules } from "./history_changes.ts";
-import type { BucketRules } from "./new_versions.ts";
+import type { FilePorts } from "./history_changes.ts";
 import type { Pool } from "./pool.ts";
 import { scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
+import type { HoldRules } from "./pool_ports.ts";
 
 /** How far the versions of a folder are cut. */
 interface Trim {
@@ -32,15 +32,7 @@ interface Trim {
 const namesAtOnce = 8;
 
 /** Keeps the versions of a name's top folder within its quota, unless the pool refuses that. */
-export async function trimToQuota(
-  ports: ScanPorts & {
-    readonly buckets: BucketRules;
-    readonly histories: Histories;
-    readonly holds: HoldRules;
-    readonly now: () => number;
-  },
-  name: string,
-): Promise<void> {
+export async function trimToQuota(ports: FilePorts, name: string): Promise<void> {
   // A move that is under way knows its files by their time, and the trash is sorted by it.
   const giveUp: Pool["giveUp"] = async (one, until, keeps) => {
     const edit = (entry: FileEntry) => expireVersions(entry, until, keeps);

@@ -15,30 +15,21 @@ import {
 } from "../../../shared/files/past/moved_trash.ts";
 import { checkOldName } from "../../../shared/base/name.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import { scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
-import type { FreshCatalog } from "../names/fresh_page.ts";
-import type { Activity } from "./activity.ts";
+import { scanCatalog } from "../names/catalog_scan.ts";
 import { readRecord } from "./file_records.ts";
-import type { RemovalPorts } from "./file_removal.ts";
-import type { RenameRules } from "./past_files.ts";
 import { unmovedTrash, upgradeEntry } from "../../../shared/formats/v0_7/timed_traces.ts";
 import type { TrashMove } from "./pool.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
-
-interface Ports extends Omit<RemovalPorts, "clock">, Pick<ScanPorts, "clock"> {
-  readonly renames: RenameRules;
-  readonly freshCatalog: FreshCatalog;
-  readonly activity: Pick<Activity, "countPush">;
-}
+import type { FilePorts } from "./history_changes.ts";
 
 const namesAtOnce = 128;
 
 /** The moves of trashes on one node. */
 export class TrashMoves {
-  readonly #ports: Ports;
+  readonly #ports: FilePorts;
   #running: Promise<void> | undefined;
 
-  constructor(ports: Ports) {
+  constructor(ports: FilePorts) {
     this.#ports = ports;
   }
 

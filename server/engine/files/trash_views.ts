@@ -19,7 +19,7 @@ import { newestFirst, RecentChanges } from "../../../shared/names/recent_changes
 import type { IndexCall } from "../names/index/index_build.ts";
 import { trees } from "../names/index/index_tables.ts";
 import { searchWords } from "../names/index/word_search.ts";
-import { cutoffsOf, deletedFileOf, listTrash, type PastFilesPorts } from "./past_files.ts";
+import { cutoffsOf, deletedFileOf, listTrash } from "./past_files.ts";
 import type {
   DeletedFile,
   TrashCursor,
@@ -28,10 +28,8 @@ import type {
   TrashViews,
   Viewer,
 } from "./pool.ts";
-
-type Ports = PastFilesPorts & {
-  readonly trashMoves: { tryToFollow(prefix: string): Promise<void> };
-};
+import type { PoolPorts } from "./pool_ports.ts";
+import type { TrashMoves } from "./trash_moves.ts";
 
 /** A candidate row for a trash page. Details are loaded only for the rows that are displayed. */
 interface Candidate {
@@ -55,11 +53,11 @@ const filteredMax = 50_000;
 const pageFiles = 500;
 
 /** Creates the trash queries of a Pool. They throw the same errors as its other methods. */
-export function createTrashViews(ports: Ports): TrashViews {
+export function createTrashViews(ports: PoolPorts, trashMoves: TrashMoves): TrashViews {
   return {
     async trashSize(prefix, { mayRead, ...selection } = {}) {
       await ports.assertReadable();
-      await ports.trashMoves.tryToFollow(prefix);
+      await trashMoves.tryToFollow(prefix);
       const query = { ...selection, prefix };
       const indexed = (await visibilityFor(ports, mayRead))(prefix) &&
         await ports.catalog.index.tryRead(
@@ -77,9 +75,9 @@ export function createTrashViews(ports: Ports): TrashViews {
     async trashLevel(prefixes, query) {
       await ports.assertReadable();
       const isFresh = await ports.freshCatalog();
-      for (const prefix of prefixes) await ports.trashMoves.tryToFollow(prefix);
+      for (const prefix of prefixes) await trashMoves.tryToFollow(prefix);
       const scope = { ...query, prefixes };
-      const level = await readIndex(ports, scope, (index) => readLevel({ ...index, ports }, scope));
+      const level = await readIndex(ports, scope, (index) => readLevel(index, scope));
       return isFresh ? level : { ...level, gap: level.gap ?? "stale" };
     },
 
@@ -101,13 +99,14 @@ export function createTrashViews(ports: Ports): TrashViews {
 }
 
 interface OpenIndex {
+  readonly ports: PoolPorts;
   readonly call: IndexCall;
   readonly isWhole: boolean;
   readonly seesAll: (prefix: string) => boolean;
 }
 
 async function visibilityFor(
-  ports: Ports,
+  ports: PoolPorts,
   mayRead: Viewer["mayRead"],
 ): Promise<OpenIndex["seesAll"]> {
   const viewer = mayRead && { mayRead, lineage: await ports.renames.lineage() };
@@ -115,19 +114,19 @@ async function visibilityFor(
 }
 
 async function readIndex<Result>(
-  ports: Ports,
+  ports: PoolPorts,
   { prefixes, mayRead }: Viewer & { readonly prefixes: readonly string[] },
   query: (index: OpenIndex) => Promise<Result>,
 ): Promise<Result> {
   const seesAll = await visibilityFor(ports, mayRead);
   return await ports.catalog.index.read(prefixes, async (call, isWhole) => {
     await call("expire", cutoffsOf(ports));
-    return await query({ call, isWhole, seesAll });
+    return await query({ ports, call, isWhole, seesAll });
   });
 }
 
 async function readLevel(
-  index: OpenIndex & { readonly ports: Ports },
+  index: OpenIndex,
   { prefixes, ...query }: TrashLevelQuery & { readonly prefixes: readonly string[] },
 ): Promise<TrashLevel> {
   const sections = await Promise.all(prefixes.map((prefix) => readSection(index, prefix, query)));
@@ -153,7 +152,7 @@ async function readLevel(
 }
 
 async function readSection(
-  index: OpenIndex & { readonly ports: Ports },
+  index: OpenIndex,
   prefix: string,
   query: TrashLevelQuery,
 ): Promise<Section> {
@@ -185,7 +184,7 @@ async function readSection(
 }
 
 async function loadRow(
-  { call, ports }: OpenIndex & { readonly ports: Ports },
+  { call, ports }: OpenIndex,
   name: string,
 ): Promise<TrashRow<DeletedFile>[]> {
   const row = await call("readTrashRow", name);
@@ -195,7 +194,7 @@ async function loadRow(
 }
 
 async function* deletedFiles(
-  ports: Ports,
+  ports: PoolPorts,
   query: Viewer & { readonly prefix: string },
 ): AsyncGenerator<DeletedFile> {
   let after: TrashCursor | null | undefined;

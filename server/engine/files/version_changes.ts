@@ -9,20 +9,14 @@ import type { Version } from "../../../shared/files/kept_list.ts";
 import { mayRemoveVersion } from "../../../shared/files/purge_rights.ts";
 import { changeOf } from "../names/request_mark.ts";
 import { conditionFailed, knownOf } from "./file_info.ts";
-import { Histories } from "./history_changes.ts";
-import { assertLockAllowed, type BucketRules } from "./new_versions.ts";
+import type { FilePorts } from "./history_changes.ts";
+import { assertLockAllowed } from "./new_versions.ts";
 import type { KeptVersions, VersionInfo } from "./pool.ts";
 import type { EntryEdit } from "./entry_edits.ts";
 
-interface VersionPorts {
-  readonly buckets: BucketRules;
-  readonly histories: Histories;
-  readonly now: () => number;
-}
-
 /** The changes of single versions. */
 export function createVersionChanges(
-  ports: VersionPorts,
+  ports: FilePorts,
 ): Pick<KeptVersions, "remove" | "setLock"> {
   const { histories } = ports;
   return {

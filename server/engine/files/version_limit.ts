@@ -26,7 +26,7 @@ import type { StepReport, Workers } from "../../platform/work/workers.ts";
 import { trimFolder } from "./spare_versions.ts";
 import type { Pool } from "./pool.ts";
 import { scanCatalog } from "../names/catalog_scan.ts";
-import type { HoldRules } from "./history_changes.ts";
+import type { HoldRules } from "./pool_ports.ts";
 
 export interface VersionLimitOptions {
   readonly catalog: Pick<Catalog, "page" | "whenCached" | "cleared" | "onChange">;

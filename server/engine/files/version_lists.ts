@@ -5,16 +5,10 @@ import { decodeEntry, historyOf } from "../../../shared/files/file_entry.ts";
 import { idOf } from "../../../shared/files/file_history.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { isOwnName, ownFolder } from "../../../shared/names/own_names.ts";
-import type { Catalog } from "../names/catalog.ts";
-import { freshPage, type FreshPagePorts } from "../names/fresh_page.ts";
-import { Histories } from "./history_changes.ts";
-import type { ChangePorts, KeptVersions, VersionInfo, VersionList, VersionQuery } from "./pool.ts";
+import { freshPage } from "../names/fresh_page.ts";
+import { type FilePorts, Histories } from "./history_changes.ts";
+import type { KeptVersions, VersionInfo, VersionList, VersionQuery } from "./pool.ts";
 import { versionInfoOf } from "./version_changes.ts";
-
-interface ListPorts extends FreshPagePorts, Pick<ChangePorts, "assertReadable"> {
-  readonly catalog: Catalog;
-  readonly histories: Histories;
-}
 
 type Item = VersionList["items"][number];
 
@@ -24,7 +18,7 @@ const versionsAtOnce = 1_000;
 const lastCodePoint = "\u{10FFFF}";
 
 /** The lists of versions. */
-export function createVersionLists(ports: ListPorts): Pick<KeptVersions, "list"> {
+export function createVersionLists(ports: FilePorts): Pick<KeptVersions, "list"> {
   return {
     async list(query) {
       await ports.assertReadable();
@@ -65,7 +59,7 @@ export async function* versionPages(
 }
 
 async function* itemsOf(
-  { catalog, histories }: ListPorts,
+  { catalog, histories }: FilePorts,
   { prefix, delimiter = "", after: cursor, isExact = false }: VersionQuery,
 ): AsyncGenerator<Item> {
   const commonOf = (name: string) => {

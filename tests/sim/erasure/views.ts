@@ -6,10 +6,10 @@ import type { Liveness } from "../../../shared/cluster/membership/status.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { placement } from "../../../shared/cluster/ring/placement.ts";
 import type { Roster } from "../../../shared/cluster/ring/roster.ts";
-import type { PoolPorts } from "../../../server/engine/files/pool_service.ts";
 import type { Catalog } from "../../../server/engine/names/catalog.ts";
 import type { SimNetmap } from "./process.ts";
 import type { World } from "./world.ts";
+import type { PoolPorts } from "../../../server/engine/files/pool_ports.ts";
 
 /** Others believe for so long that a dead node answers. */
 const suspectMs = 4_000;

@@ -15,7 +15,6 @@ import { FormerNames } from "../../../../shared/files/past/former_names.ts";
 import { isOwnRecord } from "../../../../shared/names/own_names.ts";
 import { Semaphore } from "../../../platform/work/semaphore.ts";
 import type { KeptVersions } from "../../files/pool.ts";
-import type { PoolPorts } from "../../files/pool_service.ts";
 import { readSubfolders } from "../../files/recorded_subfolders.ts";
 import { versionPages } from "../../files/version_lists.ts";
 import type { Catalog } from "../../names/catalog.ts";
@@ -25,6 +24,7 @@ import { recordsByContent } from "../../files/indexed_reads.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { hasFile } from "../../../../shared/files/timeline.ts";
 import { listedFile } from "../../files/rename_settlement.ts";
+import type { PoolPorts } from "../../files/pool_ports.ts";
 
 /** A content behind a link. */
 export interface SoughtContent {

@@ -5,9 +5,8 @@ import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry
 import { lastFileIdOf, type Relocation } from "../../../../shared/files/file_ids.ts";
 import { type ExpiringVersion, fileKey } from "../../../../shared/files/file_record.ts";
 import { type LinkedUntil, versionKey } from "../../../../shared/files/linked_versions.ts";
-import { Histories, type HistoryPorts } from "../../files/history_changes.ts";
+import { Histories } from "../../files/history_changes.ts";
 import { recordsByContent } from "../../files/indexed_reads.ts";
-import type { PoolPorts } from "../../files/pool_service.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import {
   expiryOf,
@@ -20,6 +19,7 @@ import {
 import { isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import { followMoves } from "./kept_contents.ts";
+import type { PoolPorts } from "../../files/pool_ports.ts";
 
 type Names = Pick<Catalog, "getAny" | "whenCached">;
 
@@ -32,7 +32,7 @@ const linkedNamesMax = 256;
  */
 export function linkHooksOf(
   own: () => OwnRecords,
-): Required<Pick<HistoryPorts, "linkedUntil" | "relocateLinks">> {
+): Required<Pick<PoolPorts, "linkedUntil" | "relocateLinks">> {
   return {
     linkedUntil: linkedUntilIn(own),
     relocateLinks: (catalog, relocation) => relocateLinks({ own: own(), catalog }, relocation),

@@ -50,7 +50,7 @@ export interface Directory {
   readonly isUsed: boolean;
 }
 
-/** Compares who reaches two names, for the pool's moves (AccessRules in atomic_rename.ts). */
+/** Compares who reaches two names, for the pool's moves (files/pool_ports.ts). */
 export function accessRules(
   accounts: { directory(): Promise<Directory> },
 ): Record<"losesReaders" | "gainsOwner", (from: string, to: string) => Promise<boolean>> {

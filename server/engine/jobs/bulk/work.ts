@@ -12,10 +12,10 @@ import { addFailure, type Failure, type Tally } from "../../../../shared/files/t
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { ChangedScanPorts } from "../../names/changed_scan.ts";
 import { conditionHolds } from "../../files/file_info.ts";
-import type { RenameRules } from "../../files/past_files.ts";
 import type { FileInfo, KnownFile, Pool, WriteCondition } from "../../files/pool.ts";
 import { openIfThere, requireCurrent, requireWhole } from "../../files/pool_reads.ts";
 import { scanCatalog } from "../../names/catalog_scan.ts";
+import type { RenameRules } from "../../files/pool_ports.ts";
 
 /** An old and a new name. Both are files, or both are folders, which end with a slash. */
 export interface Pair {

@@ -20,7 +20,6 @@ import { renameFolder } from "../../../../shared/names/own_names.ts";
 import { type Caller, may } from "../../../../shared/access/people/rights.ts";
 import { isMoveUnfinished } from "../bulk/move_marks.ts";
 import type { Pool } from "../../files/pool.ts";
-import type { RenameRules } from "../../files/past_files.ts";
 import { readSubfolders, type SubfolderCatalog } from "../../files/recorded_subfolders.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
@@ -30,6 +29,7 @@ import {
   type RecordIndex,
   sortedById,
 } from "../../files/own/record_index.ts";
+import type { RenameRules } from "../../files/pool_ports.ts";
 
 const shape = v.object({
   from: v.string(),

@@ -44,7 +44,6 @@ import {
   sumOf,
 } from "../../../../shared/jobs/undo/mass_change.ts";
 import type { StepReport } from "../../../platform/work/workers.ts";
-import type { HoldRules } from "../../files/history_changes.ts";
 import type { Catalog, CatalogChange } from "../../names/catalog.ts";
 import { type ChangedScanPorts, scanChanged } from "../../names/changed_scan.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
@@ -52,6 +51,7 @@ import { findChanges, type FinderPorts, type Found } from "./change_finder.ts";
 import { copiesApartMs, Grader, type GradingPorts } from "./change_grading.ts";
 import { RecentCopies } from "./recent_copies.ts";
 import { parseOwnRecord } from "../../files/own/record_index.ts";
+import type { HoldRules } from "../../files/pool_ports.ts";
 
 export interface HoldsPorts extends FinderPorts, GradingPorts {
   readonly catalog: ChangedScanPorts["catalog"] & Pick<Catalog, "get" | "names" | "onChange">;

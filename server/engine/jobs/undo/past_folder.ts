@@ -26,11 +26,11 @@ import {
 } from "../../../../shared/jobs/undo/past_state.ts";
 import { Histories } from "../../files/history_changes.ts";
 import type { Pool } from "../../files/pool.ts";
-import type { PoolPorts } from "../../files/pool_service.ts";
 import type { ChangeQuery } from "../../names/index/time_queries.ts";
 import { type ChangedScanPorts, scanChanged } from "../../names/changed_scan.ts";
 import { followedMoves, type RenamesToUndo, renamesToUndo, type View } from "./renamed_folders.ts";
 import { readSubfolders } from "../../files/recorded_subfolders.ts";
+import type { PoolPorts } from "../../files/pool_ports.ts";
 
 export interface PastPorts extends PoolPorts {
   /** The pool without the rights of any caller. */

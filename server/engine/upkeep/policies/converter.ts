@@ -13,24 +13,17 @@ import {
   conversionsIn,
   converted,
 } from "../../../../shared/upkeep/policies/conversion.ts";
-import { type FormPorts, storeInForm } from "../../files/file_forms.ts";
-import { Histories, type HistoryPorts } from "../../files/history_changes.ts";
+import { storeInForm } from "../../files/file_forms.ts";
+import { Histories } from "../../files/history_changes.ts";
 import type { EntryEdit } from "../../files/entry_edits.ts";
-
-export interface ConverterPorts extends HistoryPorts, Pick<FormPorts, "policies"> {
-  readonly keepVersionsMs: number;
-  /** Wall time in milliseconds. */
-  readonly now: () => number;
-  /** How long this process has slept since its start, in milliseconds. */
-  readonly sleptMs: () => number;
-}
+import type { PoolPorts } from "../../files/pool_ports.ts";
 
 /** Methods throw as those of Pool. */
 export class Converter {
-  readonly #ports: ConverterPorts;
+  readonly #ports: PoolPorts;
   readonly #histories: Histories;
 
-  constructor(ports: ConverterPorts) {
+  constructor(ports: PoolPorts) {
     this.#ports = ports;
     this.#histories = new Histories(ports);
   }

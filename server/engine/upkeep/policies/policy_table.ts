@@ -12,8 +12,8 @@ import {
   type PolicyTable,
 } from "../../../../shared/upkeep/policies/policy.ts";
 import { parseJsonAs } from "../../../platform/work/json.ts";
-import type { FormRules } from "../../files/file_forms.ts";
 import type { Catalog } from "../../names/catalog.ts";
+import type { FormRules } from "../../files/pool_ports.ts";
 
 /** The policies of a node. */
 export interface KnownPolicies extends FormRules {

@@ -7,8 +7,9 @@ import { transferFile } from "../../../../../server/engine/jobs/bulk/file_transf
 import { tokenHolder } from "../../../../../shared/access/people/rights.ts";
 import { fixtureNode } from "../../../../http/fixture_node.ts";
 import type { Pool } from "../../../../../server/engine/files/pool.ts";
-import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
+import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { withPoolPorts } from "./real_pool.ts";
+import type { PoolPorts } from "../../../../../server/engine/files/pool_ports.ts";
 
 interface Bench {
   readonly pool: Pool;

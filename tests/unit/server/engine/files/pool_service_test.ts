@@ -1,7 +1,7 @@
 // The pool over its engines: what a list says of its freshness, and who judges conditions.
 
 import assert from "node:assert/strict";
-import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
+import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { createTimings } from "../../../../../server/apps/node/node_timings.ts";
 import { createBucketRules } from "../../../../../server/engine/files/buckets/bucket_rules.ts";
 import { Activity } from "../../../../../server/engine/files/activity.ts";
@@ -13,6 +13,7 @@ import type { Records } from "../../../../../server/engine/names/records.ts";
 import { entry, openNode, Wire } from "../names/catalog_nodes.ts";
 import { createTestPool, inVirtualTime, pieces } from "../blocks/test_pool.ts";
 import { recordBody } from "../../../../record_bytes.ts";
+import type { PoolPorts } from "../../../../../server/engine/files/pool_ports.ts";
 
 Deno.test("list() is stale when the catalog could not be made fresh, and asks only when told to", () =>
   inVirtualTime(async (clock) => {

@@ -12,7 +12,7 @@ import {
 import { KnownRenames } from "../../../../../server/engine/jobs/folders/rename_records.ts";
 import { OwnRecords } from "../../../../../server/engine/files/own/own_records.ts";
 import { Activity } from "../../../../../server/engine/files/activity.ts";
-import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
+import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";
 import { catalogMigrations } from "../../../../../server/engine/names/catalog_table.ts";
 import type { CatalogSync } from "../../../../../server/engine/names/catalog_sync.ts";
@@ -37,6 +37,7 @@ import {
   chunkBytesLarge,
   requestMarksMax,
 } from "../../../../../shared/base/limits.ts";
+import type { PoolPorts } from "../../../../../server/engine/files/pool_ports.ts";
 
 /** As on a node. A new chunk for each small upload would cause frequent full collections. */
 const buffers = createBufferPool([chunkBytesDefault, chunkBytesLarge]);

@@ -6,11 +6,12 @@ import {
   type BucketSettings,
 } from "../../../../../shared/files/buckets/bucket_settings.ts";
 import type { Pool, PushOptions } from "../../../../../server/engine/files/pool.ts";
-import { createPool, type PoolPorts } from "../../../../../server/engine/files/pool_service.ts";
+import { createPool } from "../../../../../server/engine/files/pool_service.ts";
 import { versionPages } from "../../../../../server/engine/files/version_lists.ts";
 import { OwnRecords } from "../../../../../server/engine/files/own/own_records.ts";
 import { pieces } from "../blocks/test_pool.ts";
 import { withPoolPorts } from "./real_pool.ts";
+import type { PoolPorts } from "../../../../../server/engine/files/pool_ports.ts";
 
 /** The bucket `box` in a pool whose clock the test moves. */
 export interface Bucket {

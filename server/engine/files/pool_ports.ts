@@ -1,0 +1,75 @@
+// What a pool needs from its node.
+
+import type { Relocation } from "../../../shared/files/file_ids.ts";
+import type { FolderMove, Lineage } from "../../../shared/files/lineage.ts";
+import type { LinkedUntil } from "../../../shared/files/linked_versions.ts";
+import type { PolicyForm } from "../../../shared/upkeep/policies/policy.ts";
+import type { Durations } from "../../platform/work/durations.ts";
+import type { PullPorts } from "../blocks/pull.ts";
+import type { Catalog } from "../names/catalog.ts";
+import type { FreshCatalog } from "../names/fresh_page.ts";
+import type { Records } from "../names/records.ts";
+import type { Activity } from "./activity.ts";
+import type { BucketRules } from "./new_versions.ts";
+import type { ChangePorts } from "./pool.ts";
+
+/** The engines, rules and settings on which all parts of a pool run. */
+export interface PoolPorts extends PullPorts, ChangePorts {
+  readonly records: Pick<Records, "read" | "change" | "assertDecidable">;
+  readonly catalog: Catalog;
+  readonly freshCatalog: FreshCatalog;
+  readonly buckets: BucketRules;
+  readonly policies: FormRules;
+  readonly holds: HoldRules;
+  readonly renames: RenameRules;
+  readonly activity: Pick<Activity, "countPush" | "readOn" | "imports">;
+  /** Records the durations of successful transfers. */
+  readonly timings: Readonly<Record<"push" | "pull" | "first_byte", Durations>>;
+  /** The name of this node, which becomes the writer of files pushed here. */
+  readonly nodeName: string;
+  /** True for the pool that stores internal records. It can access all names. */
+  readonly isOwn?: boolean;
+  /** How long replaced and deleted files are kept. */
+  readonly keepVersionsMs: number;
+  /** In ms since the epoch. */
+  readonly now: () => number;
+  /** How long this process has slept since its start. */
+  readonly sleptMs: () => number;
+  /** Whether some user may read the first name, but not the second. Absent without users. */
+  readonly losesReaders?: ((from: string, to: string) => Promise<boolean>) | undefined;
+  /** Whether some member owns the second name, but not the first. Absent without users. */
+  readonly gainsOwner?: ((from: string, to: string) => Promise<boolean>) | undefined;
+  /** Looks up when the last share link to a file version expires. Absent if links are unused. */
+  readonly linkedUntil?: LinkedUntil;
+  /** Records a renamed file's new name in the share links that serve its current version. */
+  readonly relocateLinks?: (catalog: Catalog, relocation: Relocation) => Promise<void>;
+}
+
+/** What holds ask of the pool (engine/jobs/undo/holds.ts). Times in ms since the epoch. */
+export interface HoldRules {
+  /** From when on the replaced versions of a name must stay; undefined without a hold. */
+  since(name: string): number | undefined;
+  /** The same after a look for a mass change that has no hold yet. @throws as Pool */
+  check(name: string): Promise<number | undefined>;
+  isAny(): boolean;
+}
+
+/** What the pool knows about the renames of folders (engine/jobs/folders/rename_records.ts). */
+export interface RenameRules {
+  /** The renames that are recent enough to have a past. */
+  lineage(): Promise<Lineage>;
+  /** Like lineage(), but omits corrupt records instead of throwing. Not for permission checks. */
+  intactLineage(): Lineage;
+  /** Those whose trash is still under the old name, the oldest first. */
+  pending(): Promise<readonly FolderMove[]>;
+  /** Lists a folder's current and former names, and the former names of folders moved into it. */
+  originsOf(folder: string): Promise<string[]>;
+  noteTrashMoved(move: FolderMove): Promise<void>;
+}
+
+/** What policies ask of the pool. */
+export interface FormRules {
+  policyFor(name: string): PolicyForm | undefined;
+  /** Call it before the first shard. @throws {SkyringError} as Features.use() */
+  useCodes(signal: AbortSignal | undefined): Promise<void>;
+}
