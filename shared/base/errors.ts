@@ -82,6 +82,11 @@ export function isRefusal(error: unknown): error is SkyringError {
   return error instanceof SkyringError && error.code !== "internal";
 }
 
+/** Whether a write failed for lack of space or quota. @throws never */
+export function isOutOfSpace(error: unknown): boolean {
+  return hasCode(error, "full", "metadata_full");
+}
+
 /** Whether an error is one of ours, with any code. @throws never */
 export function isSkyringError(error: unknown): error is SkyringError {
   return error instanceof SkyringError;

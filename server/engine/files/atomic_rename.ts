@@ -25,7 +25,7 @@ import { newVersionId } from "./new_versions.ts";
 import type { ChangeCaller } from "./pool.ts";
 import { requireCurrent } from "./pool_reads.ts";
 import { assert } from "../../../shared/base/assert.ts";
-import { hasCode, isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { owns } from "../../../shared/access/people/rights.ts";
 import { scopeAbove } from "../../../shared/files/scopes.ts";
@@ -118,10 +118,8 @@ async function commitRename(
     const ending = written?.ok && written.version !== undefined
       ? renames.clear(from, mark, decodeEntry(written.value))
       : renames[wasProposed ? "cancel" : "unmark"](from, mark);
-    await ending.catch((error) => {
-      // The next request for the source, or the sweep, will end the mark.
-      if (!isRefusal(error)) throw error;
-    });
+    // If this fails, the next request for the source, or the sweep, will end the mark.
+    await undefinedIf(isRefusal, ending);
   }
 }
 

@@ -2,7 +2,7 @@
 // again. All counts end when another set of members answers. A list that is asked for often gets
 // its counts renewed behind it; a file with too few copies is soon counted again.
 
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { isSkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { countedFilesMax } from "../../../shared/base/limits.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { FileRecord } from "../../../shared/files/file_record.ts";
@@ -54,9 +54,10 @@ export function createCopyCounts(ports: HoldersPorts & FetchPorts): CopyCounts {
   const renew = (files: readonly FileRecord[]) => {
     if (renewing || files.length === 0) return;
     renewing = true;
-    count(files.slice(0, renewedAtOnce)).catch((error) => {
-      if (!(error instanceof SkyringError)) throw error; // else the next list counts again
-    }).finally(() => renewing = false);
+    // If this fails, the next listing counts again.
+    undefinedIf(isSkyringError, count(files.slice(0, renewedAtOnce))).finally(() =>
+      renewing = false
+    );
   };
 
   return async (files) => {

@@ -11,6 +11,8 @@ import {
 } from "../../../shared/names/own_names.ts";
 import type { ChangeOptions, RecordEdit, RecordRead, RecordWrite } from "../names/records.ts";
 import type { PoolPorts } from "./pool_ports.ts";
+import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
+import type { Catalog } from "../names/catalog.ts";
 
 /** Reads the record of a name through a quorum. @throws {SkyringError} as Records.read() */
 export async function readRecord(ports: PoolPorts, name: string): Promise<RecordRead> {
@@ -40,4 +42,12 @@ export async function changeRecord(
 /** Refuses new content under a name before any of it is stored. @throws {SkyringError} forbidden */
 export function assertFreeToUse({ isOwn }: Pick<PoolPorts, "isOwn">, name: string): void {
   if (!isOwn && isOwnName(name)) throw ownNameRefused(name);
+}
+
+/** The entry of a name in the local catalog, even if it is deleted or internal. */
+export function entryOf(
+  ports: { readonly catalog: Pick<Catalog, "getAny"> },
+  name: string,
+): FileEntry {
+  return decodeEntry(ports.catalog.getAny(fileKey(name))?.value);
 }

@@ -84,12 +84,8 @@ export async function keepBucket(
   const mark = catalog.getAny(fileKey(`${bucket}/`))?.value;
   // A client that deletes a whole bucket may delete its marker first, so do not recreate it.
   if (mark !== undefined && (!mark.deleted || mark.stamp[0] > writtenAt)) return;
-  try {
-    await keepFolder(bucket, pool, { implied: true });
-  } catch (error) {
-    // A pool without room for the mark must still be able to delete.
-    if (!isRefusal(error)) throw error;
-  }
+  // A pool without space for the marker must still be able to delete.
+  await undefinedIf(isRefusal, keepFolder(bucket, pool, { implied: true }));
 }
 
 /**
@@ -102,7 +98,7 @@ async function removeMoved(
   from: string,
   options: RemoveOptions,
 ): Promise<boolean> {
-  const to = options.renamed?.to ?? (await entryOf(ports, from)).current?.copyOf?.name;
+  const to = options.renamed?.to ?? (await readEntry(ports, from)).current?.copyOf?.name;
   if (to === undefined || to === from || isOwnName(to)) return false;
   const removal = attemptRename(ports, { ...options, from, to }, async (rename) => {
     const entry = decodeEntry(rename.source);
@@ -124,21 +120,16 @@ export async function predecessorsOf(
   const [entry, time] = [decodeEntry(value), changeTime(ports)];
   const movedTo = recentNewName(entry, { name, now: time.now });
   if (movedTo === undefined) return [];
-  const target = await entryOf(ports, movedTo);
+  const target = await readEntry(ports, movedTo);
   // If the folder has been renamed in between, the new file must not inherit its traces.
   const expiring = await versionsFor(ports, { name: movedTo, entry: target, mayRead: () => false });
   return versionsThatLeft(entry, { ...target, expiring }, time);
 }
 
 /** The entry of a name by a quorum. It counts as empty if no quorum answers. */
-async function entryOf(ports: FilePorts, name: string): Promise<FileEntry> {
-  try {
-    const { last, stale } = await readRecord(ports, name);
-    return stale ? noEntry : decodeEntry(last);
-  } catch (error) {
-    if (isRefusal(error)) return noEntry;
-    throw error;
-  }
+async function readEntry(ports: FilePorts, name: string): Promise<FileEntry> {
+  const read = await undefinedIf(isRefusal, readRecord(ports, name));
+  return read === undefined || read.stale ? noEntry : decodeEntry(read.last);
 }
 
 function changeTime({ now: clock, keepVersionsMs }: FilePorts): ChangeTime {

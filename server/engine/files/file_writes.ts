@@ -39,7 +39,7 @@ import { pushBytes } from "../blocks/push.ts";
 import { changeOf, isMarkOfRequest } from "../names/request_mark.ts";
 import { formFor } from "./file_forms.ts";
 import { conditionFailed, formOfFile, holdsFor, infoOf, ownersUsable } from "./file_info.ts";
-import { assertFreeToUse } from "./file_records.ts";
+import { assertFreeToUse, entryOf } from "./file_records.ts";
 import { keepBucket, predecessorsOf } from "./file_removal.ts";
 import { clashGuard } from "./name_clashes.ts";
 import {
@@ -163,7 +163,7 @@ export function createFileWrites(ports: FilePorts, pool: Pick<Pool, "open" | "pe
     },
 
     adopt(cid, options) {
-      const entry = knownEntry(ports, options.name);
+      const entry = entryOf(ports, options.name);
       const isRestore = entry.expiring.some((one) => one.cid === cid);
       // This call is an upload of already stored content if `mtime` is set. An upload must not take
       // the file ID of a deleted file that happens to have the same content. So look up the earlier
@@ -236,7 +236,7 @@ function push(
  */
 function storedEmptyBlock(ports: FilePorts, { contentLength, emptyRecord }: PushOptions) {
   if (contentLength !== 0 || emptyRecord === undefined) return undefined;
-  const { current: file } = knownEntry(ports, emptyRecord);
+  const { current: file } = entryOf(ports, emptyRecord);
   if (file?.size !== 0) return undefined;
   return { ...file, ...ownersUsable(ports, file), root: file.cid, need: file.need ?? 1 };
 }
@@ -289,7 +289,7 @@ function restorePast(
   const { cid, fileId } = file;
   const source = { cid, fields: file, like: file, brought, origin: { other: from } };
   if (from === undefined) {
-    const { current, gone } = knownEntry(ports, options.name);
+    const { current, gone } = entryOf(ports, options.name);
     const kind = fileId === (current ?? gone)?.fileId ? "restored" : "new";
     return link(ports, { ...source, provenance: { kind } }, options);
   }
@@ -303,10 +303,6 @@ function restorePast(
     const counted = { ...source, isCounted: true };
     return link(ports, provenance ? { ...counted, provenance, rename } : counted, options);
   });
-}
-
-function knownEntry({ catalog }: FilePorts, name: string): FileEntry {
-  return decodeEntry(catalog.getAny(fileKey(name))?.value);
 }
 
 /** The source of a rename, with the earlier versions of its old name. */
@@ -352,7 +348,7 @@ async function renamed(
  */
 function hasTwin(ports: FilePorts, { current: file, timeline }: FileEntry): boolean {
   const other = file?.copyOf?.name ?? timeline?.find(isArrival)?.other;
-  const twin = other === undefined ? undefined : knownEntry(ports, other).current;
+  const twin = other === undefined ? undefined : entryOf(ports, other).current;
   return twin?.cid === file?.cid && (file?.copyOf ?? twin?.copyOf) !== undefined;
 }
 
@@ -428,7 +424,7 @@ async function assertMayWrite(ports: FilePorts, options: CheckedWrite): Promise<
   await ports.assertReadable();
   ports.assertWritable();
   const holdsLocally = options.skipsEarlyRead &&
-    holdsFor(condition, { name, entry: decodeEntry(ports.catalog.getAny(fileKey(name))?.value) });
+    holdsFor(condition, { name, entry: entryOf(ports, name) });
   if (condition === undefined || options.checksLate || holdsLocally) {
     await ports.records.assertDecidable(fileKey(name));
   } else {

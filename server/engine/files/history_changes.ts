@@ -193,9 +193,7 @@ export class Histories {
     const running = this.#folding.get(name) ??
       this.#fold(name, { body, keepsTime }).finally(() => this.#folding.delete(name));
     this.#folding.set(name, running);
-    await running.catch((error) => {
-      if (!isRefusal(error)) throw error;
-    });
+    await undefinedIf(isRefusal, running);
   }
 
   async #fold(

@@ -1,7 +1,7 @@
 // Gives up the oldest earlier versions and deleted files of one top folder: when they exceed the
 // folder's quota, and when the pool needs room (version_limit.ts).
 
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { isSkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { retainedFrom } from "../../../shared/files/linked_versions.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
@@ -38,18 +38,12 @@ export async function trimToQuota(ports: FilePorts, name: string): Promise<void>
     const edit = (entry: FileEntry) => expireVersions(entry, until, keeps);
     await ports.histories.change(one, { edit, keepsTime: true });
   };
-  await ports.buckets.quotas.whenOverrun(name, async ({ folder, quota: allowed }) => {
-    await trimFolder(ports, {
-      folder,
-      allowed,
-      giveUp,
-      now: ports.now(),
-      bytesOf: ({ size }) => size,
-    });
-  }).catch((error) => {
-    // The write itself has succeeded.
-    if (!(error instanceof SkyringError)) throw error;
+  const trimming = ports.buckets.quotas.whenOverrun(name, async ({ folder, quota: allowed }) => {
+    const bytesOf = ({ size }: ExpiringVersion) => size;
+    await trimFolder(ports, { folder, allowed, giveUp, now: ports.now(), bytesOf });
   });
+  // The write itself has succeeded.
+  await undefinedIf(isSkyringError, trimming);
 }
 
 /** Gives up a folder's oldest versions, but no held one. @returns their bytes @throws as Pool */

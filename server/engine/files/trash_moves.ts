@@ -3,7 +3,7 @@
 //
 // Invariant: the new record has a version before the old one loses it, so steps can be repeated.
 
-import { isRefusal, SkyringError } from "../../../shared/base/errors.ts";
+import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { moveHeader } from "../../../shared/files/file_labels.ts";
 import { type ExpiringVersion, fileKey } from "../../../shared/files/file_record.ts";
@@ -16,7 +16,7 @@ import {
 import { checkOldName } from "../../../shared/base/name.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { scanCatalog } from "../names/catalog_scan.ts";
-import { readRecord } from "./file_records.ts";
+import { entryOf, readRecord } from "./file_records.ts";
 import { unmovedTrash, upgradeEntry } from "../../../shared/formats/v0_7/timed_traces.ts";
 import type { TrashMove } from "./pool.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
@@ -45,14 +45,12 @@ export class TrashMoves {
 
   /** The same before a read, which must also work while the pool cannot write. */
   async tryToFollow(prefix: string): Promise<void> {
-    await this.follow(prefix).catch((error) => {
-      if (!isRefusal(error)) throw error;
-    });
+    await undefinedIf(isRefusal, this.follow(prefix));
   }
 
   /** While both markers have the id of a move, its job still needs the old records. */
   async #due(): Promise<readonly FolderMove[]> {
-    const idOf = (folder: string) => this.#entryOf(folder).current?.headers?.[moveHeader];
+    const idOf = (folder: string) => entryOf(this.#ports, folder).current?.headers?.[moveHeader];
     return (await this.#ports.renames.pending())
       .filter(({ from, to }) => idOf(from) === undefined || idOf(from) !== idOf(to));
   }
@@ -120,7 +118,7 @@ export class TrashMoves {
       });
       // A link must move with its deleted file, so that it works again after a restore.
       const { fileId } = source.gone ?? {};
-      if (fileId !== undefined && fileId === this.#entryOf(to).gone?.fileId) {
+      if (fileId !== undefined && fileId === entryOf(this.#ports, to).gone?.fileId) {
         await this.#ports.relocateLinks?.(this.#ports.catalog, { fileId, name: to, from: name });
       }
     }
@@ -131,9 +129,5 @@ export class TrashMoves {
     const edit = (entry: FileEntry) =>
       withoutMovedVersions(entry, { name, move, departing, moved, leavesTrace });
     await histories.change(name, { edit, keepsTime: true });
-  }
-
-  #entryOf(name: string): FileEntry {
-    return decodeEntry(this.#ports.catalog.getAny(fileKey(name))?.value);
   }
 }

@@ -1,9 +1,9 @@
 // Connects share links with file records. It finds a linked file, even after a rename. It
 // also tells file writes which versions to keep for links (shared/files/linked_versions.ts).
 
-import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
+import type { FileEntry } from "../../../../shared/files/file_entry.ts";
 import { lastFileIdOf, type Relocation } from "../../../../shared/files/file_ids.ts";
-import { type ExpiringVersion, fileKey } from "../../../../shared/files/file_record.ts";
+import type { ExpiringVersion } from "../../../../shared/files/file_record.ts";
 import { type LinkedUntil, versionKey } from "../../../../shared/files/linked_versions.ts";
 import { Histories } from "../../files/history_changes.ts";
 import { recordsByContent } from "../../files/indexed_reads.ts";
@@ -20,6 +20,7 @@ import { isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import { followMoves } from "./kept_contents.ts";
 import type { PoolPorts } from "../../files/pool_ports.ts";
+import { entryOf } from "../../files/file_records.ts";
 
 type Names = Pick<Catalog, "getAny" | "whenCached">;
 
@@ -52,11 +53,10 @@ function linkedUntilIn(own: () => OwnRecords): LinkedUntil {
 /** Creates the functions that find and retain linked files. They throw the same errors as Pool. */
 export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
   const { catalog } = ports;
-  const entryOf = (name: string) => decodeEntry(catalog.getAny(fileKey(name))?.value);
   const namesWith = (key: string) =>
     Array.fromAsync(recordsByContent(catalog.index, { prefixes: [""], key }), ({ name }) => name);
   const isIndexed = () => catalog.index.tryRead("", () => Promise.resolve(true));
-  const idOf = (name: string) => lastFileIdOf(name, entryOf(name));
+  const idOf = (name: string) => lastFileIdOf(name, entryOf(ports, name));
   return {
     idOf,
     refresh: () => ports.freshCatalog(),
@@ -79,7 +79,7 @@ export function createLinkedFiles(ports: PoolPorts): LinkedFiles {
       });
       for (const cid of new Set(cids)) {
         for (const name of await namesWith(cid)) {
-          const version = entryOf(name).expiring.find((one) => one.cid === cid);
+          const version = entryOf(ports, name).expiring.find((one) => one.cid === cid);
           const needed = ports.linkedUntil?.({ name, fileId: idOf(name) ?? "", cid }) ?? 0;
           if (
             version === undefined || !isAffected(version) && needed <= (version.linkedUntil ?? 0)

@@ -4,7 +4,7 @@
 // Invariant: the base is the current version of the upload's own name, opened with the caller's
 // permissions. The CID in a request is only a condition, so knowing a hash gives access to nothing.
 
-import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
+import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { ByteSource } from "../../../../shared/blocks/checked_content.ts";
 import type { OpenFile, Pool, PushOptions } from "../pool.ts";
 
@@ -85,12 +85,7 @@ export async function withKeptRanges<Part extends ShortPart>(
 
 /** A missing file and a forbidden one look the same, since a key may write where it cannot read. */
 async function openBase(pool: Pool, name: string): Promise<OpenFile | undefined> {
-  try {
-    return await pool.open(name);
-  } catch (error) {
-    if (!isRefusal(error)) throw error;
-    return undefined;
-  }
+  return await undefinedIf(isRefusal, pool.open(name));
 }
 
 function badRanges(why: string): SkyringError {

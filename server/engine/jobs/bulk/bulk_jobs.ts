@@ -6,7 +6,7 @@
 import { jobEnded, type JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
 import {
   type ErrorCode,
-  hasCode,
+  isOutOfSpace,
   isRefusal,
   messageOf,
   SkyringError,
@@ -166,9 +166,7 @@ export class BulkJobs {
       const { code, message: detail } = cancelledError(record.note);
       const ended = { at: now(), error: { code, detail } };
       // A full pool may refuse the longer record. The job's node then removes it.
-      const isEnded = await records.end(id, ended).catch((error) => {
-        if (!hasCode(error, "full", "metadata_full")) throw error;
-      });
+      const isEnded = await undefinedIf(isOutOfSpace, records.end(id, ended));
       if (!isEnded) return undefined;
       const local = this.#running.get(id);
       if (local !== undefined) local.run.isDetached = true;
@@ -265,7 +263,7 @@ export class BulkJobs {
       await this.#forget(run.id);
       // A full pool must still restore and delete.
       run.isRecorded = false;
-      if (hasCode(error, "full", "metadata_full")) return { run, record };
+      if (isOutOfSpace(error)) return { run, record };
       this.#recording.delete(run.id);
       throw error;
     }
@@ -429,9 +427,7 @@ export class BulkJobs {
       return { id, params: record.params ?? {}, mark, isEnded: false };
     }
     const params = await records.paramsOf(id, record) ?? {};
-    await records.remove(id, record).catch((error) => {
-      if (!isRefusal(error)) throw error;
-    });
+    await undefinedIf(isRefusal, records.remove(id, record));
     const error = ended.error &&
       new SkyringError(ended.error.code as ErrorCode, ended.error.detail);
     return { id, params, mark, isEnded: true, error };

@@ -5,7 +5,7 @@
 // job still belongs to this node. So a node that returns does not continue a job that was
 // finished or cancelled.
 
-import { hasCode, isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
+import { isOutOfSpace, isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import {
   type Caller,
   type Maker,
@@ -139,7 +139,7 @@ export class BulkRun {
       if (saved === undefined) throw new JobLeft();
     } catch (error) {
       // Deleting must still work when the pool has become full.
-      if (!hasCode(error, "full", "metadata_full")) throw error;
+      if (!isOutOfSpace(error)) throw error;
     }
   }
 

@@ -10,10 +10,10 @@ import { nameTaken, removeOldName, targetOptions } from "./file_transfer.ts";
 import {
   changeEach,
   currentOf,
-  entryOf,
   guarded,
   isCounted,
   isFolder,
+  newNameOf,
   type Pair,
   type Work,
 } from "./work.ts";
@@ -22,6 +22,7 @@ import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { hasFile } from "../../../../shared/files/timeline.ts";
 import { conflictName } from "../../../../shared/sync/conflict_name.ts";
 import type { FileEntry } from "../../../../shared/files/file_entry.ts";
+import { entryOf } from "../../files/file_records.ts";
 
 /** A file with its new name. */
 export interface Transferred {
@@ -149,9 +150,4 @@ export function hasMoved(
   return timelineOf(entry).some((state) =>
     !hasFile(state) && state.other === to && state.from >= since
   );
-}
-
-/** The name that a file gets when its folder moves. */
-export function newNameOf(name: string, { from, to }: Pair): string {
-  return (to + name.slice(from.length)).normalize("NFC");
 }

@@ -5,7 +5,7 @@ import { hasCode } from "../../../../shared/base/errors.ts";
 import { topFolderOf } from "../../../../shared/files/quota.ts";
 import type { FileInfo, Pool } from "../../files/pool.ts";
 import { filePages } from "../../files/pool_reads.ts";
-import type { Pair } from "./work.ts";
+import { newNameOf, type Pair } from "./work.ts";
 
 /**
  * What happens when a new name is in use. "keep" and "replace" merge two folders, and decide for
@@ -39,7 +39,7 @@ export async function checkTransfer(
       for await (const page of filesAt(pool, name)) page.forEach(addReplaced);
     }
     for await (const page of filesAt(pool, from)) {
-      const newName = ({ name }: Sized) => (to + name.slice(from.length)).normalize("NFC");
+      const newName = ({ name }: Sized) => newNameOf(name, { from, to });
       const { items } = await pool.find(onTaken === "remove" ? [] : page.map(newName));
       const taken = new Map(items.map((file) => [file.name, file]));
       for (const file of page) {

@@ -6,7 +6,6 @@ import type { Catalog } from "../../names/catalog.ts";
 import { isRefusal, type SkyringError } from "../../../../shared/base/errors.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
-import { fileKey } from "../../../../shared/files/file_record.ts";
 import { isChangedAfter } from "../../../../shared/files/later_changes.ts";
 import { addFailure, type Failure, type Tally } from "../../../../shared/files/tally.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
@@ -16,6 +15,7 @@ import type { FileInfo, KnownFile, Pool, WriteCondition } from "../../files/pool
 import { openIfThere, requireCurrent, requireWhole } from "../../files/pool_reads.ts";
 import { scanCatalog } from "../../names/catalog_scan.ts";
 import type { RenameRules } from "../../files/pool_ports.ts";
+import { entryOf } from "../../files/file_records.ts";
 
 /** An old and a new name. Both are files, or both are folders, which end with a slash. */
 export interface Pair {
@@ -113,9 +113,15 @@ export async function currentOf(pool: Pool, name: string): Promise<FileInfo | un
   return info?.name === name ? info : undefined;
 }
 
-/** The entry of a name as this node knows it, also if it is deleted. */
-export function entryOf({ catalog }: NamePorts, name: string): FileEntry {
-  return decodeEntry(catalog.getAny(fileKey(name))?.value);
+/** The local entry of a file, or those of all names in a folder, including deleted ones. */
+export async function* entriesAt(
+  ports: NamePorts,
+  path: string,
+): AsyncGenerator<[string, FileEntry]> {
+  if (!isFolder(path)) return yield [path, entryOf(ports, path)];
+  for await (const page of scanCatalog(ports, { kind: "file", prefix: path })) {
+    for (const { key, value } of page) yield [key.name, decodeEntry(value)];
+  }
 }
 
 /** Whether somebody has written or deleted a name since the operation started. */
@@ -135,15 +141,9 @@ export async function countFilesAt(
   counts: (name: string) => boolean,
 ): Promise<number> {
   let total = 0;
-  const note = (name: string, { current }: FileEntry): void => {
-    if (current && isCounted({ name, mode: current.mode }) && counts(name)) total++;
-  };
-  for (const prefix of names) {
-    if (!isFolder(prefix)) note(prefix, entryOf(ports, prefix));
-    else {
-      for await (const page of scanCatalog(ports, { kind: "file", prefix })) {
-        for (const { key, value } of page) note(key.name, decodeEntry(value));
-      }
+  for (const path of names) {
+    for await (const [name, { current }] of entriesAt(ports, path)) {
+      if (current && isCounted({ name, mode: current.mode }) && counts(name)) total++;
     }
   }
   return total;
@@ -170,4 +170,9 @@ export function isCounted(
 /** Whether a name stands for a folder with everything below it. */
 export function isFolder(name: string): boolean {
   return name.endsWith("/");
+}
+
+/** The name that a file gets when its folder moves. */
+export function newNameOf(name: string, { from, to }: Pair): string {
+  return (to + name.slice(from.length)).normalize("NFC");
 }

@@ -11,6 +11,7 @@ import {
 } from "../../access/links/link_records.ts";
 import type { OwnRecord, RecordIndex } from "../../files/own/record_index.ts";
 import { callerOfMaker, type Directory } from "../../access/people/directory.ts";
+import { folderOf, lastSegment } from "../../../../shared/base/name.ts";
 
 /** The accounts and the current time, used to skip expired links and those of removed users. */
 interface LinkContext {
@@ -45,7 +46,7 @@ export class FolderLinks {
       // Show a linked file's new name only while the file is still in this folder, under either
       // name of an unfinished rename. A name in another folder may be private.
       const name = value.location?.startsWith(folder) || value.location?.startsWith(renamedTo)
-        ? value.location.slice(value.location.lastIndexOf("/") + 1)
+        ? lastSegment(value.location)
         : value.name;
       yield* this.#working([{ ...record, value: { ...value, name } }]);
     }
@@ -89,12 +90,7 @@ export class FolderLinks {
   *#located(records: Iterable<OwnRecord<LinkRecord>>): Generator<Attachment> {
     for (const { value, ...record } of records) {
       const { location = "" } = value;
-      const end = location.lastIndexOf("/") + 1;
-      const place = {
-        folder: location.slice(0, end),
-        name: location.slice(end),
-        names: [location],
-      };
+      const place = { folder: folderOf(location), name: lastSegment(location), names: [location] };
       yield* this.#working([{ ...record, value: location ? { ...value, ...place } : value }]);
     }
   }

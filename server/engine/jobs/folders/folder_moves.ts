@@ -38,7 +38,6 @@ import {
   hasMoved,
   type Move,
   movePage,
-  newNameOf,
   type Transferred,
   withTargets,
 } from "../bulk/move_pages.ts";
@@ -46,12 +45,13 @@ import { type Pass, step } from "../bulk/runner.ts";
 import {
   changeEach,
   currentOf,
-  entryOf,
+  entriesAt,
   failureOf,
   hasFolder,
   isFolder,
   isLater,
   listPage,
+  newNameOf,
   type Pair,
 } from "../bulk/work.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
@@ -74,8 +74,9 @@ import {
 } from "./transfers.ts";
 import { filePages } from "../../files/pool_reads.ts";
 import { scanCatalog } from "../../names/catalog_scan.ts";
-import { decodeEntry, markIn } from "../../../../shared/files/file_entry.ts";
+import { markIn } from "../../../../shared/files/file_entry.ts";
 import { allInOrder } from "../../../platform/work/all_in_order.ts";
+import { entryOf } from "../../files/file_records.ts";
 
 /** What to move. */
 export interface MoveRequest extends TransferRequest {
@@ -233,13 +234,10 @@ async function moveFiles(
 /** Counts the moved files again, because a checkpoint omits those moved just before a crash. */
 async function recount({ names, tally }: FolderWork, plan: MovePlan): Promise<void> {
   const since = plan.startedAt;
-  let count =
-    plan.files.filter(({ from, to }) => hasMoved(entryOf(names, from), { to, since })).length;
-  for (const folder of plan.folders) {
-    for await (const page of scanCatalog(names, { kind: "file", prefix: folder.from })) {
-      count += page.filter(({ key: { name }, value }) =>
-        !isFolder(name) && hasMoved(decodeEntry(value), { to: newNameOf(name, folder), since })
-      ).length;
+  let count = 0;
+  for (const pair of [...plan.files, ...plan.folders]) {
+    for await (const [name, entry] of entriesAt(names, pair.from)) {
+      if (!isFolder(name) && hasMoved(entry, { to: newNameOf(name, pair), since })) count++;
     }
   }
   tally.files = Math.max(tally.files, count);
@@ -337,9 +335,8 @@ async function activeMove({ work, plan, folder, rename }: Moving): Promise<Move 
   await dropImplied(pool, to);
   tally.skipsFolder = true;
   if (isFinished) return undefined;
-  const text = `Cannot finish the move: ${
-    ids[0] === id ? to : from
-  } was deleted or moved in the meantime`;
+  const missing = ids[0] === id ? to : from;
+  const text = `Cannot finish the move: ${missing} was deleted or moved in the meantime`;
   const isTaken = ids.some((other) => other !== null && other !== id);
   const error = isTaken ? movedByAnother(from) : new SkyringError("conflict", text);
   addFailure(tally, failureOf(from, error));

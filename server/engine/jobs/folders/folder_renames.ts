@@ -23,7 +23,7 @@ import {
   targetContents,
 } from "../../../../shared/jobs/folders/rename_plan.ts";
 import { knownSettings } from "../../files/buckets/settings.ts";
-import type { Pair } from "../bulk/work.ts";
+import { entriesAt, type Pair } from "../bulk/work.ts";
 import { newAuditEntry, type PreparedEntry, storeAuditEntry } from "../../access/people/audit.ts";
 import { assertMay, authorOf } from "../../access/people/guarded_pool.ts";
 import {
@@ -38,8 +38,6 @@ import type { FolderWork } from "./operation_kind.ts";
 import { lastRename, noteRename, type RenameRecord } from "./rename_records.ts";
 import { contentsAround } from "./upward_moves.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
-import { scanCatalog } from "../../names/catalog_scan.ts";
-import { decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { departingVersions } from "../../../../shared/files/past/moved_trash.ts";
 import { upgradeEntry } from "../../../../shared/formats/v0_7/timed_traces.ts";
 
@@ -235,11 +233,9 @@ export class FolderRename {
     const others = (await names.renames.pending()).filter((move) => move.from !== from);
     if (others.some(({ to }) => to.startsWith(from) || from.startsWith(to))) return true;
     const lineage = await names.renames.lineage();
-    for await (const page of scanCatalog(names, { kind: "file", prefix: from })) {
-      for (const { key: { name }, value } of page) {
-        const entry = upgradeEntry(decodeEntry(value), { name, lineage, isForWrite: true });
-        if (departingVersions(entry, from).length > 0) return true;
-      }
+    for await (const [name, stored] of entriesAt(names, from)) {
+      const entry = upgradeEntry(stored, { name, lineage, isForWrite: true });
+      if (departingVersions(entry, from).length > 0) return true;
     }
     return false;
   }

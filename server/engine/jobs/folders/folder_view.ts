@@ -1,7 +1,7 @@
 // What a caller may know about a folder: its size, its attachments, and where it was moved.
 
 import type { FolderView } from "../../../../shared/api/folder_answers.ts";
-import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { isSkyringError, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import {
   attachedWithin,
   type Attachment,
@@ -119,15 +119,11 @@ async function readLinkedNames(
   const stop = new AbortController();
   const reading = forEachConcurrent(links, listsAtOnce, async (link) => {
     if (stop.signal.aborted) return;
-    try {
-      const files = await readLinkList(
-        await own.files.open(linkLists.folder + link.id),
-        stop.signal,
-      );
-      linked.set(link, files.map(({ name }) => link.folder + name));
-    } catch (error) {
-      if (!(error instanceof SkyringError)) throw error;
-    }
+    const list = own.files.open(linkLists.folder + link.id).then((file) =>
+      readLinkList(file, stop.signal)
+    );
+    const files = await undefinedIf(isSkyringError, list);
+    if (files !== undefined) linked.set(link, files.map(({ name }) => link.folder + name));
   });
   await within(reading, listsMsMax).finally(() => stop.abort());
   return linked;

@@ -8,10 +8,11 @@ import { newTally } from "../../../../shared/files/tally.ts";
 import { renamed } from "../../../../shared/jobs/folders/attachment.ts";
 import { type Purged, purgeFiles } from "../bulk/purges.ts";
 import { listPass, type Pass, step } from "../bulk/runner.ts";
-import { changeEach, entryOf, isFolder, type Pair } from "../bulk/work.ts";
+import { changeEach, isFolder, type Pair } from "../bulk/work.ts";
 import { readRange } from "../../names/catalog_scan.ts";
 import { authorOf } from "../../access/people/guarded_pool.ts";
 import type { FolderWork } from "./operation_kind.ts";
+import { entryOf } from "../../files/file_records.ts";
 
 /**
  * Returns the job passes that purge the copies left behind when a move is undone. `pairs` are the

@@ -22,7 +22,6 @@ import {
   changeEach,
   countFilesAt,
   currentOf,
-  entryOf,
   isCounted,
   isFolder,
   listPage,
@@ -47,6 +46,7 @@ import { assertNoLaterWork, describeLeftovers, type Destination } from "./revers
 import type { UndoOffer } from "./undo_offer.ts";
 import { mergedVersions } from "../../../../shared/files/past/moved_trash.ts";
 import type { FileEntry } from "../../../../shared/files/file_entry.ts";
+import { entryOf } from "../../files/file_records.ts";
 
 /** The move to undo. */
 export interface MoveReversal extends Required<Omit<UndoOffer, "deleted" | "isExact">> {

@@ -10,9 +10,10 @@ import { parentOf } from "../../../../shared/jobs/folders/attachment.ts";
 import type { TrackedFolder } from "../../../../shared/jobs/folders/tracked_folder.ts";
 import { changesMax, type RecentRename } from "../../../../shared/names/recent_changes.ts";
 import { allowedBelow, type Caller, may } from "../../../../shared/access/people/rights.ts";
-import { entryOf, isFolder, type NamePorts } from "../bulk/work.ts";
+import { isFolder, type NamePorts } from "../bulk/work.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { allRenames, newestRenames } from "./rename_records.ts";
+import { entryOf } from "../../files/file_records.ts";
 
 interface Ports extends NamePorts {
   readonly own: OwnRecords;

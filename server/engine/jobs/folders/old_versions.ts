@@ -5,9 +5,8 @@ import type { HybridClock } from "../../../../shared/cluster/consensus/clock.ts"
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { isLocked } from "../../../../shared/files/object_lock.ts";
-import { renamed } from "../../../../shared/jobs/folders/attachment.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
-import type { Pair } from "../bulk/work.ts";
+import { newNameOf, type Pair } from "../bulk/work.ts";
 import type { Pool, VersionInfo } from "../../files/pool.ts";
 import { versionPages } from "../../files/version_lists.ts";
 
@@ -30,7 +29,7 @@ export async function dropMovedVersions(
     if (latest === undefined || latest.file !== undefined) return;
     const { name } = latest;
     const contents = versions.flatMap(({ file }) => file ?? []);
-    const to = renamed(name, pair).normalize("NFC");
+    const to = newNameOf(name, pair);
     const moved = await pool.peek(to);
     const hasMoved = name.endsWith("/") ||
       contents.length <= 1 && contents.every(({ cid }) => cid === moved?.cid);

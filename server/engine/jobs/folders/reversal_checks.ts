@@ -3,17 +3,17 @@
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
-import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
+import type { FileEntry } from "../../../../shared/files/file_entry.ts";
 import { isArrival } from "../../../../shared/files/move_leftovers.ts";
 import { shortCid } from "../../../../shared/files/renames.ts";
 import { hasFile, type NameState } from "../../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
-import { entryOf, isFolder, type NamePorts, type Pair } from "../bulk/work.ts";
-import { scanCatalog } from "../../names/catalog_scan.ts";
+import { entriesAt, isFolder, type NamePorts, type Pair } from "../bulk/work.ts";
 import { authorOf } from "../../access/people/guarded_pool.ts";
 import { folderAbove } from "./move_leftovers.ts";
 import type { CheckPorts } from "./operation_kind.ts";
+import { entryOf } from "../../files/file_records.ts";
 
 /** A moved file or folder. */
 export interface Destination extends Pair {
@@ -113,19 +113,7 @@ async function* affectedFiles(
     const states = timelineOf(entry).filter((state) => state.from >= since);
     const at = states.findIndex((state) => isArrival(state) && state.other === origin);
     if (at === -1 && !isWhole) continue;
-    yield {
-      name,
-      origin,
-      entry,
-      arrival: states[at],
-      later: at === -1 ? states : states.slice(0, at),
-    };
-  }
-}
-
-async function* entriesAt(names: NamePorts, prefix: string): AsyncGenerator<[string, FileEntry]> {
-  if (!isFolder(prefix)) return yield [prefix, entryOf(names, prefix)];
-  for await (const page of scanCatalog(names, { kind: "file", prefix })) {
-    for (const { key, value } of page) yield [key.name, decodeEntry(value)];
+    const later = at === -1 ? states : states.slice(0, at);
+    yield { name, origin, entry, arrival: states[at], later };
   }
 }

@@ -10,7 +10,7 @@ import {
 } from "../bulk/trash_pages.ts";
 import type { Pass } from "../bulk/runner.ts";
 import { purgeFiles } from "../bulk/purges.ts";
-import { entryOf, isAfter, isLater, listPage } from "../bulk/work.ts";
+import { isAfter, isLater, listPage } from "../bulk/work.ts";
 import type { FolderPorts } from "./attachments.ts";
 import {
   type FolderWork,
@@ -21,6 +21,7 @@ import {
 } from "./operation_kind.ts";
 import { assertNoObstacles, WithheldFiles } from "./restore_access.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
+import { entryOf } from "../../files/file_records.ts";
 
 /** Which part of the trash to restore, or to delete permanently. */
 export interface TrashRequest extends TrashSelection {

@@ -1,7 +1,7 @@
 // Finds the mass changes in one top folder. Each author is judged separately: against the files
 // that they can change, and by what their changes look like.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { allowedBelow, type Caller } from "../../../../shared/access/people/rights.ts";
 import { isMadeBy } from "../../../../shared/jobs/undo/authors.ts";
 import {
@@ -177,9 +177,7 @@ async function reachOf(
   search: Search,
   author: Author,
 ): Promise<Amount | undefined> {
-  const caller = await ports.callerOf(author).catch((error) => {
-    if (!(error instanceof SkyringError)) throw error;
-  });
+  const caller = await undefinedIf(isSkyringError, ports.callerOf(author));
   if (!caller) return undefined;
   const prefixes = [
     ...new Set((["replace", "delete"] as const)

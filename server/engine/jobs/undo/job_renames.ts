@@ -9,11 +9,12 @@ import { hasFile, type NameState } from "../../../../shared/files/timeline.ts";
 import { renamed } from "../../../../shared/jobs/folders/attachment.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";
 import { isMoveUnfinished } from "../bulk/move_marks.ts";
-import { entryOf, isFolder, type Pair } from "../bulk/work.ts";
+import { isFolder, type Pair } from "../bulk/work.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
 import { shownNames } from "../folders/operation_kind.ts";
 import type { Operations } from "../folders/operations.ts";
 import type { PastPorts } from "./past_folder.ts";
+import { entryOf } from "../../files/file_records.ts";
 
 /** The renames of one restore. Times in ms since the epoch. */
 interface JobRenames {

@@ -4,7 +4,7 @@
 
 import * as v from "valibot";
 import type { RestoreList } from "../../../../shared/api/undo_answers.ts";
-import { hasCode } from "../../../../shared/base/errors.ts";
+import { isOutOfSpace } from "../../../../shared/base/errors.ts";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
 import { dayMs } from "../../../../shared/files/buckets/lifecycle.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
@@ -66,7 +66,7 @@ export function restoreRecorder(
       missing.delete(author);
     } catch (error) {
       // A full pool must still restore.
-      if (!hasCode(error, "full", "metadata_full")) throw error;
+      if (!isOutOfSpace(error)) throw error;
       missing.add(author);
     }
   };

@@ -6,7 +6,7 @@
 
 import { backoffMs } from "../../../../shared/base/backoff.ts";
 import { jobEnded, type JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
-import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
+import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { isThinner } from "../../../../shared/upkeep/policies/form.ts";
 import { counted, whole } from "../../../../shared/base/words.ts";
@@ -248,9 +248,7 @@ class ConversionRun {
     for await (const page of pagesBelow(this.#ports, walk)) {
       const found: Named[] = [];
       for (const { key: { name }, value } of page.filter(isBelow)) {
-        const pending = await converter.pending(name, { value }).catch((error) => {
-          if (!isRefusal(error)) throw error;
-        });
+        const pending = await undefinedIf(isRefusal, converter.pending(name, { value }));
         if (pending?.length !== 0) found.push({ name, pending: pending ?? [] });
       }
       yield found;
