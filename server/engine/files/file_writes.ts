@@ -73,23 +73,11 @@ interface Stored {
    */
   readonly predecessors?: readonly ExpiringVersion[];
   readonly copies: { readonly least: number; readonly zones: number };
-  /** The earlier versions that it brings from its old name. */
-  readonly brought?: readonly ExpiringVersion[] | undefined;
-  /** Whether the file is new (the default), renamed or restored. This determines its ID. */
-  readonly provenance?: Provenance | undefined;
-  /** The rename that the write commits. */
-  readonly rename?: AtomicRename | undefined;
-  /** Whether content that the name had before gets its ETag and headers back. */
-  readonly restoresLabels?: boolean;
-  /** The name that it is renamed or copied from. */
-  readonly origin?: Pick<Cause, "other" | "isCopy"> | undefined;
+  readonly source?: Source;
 }
 
 /** Content that the pool has already, and what comes along to its new name. */
-interface Source
-  extends
-    Pick<Stored, "brought" | "provenance" | "rename" | "restoresLabels" | "origin">,
-    Pick<FileRecord, "copyOf"> {
+interface Source extends Pick<FileRecord, "copyOf"> {
   readonly cid: Cid;
   /** The options of the write replace these fields. */
   readonly fields?: Pick<
@@ -103,6 +91,16 @@ interface Source
   /** The entry of its old name. */
   readonly entry?: FileEntry;
   readonly isCounted?: boolean;
+  /** The earlier versions that it brings from its old name. */
+  readonly brought?: readonly ExpiringVersion[] | undefined;
+  /** Whether the file is new (the default), renamed or restored. This determines its ID. */
+  readonly provenance?: Provenance | undefined;
+  /** The rename that the write commits. */
+  readonly rename?: AtomicRename | undefined;
+  /** Whether content that the name had before gets its ETag and headers back. */
+  readonly restoresLabels?: boolean;
+  /** The name that it is renamed or copied from. */
+  readonly origin?: Pick<Cause, "other" | "isCopy"> | undefined;
 }
 
 interface CheckedWrite extends PushOptions {
@@ -353,8 +351,7 @@ function hasTwin(ports: FilePorts, { current: file, timeline }: FileEntry): bool
 }
 
 function link(ports: FilePorts, source: Source, options: NameOptions): Promise<PushResult> {
-  const { cid, fields, like, entry, brought, provenance, rename, isCounted, origin, author } =
-    source;
+  const { cid, fields, like, entry, isCounted, author } = source;
   const knownSize = entry?.current?.cid === cid ? entry.current.size : undefined;
   // Jobs choose their names from a list, and an early refusal would spare them no upload.
   const checksLate = options.condition?.kind === "judged";
@@ -382,8 +379,7 @@ function link(ports: FilePorts, source: Source, options: NameOptions): Promise<P
       ...options.labels?.(),
       ...knownAttributes(options),
     };
-    const restoresLabels = source.restoresLabels === true;
-    return { file, copies, brought, predecessors, provenance, rename, origin, restoresLabels };
+    return { file, copies, predecessors, source };
   });
 }
 
@@ -442,19 +438,12 @@ async function assertMayWrite(ports: FilePorts, options: CheckedWrite): Promise<
 
 async function decideName(
   ports: FilePorts,
-  {
-    file: content,
-    copies,
-    brought = [],
-    predecessors: prefetched,
-    provenance = { kind: "new" },
-    rename,
-    restoresLabels,
-    origin,
-  }: Stored,
+  { file: content, copies, predecessors: prefetched, source }: Stored,
   options: NameOptions & { readonly sleptMs: number },
 ): Promise<PushResult> {
   const { name, condition, imported, inherits, by, signal } = options;
+  const { brought = [], rename, restoresLabels, origin } = source ?? {};
+  const provenance: Provenance = source?.provenance ?? { kind: "new" };
   const recheck = await options.finalCheck?.(name);
   const predecessors = prefetched ?? await predecessorsOf(ports, name);
   const settings = isImplied(content) ? {} : await ports.buckets.settingsFor(name, signal);
@@ -486,12 +475,8 @@ async function decideName(
   const written =
     await (rename?.commit({ ...change, prepare }) ?? ports.histories.change(name, change));
   if (!written.ok) throw conditionFailed(name, written.value);
-  const { fileId } = decodeEntry(written.value).current ?? {};
-  const info = infoOf(name, {
-    file: { ...file, fileId },
-    value: written.value,
-    stale: false,
-    copies,
-  });
-  return { created: written.before === undefined, info };
+  const { value, before } = written;
+  const { fileId } = decodeEntry(value).current ?? {};
+  const info = infoOf(name, { file: { ...file, fileId }, value, stale: false, copies });
+  return { created: before === undefined, info };
 }

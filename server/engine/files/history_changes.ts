@@ -130,20 +130,10 @@ export class Histories {
       const { takesVersions, ...why } = cause?.() ?? {};
       const time = { now, heldSince: this.#ports.holds.since(name) };
       const kept = takesVersions || overridesHold ? after : keepHeld(before, after, time);
-      const identified = withFileId(before, kept, {
-        name,
-        provenance,
-        cause: why,
-        lineage,
-        newId,
-        now,
-      });
-      const dated = withTimeline(before, identified, {
-        ...time,
-        name,
-        cause: why,
-        keepsTime: options.keepsTime === true,
-      });
+      const context = { ...time, name, cause: why };
+      const identified = withFileId(before, kept, { ...context, provenance, lineage, newId });
+      const keepsTime = options.keepsTime === true;
+      const dated = withTimeline(before, identified, { ...context, keepsTime });
       const result = withLinkedVersions(dated, { name, lookUp: this.#ports.linkedUntil });
       assertHistory(before, result, provenance);
       return result;

@@ -14,7 +14,6 @@ import { hasVersions, type Value } from "../../../shared/cluster/consensus/value
 import { holdersOf, weakest } from "../blocks/holders.ts";
 import { batchesOf, blocksOf } from "../blocks/dag_blocks.ts";
 import { blockRows } from "./block_rows.ts";
-import { createFileHeaders } from "./file_headers.ts";
 import { fileOf, infoOf, ownersUsable } from "./file_info.ts";
 import { changeForm, prepare } from "./file_forms.ts";
 import { createFileRemoval } from "./file_removal.ts";
@@ -28,7 +27,7 @@ import { storeBlocks } from "../blocks/store_blocks.ts";
 import { createFileWrites } from "./file_writes.ts";
 import { type FilePorts, Histories } from "./history_changes.ts";
 import { TrashMoves } from "./trash_moves.ts";
-import { createVersionChanges } from "./version_changes.ts";
+import { createFileHeaders, createVersionChanges } from "./version_changes.ts";
 import { createVersionLists } from "./version_lists.ts";
 import type { HoldRules, PoolPorts } from "./pool_ports.ts";
 

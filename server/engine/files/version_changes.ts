@@ -1,17 +1,23 @@
 // Reads, changes and removes one version of a name by its id.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { noVersion, removeVersion, setLock } from "../../../shared/files/entry_changes.ts";
-import { historyOf } from "../../../shared/files/file_entry.ts";
+import {
+  changeVersion,
+  noVersion,
+  removeVersion,
+  requireVersion,
+  setLock,
+} from "../../../shared/files/entry_changes.ts";
+import { decodeEntry, historyOf } from "../../../shared/files/file_entry.ts";
 import { findVersion, idOf } from "../../../shared/files/file_history.ts";
 import { contentAuthorOf } from "../../../shared/files/file_record.ts";
 import type { Version } from "../../../shared/files/kept_list.ts";
 import { mayRemoveVersion } from "../../../shared/files/purge_rights.ts";
 import { changeOf } from "../names/request_mark.ts";
 import { conditionFailed, knownOf } from "./file_info.ts";
-import type { FilePorts } from "./history_changes.ts";
+import type { FilePorts, Histories } from "./history_changes.ts";
 import { assertLockAllowed } from "./new_versions.ts";
-import type { KeptVersions, VersionInfo } from "./pool.ts";
+import type { KeptVersions, Pool, VersionInfo } from "./pool.ts";
 import type { EntryEdit } from "./entry_edits.ts";
 
 /** The changes of single versions. */
@@ -61,6 +67,29 @@ export function createVersionChanges(
         ...changeOf(caller, `lock ${JSON.stringify(lock)}`),
       });
       await histories.fold(name, { isLazy: true });
+    },
+  };
+}
+
+/** Changes the headers that S3 and WebDAV clients store in a file's record. */
+export function createFileHeaders(histories: Histories): Pick<Pool, "setHeaders"> {
+  return {
+    async setHeaders(name, editHeaders, { mtime, versionId, ...caller } = {}) {
+      const edit: EntryEdit = (entry, open) =>
+        changeVersion(entry, { name, versionId, open }, (file) => {
+          const headers = editHeaders(file.headers ?? {});
+          return headers && { ...file, headers, mtime: mtime ?? file.mtime };
+        });
+      const cause = () => ({ by: caller.by, keyId: caller.keyId });
+      const change = { edit, cause, ...changeOf(caller, "headers") };
+      const written = await histories.change(name, change);
+      if (!written.ok) throw conditionFailed(name, written.value);
+      const { value } = written;
+      await histories.fold(name, { isLazy: true });
+      const { version } = await histories.withPages((open) =>
+        requireVersion(decodeEntry(value), { name, versionId, open })
+      );
+      return knownOf(name, { file: version, value });
     },
   };
 }

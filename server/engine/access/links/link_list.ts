@@ -78,7 +78,7 @@ export async function listLinks(
   const items: ListedLink[] = [];
   let last = after?.slice(linkRecords.folder.length) ?? "";
   const isListed = ({ id, value }: OwnRecord<LinkRecord>): boolean =>
-    id !== last && expiryOf(id, value) > ports.now() && mayRevoke(value, { caller });
+    id !== last && expiryOf(id, value) > ports.now() && mayRevoke(value, caller);
   while (items.length < limit) {
     const wanted = limit - items.length;
     const found = sortedById(
@@ -107,7 +107,7 @@ export async function linksToFiles(
       !value.versions && !value.fileId
     );
     return [...unkeyed, ...fileId ? index.below(linkKeys.version + versionKey(fileId)) : []];
-  }).filter(({ id, value }) => expiryOf(id, value) > ports.now() && mayRevoke(value, { caller }));
+  }).filter(({ id, value }) => expiryOf(id, value) > ports.now() && mayRevoke(value, caller));
   const links = await Promise.all(sortedById(records).map((one) => listedLink(ports, one)));
   const active = await working(ports, links);
   return await Promise.all(
@@ -160,13 +160,13 @@ export async function changeExpiry(
 /** One link that has not ended. @throws {SkyringError} not_found */
 export async function findLink(
   ports: LinkPorts,
-  { id, ...owner }: LinkOwner & { readonly id: string },
+  { id, caller }: LinkOwner & { readonly id: string },
 ): Promise<ListedLink> {
   const record = linkIdIn(id) === id ? await ports.own.get(linkRecords, id) : undefined;
-  if (record === undefined || record.value.endedAt !== undefined || !isOf(record.value, owner)) {
+  if (record === undefined || record.value.endedAt !== undefined || !isOf(record.value, caller)) {
     throw unknownLink();
   }
-  const link = await withCurrentName(ports, { ...owner, link: await listedLink(ports, record) });
+  const link = await withCurrentName(ports, { caller, link: await listedLink(ports, record) });
   if (link.url === "") throw unknownLink();
   return link;
 }
@@ -177,13 +177,13 @@ export async function findLink(
  */
 export async function endLink(
   ports: LinkPorts,
-  { link, signal, ...owner }: LinkOwner & { readonly link: string; readonly signal: AbortSignal },
+  { link, signal, caller }: LinkOwner & { readonly link: string; readonly signal: AbortSignal },
 ): Promise<void> {
   const id = linkIdIn(link);
   if (id === undefined) throw unknownLink();
   const record = await requireRecord(ports, id);
-  if (!mayRevoke(record, owner)) {
-    const isShown = record.endedAt === undefined && may(owner.caller, "read", folderOfLink(record));
+  if (!mayRevoke(record, caller)) {
+    const isShown = record.endedAt === undefined && may(caller, "read", folderOfLink(record));
     const text = "Cannot revoke that link: only its creator, the folder's owner or an admin can";
     throw isShown ? new SkyringError("forbidden", text) : unknownLink();
   }
@@ -234,23 +234,18 @@ function markRevoked(
   return own.change(linkRecords, { id, edit: (last = record) => ({ ...last, endedAt }) });
 }
 
-function isOf(
-  link: Pick<LinkRecord, "maker" | "kind" | "folder" | "names">,
-  { caller }: LinkOwner,
-): boolean {
+function isOf(link: LinkRecord, caller: Caller): boolean {
   const isOwn = link.maker !== undefined && link.maker.id === caller.id;
   return mayRevokeLink(caller, { folder: folderOfLink(link), isOwn });
 }
 
 /** The owner of any of its files may revoke a link. Records of 0.5.0 name only the first few. */
-function mayRevoke(link: LinkRecord, { caller }: LinkOwner): boolean {
-  return isOf(link, { caller }) ||
+function mayRevoke(link: LinkRecord, caller: Caller): boolean {
+  return isOf(link, caller) ||
     placesOf(link).some((folder) => mayRevokeLink(caller, { folder, isOwn: false }));
 }
 
-function placesOf(
-  { folder, names, topFolders = [], location }: Omit<LinkRecord, "password">,
-): string[] {
+function placesOf({ folder, names, topFolders = [], location }: LinkRecord): string[] {
   return [
     ...names.filter((name) => name.startsWith(folder)),
     ...topFolders,
@@ -260,7 +255,7 @@ function placesOf(
 
 /** The owner of only some of a link's files gets neither its address nor the other names. */
 function shownTo(caller: Caller, link: ListedLink): ListedLink {
-  if (isOf(link, { caller })) return link;
+  if (isOf(link, caller)) return link;
   const own = placesOf(link).filter((place) => controls(caller, place));
   const names = own.filter((place) => !own.some((one) => one !== place && one.startsWith(place)));
   return { ...link, url: "", names };
@@ -315,9 +310,8 @@ async function fixedContentsOf(
 ): Promise<Cid[]> {
   if (record.kind !== "files" || record.fileId !== undefined || record.files === 0) return [];
   if (record.files === 1) return [asCid(record.subject)];
-  return (await readLinkList(await own.files.open(linkLists.folder + id), signal)).map(({ cid }) =>
-    cid
-  );
+  const files = await readLinkList(await own.files.open(linkLists.folder + id), signal);
+  return files.map(({ cid }) => cid);
 }
 
 function unknownLink(): SkyringError {

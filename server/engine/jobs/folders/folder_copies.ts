@@ -1,14 +1,25 @@
 // Copies files and folders. Permissions, links and earlier versions are not copied.
+//
+// A target that already has the source's content counts as copied, so a page can be repeated. A
+// target that somebody wrote or deleted after the start is never changed.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { addFailure } from "../../../../shared/files/tally.ts";
 import { isOwnName, ownFolder, ownNameRefused } from "../../../../shared/names/own_names.ts";
 import type { Caller } from "../../../../shared/access/people/rights.ts";
-import { copyPage } from "../bulk/copy_pages.ts";
-import { withTargets } from "../bulk/move_pages.ts";
+import { type Transferred, withTargets } from "../bulk/move_pages.ts";
 import { type Pass, step } from "../bulk/runner.ts";
-import { hasFolder, listPage, type Pair } from "../bulk/work.ts";
+import {
+  changeEach,
+  hasFolder,
+  isCounted,
+  isFolder,
+  isLater,
+  listPage,
+  type Pair,
+  type Work,
+} from "../bulk/work.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
 import { keepOpenPasses } from "./folder_removal.ts";
@@ -23,6 +34,10 @@ import {
   type TransferRequest,
 } from "./transfers.ts";
 import { assertNotSplit } from "./split_folders.ts";
+import type { FileEntry } from "../../../../shared/files/file_entry.ts";
+import { isImplied } from "../../../../shared/files/file_labels.ts";
+import type { KnownFile } from "../../files/pool.ts";
+import { nameTaken, targetOptions } from "../bulk/file_transfer.ts";
 
 /** What to copy. */
 export interface CopyRequest extends TransferRequest {
@@ -89,4 +104,45 @@ function reportMissing({ tally }: FolderWork, { total, files, folders }: Transfe
   if (missing <= 0) return;
   const detail = `${counted(missing, "file", "was")} moved or deleted during the copy`;
   addFailure(tally, { name: [...folders, ...files][0]?.from ?? "", code: "not_found", detail });
+}
+
+/** Gives files second names. With `replaces`, files that have them become earlier versions. */
+async function copyPage(
+  work: Work,
+  { items, replaces }: { readonly items: readonly Transferred[]; readonly replaces: boolean },
+): Promise<void> {
+  await changeEach(work, items.filter(({ file }) => !isImplied(file)), async (item) => {
+    await copyFile(work, { ...item, replaces });
+    if (isCounted(item.file)) work.tally.files++;
+  });
+}
+
+async function copyFile(
+  work: Work,
+  { file, to, replaces }: Transferred & { readonly replaces: boolean },
+): Promise<void> {
+  const { pool, signal, unlocks } = work;
+  let refusal: SkyringError | undefined;
+  let isCopied = false;
+  const allows = (current: KnownFile | undefined, entry?: FileEntry): boolean => {
+    const isFree = current === undefined || isImplied(current);
+    isCopied = !isFree && current.cid === file.cid;
+    if (isLater(work, entry) && !isImplied(current)) refusal = changedDuringCopy(to);
+    else refusal = isFree || replaces && !isFolder(to) ? undefined : nameTaken(to);
+    return refusal === undefined;
+  };
+  const condition = { kind: "judged", allows } as const;
+  try {
+    await pool.copy(file, targetOptions({ to, condition, signal, unlocks }));
+  } catch (error) {
+    // A repeated page may exceed the quota with a file that it has already copied.
+    if (hasCode(error, "full") && (await pool.peek(to))?.cid === file.cid) return;
+    if (!hasCode(error, "precondition_failed") || refusal === undefined) throw error;
+    if (!isCopied && !isFolder(to)) throw refusal;
+  }
+}
+
+function changedDuringCopy(name: string): SkyringError {
+  const text = `${name} was written or deleted during the copy`;
+  return new SkyringError("conflict", text, { data: { name } });
 }

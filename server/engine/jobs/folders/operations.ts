@@ -23,7 +23,7 @@ import { deleteKind, type DeleteRequest } from "./folder_removal.ts";
 import { jobAccess, withRefresh } from "./job_access.ts";
 import { type MoveReversal, reversalKind } from "./move_reversal.ts";
 import type { FolderWork, OperationKind, Plan, Remarks } from "./operation_kind.ts";
-import { purgeKind, restoreKind, type TrashRequest } from "./trash_changes.ts";
+import { trashKind, type TrashRequest } from "./trash_changes.ts";
 import { offerUndo, type UndoOffer } from "./undo_offer.ts";
 
 /** An operation as an API requests it. */
@@ -73,8 +73,8 @@ const kinds = {
   move: moveKind,
   copy: copyKind,
   delete: deleteKind,
-  restore: restoreKind,
-  purge: purgeKind,
+  restore: trashKind("restored"),
+  purge: trashKind("purged"),
   revert: reversalKind,
 } as Record<Operation["kind"], AnyKind>;
 

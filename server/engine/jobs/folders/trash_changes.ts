@@ -48,14 +48,8 @@ interface TrashPlan extends Plan, TrashRequest {
   readonly lastStamp?: number;
 }
 
-type TrashKind = OperationKind<TrashRequest, TrashPlan>;
-
-/** Gives deleted files their names again, unless other files have them now. */
-export const restoreKind: TrashKind = trashKind("restored");
-/** Deletes the files in the trash permanently. */
-export const purgeKind: TrashKind = trashKind("purged");
-
-function trashKind(verb: string): TrashKind {
+/** Restores deleted files whose names are free, or purges deleted files, as a request says. */
+export function trashKind(verb: string): OperationKind<TrashRequest, TrashPlan> {
   return {
     verb,
     async plan({ ports, ports: { pool }, names }, request) {
