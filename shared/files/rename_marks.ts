@@ -4,30 +4,6 @@
 import * as v from "valibot";
 import type { Ballot } from "../cluster/consensus/value.ts";
 
-/** Marks the source of a rename. It has everything that any node needs to clear the source. */
-export interface RenameMark {
-  readonly id: string;
-  readonly to: string;
-  /** When the source was marked, in ms since the epoch. */
-  readonly at: number;
-  /** Whether the old name keeps a copy of the file with a new file ID, instead of being deleted. */
-  readonly keepsCopy?: boolean | undefined;
-  /** Whether the file must also stay in the trash of its old name. */
-  readonly leavesTrace?: boolean | undefined;
-  /** Whether a member moves a file that they do not own. */
-  readonly isColleague?: boolean | undefined;
-  readonly isVersioned?: boolean | undefined;
-  /** The version ID of the delete marker, in a bucket with versioning. */
-  readonly versionId?: string | undefined;
-  /** The scope of the traces, if the file moves with its folder. */
-  readonly scope?: number | undefined;
-  /** The request mark by which the source recognizes a repeated deletion. */
-  readonly request?: string | undefined;
-  readonly by?: string | undefined;
-  readonly keyId?: string | undefined;
-  readonly operation?: string | undefined;
-}
-
 /** Proves, in the target's record, that a rename has committed. */
 export interface RenameReceipt {
   readonly id: string;
@@ -43,18 +19,28 @@ const [text, flag] = [v.optional(v.string()), v.optional(v.boolean())];
 const markShape = v.object({
   id: v.string(),
   to: v.string(),
+  /** When the source was marked, in ms since the epoch. */
   at: v.number(),
+  /** Whether the old name keeps a copy of the file with a new file ID, instead of being deleted. */
   keepsCopy: flag,
+  /** Whether the file must also stay in the trash of its old name. */
   leavesTrace: flag,
+  /** Whether a member moves a file that they do not own. */
   isColleague: flag,
   isVersioned: flag,
+  /** The version ID of the delete marker, in a bucket with versioning. */
   versionId: text,
+  /** The scope of the traces, if the file moves with its folder. */
   scope: v.optional(v.number()),
+  /** The request mark by which the source recognizes a repeated deletion. */
   request: text,
   by: text,
   keyId: text,
   operation: text,
 });
+
+/** Marks the source of a rename. It has everything that any node needs to clear the source. */
+export type RenameMark = Readonly<v.InferOutput<typeof markShape>>;
 
 /** Encodes a mark, without its unset fields. */
 export function wireOfMark(mark: RenameMark): unknown {

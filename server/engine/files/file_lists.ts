@@ -49,11 +49,8 @@ export function createFileLists(
       await ports.assertReadable();
       const { prefix, after, fresh = false } = query;
       const scope = { kind: "file", prefix, after, fresh } as const;
-      return await freshPage(
-        ports,
-        scope,
-        () => ports.catalog.whenCached(() => entriesOf(ports, query)),
-      );
+      const read = () => ports.catalog.whenCached(() => entriesOf(ports, query));
+      return await freshPage(ports, scope, read);
     },
   };
 }

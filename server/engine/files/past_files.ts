@@ -9,11 +9,10 @@ import type { FilePorts } from "./history_changes.ts";
 import { expireVersions, notFound } from "../../../shared/files/entry_changes.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
 import type { ExpiringVersion } from "../../../shared/files/file_record.ts";
-import type { MayRead } from "../../../shared/files/lineage.ts";
 import { labelsOfContent } from "../../../shared/files/file_labels.ts";
 import { visibleVersions } from "../../../shared/files/scopes.ts";
 import { hiddenFrom } from "../../../shared/names/own_names.ts";
-import type { DeletedFile, PastVersions, Pool, TrashPage } from "./pool.ts";
+import type { DeletedFile, PastVersions, Pool, TrashPage, Viewer } from "./pool.ts";
 import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
 import type { Cutoffs } from "../names/index/index_writer.ts";
 import type { FoundRecord } from "../names/index/trash_queries.ts";
@@ -76,11 +75,7 @@ export function createPastFiles(
 /** The earlier versions of a name that a caller sees. Without `mayRead`, they see all. */
 export async function versionsFor(
   { renames }: Pick<PoolPorts, "renames">,
-  { name, entry, mayRead }: {
-    readonly name: string;
-    readonly entry: FileEntry;
-    readonly mayRead: MayRead | undefined;
-  },
+  { name, entry, mayRead }: Viewer & { readonly name: string; readonly entry: FileEntry },
 ): Promise<readonly ExpiringVersion[]> {
   if (mayRead === undefined || entry.expiring.length === 0) return entry.expiring;
   const lineage = await renames.lineage();
@@ -136,11 +131,7 @@ export function cutoffsOf(
 /** A tombstone as the trash shows it; undefined if its file was moved or purged, or has expired. */
 export async function deletedFileOf(
   ports: PoolPorts,
-  { name, entry, mayRead }: {
-    readonly name: string;
-    readonly entry: FileEntry;
-    readonly mayRead?: MayRead | undefined;
-  },
+  { name, entry, mayRead }: Viewer & { readonly name: string; readonly entry: FileEntry },
 ): Promise<DeletedFile | undefined> {
   const kept = (await versionsFor(ports, { name, entry, mayRead }))
     .filter((one) => keptUntil(ports, one, true) > ports.now());

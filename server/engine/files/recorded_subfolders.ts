@@ -6,12 +6,9 @@ import { firstMatch, type Lineage } from "../../../shared/files/lineage.ts";
 import type { Subfolders } from "../../../shared/files/past/former_names.ts";
 import type { Catalog } from "../names/catalog.ts";
 
-/** The part of the catalog that readSubfolders() needs. */
-export type SubfolderCatalog = Pick<Catalog, "getAny" | "page" | "whenCached">;
-
 /** Finds the subfolders that FormerNames needs for these renames, or for any subset of them. */
 export async function readSubfolders(
-  catalog: SubfolderCatalog,
+  catalog: Pick<Catalog, "getAny" | "page" | "whenCached">,
   { moves }: Lineage,
 ): Promise<Subfolders> {
   const subfolders = new Map(moves.map(({ from }) => [from, new Array<string>()]));

@@ -18,7 +18,6 @@ import type { KeptVersions } from "../../files/pool.ts";
 import { readSubfolders } from "../../files/recorded_subfolders.ts";
 import { versionPages } from "../../files/version_lists.ts";
 import type { Catalog } from "../../names/catalog.ts";
-import type { FreshCatalog } from "../../names/fresh_page.ts";
 import { pagedVersionsKey } from "../../names/index/record_facts.ts";
 import { recordsByContent } from "../../files/indexed_reads.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
@@ -47,13 +46,8 @@ export type FindContents = <Sought extends SoughtContent>(
   sought: readonly Sought[],
 ) => Promise<readonly Sought[]>;
 
-interface ContentPorts extends Pick<PoolPorts, "renames"> {
-  readonly catalog: Pick<Catalog, "getAny" | "page" | "whenCached" | "index" | "rebuilding">;
-  readonly freshCatalog: FreshCatalog;
-  readonly assertReadable: () => Promise<void>;
+interface ContentPorts extends PoolPorts {
   readonly kept: Pick<KeptVersions, "list">;
-  readonly keepVersionsMs: number;
-  readonly now: () => number;
 }
 
 /** How long a request waits for the file index, if recorded moves do not lead to the content. */

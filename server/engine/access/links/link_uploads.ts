@@ -108,7 +108,7 @@ export class LinkUploads {
       return await parts.begin(wish);
     } catch (error) {
       if (isNew) await this.#change(link, (record) => without(record, id));
-      throw forVisitor(error);
+      throwForVisitor(error);
     }
   }
 
@@ -192,7 +192,7 @@ export class LinkUploads {
       await write({ name, condition: { kind: "absent" }, isVisitor: true });
     } catch (error) {
       if (size.isCounted && !hasCode(error, "outcome_unknown")) await this.#uncount(link, size);
-      throw forVisitor(error);
+      throwForVisitor(error);
     } finally {
       this.#claimed.delete(name);
     }
@@ -350,19 +350,15 @@ function lackOfRoom(
   return refusal("busy", `this link has ${unfinishedMax} unfinished uploads; try again later`);
 }
 
-function throwForVisitor(error: unknown): never {
-  throw forVisitor(error);
-}
-
 /** The errors of the pool name its folders, nodes and sizes. */
-function forVisitor(error: unknown): unknown {
-  if (!(error instanceof SkyringError)) return error;
-  if (["fault", "upload", "left"].some((field) => field in error.data)) return error;
+function throwForVisitor(error: unknown): never {
+  if (!(error instanceof SkyringError)) throw error;
+  if (["fault", "upload", "left"].some((field) => field in error.data)) throw error;
   const ownFaults = ["too_large", "bad_request", "short_body", "digest_mismatch"];
-  if (ownFaults.includes(error.code)) return error;
+  if (ownFaults.includes(error.code)) throw error;
   const isFull = ["full", "metadata_full"].includes(error.code);
   const code = ["exists", "precondition_failed"].includes(error.code) ? "busy" : error.code;
   const why = isFull ? "the folder has no space left" : "the pool cannot store it now; try again";
   const data = error.data["sendWhole"] === true ? { sendWhole: true } : {};
-  return new SkyringError(code, `Cannot upload the file: ${why}`, { cause: error, data });
+  throw new SkyringError(code, `Cannot upload the file: ${why}`, { cause: error, data });
 }

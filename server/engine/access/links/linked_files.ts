@@ -4,7 +4,7 @@
 import type { FileEntry } from "../../../../shared/files/file_entry.ts";
 import { lastFileIdOf, type Relocation } from "../../../../shared/files/file_ids.ts";
 import type { ExpiringVersion } from "../../../../shared/files/file_record.ts";
-import { type LinkedUntil, versionKey } from "../../../../shared/files/linked_versions.ts";
+import { versionKey } from "../../../../shared/files/linked_versions.ts";
 import { Histories } from "../../files/history_changes.ts";
 import { recordsByContent } from "../../files/indexed_reads.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
@@ -35,18 +35,14 @@ export function linkHooksOf(
   own: () => OwnRecords,
 ): Required<Pick<PoolPorts, "linkedUntil" | "relocateLinks">> {
   return {
-    linkedUntil: linkedUntilIn(own),
+    linkedUntil({ name, fileId, cid }) {
+      const index = own().localIndex(linkRecords);
+      // Also search by file name, because links created before 0.7.0 have no file ID.
+      const byName = index.at(linkKeys.pick + name).filter(({ value }) => value.subject === cid);
+      return [...index.at(linkKeys.version + versionKey(fileId, cid)), ...byName]
+        .reduce((latest, { id, value }) => Math.max(latest, expiryOf(id, value)), 0);
+    },
     relocateLinks: (catalog, relocation) => relocateLinks({ own: own(), catalog }, relocation),
-  };
-}
-
-function linkedUntilIn(own: () => OwnRecords): LinkedUntil {
-  return ({ name, fileId, cid }) => {
-    const index = own().localIndex(linkRecords);
-    // Also search by file name, because links created before 0.7.0 have no file ID.
-    const byName = index.at(linkKeys.pick + name).filter(({ value }) => value.subject === cid);
-    return [...index.at(linkKeys.version + versionKey(fileId, cid)), ...byName]
-      .reduce((latest, { id, value }) => Math.max(latest, expiryOf(id, value)), 0);
   };
 }
 

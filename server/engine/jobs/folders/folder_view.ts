@@ -23,6 +23,7 @@ import { attachmentsOf, type FolderPorts } from "./attachments.ts";
 import { otherNamesOf, presentName } from "./rename_records.ts";
 import type { FolderLinks } from "./folder_links.ts";
 import { findSplit } from "./split_folders.ts";
+import { folderOf } from "../../../../shared/base/name.ts";
 
 /** A list of files must appear even if the nodes that store the lists of links are offline. */
 const listsMsMax = 2_000;
@@ -83,7 +84,7 @@ export async function attachmentsOfRows(
     for (const name of [folder, ...folders, ...files]) yield* links.to(name);
     // One link per subfolder is enough: the listing only shows whether a subfolder has any links.
     for (const name of folders) yield* links.into(name).filter(isShown).take(1);
-    const parents = files.map((name) => name.slice(0, name.lastIndexOf("/") + 1));
+    const parents = files.map(folderOf);
     for (const parent of new Set([folder, ...parents])) yield* links.truncated(parent);
   }
   const all = await attachmentsOf(ports, { folder, isSure: false, subtrees: folders, selectLinks });

@@ -20,8 +20,7 @@ import { renameFolder } from "../../../../shared/names/own_names.ts";
 import { type Caller, may } from "../../../../shared/access/people/rights.ts";
 import { isMoveUnfinished } from "../bulk/move_marks.ts";
 import type { Pool } from "../../files/pool.ts";
-import { readSubfolders, type SubfolderCatalog } from "../../files/recorded_subfolders.ts";
-import type { Catalog } from "../../names/catalog.ts";
+import { readSubfolders } from "../../files/recorded_subfolders.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import {
   type OwnRecord,
@@ -29,7 +28,7 @@ import {
   type RecordIndex,
   sortedById,
 } from "../../files/own/record_index.ts";
-import type { RenameRules } from "../../files/pool_ports.ts";
+import type { PoolPorts, RenameRules } from "../../files/pool_ports.ts";
 
 const shape = v.object({
   from: v.string(),
@@ -90,14 +89,9 @@ const [earlierBytesMax, authorsMax, copiedMax] = [20_000, 20, 3_000];
 /** Where a forgotten rename leads. Otherwise the next folder of that name would get its past. */
 const nowhere = `${renameRecords.folder}forgotten/`;
 
-interface KnownRenamesPorts {
-  readonly catalog: SubfolderCatalog & Pick<Catalog, "onChange" | "cleared">;
+interface KnownRenamesPorts extends Pick<PoolPorts, "catalog" | "now" | "keepVersionsMs"> {
   /** A function, since the store of own records is made from a pool that has these ports. */
   readonly own: () => OwnRecords;
-  /** In ms since the epoch. */
-  readonly now: () => number;
-  /** How long replaced and deleted files stay. */
-  readonly keepVersionsMs: number;
 }
 
 interface Known {

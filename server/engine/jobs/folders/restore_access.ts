@@ -15,6 +15,7 @@ import { someObstacles } from "./folder_renames.ts";
 import type { FolderLinks } from "./folder_links.ts";
 import type { SkippedFiles } from "./operation_kind.ts";
 import type { DeletedFile } from "../../files/pool.ts";
+import { folderOf } from "../../../../shared/base/name.ts";
 
 /** The warning about an attachment that would open restored files. */
 export const appliesWords = "the restored files would be exposed";
@@ -48,7 +49,7 @@ export class RestoreAccess {
   async obstacles(name: string, leftAt: number): Promise<string[]> {
     if (name.endsWith("/")) return [];
     const composed = name.normalize("NFC");
-    const parent = composed.slice(0, composed.lastIndexOf("/") + 1);
+    const parent = folderOf(composed);
     if (this.#last?.folder !== parent) {
       const selectLinks = (links: FolderLinks): Iterable<Attachment> => links.to(parent);
       const attached = attachmentsOf(this.#ports, { folder: parent, isSure: false, selectLinks });
