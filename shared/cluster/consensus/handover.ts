@@ -75,6 +75,8 @@ const restDoublingsMax = 6;
 const unansweredMax = 5;
 /** With more urgent slots than this, or fewer slots in all, separate requests gain nothing. */
 const expeditedMax = 64;
+/** The number of all expedited requests. Their answers do not affect the time-outs. */
+const expeditedAsk = 2 ** 32 - 1;
 
 /** `arrived` gets each slot once, when its staged rows are complete. */
 export function createHandover(
@@ -92,8 +94,6 @@ export function createHandover(
   let wakeAt = Infinity;
   const awaited = new Map<NodeId, number>();
   let lookedAt = 0;
-  /** The number of all expedited requests. Their answers do not affect the time-outs. */
-  let expeditedAsk: number | undefined;
   let lastOf: (slot: Slot) => number = () => 0;
   const lost = () => rosterOf(core)?.lost ?? [];
   /** Number of questions in a row that a peer did not answer in time. */
@@ -215,26 +215,10 @@ export function createHandover(
 
   const urgentFirst = () => new Set([...urgent, ...walks.values()]);
 
-  /**
-   * Requests one slot at once, so that a client does not wait for two full pages of other slots.
-   * If the request is lost, the next regular one includes the slot.
-   */
-  function expedite(walk: Walk): void {
-    const level = walk.levels.at(-1);
-    if (level === undefined || level.isExpedited) return;
-    if (urgent.size > expeditedMax || remaining() <= expeditedMax) return;
-    level.isExpedited = true;
-    const { last } = level.configuration;
-    for (const to of missing(walk).filter((id) => isHeard(id) && !lost().includes(id))) {
-      const slots = [{ slot: walk.slot, last, after: level.cursors.get(to) ?? "" }];
-      core.send(to, { kind: "slot-read", ask: expeditedAsk ??= core.ask(), slots });
-    }
-  }
-
   function ask(): void {
     const questions = new Map<Witness, SlotQuestion[]>();
     for (const walk of urgent) if (walks.get(walk.slot) !== walk) urgent.delete(walk);
-    urgent.forEach(expedite);
+    for (const walk of urgent) expedite(core, walk, { urgent: urgent.size, all: remaining() });
     const free = new Set(needed.values().filter((id) => !isBusy(id)));
     for (const id of lost()) free.delete(id);
     for (const { slot, levels } of urgent.size === 0 ? walks.values() : urgentFirst()) {
@@ -305,7 +289,7 @@ export function createHandover(
       const walk = walks.get(slot);
       if (walk === undefined) return;
       urgent.add(walk);
-      expedite(walk);
+      expedite(core, walk, { urgent: urgent.size, all: remaining() });
     },
     rows(from, body) {
       if (body.ask !== expeditedAsk) noteAnswer(from, body.ask);
@@ -341,6 +325,23 @@ export function createHandover(
     remaining,
     awaited: () => awaited,
   };
+}
+
+/**
+ * Requests one slot at once, so that a client does not wait for two full pages of other slots. If
+ * the request is lost, the next regular one includes the slot.
+ */
+function expedite(core: Core, walk: Walk, counts: Record<"urgent" | "all", number>): void {
+  const level = walk.levels.at(-1);
+  if (level === undefined || level.isExpedited) return;
+  if (counts.urgent > expeditedMax || counts.all <= expeditedMax) return;
+  level.isExpedited = true;
+  const { last } = level.configuration;
+  for (const to of missing(walk)) {
+    if (!core.alive.has(to) || rosterOf(core)?.lost.includes(to)) continue;
+    const slots = [{ slot: walk.slot, last, after: level.cursors.get(to) ?? "" }];
+    core.send(to, { kind: "slot-read", ask: expeditedAsk, slots });
+  }
 }
 
 /** The deciders of a walk's oldest configuration whose answers are missing. */
