@@ -260,3 +260,14 @@ Deno.test("a rename finishes if the pool has no space for its trash, which follo
     }
     assert.deepEqual(await names(bob, "trash"), ["team/final/pay"]);
   }));
+
+Deno.test("the trash follows a folder whose name an S3 client stored in NFD", () =>
+  withOffice(async ({ bob, ports: { pool } }) => {
+    const folder = "team/café/".normalize("NFD");
+    for (const name of ["keep", "pay"]) {
+      await pool.push(ReadableStream.from([new Uint8Array(1)]), { name: folder + name });
+    }
+    await pool.remove(`${folder}pay`);
+    await move(bob, folder, "team/final/");
+    assert.deepEqual(await names(bob, "trash"), ["team/final/pay"]);
+  }));

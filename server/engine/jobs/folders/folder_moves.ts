@@ -272,7 +272,10 @@ function folderPasses(moving: Moving): Pass[] {
       async ({ after }) => hasFolderFailed(tally) ? null : await rename?.dropVersions(after),
       mustFinish,
     ),
-    pass(async ({ after }) => await rename?.moveTrash(after) ?? await end(moving), mustFinish),
+    pass(
+      async ({ after }) => await rename?.moveTrash(folder.from, after) ?? await end(moving),
+      mustFinish,
+    ),
     // Moves any trash that is left. If the pool is full, the next read of that trash retries.
     step(() => undefinedIf("metadata_full", work.pool.followRenames(folder.to)), {
       ...mustFinish,

@@ -208,11 +208,15 @@ export class FolderRename {
     await releaseSettings(ports, { folder: this.#pair.from, items: await this.#settings() });
   }
 
-  /** Moves one page of the folder's trash. A full pool must not keep the rename from finishing. */
-  async moveTrash(after: string | undefined): Promise<string | null> {
+  /**
+   * Moves one page of the trash. `from` is the old name in its stored Unicode form. A full pool
+   * must not keep the rename from finishing.
+   */
+  async moveTrash(from: string, after: string | undefined): Promise<string | null> {
     const { pool } = this.#work;
     requireWhole(await pool.find([]));
-    return await undefinedIf("metadata_full", pool.moveTrash(this.#pair, after)) ?? null;
+    return await undefinedIf("metadata_full", pool.moveTrash({ ...this.#pair, from }, after)) ??
+      null;
   }
 
   /**
