@@ -2,7 +2,6 @@
 // and the pass over single files.
 
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
-import { parentOf } from "../../../../shared/jobs/folders/attachment.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
 import { deletePasses, reportLateFiles } from "../bulk/delete_passes.ts";
 import { checkedTarget, nameTaken } from "../bulk/file_transfer.ts";
@@ -21,6 +20,7 @@ import type { Pool } from "../../files/pool.ts";
 import { requireCurrent } from "../../files/pool_reads.ts";
 import { type CheckPorts, type Plan, shownNames } from "./operation_kind.ts";
 import { hasOtherNames, overlapError, selfOverlapOf } from "./upward_moves.ts";
+import { folderAbove } from "./move_leftovers.ts";
 
 /** A move or a copy of files and folders. */
 export interface TransferRequest {
@@ -52,7 +52,7 @@ export async function planTransfer(
   const total = await countFilesAt(names, sources, (name) => may(caller, "list", name));
   const target = pairs.length === 1
     ? pairs[0]?.to
-    : parentOf(pairs[0]?.to ?? "") || "the top level";
+    : folderAbove(pairs[0]?.to ?? "") || "the top level";
   return {
     what: `${kind} ${shownNames(sources)} to ${shownNames([target ?? ""])}`,
     total,

@@ -301,3 +301,12 @@ Deno.test("a job waits for a pool without a quorum, and then finishes", async ()
   assert.equal((await operations.run(tokenHolder, move)).files, 3);
   assert.deepEqual(await all(), below("b/"));
 });
+
+Deno.test("the title of a move of several files names their new folder", async () => {
+  const { ports, pool, records } = await poolWith(["a/x", "a/y"]);
+  const { operations } = fixtureNode(ports, { pool });
+  const pairs = ["x", "y"].map((name) => ({ from: `a/${name}`, to: `b/${name}` }));
+  const { what } = await operations.start(tokenHolder, { ...move, pairs });
+  await until("the move", async () => await records() === 0, { everyMs: 1 });
+  assert.equal(what, "move a/x and 1 more to b/");
+});
