@@ -12,6 +12,10 @@ export function assertHistory(before: FileEntry, after: FileEntry, provenance: P
   assert(!current || current.fileId !== undefined, "every file has an ID");
   if (current && provenance.kind === "renamed") {
     assert(
+      after.receipt?.from === provenance.from,
+      "an ID changes its name only by an atomic rename",
+    );
+    assert(
       !provenance.movesWithFolder || current.fileId === provenance.fileId,
       "a folder rename keeps IDs",
     );

@@ -275,8 +275,7 @@ function withoutConfirmation(model: Model, name: string): Outcome {
     !links.some((link) => link.id === id) || Number(id.slice("LINK".length)) > deletion.step ||
     model.lastExposure > deletion.step;
   if (audienceOf(model, name).filter(isNew).some(isLater)) return "refused";
-  // Clock skew can cause a needless warning (docs/internals/history.md).
-  const isSure = model.nodes === 1 && model.lastExposure < deletion.step &&
+  const isSure = model.lastExposure < deletion.step &&
     !links.some(({ id }) => isNew(id));
   return isSure ? "done" : "either";
 }
