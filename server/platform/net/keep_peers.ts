@@ -14,6 +14,8 @@ const backoff = { firstMs: 250, maxMs: 15_000 };
 const courtesyMs = 1_000;
 /** After this many failed dials, other nodes are asked for the peer's address. */
 const findEvery = 3;
+/** The same after handshake timeouts, which a proxy at a peer's former address also causes. */
+const findBusyEvery = 9;
 /** The peer is not dialled meanwhile, and a question to silent nodes could take minutes. */
 const findMsMax = 5_000;
 /**
@@ -42,7 +44,7 @@ interface Kept {
   failures: number;
   timer: ReturnType<typeof setTimeout> | undefined;
   dialling: boolean;
-  /** The last dial reached the peer and timed out, so another address or a relay cannot help. */
+  /** The last dial connected and then timed out, so the peer is probably overloaded. */
   isBusy?: boolean;
 }
 
@@ -88,7 +90,8 @@ export function createKeepPeers(options: {
     }, isBusy);
     if (peer.isBusy) dialsNow = Math.max(dialsMin, Math.ceil(dialsNow / 2));
     const lost = !options.isConnected(id, peer.addresses) && !stopping.signal.aborted;
-    if (lost && !peer.isBusy && peer.failures % findEvery === findEvery - 1) await lookFor(id);
+    const every = peer.isBusy ? findBusyEvery : findEvery;
+    if (lost && peer.failures % every === every - 1) await lookFor(id);
     peer.dialling = false;
     const reached = options.isConnected(id, peer.addresses);
     peer.failures = reached ? 0 : peer.failures + 1;

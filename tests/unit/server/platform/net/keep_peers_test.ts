@@ -2,7 +2,9 @@ import assert from "node:assert/strict";
 import { createKeepPeers } from "../../../../../server/platform/net/keep_peers.ts";
 import { notAdmitted } from "../../../../../server/platform/net/dial_refusal.ts";
 import { asNodeId, type NodeId } from "../../../../../shared/base/ids.ts";
+import { waitFor } from "../../../../../shared/peer/wait.ts";
 import { until } from "../../../../e2e/until.ts";
+import { simulatedTest } from "../../../../sim/world/simulate.ts";
 
 const ids = Array.from({ length: 12 }, (_, index) => asNodeId(`peer-${index}`));
 
@@ -39,4 +41,24 @@ Deno.test("createKeepPeers() dials fewer at a time when busy peers admit nobody 
   } finally {
     await keeper.stop();
   }
+});
+
+simulatedTest("createKeepPeers() finds a moved peer whose old address still connects", async () => {
+  let [timeouts, isConnected] = [0, false];
+  const keeper = createKeepPeers({
+    self: asNodeId("own"),
+    dial: (id, addresses) => {
+      isConnected = addresses.includes("/memory/new");
+      if (isConnected) return Promise.resolve();
+      timeouts++;
+      return Promise.reject(notAdmitted(id, "timeout"));
+    },
+    find: () => Promise.resolve(["/memory/new"]),
+    isConnected: () => isConnected,
+    admission: { connections: () => [], standing: () => ({ kind: "pending" }) },
+  });
+  keeper.keep(asNodeId("peer"), ["/memory/old"]);
+  await waitFor(300_000);
+  await keeper.stop();
+  assert.deepEqual({ timeouts, isConnected }, { timeouts: 9, isConnected: true });
 });
