@@ -295,7 +295,7 @@ async function makeRepair(
     nameOf: netmap.nameOf,
     roster: netmap.roster,
     stateOf: netmap.stateOf,
-    canLocate: (id) => !isOlderRelease(netmap.profileOf(id)?.version ?? "", { than: "0.8.0" }),
+    canLocate: (id) => !isOlderRelease(netmap.profileOf(id)?.version ?? "0.7", { than: "0.8.0" }),
     lacksNothing: netmap.lacksNothing,
     compareWith: (peer, signal) => sync.compareWith(peer, signal),
     fetchRecord: (key) => records.read(key),

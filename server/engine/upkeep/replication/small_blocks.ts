@@ -42,7 +42,10 @@ export async function fetchSmallBlocks(
   const sources = new Set(small.flatMap(({ holders }) => holders));
   await forEachConcurrent(sources, sources.size, async (source) => {
     const held = small.filter(({ holders }) => holders.includes(source));
-    const batches = claimBatches(await sortByPosition(held, { ...ports, source }), remaining);
+    // A slow source must not delay the repair once the others have taken all its blocks.
+    const shouldContinue = () => ports.shouldContinue() && held.some((job) => remaining.has(job));
+    const sorted = await sortByPosition(held, { ...ports, source, shouldContinue });
+    const batches = claimBatches(sorted, remaining);
     await forEachConcurrent(batches, runningBatchesMax.perSource, async (batch) => {
       const failed = await running.run(() =>
         ports.shouldContinue() ? ports.fetch(source, batch) : batch
@@ -57,12 +60,12 @@ export async function fetchSmallBlocks(
 
 async function sortByPosition(
   jobs: readonly RepairJob[],
-  { locate, source }: SmallBlockPorts & { readonly source: NodeId },
+  { locate, source, shouldContinue }: SmallBlockPorts & { readonly source: NodeId },
 ): Promise<readonly RepairJob[]> {
   const positions: number[] = [];
   for (let from = 0; from < jobs.length; from += haveCidsMax) {
     const cids = jobs.slice(from, from + haveCidsMax).map(({ block }) => block.cid);
-    const page = await locate(source, cids);
+    const page = shouldContinue() ? await locate(source, cids) : undefined;
     if (page === undefined) return jobs;
     positions.push(...page);
   }

@@ -54,3 +54,17 @@ Deno.test("fetchSmallBlocks() fetches nothing once it must stop", async () => {
   const { batches, remaining } = await run(jobsOf(500, ["a"]), { shouldContinue: () => false });
   assert.deepEqual([batches.length, remaining.length], [0, 500]);
 });
+
+Deno.test("fetchSmallBlocks() stops querying a slow source once all blocks are taken", async () => {
+  let queries = 0;
+  const { remaining } = await run(jobsOf(3_000, ["slow", "a"]), {
+    async locate(source, cids) {
+      if (source !== "slow") return undefined;
+      queries++;
+      // The other source needs only microtasks, so it finishes first.
+      await new Promise((resolve) => setTimeout(resolve));
+      return cids.map(() => 0);
+    },
+  });
+  assert.deepEqual([queries, remaining], [1, []]);
+});
