@@ -185,6 +185,8 @@ export function has(roster: Roster, id: NodeId): boolean {
 
 /** A council that outlives any zone is better than one that does not. Else the larger one is. */
 function isBetterCouncil(next: readonly NodeId[], { council, members }: Roster): boolean {
+  // Every tick asks this, and nearly always about the current council.
+  if (next.length === council.length && next.every((id, at) => id === council[at])) return false;
   const isSpread = (ids: readonly NodeId[]) => zoneWithMajority(ids, members) === undefined;
   return isSpread(next) === isSpread(council) ? next.length > council.length : isSpread(next);
 }
