@@ -133,7 +133,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     ...service,
     policies,
     holds: makeHolds(options, { ...named, ports, engines: () => ({ own, accounts }) }),
-    buckets: createBucketRules({ catalog: named.catalog, own: () => own, useFeature, lockMsMax }),
+    buckets: createBucketRules({ ...named, own: () => own, useFeature, lockMsMax }),
     ...linkHooksOf(() => own),
     renames: new KnownRenames({ ...named, own: () => own, now: network.clock.now, keepVersionsMs }),
     nodeName: options.seat.name,

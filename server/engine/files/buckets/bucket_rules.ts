@@ -19,9 +19,11 @@ import type { OwnRecords } from "../own/own_records.ts";
 import { BucketUsage } from "../quotas/bucket_usage.ts";
 import { Quotas } from "../quotas/quotas.ts";
 import { currentSettings, knownSettings } from "./settings.ts";
+import type { FreshCatalog } from "../../names/fresh_page.ts";
 
 export interface BucketRulesPorts {
   readonly catalog: Catalog;
+  readonly freshCatalog: FreshCatalog;
   /** A function, since the store of own records is made from a pool that has these rules. */
   readonly own: () => OwnRecords;
   readonly useFeature: (name: string, signal: AbortSignal) => Promise<void>;
@@ -52,7 +54,7 @@ const cachedBucketsMax = 1_000;
 
 /** The rules of a node's buckets. */
 export function createBucketRules(ports: BucketRulesPorts): BucketRules & Buckets {
-  const { catalog, own, lockMsMax } = ports;
+  const { catalog, freshCatalog, own, lockMsMax } = ports;
   const usage = new BucketUsage(catalog);
   const cache = new RecentMap<string, readonly [Ballot, VersioningSettings]>(cachedBucketsMax);
   const known = async (bucket: string): Promise<VersioningSettings> => {
@@ -70,7 +72,7 @@ export function createBucketRules(ports: BucketRulesPorts): BucketRules & Bucket
     ports.useFeature("versions", signal);
   return {
     lockMsMax,
-    quotas: new Quotas({ catalog, usage, settingsOf: known }),
+    quotas: new Quotas({ catalog, usage, settingsOf: known, freshCatalog }),
     usedBy: async (bucket) => (await usage.of(bucket)).bytes,
     async quotaOf(bucket) {
       const { quota } = await known(bucket);

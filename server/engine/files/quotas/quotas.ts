@@ -13,12 +13,14 @@ import type { QuotaRules, QuotaWrite, Reservation } from "../new_versions.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { BucketUsage } from "./bucket_usage.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
+import type { FreshCatalog } from "../../names/fresh_page.ts";
 
 interface QuotaPorts {
   readonly catalog: Pick<Catalog, "get">;
   readonly usage: BucketUsage;
   /** The settings of a top folder, as this node knows them. */
   readonly settingsOf: (folder: string) => Promise<VersioningSettings>;
+  readonly freshCatalog: FreshCatalog;
 }
 
 /** A top folder that has a quota. */
@@ -80,6 +82,11 @@ export class Quotas implements QuotaRules {
         if (adds <= held) return;
         const room = roomForWrite({ left: left - others, freed, isPart });
         if (bytes <= room) return hold(adds);
+        // Another node may just have freed space, or stored the file that this write replaces.
+        if (waitedMs === 0 && bytes <= limited.quota + usage.bytes) {
+          await this.#ports.freshCatalog();
+          continue;
+        }
         // The catalog may have some of the other writes already, which then count twice.
         const mayFitSoon = bytes <= roomForWrite({ left: left + others, freed, isPart });
         const { partBytes } = usage;

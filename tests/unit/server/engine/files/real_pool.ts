@@ -69,6 +69,7 @@ export function createPoolPorts(
   const own = () =>
     records ??= new OwnRecords(createPool({ ...ports, isOwn: true }), { catalog: ports.catalog });
   const buckets = createBucketRules({
+    freshCatalog: () => Promise.resolve(true),
     catalog,
     own,
     useFeature: () => Promise.resolve(),
