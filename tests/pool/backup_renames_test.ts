@@ -11,6 +11,7 @@ import { simulatedTest } from "../sim/world/simulate.ts";
 import { textsOf } from "../unit/server/sync/synced_folders.ts";
 import { operate } from "./backup_fixture.ts";
 import { LocalPool } from "./local_pool.ts";
+import { waitFor } from "../../shared/peer/wait.ts";
 
 /** Shortens the pages, spreads them over the nodes, and calls `change` once `name` is listed. */
 function afterListing(pool: LocalPool, name: string, change: () => Promise<void>): Disposable {
@@ -77,3 +78,21 @@ for (const [nodes, kept] of [[3, "7d"], [1, "0"]] as const) {
     },
   );
 }
+
+simulatedTest("a restored pool reports the past of renamed files as unknown", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const { send, run } = operate(pool);
+  for (const name of ["t/draft/a", "t/b"]) await send(`PUT /api/files/${name}`, name);
+  await waitFor(60_000);
+  const at = Date.now() - 30_000;
+  await send("POST /api/moves", { from: "t/draft/", to: "t/final/" });
+  await send("POST /api/moves", { from: "t/b", to: "t/c" });
+  const saved = join(pool.node(0).folder, "saved");
+  await run(`backup ${saved}`);
+  await using other = await LocalPool.start({ nodes: 1 });
+  await operate(other).run(`backup --restore ${saved}`);
+  const unknownIn = async (prefix: string) =>
+    (await (await other.node(0).fetch(`/api/files?prefix=${prefix}&at=${at}`)).json()).unknown;
+  assert.deepEqual(await unknownIn("t/final/"), ["t/final/a"]);
+  assert.deepEqual(await unknownIn("t/"), ["t/c", "t/final/a"]);
+});

@@ -7,7 +7,7 @@ import type { FolderMove, Lineage, MayRead } from "../../files/lineage.ts";
 import type { FormerNames } from "../../files/past/former_names.ts";
 import { visibleVersions } from "../../files/scopes.ts";
 import { shortCid } from "../../files/renames.ts";
-import { hasFile, type NameState, noFile, placeAt } from "../../files/timeline.ts";
+import { hasFile, type NameState, noFile, placeAt, unknownFile } from "../../files/timeline.ts";
 import { timelineOf } from "../../files/timeline_changes.ts";
 import { upgradeEntry } from "../../formats/v0_7/timed_traces.ts";
 
@@ -30,7 +30,7 @@ export interface Following {
 /** The entry of a name in such a view. */
 export function followedEntry(name: string, following: Following): FileEntry {
   const { at, lineage, followed, mayRead, recordOf } = following;
-  const own = recordOf(name);
+  const own = withUnknownOrigin(recordOf(name), following);
   const visible = visibleVersions(upgradeEntry(own, { name, lineage }), { name, mayRead });
   if (followed.moves.length === 0 && lineage.reveals(mayRead, name, at)) {
     return visible.length === own.expiring.length ? own : { ...own, expiring: visible };
@@ -70,6 +70,17 @@ export function followedEntry(name: string, following: Following): FileEntry {
     objectVersions: [own, ...others].flatMap(({ objectVersions }) => objectVersions),
     changedAt: own.changedAt || at + 1,
   };
+}
+
+/**
+ * Adds a gap before a file's arrival if its old name has no record, as after the restore of a
+ * backup. Otherwise the file would seem to be new, and a restore could put it into the trash.
+ */
+function withUnknownOrigin(entry: FileEntry, { at, recordOf }: Following): FileEntry {
+  const { timeline = [] } = entry;
+  const { from = 0, other, isCopy } = timeline.at(-1) ?? {};
+  if (from <= at || other === undefined || isCopy || recordOf(other).changedAt > 0) return entry;
+  return { ...entry, timeline: [...timeline, { from: 0, content: unknownFile }] };
 }
 
 /**
