@@ -10,6 +10,7 @@ import { change, textsOf } from "../unit/server/sync/synced_folders.ts";
 import type { FixturePool } from "./fixture_pool.ts";
 import { submit } from "./html_forms.ts";
 import { type Office, statusFor, withCommandLine, withOffice } from "./office.ts";
+import { moment } from "./past_steps.ts";
 
 const [from, to] = ["team/offers/", "team/bids/"];
 const asPage = { headers: { accept: "text/html", "sec-fetch-dest": "document" } };
@@ -289,3 +290,17 @@ Deno.test("a member lists a cancelled rename, and `mv` shows the new names of li
       assert.match((await run("versions", `${to}c.txt`)).said, /^since +until/i);
     })
   ));
+
+Deno.test("the past of a split folder is neither listed nor restored", () =>
+  withOffice(async (office) => {
+    const [{ bob }, at] = [office, await moment()];
+    const rename = await split(office);
+    const past = (folder: string) => bob(`GET /api/files?prefix=${folder}&at=${at}`);
+    for (const folder of [from, to]) {
+      const body = { folder, at, trashNewer: true, confirm: true };
+      assert.match((await bob("POST /api/undo", { body })).json.detail, /rename is unfinished/);
+      assert.equal((await past(folder)).status, 503);
+    }
+    await rename.finished();
+    assert.equal((await past(to)).json.items.length, 2);
+  }));

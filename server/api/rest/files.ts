@@ -22,6 +22,7 @@ import { renameCondition } from "./rename_condition.ts";
 import { thumbnailResponse } from "./thumbnail.ts";
 import { operationIn } from "./trash.ts";
 import { poolAsked, timeAsked } from "./undo.ts";
+import { assertNotSplit } from "../../engine/jobs/folders/split_folders.ts";
 
 /** The body of PATCH. */
 const patchBody = v.strictObject({
@@ -49,11 +50,13 @@ export function routeFiles(app: App, services: Services): void {
     access: "member",
     query: { prefix: text, words: text, copies: text, at: time, ...pageQuery },
     gives: fileListAnswer,
-    handle: ({ req }) => {
+    handle: async ({ req }) => {
       const at = timeAsked(req.raw);
-      return at === undefined
-        ? listFiles(req.raw, { pool, own, caller, known: copiesKnown() })
-        : listPast(req.raw, { at, past: services.undoFor(services.caller).at(at) });
+      if (at === undefined) {
+        return await listFiles(req.raw, { pool, own, caller, known: copiesKnown() });
+      }
+      await assertNotSplit({ own, caller }, req.query("prefix") ?? "");
+      return await listPast(req.raw, { at, past: services.undoFor(caller).at(at) });
     },
   });
   route(app, "POST /api/files", {

@@ -2,7 +2,7 @@
 // people access to files, or put files under an expiry rule. A restore that would exceed the quota
 // is refused. Reversible side effects, such as name conflicts, only produce warnings.
 
-import { hasCode, isRefusal, type SkyringError } from "../../../../shared/base/errors.ts";
+import { hasCode, isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
@@ -21,6 +21,7 @@ import type { FolderPorts } from "../folders/attachments.ts";
 import { checkRename } from "../folders/folder_renames.ts";
 import { appliesWords, RestoreAccess, warningAbout } from "../folders/restore_access.ts";
 import type { PastFolder, PastPorts } from "./past_folder.ts";
+import { isSplit } from "../folders/split_folders.ts";
 
 type KeptFolder = Pair & { readonly reason: string };
 
@@ -78,6 +79,12 @@ export class RestoreChecks {
 
   /** Checks the renames of folders. Call it first, since their attachments go along. */
   async begin(): Promise<void> {
+    const { past: { folder }, folders: { own } } = this.#checked;
+    // Files that have already moved would count as new under one name, and as lost under the other.
+    if (await isSplit(own, [folder])) {
+      const text = `Cannot restore ${folder}: its rename is unfinished. Finish or undo that first`;
+      this.#refusal = new SkyringError("conflict", text, { data: { name: folder } });
+    }
     const { renames, skipped } = await this.#checked.past.renamesToUndo();
     const reason = "folders have swapped names, or too many folders were renamed";
     for (const pair of skipped) await this.#checkSkipped({ ...pair, reason });
