@@ -317,3 +317,14 @@ for (const edit of ["signed", "changed"]) {
       assert.equal(await textOf(admin, "plain/a"), edit);
     }));
 }
+
+Deno.test("the command that `rm` prints works under a renamed folder's new name", () =>
+  withOffice((office) =>
+    withCommandLine({ ...office, person: office.bob }, async ({ run }) => {
+      await put(office.bob, { "bob/u/s/a": "a", "bob/u/b": "b" });
+      const [, code] = /--undo (\S+)/.exec((await run("rm", "-r", "bob/u/s")).said) ?? [];
+      await run("mv", "bob/u", "bob/w");
+      await run("restore", "bob/w/s", "--undo", code);
+      assert.equal(await textOf(office.bob, "bob/w/s/a"), "a");
+    })
+  ));

@@ -112,9 +112,12 @@ export class TrashMoves {
       canMove && fate !== "moved" && scope === undefined
     );
     if (moved.length > 0) {
+      // The undo of a deletion selects its files by the operation.
+      const hasLastFile = moved.some(({ cid }) => cid === source.gone?.cid);
+      const operation = hasLastFile ? source.timeline?.[0]?.operation : undefined;
       await histories.change(to, {
         edit: (target) => withMovedVersions(target, { source, versions: moved, move, now: now() }),
-        cause: () => ({ isRoutine: true }),
+        cause: () => ({ isRoutine: true, operation }),
       });
       // A link must move with its deleted file, so that it works again after a restore.
       const { fileId } = source.gone ?? {};
