@@ -14,7 +14,7 @@ import type { Command } from "./command.ts";
 export const olderVersion = "too few voters responded, so this may be an older version";
 
 const fewNodes = "too few nodes respond, or this node is still loading the file list; try again";
-const renaming = "it is being renamed, ";
+const renaming = "it is being renamed (`stat` shows an unfinished rename), ";
 
 /** The name of a file, as it was written. @throws {CliFailure} usage */
 export function checkedName(name: string): string {
