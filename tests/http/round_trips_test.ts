@@ -68,7 +68,7 @@ Deno.test("independent lookups of a request share their round trips", async () =
       ["second PUT", 2, (at) => ask(`PUT /dav/${at}/d`, { body: "d" })],
       [
         "rename a folder with trash",
-        23,
+        21,
         (at) => ask("POST /api/moves", { body: { from: `${at}/`, to: `${at}x/` } }),
       ],
       ["upload", 1, (at) => ask(`PUT /api/files/${at}y/a`, { body: "y" })],
