@@ -328,3 +328,19 @@ Deno.test("the command that `rm` prints works under a renamed folder's new name"
       assert.equal(await textOf(office.bob, "bob/w/s/a"), "a");
     })
   ));
+
+Deno.test("a restored file does not count as a rename of the file that took its new name", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "bob/a/x": "x", "bob/b/y": "y" });
+    const first = await moment();
+    await bob("DELETE /api/files/bob/b/y");
+    await move(bob, "bob/a/x", "bob/b/y");
+    await bob("DELETE /api/files/bob/b/y");
+    await put(bob, { "bob/b/y": "unrelated" });
+    const second = await moment();
+    for (const at of [first, second]) await restore(bob, { folder: "bob/", at });
+    assert.deepEqual([await textOf(bob, "bob/a/x"), await textOf(bob, "bob/b/y")], [
+      "x",
+      "unrelated",
+    ]);
+  }));

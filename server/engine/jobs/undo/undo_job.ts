@@ -319,10 +319,13 @@ async function take(work: Work, { name, entry }: Named, step: UndoStep): Promise
       await pool.push(nothing(), { ...options, name, contentLength: 0, mtime, mode, labels });
       return;
     }
-    const movedFrom = step.kind === "renamed" ? step.to : undefined;
     const brought = past.versionsOf(name, step.past);
-    const endsNewName = movedFrom !== undefined &&
-      (await past.stepOf(past.named(movedFrom))).kind === "new name";
+    const last = step.kind === "renamed" && step.to !== undefined ? past.named(step.to) : undefined;
+    const endsNewName = last !== undefined && (await past.stepOf(last)).kind === "new name";
+    // If an unrelated file has taken the new name, a later restore must not treat the two as one.
+    const { fileId, cid } = last?.entry.current ?? {};
+    const isSameFile = endsNewName || fileId === file.fileId || cid === file.cid;
+    const movedFrom = isSameFile ? last?.name : undefined;
     await pool.restore(name, { file, brought, movedFrom, endsNewName }, options);
   } else if (step.kind === "new name") {
     await pool.remove(name, { ...options, otherName: step.origin.name });
