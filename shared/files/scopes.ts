@@ -1,4 +1,4 @@
-// Who sees an earlier version. Every reader of a name does, unless the version has a scope.
+// Every reader of a name sees its earlier versions, except those that a scope restricts.
 //
 // A renamed folder takes its versions along, but may have to leave copies, called traces. Their
 // scope is the folder's old parent, so that a later folder with the old name does not show them.

@@ -253,7 +253,7 @@ export interface DeletedFile extends EarlierVersion {
   readonly operation?: string | undefined;
 }
 
-/** Which deleted files follow a folder to its new name. */
+/** A request to move a renamed folder's deleted files to its new name. */
 export interface TrashMove extends Pick<FolderMove, "from" | "to"> {
   /** Selects the versions of a record. The default is all that belong to the folder. */
   readonly versionsIn?: (entry: FileEntry, name: string) => readonly ExpiringVersion[];

@@ -1,4 +1,4 @@
-// What a pool needs from its node.
+// Declares the engines, rules and settings that a node provides to its file operations.
 
 import type { Relocation } from "../../../shared/files/file_ids.ts";
 import type { FolderMove, Lineage } from "../../../shared/files/lineage.ts";
@@ -60,7 +60,7 @@ export interface RenameRules {
   lineage(): Promise<Lineage>;
   /** Like lineage(), but omits corrupt records instead of throwing. Not for permission checks. */
   intactLineage(): Lineage;
-  /** Those whose trash is still under the old name, the oldest first. */
+  /** The folder renames whose trash is still under the old name, oldest first. */
   pending(): Promise<readonly FolderMove[]>;
   /** Lists a folder's current and former names, and the former names of folders moved into it. */
   originsOf(folder: string): Promise<string[]>;

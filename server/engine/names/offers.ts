@@ -143,7 +143,7 @@ export class Offers {
   }
 
   /**
-   * What other members offer under a key. One that does not answer is asked again until the
+   * Fetches the records that other members offer under a key. Retries a silent member until the
    * deadline, or until it is dead. @returns undefined if one of them never answered
    */
   async #offeredByOthers(key: RecordKey, deadlineAt: number): Promise<OfferedValue[] | undefined> {

@@ -87,7 +87,7 @@ export function onExchange(
   if (core.pausedAt !== undefined && core.members.has(from)) resume(core);
 }
 
-/** Sends this node's profile to every live member, as the last round of an exchange. */
+/** Sends this node's profile to every live member, in a message that needs no reply. */
 export function pushProfile(core: SwimCore, entry: ProfileEntry): void {
   for (const { id } of membersIn(core, ["alive", "suspect"])) {
     send(core, { to: id, body: { kind: "exchange", round: 2, known: [] }, profiles: [entry] });

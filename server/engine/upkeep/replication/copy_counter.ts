@@ -137,7 +137,7 @@ export class CopyCounter {
 
   #isDue(): boolean {
     if (this.#count?.basis !== this.#basis()) return true;
-    // The warning must end with the repair, and the count of a calm pool needs no queries.
+    // Recount as soon as repair ends, so that health stops warning. That count queries no peers.
     if (this.#count.short > 0 && this.#isCalm()) this.#owedMs = 0;
     const mayCount = this.#owed() <= aheadMs;
     const facts = this.#facts();
