@@ -77,11 +77,7 @@ export async function runJobs(jobs: Jobs, onDone?: OnDone): Promise<TestReport> 
   const waiting = jobs.waiting.map((job) => ({ job, nice: 0 }));
   const alone = (jobs.alone ?? []).map((job) => ({ job, nice: 0 }));
   const total = computing.length + waiting.length + alone.length;
-  const lanes = Math.min(
-    lanesMax,
-    navigator.hardwareConcurrency + 1,
-    Math.ceil(totalmem() / laneBytes),
-  );
+  const lanes = Math.min(lanesMax, wantedLanes());
   const running = new Set<string>();
   let finished = 0;
   let report = emptyReport;
@@ -111,6 +107,14 @@ export async function runJobs(jobs: Jobs, onDone?: OnDone): Promise<TestReport> 
     })
     .finally(() => clearInterval(timer));
   return report;
+}
+
+/** `DENO_JOBS`, as in `deno test --parallel`, or as many as the cores and the memory allow. */
+function wantedLanes(): number {
+  const wanted = Deno.env.get("DENO_JOBS") ?? "";
+  if (/^[1-9]\d*$/.test(wanted)) return Number(wanted);
+  if (wanted !== "") throw new Error(`DENO_JOBS must be a positive integer, not "${wanted}"`);
+  return Math.min(navigator.hardwareConcurrency + 1, Math.ceil(totalmem() / laneBytes));
 }
 
 /** Where a job runs. */
