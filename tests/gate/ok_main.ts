@@ -12,7 +12,7 @@ import { emptyReport, joinReports } from "./test_report.ts";
 const usage = `Usage: deno task ok [FLAGS]
   --changed[=REF]     only what uncommitted changes, or those since REF, can affect
   --quick [PATH ...]  the checks, and the fast tests or all tests under these paths
-  --rest              the other half of .ci/run: tests that need processes or other programs
+  --rest              the other half of .ci/run: tests that need real nodes or other programs
   --record            save the jobs' times in tests/gate/seconds.json
   --report=FILE       add the results to those in this file, and print the sum
   --no-skipped        fail if a test is skipped; --without-vectors excuses those of test vectors`;

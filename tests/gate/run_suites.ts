@@ -1,5 +1,6 @@
 // Runs the gate. It finds all tests by their file names, except those of long_tests.ts, and
-// puts each in exactly one half: `deno task ok` if it needs only Deno, or else the rest.
+// puts each in exactly one half: the rest if it needs real nodes or other programs, or else
+// `deno task ok`.
 
 import { dirname, join, relative, resolve } from "node:path";
 import { longestFirst } from "./job_seconds.ts";
@@ -65,7 +66,7 @@ const tooSlowForQuick = [
 /** The jobs of `deno task ok`, or those that the `changed` files can affect. */
 export function okJobs(changed?: readonly string[]): Job[] {
   const files = affected([simulatorMain, ...gateFiles(["tests"])], changed);
-  const tests = files.filter((file) => file !== simulatorMain && !needsProcesses(file));
+  const tests = files.filter((file) => file !== simulatorMain && !runsRealNodes(file));
   return [
     ...checks,
     ...files.includes(simulatorMain) ? [simulator] : [],
@@ -77,9 +78,9 @@ export function okJobs(changed?: readonly string[]): Job[] {
 export function restJobs(changed?: readonly string[]): Job[] {
   const files = affected(gateFiles(["tests"]), changed);
   // The tidy rules name tests that have needs, but run none of them.
-  const others = files.filter((file) => !needsProcesses(file) && file !== "tests/tidy_test.ts");
+  const others = files.filter((file) => !runsRealNodes(file) && file !== "tests/tidy_test.ts");
   const withNeeds = filesReaching(others, { targets: ["tests/gate/needs.ts"], root });
-  return [...jobsOf(files.filter(needsProcesses)), ...jobsOf(withNeeds, "only")];
+  return [...jobsOf(files.filter(runsRealNodes)), ...jobsOf(withNeeds, "only")];
 }
 
 /** The checks, and all tests under `paths`, or else the quick ones. */
@@ -119,7 +120,12 @@ export function gateFiles(paths: readonly string[]): string[] {
   );
 }
 
-function needsProcesses(file: string): boolean {
+/**
+ * Whether a file runs nodes in real time, other than the smoke test. Nodes that share a thread
+ * starve on a busy machine unless root raises their priority.
+ */
+function runsRealNodes(file: string): boolean {
+  if (dirname(file) === "tests/pool") return groupOf(file) !== simulatedGroup;
   return /^tests\/(browser|e2e|release)\//.test(file) && file !== "tests/e2e/smoke_test.ts";
 }
 

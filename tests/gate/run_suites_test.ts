@@ -31,7 +31,7 @@ Deno.test("okJobs() runs only the checks of the tree beside a changed test", () 
 });
 
 Deno.test("simulated pool tests share a process, but never with nodes in real time", () => {
-  const jobs = okJobs();
+  const jobs = [...okJobs(), ...restJobs()];
   const filesWith = (name: string) =>
     jobs.find(({ tests }) => tests?.includes(`tests/pool/${name}_test.ts`))?.tests?.length ?? 0;
   assert.ok(filesWith("undo") > 1);
