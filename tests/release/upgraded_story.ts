@@ -48,7 +48,23 @@ const stallingNode = `
 const stableFields = ["status", "body", "items", "name", "cid", "size", "unknown", "withheld"];
 
 /** Runs the story of a seed, upgrades the node, and compares. */
-export async function checkUpgradedStory(story: Story): Promise<void> {
+export function checkUpgradedStory(story: Story): Promise<void> {
+  return withOldPool((people) => fillPool(people, story), async (pool, check) => {
+    pool.node(0).program = presentProgram;
+    await pool.node(0).start();
+    await pool.formed();
+    await check();
+  });
+}
+
+/**
+ * Fills a node of the last release, and kills it during renames. `upgrade` must start this release
+ * with the same data and port before it calls `check`, and can do both repeatedly.
+ */
+export async function withOldPool(
+  fill: (people: People) => Promise<Survey>,
+  upgrade: (pool: NodePool, check: () => Promise<void>) => Promise<void>,
+): Promise<void> {
   const { checkout } = await programOf(lastRelease);
   await using cleanup = new AsyncDisposableStack();
   const entry = await Deno.makeTempFile({ dir: checkout, suffix: ".ts" });
@@ -58,20 +74,21 @@ export async function checkUpgradedStory(story: Story): Promise<void> {
   await NodePool.with(options, async (pool) => {
     const node = pool.node(0);
     const people = await addPeople(node.url);
-    const survey = await fillPool(people, story);
+    const survey = await fill(people);
     const before = await responsesTo(survey, { node, people });
     const checkRenames = await interruptRenames(node, people);
-    node.program = presentProgram;
-    await node.start();
-    await pool.formed();
-    await checkRenames();
-    for (const [request, after] of await responsesTo(survey, { node, people })) {
-      const expected = before.get(request);
-      // A release may add fields.
-      const fields = fieldsIn(expected);
-      const [got, wanted] = [after, expected].map((one) => JSON.parse(JSON.stringify(one, fields)));
-      assert.deepEqual({ request, ...got }, { request, ...wanted });
-    }
+    await upgrade(pool, async () => {
+      await checkRenames();
+      for (const [request, after] of await responsesTo(survey, { node, people })) {
+        const expected = before.get(request);
+        // A release may add fields.
+        const fields = fieldsIn(expected);
+        const [got, wanted] = [after, expected].map((one) =>
+          JSON.parse(JSON.stringify(one, fields))
+        );
+        assert.deepEqual({ request, ...got }, { request, ...wanted });
+      }
+    });
   });
 }
 
