@@ -28,6 +28,20 @@ Deno.test("the command that `rm` prints restores neither earlier nor later delet
       await put(bob, { "bob/d/earlier": "edited" });
       await assert.rejects(run(...undoFile), /Cannot find 1 file of that deletion/);
       assert.equal(await textOf(bob, "bob/d/earlier"), "edited");
+      const before = await names(bob, "files");
+      for (
+        const [path, ...args] of [
+          ["bob/d/", "bob/d/sub/b", "bob/d/a"],
+          ["/", "bob/d/a", "team/offers/a.txt"],
+          ["/", "-r", "bob/d", "bob/d/sub", "team/offers"],
+        ]
+      ) {
+        const undo = await remove(...args);
+        assert.equal(undo[1], path);
+        await run(...undo);
+        assert.deepEqual(await names(bob, "files"), before);
+        await assert.rejects(run(...undo), /Cannot find \d files of that deletion/);
+      }
     })
   ));
 

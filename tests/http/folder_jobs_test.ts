@@ -106,7 +106,7 @@ Deno.test("`stat` and `jobs` describe a rename that is running, and one that was
       const release = holdDeletions(office);
       const moving = assert.rejects(
         run("mv", "team/offers", "team/2026"),
-        /cancelled: the rename is unfinished.*2 of 2 files.*same mv command/,
+        /cancelled: the rename stopped.*2 of 2 files\. .*same mv command/,
       );
       const row = /(\w{16}) .*running +- +- .*moved 2 of 2 files/;
       const listed = async () => row.exec((await run("jobs")).said)?.[1];
@@ -115,11 +115,15 @@ Deno.test("`stat` and `jobs` describe a rename that is running, and one that was
         (await run("stat", "team/2026")).said,
         /will finish the rename.*\n.*links .*offers/,
       );
-      const cancelled = await run("jobs", "--cancel", await listed() ?? "");
-      assert.match(cancelled.said, /cancelled .*rename is unfinished/);
+      const id = await listed() ?? "";
+      assert.match((await run("jobs", "--cancel", id)).said, /cancelled .*rename stopped/);
       await moving;
       release();
       assert.match((await run("stat", "team/2026")).said, /run the same mv command again/);
+      await assert.rejects(run("jobs", "--cancel", id), /Cannot cancel .*: it is cancelled/);
+      assert.equal((await office.anna(`DELETE /api/jobs/${id}`)).status, 404);
+      await run("mv", "team/offers", "team/2026");
+      assert.doesNotMatch((await run("jobs")).said, /unfinished/);
     })
   ));
 

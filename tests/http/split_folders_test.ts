@@ -246,7 +246,12 @@ Deno.test("WebDAV, archives and copies refuse a part of a folder", () =>
     const rename = await split(office);
     for (const folder of [from, to]) assert.deepEqual(await statuses(folder), [503, 503]);
     assert.deepEqual(await statuses("team/"), [207, 200]);
-    assert.match((await copy()).text, /being renamed/);
+    assert.match((await copy()).text, /being renamed; try again(?!.*try again)/);
+    await withCommandLine(office, ({ run }) =>
+      assert.rejects(run("cp", "-r", to, "bob/copy"), {
+        exitCode: 1,
+        message: /^Cannot copy .*: its rename is unfinished.*skyring stat/,
+      }));
     assert.equal((await bob(`GET /dav/${to}a.txt`)).text, "a.txt");
     await rename.finished();
     assert.deepEqual([...await statuses(to), (await copy()).status], [207, 200, 201]);

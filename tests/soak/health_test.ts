@@ -78,7 +78,7 @@ Deno.test("nodes of 300, 300 and 30 MiB: the room is true, and the small node is
     assert.equal(room.limitedBy, "n2");
     assert.match(
       await (await node.request("/")).text(),
-      /Room for 28\.\d MB more.* n2 is the limiting node/,
+      /28\.\d MB free.* n2 is the limiting node/,
     );
     const fitting = Math.floor(room.free / (2 * MiB));
     const fill = async (from: number, to: number) => {

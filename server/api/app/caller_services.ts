@@ -82,15 +82,16 @@ function bucketsOf(buckets: Buckets, caller: Caller): Buckets {
 
 /** A member lists and cancels the jobs that they have started, and manages no node. */
 function ownJobsOnly(actions: NodeActions, caller: Caller): NodeActions {
-  const jobs = () => actions.jobsOf(caller);
+  const unfinished = () => actions.jobsOf(caller);
+  const jobs = () => [
+    ...actions.jobs().filter((job) => jobEnded(job) && isStartedWithKey(job, caller)),
+    ...unfinished(),
+  ];
   const missing = () => new SkyringError("not_found", "Cannot find that job");
   return {
     ...closed(actions, "manage nodes"),
-    jobs: () => [
-      ...actions.jobs().filter((job) => jobEnded(job) && isStartedWithKey(job, caller)),
-      ...jobs(),
-    ],
-    jobsOf: jobs,
+    jobs,
+    jobsOf: unfinished,
     async job(id) {
       const job = await actions.job(id);
       if (!isFileJob(job)) throw missing();

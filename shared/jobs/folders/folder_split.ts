@@ -1,6 +1,6 @@
 // Decides what a folder link may show while a rename has split a folder between two names.
 
-import { SkyringError } from "../../base/errors.ts";
+import { hasCode, SkyringError } from "../../base/errors.ts";
 import type { RenameFacts } from "./rename_plan.ts";
 
 /** An unfinished rename, as it affects one prefix. */
@@ -26,5 +26,10 @@ export function coversOtherName(top: string, { from, other, targetHeld }: Folder
 export function folderIsSplit(): SkyringError {
   const text =
     "Cannot list the folder: it is being renamed; try again when the rename has finished";
-  return new SkyringError("not_ready", text, { retriable: true });
+  return new SkyringError("not_ready", text, { data: { isSplit: true }, retriable: true });
+}
+
+/** Whether an error comes from folderIsSplit(), directly or in a node's response. */
+export function isSplitError(error: unknown): boolean {
+  return hasCode(error, "not_ready") && error.data["isSplit"] === true;
 }

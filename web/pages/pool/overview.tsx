@@ -237,7 +237,7 @@ function CapacityFact({ view, gain }: Pick<Overview, "view" | "gain">) {
       <p>
         {view.files === null ? "" : `${counted(view.files, "file")} stored. `}
         {takesChanges(status)
-          ? `Room for ${formatSize(room.free)} more, with ${
+          ? `${formatSize(room.free)} free, with ${
             formWords({ need: room.need, replicas: room.copies })
           }.${limit}`
           : "Nothing can be stored now."}

@@ -2,6 +2,7 @@
 
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
+import { isSplitError } from "../../../../shared/jobs/folders/folder_split.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { withJobProgress } from "../../../command/job_progress.ts";
@@ -19,6 +20,11 @@ export async function copyFolder(command: Command): Promise<void> {
     command,
     (onProgress) => client.folders.copy(from, to, { replace, onProgress }),
   ).catch((error) => {
+    if (isSplitError(error)) {
+      const stat = shellCommand("skyring stat", [source]);
+      const message = `Cannot copy ${from}: its rename is unfinished. For details, run \`${stat}\``;
+      throw new CliFailure(exitCodes.failed, message, { cause: error });
+    }
     if (!hasCode(error, "exists")) throw error;
     const message = folderExistsText("copy", { from: source, to: target });
     throw new CliFailure(exitCodes.failed, message, { cause: error });

@@ -41,7 +41,7 @@ async function health(command: Command): Promise<ExitCode> {
   const rows = [
     ...healthRows(report),
     ...report.accepted.map(({ message }) => ["accepted", message]),
-    ["room", `${formatSize(free)} more with ${formWords({ need, replicas: copies })}${limit}`],
+    ["space", `${formatSize(free)} free with ${formWords({ need, replicas: copies })}${limit}`],
   ];
   terminal.table(rows, report);
   return isChange ? exitCodes.done : exitCodeOf(report);

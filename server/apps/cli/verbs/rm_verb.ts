@@ -4,6 +4,7 @@
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
+import { foldersOf } from "../../../../shared/files/lineage.ts";
 import { attachmentLine } from "../../../../shared/jobs/folders/attachment.ts";
 import type { KnownFile } from "../../../../web/client/file_info.ts";
 import type { DeletedFolder } from "../../../../web/client/folders.ts";
@@ -64,19 +65,18 @@ async function rm(command: Command): Promise<ExitCode | void> {
   for (const [folder, files] of listed) {
     removals.push(await removeFolder(command, { folder, files, operation }));
   }
-  const removed = removals.flatMap((one) => one.removed);
+  const removed = [...new Set(removals.flatMap((one) => one.removed))];
   const ended = removals.flatMap((one) => one.ended);
   const [what = ""] = removed.length === 1 ? removed : [formatCount(removed.length, "file")];
   const markers = new Set(
     [...listed.values()].flat().filter((file) => !isFile(file)).map(({ name }) => name),
   );
   const files = removed.filter((name) => !markers.has(name) && !name.endsWith("/")).length;
-  const [operand = "", other] = operands;
-  const undo = shellCommand("restore", [operand], ["--undo", `${operation}-${files}`]);
+  const undo = shellCommand("restore", [commonPath(operands)], ["--undo", `${operation}-${files}`]);
   // `restore` does not bring back permissions or links that --detach removed. If there were any,
   // the hint promises only to restore the files.
   const effect = ended.length === 0 ? "undoes it" : "restores the files";
-  const hint = other === undefined && files > 0 ? `; ${undo} ${effect}` : "";
+  const hint = files > 0 ? `; ${undo} ${effect}` : "";
   const said = names.length === 0 ? "no file was left" : `moved ${what} to the trash${hint}`;
   terminal.report(said, { removed, ...(detaches && { ended }) });
   if (!terminal.quiet) {
@@ -94,6 +94,13 @@ async function rm(command: Command): Promise<ExitCode | void> {
     if (!emptied.includes(folder)) terminal.warn(`${folder} was not detached: it still has files`);
   }
   return await tellAttached(command, emptied) ?? codes.find((code) => code !== undefined);
+}
+
+/** Returns the only operand, or the innermost folder that contains them all; "/" is the pool. */
+function commonPath([first = "", ...others]: readonly string[]): string {
+  if (others.length === 0) return first;
+  const containsAll = (folder: string) => others.every((name) => name.startsWith(folder));
+  return foldersOf(first).findLast(containsAll) ?? "/";
 }
 
 async function filesToRemove(command: Command, folder: string): Promise<KnownFile[]> {

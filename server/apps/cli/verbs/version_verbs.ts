@@ -221,7 +221,8 @@ async function undoRemoval(command: Command, operand: string): Promise<ExitCode 
   const other = ["id", "by", "dry-run", "trash-newer"].find((flag) => flags.has(flag));
   if (other !== undefined) throw misuse(`Cannot use --undo together with --${other}`);
   const folder = folderOf(operand);
-  const prefix = await hasDeleted(client, folder) ? folder : checkedName(operand);
+  const isFolder = operand.endsWith("/") || await hasDeleted(client, folder);
+  const prefix = isFolder ? folder : checkedName(operand);
   return await restoreBelow(command, prefix, { operation, expected: Number(files) });
 }
 

@@ -121,9 +121,10 @@ export const moveKind: OperationKind<MoveRequest, MovePlan> = {
 
   cancellationNote({ files }, { folders, total }) {
     if (folders.length === 0) return undefined;
-    return `the rename is unfinished, with at least ${whole(Math.min(total, files))} of ` +
-      `${counted(total, "file")} under the new name, and the rest under the old one. To finish, ` +
-      "run the same mv command again";
+    // The list of jobs keeps this note, so it must stay true after the rename has been finished.
+    const moved = `${whole(Math.min(total, files))} of ${counted(total, "file")}`;
+    return `the rename stopped before its last step, after moving at least ${moved}. ` +
+      "Unless it has since been finished or undone, run the same mv command again";
   },
 
   async plan(check, request) {

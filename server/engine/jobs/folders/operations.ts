@@ -7,6 +7,7 @@ import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
 import { counted, whole } from "../../../../shared/base/words.ts";
 import { type Failure, newTally, type Tally } from "../../../../shared/files/tally.ts";
+import { isSplitError } from "../../../../shared/jobs/folders/folder_split.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import type { Caller } from "../../../../shared/access/people/rights.ts";
 import type { BulkJobs, BulkRequest, BulkState } from "../bulk/bulk_jobs.ts";
@@ -246,6 +247,8 @@ async function retryBriefly<Result>(read: () => Promise<Result>, advice: string)
       if (!isTemporary(error) || error.code === "stopped") throw error;
       endsAt ??= performance.now() + retryMsMax;
       if (performance.now() < endsAt) continue;
+      // This error already says when to try again.
+      if (isSplitError(error)) throw error;
       const { code, message, data } = error;
       throw new SkyringError(code, `${message}. ${advice}`, { data, retriable: true });
     }

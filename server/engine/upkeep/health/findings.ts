@@ -70,7 +70,7 @@ export function findingsOf({ problems, room, summary }: Health, members: number)
     ...mayFail ? {} : { writing: "the pool accepts writes" },
     members: `${members} of ${members} are responding`,
     ...problems.length > 0 ? {} : { copies: summary },
-    space: `room for ${formatSize(room.free)} more with ${counted(room.copies, "copy")}`,
+    space: `${formatSize(room.free)} free with ${counted(room.copies, "copy")}`,
   };
   return [
     ...Object.entries(good).filter(([what]) => found.every((one) => one.what !== what))

@@ -115,7 +115,7 @@ Deno.test("the checks before a job retry a temporary error, and then advise a re
 for (
   const [kind, note] of [
     ["copy", /copied at least 4 of 6 files/],
-    ["move", /unfinished, with at least 4 of 6 files under the new name.*same mv command again/],
+    ["move", /stopped .* after moving at least 4 of 6 files.*same mv command again/],
   ] as const
 ) {
   Deno.test(`a ${kind} that is cancelled within a page reports what it has done`, async () => {
