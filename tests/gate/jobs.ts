@@ -46,11 +46,6 @@ export interface Jobs {
 export type OnDone = (job: Job, seconds: number) => void;
 
 /**
- * CPU-bound jobs get about half the CPU share of a node process. A much lower priority would starve
- * them whenever a pool starts, and some of their tests have real timeouts.
- */
-const computingNice = 3;
-/**
  * For jobs that start many processes. Deno keeps its compiled modules for one set of V8's flags, so
  * a node and a command would each compile them again after the other.
  */
@@ -73,9 +68,7 @@ const outputTailChars = 300;
  * that wait, and one lane more begins with those that compute.
  */
 export async function runJobs(jobs: Jobs, onDone?: OnDone): Promise<TestReport> {
-  const computing = jobs.computing.map((job) => ({ job, nice: computingNice }));
-  const waiting = jobs.waiting.map((job) => ({ job, nice: 0 }));
-  const alone = (jobs.alone ?? []).map((job) => ({ job, nice: 0 }));
+  const [computing, waiting, alone] = [[...jobs.computing], [...jobs.waiting], jobs.alone ?? []];
   const total = computing.length + waiting.length + alone.length;
   const lanes = Math.min(lanesMax, wantedLanes());
   const running = new Set<string>();
@@ -84,17 +77,18 @@ export async function runJobs(jobs: Jobs, onDone?: OnDone): Promise<TestReport> 
   const lane = async (index: number) => {
     const [first, second] = index === 0 ? [computing, waiting] : [waiting, computing];
     const take = () => first.shift() ?? second.shift();
-    for (let next = take(); next !== undefined; next = take()) {
+    for (let job = take(); job !== undefined; job = take()) {
       const startedAt = performance.now();
-      running.add(next.job.name);
-      const done = await runJob(next.job, { lane: `${index}/${lanes}`, nice: next.nice });
-      running.delete(next.job.name);
+      running.add(job.name);
+      const isComputing = jobs.computing.includes(job);
+      const done = await runJob(job, { lane: `${index}/${lanes}`, isComputing });
+      running.delete(job.name);
       const seconds = (performance.now() - startedAt) / 1000;
       const verdict = done.failed.length === 0 ? "passed" : "FAILED";
       const [wall, cpu] = [seconds, done.cpuSeconds ?? 0].map((s) => s.toFixed(1).padStart(6));
       const count = `${++finished}/${total}`.padStart(7);
-      console.log(`${count} ${verdict} ${wall} s ${cpu} CPU s  ${next.job.name}`);
-      onDone?.(next.job, seconds);
+      console.log(`${count} ${verdict} ${wall} s ${cpu} CPU s  ${job.name}`);
+      onDone?.(job, seconds);
       report = joinReports(report, done);
     }
   };
@@ -121,12 +115,12 @@ function wantedLanes(): number {
 interface Place {
   /** The value of `laneVariable`. */
   readonly lane: string;
-  readonly nice: number;
+  readonly isComputing: boolean;
 }
 
 async function runJob({ name, check = [], tests, needs }: Job, place: Place): Promise<TestReport> {
   if (tests !== undefined) return await runTests(tests, { ...place, needs });
-  const { success, error, cpuSeconds } = await runDeno(check, { isQuiet: true, nice: place.nice });
+  const { success, error, cpuSeconds } = await runDeno(check, { isQuiet: true });
   const result = success ? { passed: 1 } : { failed: [name], errors: { [name]: error } };
   return { ...emptyReport, ...result, cpuSeconds };
 }
@@ -142,7 +136,7 @@ export async function runTests(
   await using folder = await tempFolder();
   const path = join(folder.path, "report.xml");
   const flags = ["--no-prompt", "-A", "--no-check", `--junit-path=${path}`];
-  if (place?.nice === computingNice && testV8Flags.length > 0) {
+  if (place?.isComputing && testV8Flags.length > 0) {
     flags.push(`--v8-flags=${testV8Flags}`);
   }
   if (place?.needs === "only") flags.push(`--filter=${needsMark}`);
@@ -150,11 +144,10 @@ export async function runTests(
   const files = place === undefined ? paths : await joinFiles(folder.path, paths);
   const { success, error, cpuSeconds } = await runDeno(["test", ...flags, ...files], {
     isQuiet: place !== undefined,
-    nice: place?.nice ?? 0,
     env: {
       [denoOnlyVariable]: isDenoOnly ? "1" : "",
       ...place && { [laneVariable]: place.lane },
-      ...place?.nice === 0 && sameFlags,
+      ...place?.isComputing === false && sameFlags,
     },
   });
   const xml = existsSync(path) ? await Deno.readTextFile(path) : "";
@@ -186,9 +179,8 @@ async function joinFiles(folder: string, files: readonly string[]): Promise<stri
 
 async function runDeno(
   args: readonly string[],
-  { isQuiet, nice, env = {} }: {
+  { isQuiet, env = {} }: {
     readonly isQuiet: boolean;
-    readonly nice: number;
     readonly env?: Record<string, string>;
   },
 ): Promise<{ readonly success: boolean; readonly error: string; readonly cpuSeconds: number }> {
@@ -196,7 +188,7 @@ async function runDeno(
   const times = join(folder.path, "times");
   await Deno.writeTextFile(times, "");
   // Deno cannot report the CPU time of a child, but every shell can.
-  const script = `nice -n ${nice} "$@"; code=$?; times >"$0"; exit $code`;
+  const script = `"$@"; code=$?; times >"$0"; exit $code`;
   const output = isQuiet ? "piped" : "inherit";
   const result = await new Deno.Command("sh", {
     args: ["-c", script, times, Deno.execPath(), ...args],

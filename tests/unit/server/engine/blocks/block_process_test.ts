@@ -11,6 +11,8 @@ const wantMsMax = 60_000;
 
 Deno.test("want() of a process killed in mid-block is unreachable, and nothing hangs", () =>
   withHosts(async (make) => {
+    // Hashing between the requests would use up their timeouts on a busy machine.
+    const cids = Array.from({ length: count }, (_, seed) => makeBlock(MiB, seed).cid);
     const child = new Deno.Command(Deno.execPath(), {
       args: [
         "run",
@@ -36,14 +38,13 @@ Deno.test("want() of a process killed in mid-block is unreachable, and nothing h
       });
       await host.start();
       const peer = await host.dial(address);
-      const want = async (seed: number) => {
-        const { cid } = makeBlock(MiB, seed);
+      const want = async (cid: (typeof cids)[number]) => {
         const outcome = await driver.want(peer, cid, { timeoutMs: wantMsMax });
         if (outcome.ok) done += 1;
         return outcome;
       };
       let done = 0;
-      const asked = Array.from({ length: 8 * count }, (_, index) => want(index % count));
+      const asked = Array.from({ length: 8 }, () => cids).flat().map(want);
       await until(() => done > 0, { what: "blocks are moving" });
       child.kill("SIGKILL");
       const outcomes = await Promise.all(asked);
