@@ -1,5 +1,6 @@
-// The last fixes of release 0.7.0 to files, folders, links, undo and sync, newest first, except
-// those whose code is gone. Each has the patches that bring its bug back into the current code.
+// The last 20 fixes of release 0.7.0 to files, folders, links, undo and sync, newest first. Each
+// has the patches that bring its bug back into the current code. Four are omitted, because the
+// atomic rename replaced their code; see docs/internals/simulator.md.
 
 import type { Patch } from "../sim/broken_copy.ts";
 
@@ -12,8 +13,11 @@ export interface Fix {
 }
 
 const attachmentChanges = "server/engine/jobs/folders/attachment_changes.ts";
+const fileWrites = "server/engine/files/file_writes.ts";
 const leftoverPurge = "server/engine/jobs/folders/move_leftovers.ts";
+const openLink = "server/engine/access/links/open_link.ts";
 const publicAccess = "shared/files/buckets/public_access.ts";
+const spareVersions = "server/engine/files/spare_versions.ts";
 const syncMoves = "shared/sync/moves.ts";
 
 export const fixes: readonly Fix[] = [{
@@ -21,7 +25,7 @@ export const fixes: readonly Fix[] = [{
   bug: "a link misses a restore on another node",
   search: "three-nodes",
   patches: [{
-    file: "server/engine/access/links/open_link.ts",
+    file: openLink,
     from: "ports.files.refresh()",
     to: "ports.own.refresh()",
   }],
@@ -37,7 +41,7 @@ export const fixes: readonly Fix[] = [{
   commit: "e55d6acc",
   bug: "a change of attributes adds a kept version beyond the quota",
   patches: [{
-    file: "server/engine/files/file_writes.ts",
+    file: fileWrites,
     from: "...isFree && counted, copyOf",
     to: "...file.isRenamed && counted, copyOf",
   }],
@@ -61,6 +65,24 @@ export const fixes: readonly Fix[] = [{
     },
   ],
 }, {
+  commit: "cd7907c8",
+  bug: "a link switches to an edited copy when its file is deleted",
+  patches: [{
+    file: "server/engine/access/links/linked_files.ts",
+    from: "return found?.entry.current && found.name;",
+    to: `if (found === undefined || found.entry.current) return found?.name;
+      const origin = found.entry.timeline?.find(({ other }) => other)?.other;
+      const { current, timeline } = origin ? entryOf(ports, origin) : {};
+      const since = timeline?.findIndex(({ fileId }) => fileId === link.fileId) ?? -1;
+      const isCopy = since > 0 &&
+        timeline.slice(1, since).every(({ fileId }) => fileId === current?.fileId);
+      if (isCopy && current && current.cid !== found.entry.gone?.cid) return link.copy = origin;`,
+  }, {
+    file: openLink,
+    from: "file.info.id === fileId",
+    to: "(file.info.id === fileId || name === link.copy)",
+  }],
+}, {
   commit: "163b19e7",
   bug: "sync pairs equal renamed files in name order",
   search: "sync",
@@ -69,6 +91,10 @@ export const fixes: readonly Fix[] = [{
     { file: syncMoves, from: "[...byIdentity, ...byContent]", to: "byContent" },
     { file: syncMoves, from: "String(inode)", to: "undefined" },
   ],
+}, {
+  commit: "d546d03d",
+  bug: "a quota rejects a rename after an interrupted one",
+  patches: [{ file: fileWrites, from: "keepsCopy && !isRepeated", to: "!isRepeated" }],
 }, {
   commit: "d24b97d8",
   bug: "a link is reported with its file's old name, and without its new expiry",
@@ -125,6 +151,19 @@ export const fixes: readonly Fix[] = [{
   patches: [
     { file: attachmentChanges, from: " && await own.facts.hasCoveredTrash(move(folder))", to: "" },
     { file: publicAccess, from: "includesPattern(old, resource)", to: "old === resource" },
+  ],
+}, {
+  commit: "4230a809",
+  bug: "a quota purges old trash last when an upload reuses its name",
+  patches: [
+    { file: spareVersions, from: "ports.now(), bytesOf }", to: "ports.now(), bytesOf, name }" },
+    { file: spareVersions, from: "bytesOf }: Trim", to: "bytesOf, name }: Trim" },
+    {
+      file: spareVersions,
+      from: "retainedFrom(version),",
+      to: `retainedFrom(version) +
+        (key.name === name && version === entry.expiring[0] ? 60_000 : 0),`,
+    },
   ],
 }, {
   commit: "32279934",

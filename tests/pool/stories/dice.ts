@@ -3,6 +3,9 @@
 // the same when shrinking takes other candidates away.
 // Source: weighted rendezvous hashing; Schindelhauer and Schomaker, SPAA 2005
 
+/** The gate's last seed. What no story up to it reaches is too rare for new seeds to test. */
+export const gateSeedMax = 18_000;
+
 /** Choices that follow from a story's seed and a step's number alone. */
 export class Dice {
   /** The top-level folder that a focused story keeps to. */
@@ -29,6 +32,11 @@ export class Dice {
   /** True in `share` of all stories, and the same for each step of a story. */
   favours(thing: string, share: number): boolean {
     return lot(`story ${this.#seed} ${thing}`) < share;
+  }
+
+  /** As favours(), but false for the gate's seeds, so that a new bias leaves its stories intact. */
+  explores(bias: string, share: number): boolean {
+    return this.#seed > gateSeedMax && this.favours(bias, share);
   }
 
   /** One of the items; undefined if none has a weight. Of those with one key, the last wins. */

@@ -113,9 +113,10 @@ export function pickName(
     readonly weight?: (name: string) => number;
   },
 ): string | undefined {
+  const revisits = dice.explores("older deletions", 0.5);
   const liking = (name: string) =>
     dice.focus
-      ? focusWeight(model, { name, top: dice.focus })
+      ? focusWeight(model, { name, top: dice.focus }) * (revisits ? revisitWeight(model, name) : 1)
       : dice.favours(topOf(name), topOf(name) === "team/" ? 0.6 : 0.2)
       ? 15
       : 1;
@@ -131,6 +132,13 @@ function focusWeight(model: Model, { name, top }: { name: string; top: string })
   );
   return (topOf(name) === top ? 300 : 1) * (model.recentNames.includes(name) ? 4 : 1) *
     (isFollowed ? 4 : 1);
+}
+
+/** Prefers a deleted name once another file was deleted, so that the order of the trash matters. */
+function revisitWeight({ files }: Model, name: string): number {
+  const { present, movedTo, deletion } = files.get(name) ?? {};
+  if (present || movedTo || deletion === undefined) return 1;
+  return files.values().some((other) => (other.deletion?.step ?? 0) > deletion.step) ? 100 : 0.02;
 }
 
 /** The folders of all names so far, and those to begin with. */

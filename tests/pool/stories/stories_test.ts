@@ -5,6 +5,7 @@
 // One node is enough for most faults in a sequence of steps, and is much quicker than three.
 
 import assert from "node:assert/strict";
+import { gateSeedMax } from "./dice.ts";
 import { focusOf, subjects } from "./focus.ts";
 import { allSteps, features, rehearse } from "./plot.ts";
 import type { Step } from "./step.ts";
@@ -13,8 +14,6 @@ import { simulatedTest } from "../../sim/world/simulate.ts";
 
 const needsThree = /^(stop a node|start the node|set a storage policy|set the voters)$|of three$/;
 const pools = [{ nodes: 1, firstSeeds: 80 }, { nodes: 3, firstSeeds: 30 }];
-/** What no story up to this seed reaches is too rare for new seeds to test. */
-const seedMax = 18_000;
 const storiesMax = 48;
 
 for (const { nodes, firstSeeds } of pools) {
@@ -62,7 +61,7 @@ class Seeds {
 
   /** The seed that reaches the most of what is missing; undefined if none reaches anything. */
   takeBest(reached: ReadonlySet<string>): number | undefined {
-    while (this.#last < seedMax) {
+    while (this.#last < gateSeedMax) {
       const missing = this.missing(reached);
       if (missing.length === 0) return;
       const gains = [...this.#untold]
