@@ -24,7 +24,6 @@ import {
   until,
   withHosts,
 } from "../../platform/net/test_hosts.ts";
-import { ignoreStalls } from "../../../../stalls.ts";
 
 const protocol = "/skyring/test/block/1.0.0";
 const options = { timeoutMs: 60_000 };
@@ -340,7 +339,6 @@ Deno.test("a stranger of a public node gets blocks by CID and can put nothing", 
 
 Deno.test("a stranger of a node that is not public gets nothing", () =>
   withNodes(async (make) => {
-    using _stalls = ignoreStalls();
     const node = await make({ secrets: ["s"], admissionDeadlineMs: 4_000 });
     const peer = await makeRawPeer();
     try {

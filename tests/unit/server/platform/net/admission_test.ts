@@ -22,7 +22,6 @@ import { createStartProofs } from "../../../../../server/platform/net/start_proo
 import { converse, hello, outcomeOf } from "./admission_talk.ts";
 import { makeRawPeer, rawDial, record } from "./raw_peer.ts";
 import { addressOf, until, withHosts } from "./test_hosts.ts";
-import { ignoreStalls } from "../../../../stalls.ts";
 
 const limits: ChannelLimits = {
   messageBytesMax: 1_024,
@@ -198,7 +197,6 @@ Deno.test("a proof that is reflected, replayed or made up is refused", () =>
 
 Deno.test("an unadmitted peer opens no channel, no gossip and no DHT, and is closed in time", () =>
   withHosts(async (make) => {
-    using _stalls = ignoreStalls();
     const { host, events } = await make({ secrets: ["s"], admissionDeadlineMs: 4_000 });
     let heard = 0;
     host.channel("secret", limits).handle(() => void heard++);
@@ -226,7 +224,6 @@ Deno.test("an unadmitted peer opens no channel, no gossip and no DHT, and is clo
 
 Deno.test("garbage on the admission stream is refused and the connection closed", () =>
   withHosts(async (make) => {
-    using _stalls = ignoreStalls();
     const { host } = await make({ secrets: ["s"], admissionDeadlineMs: 4_000 });
     await host.start();
     const garbage = [

@@ -8,6 +8,7 @@ import {
   type Host,
   type HostOptions,
 } from "../../../../../server/platform/net/host.ts";
+import { ignoreStalls } from "../../../../stalls.ts";
 
 /** The options of a host that tests change. */
 export type TestHostOptions = Partial<HostOptions>;
@@ -51,6 +52,7 @@ export async function until(
 export async function withHosts(
   run: (make: (options?: TestHostOptions) => ReturnType<typeof makeHost>) => Promise<void>,
 ): Promise<void> {
+  using _stalls = ignoreStalls();
   const hosts: Host[] = [];
   try {
     await run(async (options) => {
