@@ -78,11 +78,30 @@ function refuse(fault: NameFault, message: string): NameCheck {
   return { ok: false, fault, message };
 }
 
-/** A name in the form that searches compare: without capitals and accents. @throws never */
+/** Letters that Unicode does not decompose into a base and an accent, and the final sigma. */
+const baseLetters: Readonly<Record<string, string>> = {
+  æ: "ae",
+  œ: "oe",
+  ø: "o",
+  ł: "l",
+  ŀ: "l",
+  đ: "d",
+  ð: "d",
+  ħ: "h",
+  ŧ: "t",
+  ς: "σ",
+};
+
+/**
+ * A name in the form that searches compare: case-folded and without accents. The file index stores
+ * this form, so a change needs a new index version. @throws never
+ */
 export function foldName(name: string): string {
   const lower = name.toLowerCase();
   if (/^[\0-\x7f]*$/.test(lower)) return lower;
-  return lower.normalize("NFD").replace(/\p{M}+/gu, "");
+  // The round trip through upper case folds ß to ss, ﬁ to fi, and the Turkish ı to i.
+  return lower.normalize("NFD").replace(/\p{M}+/gu, "").toUpperCase().toLowerCase()
+    .replace(/[æ-ς]/g, (letter) => baseLetters[letter] ?? letter);
 }
 
 /** The part of a name up to and including its last slash. @throws never */

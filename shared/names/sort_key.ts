@@ -5,17 +5,6 @@ import { foldName } from "../base/name.ts";
 
 /** ASCII punctuation in the order of the Unicode root collation. */
 const punctuation = " _-,;:!?.'\"()[]{}@*/\\&#%`^+<=>|~$";
-/** Latin letters that Unicode does not decompose into a base letter and an accent. */
-const baseLetters: Readonly<Record<string, string>> = {
-  ß: "ss",
-  æ: "ae",
-  œ: "oe",
-  ø: "o",
-  ł: "l",
-  đ: "d",
-  ð: "d",
-  ı: "i",
-};
 
 /** A string whose byte order is the natural order of names. Different names get different keys. */
 export function sortKeyOf(name: string): string {
@@ -29,8 +18,8 @@ export function sortKeyOf(name: string): string {
     }
     const rank = punctuation.indexOf(part);
     if (rank >= 0) return String.fromCharCode(2 + rank);
-    isLossy ||= part in baseLetters || part < " ";
-    return baseLetters[part] ?? part;
+    isLossy ||= part < " ";
+    return part;
   });
   return isLossy ? `${key}\x01${name}` : key;
 }

@@ -13,15 +13,20 @@
 //   *_text     trigrams of names and folders, for search
 
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
-import { foldName } from "../../../../shared/base/name.ts";
+import { foldName, lastSegment } from "../../../../shared/base/name.ts";
 import { visitorName } from "../../../../shared/access/people/account_forms.ts";
 import { bindable, cacheStatements } from "../../../platform/disk/sqlite_statement.ts";
+import {
+  lowercasedIndexVersion,
+  lowercasedSearchText,
+} from "../../../../shared/formats/v0_7/search_text.ts";
+import { sortKeyOf } from "../../../../shared/names/sort_key.ts";
 
 /**
  * The index format version. Increase it whenever the schema or record_facts.ts changes. An index
- * file with any other version is rebuilt.
+ * file with an unknown version is rebuilt.
  */
-const schemaVersion = 3;
+const schemaVersion = 4;
 
 /** The values of the `tree` column. */
 export const trees = { live: 0, trash: 1 } as const;
@@ -116,6 +121,7 @@ export class IndexTables {
         PRAGMA journal_size_limit = 8388608; PRAGMA cell_size_check = ON; BEGIN`);
       const version = this.get<{ user_version: number }>("PRAGMA user_version")?.user_version;
       if (version === 0) this.exec(schema);
+      else if (version === lowercasedIndexVersion) refoldNames(this);
       else if (version !== schemaVersion) throw new Error(`unknown index version ${version}`);
     } catch (error) {
       this.close();
@@ -148,6 +154,26 @@ export class IndexTables {
   close(): void {
     if (this.#database.isOpen) this.#database.close();
   }
+}
+
+/** Upgrades an index of 0.7.0 in place, because quota checks would have to wait for a rebuild. */
+function refoldNames(tables: IndexTables): void {
+  for (const table of ["names", "folders"]) {
+    const nextNonAscii = `SELECT id, name FROM ${table}
+      WHERE id > ? AND tree IS NOT NULL AND length(name) < octet_length(name) ORDER BY id LIMIT 1`;
+    const after = (id: number) => tables.get<{ id: number; name: string }>(nextNonAscii, id);
+    const changeText = `INSERT INTO ${table}_text (${table}_text, rowid, text) VALUES (?, ?, ?)`;
+    for (let row = after(0); row !== undefined; row = after(row.id)) {
+      const { id, name } = row;
+      const [oldText, text] = [lowercasedSearchText(name), searchTextOf(name)];
+      if (oldText === text) continue;
+      tables.run(changeText, "delete", id, oldText);
+      tables.run(changeText, null, id, text);
+      const sort = sortKeyOf(lastSegment(table === "folders" ? name.slice(0, -1) : name));
+      tables.run(`UPDATE ${table} SET sort = ? WHERE id = ?`, sort, id);
+    }
+  }
+  tables.exec(`PRAGMA user_version = ${schemaVersion}`);
 }
 
 /** The bounds for `name >= ? AND name < ?` that select the names with a prefix. */

@@ -85,3 +85,23 @@ Deno.test("findNames() ends after a bounded number of names and goes on from the
   const second = await findNames(catalog, { ...query, after: first.next ?? undefined });
   assert.equal(second.entries.length, 1);
 });
+
+Deno.test("findNames() folds Latin, Greek and Turkish names", async () => {
+  const wordsByName = {
+    "ΟΔΟΣ.pdf": ["ΟΔΟΣ", "οδός"],
+    "Łódź": ["lodz", "ŁÓDŹ"],
+    "Straße": ["STRASSE", "STRAẞE"],
+    "Işık İzmir": ["IŞIK", "isik", "ızmır"],
+    "Ærø proﬁle": ["aero", "profile"],
+  };
+  const catalog = shelf(Object.keys(wordsByName));
+  for (const [name, words] of Object.entries(wordsByName)) {
+    assert.deepEqual(await all(catalog, { prefix: "", words }), [name]);
+  }
+});
+
+Deno.test("foldName() is idempotent, since search words are folded more than once", () => {
+  const text = Array.from({ length: 0x20000 }, (_, code) => String.fromCodePoint(code)).join(" ");
+  const folded = foldName(text);
+  assert.ok(foldName(folded) === folded);
+});

@@ -123,6 +123,36 @@ Deno.test("a clean restart trusts the index, and check() repairs wrong rows", as
   await node.catalog.close();
 });
 
+Deno.test("an index of 0.7.0 is upgraded in place to equal a new one", async () => {
+  using file = temporaryIndex();
+  const database = memoryDatabase();
+  let node = await openNode(database, file);
+  await fill(node, ["Łódź/οδός", "Été"]);
+  await node.catalog.index.status();
+  await node.catalog.close();
+  const dump = (change = "") => {
+    using sqlite = new DatabaseSync(file.path);
+    sqlite.exec(change);
+    return ["names", "folders"].flatMap((table) => [
+      sqlite.prepare(`SELECT term, doc FROM ${table}_terms`).all(),
+      sqlite.prepare(`SELECT id, sort FROM ${table} ORDER BY id`).all(),
+    ]);
+  };
+  const revert = (table: string, folded: string, lowercased: string) => `
+    INSERT INTO ${table}_text (${table}_text, rowid, text)
+      SELECT 'delete', id, '${folded}//' FROM ${table} WHERE name LIKE 'Ł%';
+    INSERT INTO ${table}_text (rowid, text)
+      SELECT id, '${lowercased}//' FROM ${table} WHERE name LIKE 'Ł%';
+    UPDATE ${table} SET sort = 'old' WHERE name LIKE 'Ł%';`;
+  const fresh = dump();
+  const old = revert("names", "lodz/οδοσ", "łodz/οδος") + revert("folders", "lodz/", "łodz/");
+  assert.notDeepEqual(dump(`${old} PRAGMA user_version = 3`), fresh);
+  node = await openNode(database, file);
+  assert.deepEqual([await node.catalog.index.status(), node.errors], [{ state: "ready" }, []]);
+  await node.catalog.close();
+  assert.deepEqual(dump(), fresh);
+});
+
 Deno.test("an index file that cannot be created is replaced by one in memory", async () => {
   using file = temporaryIndex();
   const node = await openNode(memoryDatabase(), { ...file, path: `${file.path}/missing/index.db` });

@@ -1,0 +1,9 @@
+// The file index of 0.7.0 has names in lower case instead of case-folded.
+
+/** The version of that index. */
+export const lowercasedIndexVersion = 3;
+
+/** The text under which it has a name. SQLite needs the exact text to delete its trigrams. */
+export function lowercasedSearchText(name: string): string {
+  return `${name.toLowerCase().normalize("NFD").replace(/\p{M}+/gu, "")}//`;
+}
