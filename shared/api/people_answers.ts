@@ -291,6 +291,7 @@ export const visitorQuestionShape = v.object({
       address: v.optional(text),
       /** The token from the first step of a two-step login, sent instead of name and password. */
       challenge: v.optional(text),
+      setupId: v.optional(text),
       /** A code from the authenticator app, or a recovery code. */
       code: v.optional(text),
     }),

@@ -132,6 +132,7 @@ export function testAccounts(
     isInStep: () => true,
     switchOn: () => Promise.resolve(),
     nodeName: node.name,
+    poolLabel: () => "office-3fa9c1",
     now: () => now,
     log: logInto([]),
     ...given,

@@ -9,6 +9,9 @@ import { recoveryCodePattern, totpCode } from "./authenticator.ts";
 import { codeOf } from "./s3_server.ts";
 import { type Ask, asking, type Person, type Team, withTeam } from "./team.ts";
 import { testToken } from "./token_fetch.ts";
+import { SkyringError } from "../../shared/base/errors.ts";
+import { loginThrough } from "../../server/apps/gateway/node_visitors.ts";
+import { unreadLog } from "./test_logs.ts";
 
 type Reply = Awaited<ReturnType<Ask>>;
 
@@ -90,7 +93,9 @@ Deno.test("no route accepts the password alone for an account with a second fact
     const login = { name: "anna", password, client: "192.0.2.1" };
     assert.equal((await admin("POST /api/callers", { body: { login } })).status, 401);
     const headers = { authorization: `Basic ${btoa(`anna:${password}`)}` };
-    assert.equal((await stranger("PROPFIND /dav/anna/", { headers })).status, 401);
+    const drive = await stranger("PROPFIND /dav/anna/", { headers });
+    assert.equal(drive.status, 401);
+    assert.match(drive.text, /needs a key, not your login password/);
     const change = await anna("PUT /api/me/password", { body: { old: password, password } });
     assert.equal(change.json.reason, "code_required");
     for (const path of ["", "/disable", "/recovery-codes"]) {
@@ -173,7 +178,53 @@ Deno.test("a required second factor is set up at the next login, and an admin ca
     assert.equal((await admin("DELETE /api/users/anna/second-factor")).status, 204);
     assert.ok(!await works(browserOf(done)));
     await admin("PATCH /api/users/anna", { body: { requiresSecondFactor: false, role: "admin" } });
-    assert.match((await logIn()).json.uri, /^otpauth:\/\/totp\/Skyring:anna\?/);
+    assert.match((await logIn()).json.uri, /^otpauth:\/\/totp\/Skyring%20office-3fa9c1:anna\?/);
+  }));
+
+Deno.test("a reloaded setup page keeps its secret, but only in that browser and until it expires", () =>
+  withAnna(async ({ anna, admin, stranger, pass }) => {
+    await admin("PATCH /api/login-policy", { body: { secondFactor: "all" } });
+    for (const [ask, path] of [[stranger, "/login"], [anna, "/ui/account/second-factor/setup"]]) {
+      const load = (cookie = "", word = password) => {
+        const { body, headers } = form({ name: "anna", password: word, old: word });
+        return ask(`POST ${path}`, { body, headers: { ...headers, cookie } });
+      };
+      const first = await load();
+      const [cookie] = first.headers.get("set-cookie").split(";");
+      const { secret, challenge } = challengeIn(first);
+      pass(5 * minuteMs);
+      assert.equal(challengeIn(await load(cookie)).secret, secret);
+      assert.notEqual(challengeIn(await load()).secret, secret);
+      assert.ok(!(await load(cookie, "wrong")).text.includes(secret));
+      const retry = await stranger("POST /login", form({ challenge, code: "1" }));
+      assert.match(retry.text, /Scan it again/);
+      const extended = challengeIn(await load(cookie.replace("=", "=9")));
+      assert.ok(Number(extended.challenge.split("~")[2]) <= Date.now() + 15 * minuteMs);
+      pass(11 * minuteMs);
+      assert.notEqual(challengeIn(await load(cookie)).secret, secret);
+    }
+  }));
+
+Deno.test("recovery codes are shown even if no session can start after the setup", () =>
+  withAnna(async ({ accounts, admin, endpoint, stranger, logIn }) => {
+    await admin("PATCH /api/login-policy", { body: { secondFactor: "all" } });
+    const node = { base: endpoint, deadline: { allowanceMs: 600_000 } };
+    const atGateway = loginThrough({ candidates: () => [node], token: testToken }, unreadLog);
+    const ways = [
+      async (proof) => (await stranger("POST /login", form(proof))).text.match(recoveryCodePattern),
+      (proof) =>
+        atGateway({ ...proof, name: "", password: "", client: "192.0.2.1" })
+          .catch(({ data }) => data.recoveryCodes),
+    ];
+    for (const finishSetup of ways) {
+      const { challenge, secret } = (await logIn()).json;
+      const { begin } = accounts.logins;
+      accounts.logins.begin = () => Promise.reject(new SkyringError("no_quorum", "Cannot write"));
+      const [code] = await finishSetup({ challenge, code: totpCode(secret) });
+      accounts.logins.begin = begin;
+      assert.equal((await logIn({ code })).status, 303);
+      await admin("DELETE /api/users/anna/second-factor");
+    }
   }));
 
 Deno.test("a suspension stops sessions, keys and links, and reinstating restores keys and links", () =>

@@ -101,6 +101,7 @@ async function useCodesOnce(site: Site): Promise<void> {
   await cli(site, "user set anna --second-factor=required");
   assert.match(await cli(site, "status"), /login-rules/);
   const { secret, ...setup } = (await logIn(gateway, { name: "anna", password })).json;
+  assert.match(setup.uri, /totp\/Skyring%20[\w.-]+-[0-9a-f]{6}:anna\?/);
   const page = await logIn(gateway, { challenge: setup.challenge, code: totpCode(secret) });
   codes.push(...page.json.recoveryCodes);
   const { challenge } = await until("a challenge that every node accepts", async () => {

@@ -23,6 +23,8 @@ import {
   deviceIn,
   endOfSessions,
   sessionCookie,
+  setupCookie,
+  setupIdIn,
   tokenSessionsIn,
   userCookies,
   userSessionsIn,
@@ -37,6 +39,8 @@ import { loginRefused, logLogin } from "../../engine/access/auth/login_log.ts";
 import { nameIn } from "../../engine/access/auth/credentials.ts";
 import { type Challenge, challengeShape } from "../../../shared/access/people/login_policy.ts";
 import { ChallengePage, RecoveryCodesPage } from "../../../web/pages/access/second_factor.tsx";
+import { setupIdOf } from "../../engine/access/auth/challenges.ts";
+import { recoveryCodesAnswer } from "../../../shared/api/login_answers.ts";
 
 const loginBytesMax = 4_096;
 
@@ -56,6 +60,13 @@ export interface LoginDesk {
 interface Visit {
   readonly desk: LoginDesk;
   readonly address: string;
+}
+
+/** A request during a login, and the path to open afterwards. */
+interface LoginStep {
+  readonly request: Request;
+  readonly config: HttpConfig;
+  readonly next: string;
 }
 
 /** Adds the routes. They come before the pages, because `/` is one of them. @throws never */
@@ -220,14 +231,10 @@ function newLogin({ codes, config }: LoginDesk): JsonResponse<Shaped<typeof logi
 /** Sets a user's login cookies, and redirects to `next` or first shows new recovery codes. */
 export function loggedIn(
   login: Login,
-  { request, config, next }: {
-    readonly request: Request;
-    readonly config: HttpConfig;
-    readonly next: string;
-  },
+  { request, config, next }: LoginStep,
 ): Response {
   const { headers } = request;
-  const secure = isSecure(headers, config) || visitedOrigin(request, config).startsWith("https:");
+  const secure = usesHttps(request, config);
   const cookies = userCookies(login, { headers, port: config.port, secure });
   const { recoveryCodes } = login;
   if (recoveryCodes === undefined) return goTo(ownPath(next), cookies);
@@ -246,13 +253,23 @@ export function recoveryCodesPage(codes: readonly string[], next: string): Respo
 /** The page for the second step of a login. */
 export function challengePage(
   challenge: Challenge,
-  { next, isRetry = false }: { readonly next: string; readonly isRetry?: boolean },
+  { request, config, next, isRetry = false }: LoginStep & { readonly isRetry?: boolean },
 ): Response {
-  const refusal = isRetry
-    ? "The code is wrong or has already been used. Wait for the next one, and check your phone's clock."
-    : null;
-  const html = ChallengePage({ ...challenge, next, refusal });
-  return lonePage(html, isRetry ? 401 : 200);
+  const isSetup = challenge.secret !== undefined;
+  const refusal = isSetup
+    ? "The code does not match this key. Scan it again, and use the new entry in your app. If " +
+      "that fails too, check your phone's clock."
+    : "The code is wrong or has already been used. Wait for the next one, and check your phone's clock.";
+  const html = ChallengePage({ ...challenge, next, refusal: isRetry ? refusal : null });
+  const page = lonePage(html, isRetry ? 401 : 200);
+  // Phones reload the page when the user returns from the authenticator app.
+  const secure = usesHttps(request, config);
+  if (isSetup) page.headers.append("set-cookie", setupCookie(setupIdOf(challenge), { secure }));
+  return page;
+}
+
+function usesHttps(request: Request, config: HttpConfig): boolean {
+  return isSecure(request.headers, config) || visitedOrigin(request, config).startsWith("https:");
 }
 
 async function logInByForm(request: Request, { desk, address }: Visit): Promise<Response> {
@@ -261,14 +278,21 @@ async function logInByForm(request: Request, { desk, address }: Visit): Promise<
   if (name === "") return logInWithToken(token, { request, desk, address, next });
   const browser = browserText(request.headers.get("user-agent") ?? "");
   const device = deviceIn(request.headers, name.trim().toLowerCase());
+  const setupId = setupIdIn(request.headers);
+  const step = { request, config: desk.config, next };
   try {
-    const wish = { ...given, address, client: networkOf(address), device, browser };
-    return loggedIn(await desk.logIn(wish), { request, config: desk.config, next });
+    const wish = { ...given, address, client: networkOf(address), device, browser, setupId };
+    return loggedIn(await desk.logIn(wish), step);
   } catch (error) {
     if (!isRefusal(error) || !wantsHtml(request)) throw error;
     const { code, data } = error;
+    const setUp = v.safeParse(recoveryCodesAnswer, data);
+    if (setUp.success) {
+      const { recoveryCodes: codes } = setUp.output;
+      return lonePage(RecoveryCodesPage({ codes, next, refusal: `${error.message}.` }), 401);
+    }
     const isRetry = data["reason"] === "wrong_code";
-    if (v.is(challengeShape, data)) return challengePage(data, { next, isRetry });
+    if (v.is(challengeShape, data)) return challengePage(data, { ...step, isRetry });
     const refused = (["locked", "suspended", "expired"] as const).find((one) =>
       one === data["reason"]
     ) ??

@@ -96,6 +96,9 @@ export function notLetIn(question: AccessQuestion): SkyringError {
   const detail = isKey
     ? "Access denied: this key is wrong, expired or revoked, or suspended until its user logs in " +
       "or is reinstated"
+    : isDrive(question)
+    ? "Access denied: WebDAV needs a key, not your login password. Create a key on the " +
+      "dashboard's Account page, and enter its secret as the password"
     : "Access denied: a valid token is required";
   return new SkyringError("unauthorized", detail, {
     data: isDrive(question) ? { scheme: "Basic" } : {},

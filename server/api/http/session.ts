@@ -69,6 +69,16 @@ export function deviceIn(headers: Headers, user: string): string | undefined {
   return cookiesIn(headers).find(({ name }) => name === `skyring-device-${user}`)?.value;
 }
 
+/** The Set-Cookie value that lets a browser resume the setup of a second factor. */
+export function setupCookie(setupId: string, options: { readonly secure: boolean }): string {
+  return `skyring-setup=${setupId}; ${attributes(options)}`;
+}
+
+/** The second-factor setup that this browser last started. */
+export function setupIdIn(headers: Headers): string | undefined {
+  return cookiesIn(headers).find(({ name }) => name === "skyring-setup")?.value;
+}
+
 function attributes({ secure }: { readonly secure: boolean }): string {
   return `Path=/; HttpOnly; SameSite=Strict${secure ? "; Secure" : ""}`;
 }

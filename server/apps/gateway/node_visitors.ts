@@ -28,6 +28,7 @@ const refusalShape = v.object({
   challenge: v.exactOptional(v.string()),
   secret: v.exactOptional(v.string()),
   uri: v.exactOptional(v.string()),
+  recoveryCodes: v.exactOptional(v.array(v.string())),
 });
 
 /** The visitors as the nodes know them. */

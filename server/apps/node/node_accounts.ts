@@ -14,7 +14,7 @@ const syncPollMs = 50;
 
 /** The accounts over a node's catalog. */
 export function makeAccounts(
-  { network, seat, log }: EngineParts,
+  { config, network, seat, log }: EngineParts,
   { own, catalog, sync }: NodeCatalog & { readonly own: OwnRecords },
 ): Accounts {
   const deadline = performance.now() + firstSyncMsMax;
@@ -27,6 +27,8 @@ export function makeAccounts(
     },
     switchOn: () => network.features.use("accounts", new AbortController().signal),
     nodeName: seat.name,
+    // Most pools have the default name, so the label includes the start of the pool's ID.
+    poolLabel: () => `${config.group}-${network.netmap.roster()?.lineage.slice(0, 6) ?? ""}`,
     now: Date.now,
     log,
   });

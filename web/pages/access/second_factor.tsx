@@ -57,13 +57,15 @@ export function ChallengePage({ challenge, secret, uri, next, refusal }: Challen
 }
 
 /** Shows new recovery codes, once. */
-export function RecoveryCodesPage({ codes, next }: {
+export function RecoveryCodesPage({ codes, next, refusal = null }: {
+  readonly refusal?: string | null;
   readonly codes: readonly string[];
   readonly next: string;
 }) {
   const text = `${codes.join("\n")}\n`;
   return (
     <LoneBox title="Recovery codes" heading="Save your recovery codes.">
+      <Outcome told={null} refusal={refusal} />
       <p>
         Your second factor is on. If you lose your phone, each of these codes replaces it for one
         login. Keep them somewhere else: they will not be shown again.

@@ -1,6 +1,6 @@
 // On these pages users accept an invitation and manage their account.
 
-import { userSessionsIn } from "../../http/session.ts";
+import { setupIdIn, userSessionsIn } from "../../http/session.ts";
 import { sessionIdIn } from "../../../engine/access/auth/credentials.ts";
 import { endAllLogins, endLogin, listLogins } from "../../../engine/access/people/user_logins.ts";
 import { browserText } from "../../../../shared/words/people_words.ts";
@@ -127,11 +127,12 @@ function addLoginForms(form: FormPage<never>["form"], services: Services): void 
     const next = `/ui/account?done=${revokeKeys ? "secured" : "password"}`;
     return await logInAs(user, { ...asked, services, next, isConfirmed: true });
   });
-  form(
-    "/ui/account/second-factor/setup",
-    async (asked) =>
-      challengePage(await beginSetup(services, confirmationIn(asked)), { next: "/ui/account" }),
-  );
+  form("/ui/account/second-factor/setup", async (asked) => {
+    const { request } = asked;
+    const setupId = setupIdIn(request.headers);
+    const challenge = await beginSetup(services, { ...confirmationIn(asked), setupId });
+    return challengePage(challenge, { request, config: services.config, next: "/ui/account" });
+  });
   form(
     "/ui/account/second-factor/codes",
     async (asked) =>
@@ -161,8 +162,8 @@ async function logInAs(
 ): Promise<Response> {
   const hasEnteredCode = isConfirmed && user.stored.secondFactor !== undefined;
   try {
-    const challenge = hasEnteredCode ? undefined : await challengeFor(accounts, user);
-    if (challenge !== undefined) return challengePage(challenge, { next });
+    const challenge = hasEnteredCode ? undefined : await challengeFor(accounts, { user });
+    if (challenge !== undefined) return challengePage(challenge, { request, config, next });
     const address = addressOf(request, { config, connection });
     const browser = browserText(request.headers.get("user-agent") ?? "");
     const login = await accounts.loginOf(user, { address, browser });

@@ -13,31 +13,57 @@ import { totpSecretOf, totpUri } from "./totp.ts";
 /** How long a login challenge is valid: long enough to install an authenticator app. */
 const lifetimeMs = 15 * 60_000;
 
+/** What challenges need from the node. */
+export interface ChallengeContext {
+  readonly now: () => number;
+  /** Names the pool in authenticator apps, some of which overwrite an entry with the same label. */
+  readonly poolLabel: () => string;
+}
+
 /**
  * Creates the signed token for the second step of a login. `purpose` says whether the user must
- * enter a code from their authenticator app, or set up such an app.
+ * enter a code from their authenticator app, or set up such an app. With the `setupId` of an
+ * unexpired setup, it returns that setup's challenge and secret again.
  */
 export function createChallenge(
   user: SessionOwner,
-  { purpose, now }: { readonly purpose: "code" | "setup"; readonly now: number },
+  { purpose, setupId = "", now, poolLabel }: ChallengeContext & {
+    readonly purpose: "code" | "setup";
+    readonly setupId?: string | undefined;
+  },
 ): Promise<Challenge> {
-  return signChallenge(user, [user.name, purpose, now + lifetimeMs, randomId()].join("~"));
+  const leftMs = Number(/^(\d+)~[\w-]{22}$/.exec(setupId)?.[1]) - now();
+  // The client could forge the expiry. The limit allows for a node with a faster clock.
+  const resumes = purpose === "setup" && leftMs > 0 && leftMs < 2 * lifetimeMs;
+  const id = resumes ? setupId : `${now() + lifetimeMs}~${randomId()}`;
+  return signChallenge(user, { text: `${user.name}~${purpose}~${id}`, pool: poolLabel() });
+}
+
+/**
+ * The part of a challenge that a browser keeps to resume a setup. It is useless without the
+ * password. A fixed secret per user would let a password thief read it before the user's setup.
+ */
+export function setupIdOf({ challenge }: Challenge): string {
+  return challenge.split("~").slice(2, 4).join("~");
 }
 
 /** Verifies a challenge. @returns undefined if it is forged, expired or for another user */
 export async function openChallenge(
   user: SessionOwner,
-  { challenge, now }: { readonly challenge: string; readonly now: number },
+  { challenge, now, poolLabel }: ChallengeContext & { readonly challenge: string },
 ): Promise<Challenge | undefined> {
   const fields = challenge.split("~", 4);
-  const expected = await signChallenge(user, fields.join("~"));
-  return isSame(challenge, expected.challenge) && now < Number(fields[2]) ? expected : undefined;
+  const expected = await signChallenge(user, { text: fields.join("~"), pool: poolLabel() });
+  return isSame(challenge, expected.challenge) && now() < Number(fields[2]) ? expected : undefined;
 }
 
-async function signChallenge({ name, stored }: SessionOwner, text: string): Promise<Challenge> {
+async function signChallenge(
+  { name, stored }: SessionOwner,
+  { text, pool }: Readonly<Record<"text" | "pool", string>>,
+): Promise<Challenge> {
   const challenge = `${text}~${sign(`challenge\n${text}`, stored.sessionKey)}`;
   if (text.split("~")[1] !== "setup") return { challenge };
   // Derive the TOTP secret from the challenge, so that a client cannot choose a weak one.
   const secret = totpSecretOf(Buffer.from(sign(`totp\n${text}`, stored.sessionKey), "base64url"));
-  return { challenge, secret, uri: await totpUri({ name, secret }) };
+  return { challenge, secret, uri: await totpUri({ pool, name, secret }) };
 }

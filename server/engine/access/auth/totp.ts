@@ -16,12 +16,12 @@ export function totpSecretOf(bytes: Uint8Array): string {
   return base32upper.baseEncode(bytes.subarray(0, secretBytes));
 }
 
-/** The `otpauth:` URI that an app reads from a QR code. */
+/** The `otpauth:` URI that an app reads from a QR code. Its label names the pool. */
 export async function totpUri(
-  { name, secret }: Readonly<Record<"name" | "secret", string>>,
+  { pool, name, secret }: Readonly<Record<"pool" | "name" | "secret", string>>,
 ): Promise<string> {
   const { TOTP } = await import("otpauth");
-  return new TOTP({ issuer: "Skyring", label: name, secret }).toString();
+  return new TOTP({ issuer: `Skyring ${pool}`, label: name, secret }).toString();
 }
 
 /** The time step of a valid code, allowing one step of clock drift; undefined for a wrong code. */

@@ -37,6 +37,7 @@ import { PasswordChecks } from "../auth/passwords.ts";
 import { requiresSecondFactor } from "../../../../shared/access/people/login_policy.ts";
 import { GuessLimits } from "../auth/guess_limits.ts";
 import { IdleSessions } from "./idle_sessions.ts";
+import type { ChallengeContext } from "../auth/challenges.ts";
 
 /** What a request shows: the secret of a user's key, or the sessions in its cookies. */
 export type Credential = { readonly key: string; readonly isHeartbeat?: boolean | undefined } | {
@@ -71,7 +72,7 @@ export interface Visitors {
   waysIn(): Promise<WaysIn>;
 }
 
-export interface AccountsOptions {
+export interface AccountsOptions extends ChallengeContext {
   readonly own: OwnRecords;
   readonly catalog: Pick<Catalog, "onChange" | "cleared">;
   /** Whether this node's catalog is recent enough to check logins and keys. */
@@ -81,7 +82,6 @@ export interface AccountsOptions {
   /** Resolves once every node checks rights. @throws as Features.use() */
   readonly switchOn: () => Promise<void>;
   readonly nodeName: string;
-  readonly now: () => number;
   readonly log: Log;
 }
 

@@ -3,6 +3,7 @@
 // Invariant: such an account gets no session before a code has been accepted. The right password
 // alone yields only a challenge.
 
+import { SkyringError } from "../../../../shared/base/errors.ts";
 import {
   type Challenge,
   requiresSecondFactor,
@@ -24,21 +25,29 @@ export async function logInWithPassword(accounts: Accounts, wish: LoginWish): Pr
   const { challenge, code = "", client, device = "", address = client, browser = "" } = wish;
   const name = challenge ? nameIn(challenge) : wish.name.trim().toLowerCase();
   const user = (await accounts.current()).users.get(name);
-  const { log, now } = accounts.options;
+  const { log } = accounts.options;
   const source = user !== undefined && isSame(device, deviceOf(user)) ? "device" : "unknown";
   const method = challenge || code ? "code" : "password";
   return await withLoginLog({ log, address, method, user: user?.name }, async () => {
     await accounts.assertPasswordsOn();
     const next = challenge
-      ? user && await openChallenge(user, { challenge, now: now() })
+      ? user && await openChallenge(user, { ...accounts.options, challenge })
       : await checkFirstStep(accounts, { ...wish, name, user, source });
     if (user === undefined || (challenge && next === undefined)) throw loginRefused("expired");
     if (next !== undefined && code === "") throw loginRefused("code_required", next);
     if (next?.secret !== undefined) {
       const enabled = await enableSecondFactor(accounts, { user, secret: next.secret, code });
       if (enabled === undefined) throw loginRefused("wrong_code", next);
-      const login = await accounts.loginOf(enabled.user, { address, browser });
-      return { ...login, recoveryCodes: enabled.recoveryCodes };
+      const { recoveryCodes } = enabled;
+      try {
+        return { ...await accounts.loginOf(enabled.user, { address, browser }), recoveryCodes };
+      } catch (error) {
+        // Only hashes are stored, so this response is the user's one chance to get the codes.
+        log.warn("session_not_started", { user: name, error });
+        const text = "Cannot start a session, but your second factor is on. Save the recovery " +
+          "codes, and log in again";
+        throw new SkyringError("unauthorized", text, { data: { recoveryCodes } });
+      }
     }
     if (next !== undefined && !await redeemCode(accounts, { user, code, source })) {
       throw loginRefused("wrong_code", next);
@@ -55,17 +64,17 @@ export async function logInWithPassword(accounts: Accounts, wish: LoginWish): Pr
  */
 export async function challengeFor(
   accounts: Accounts,
-  user: NamedUser,
+  { user, setupId }: Pick<LoginWish, "setupId"> & { readonly user: NamedUser },
 ): Promise<Challenge | undefined> {
   const { loginPolicy } = await accounts.current();
   const purpose = user.stored.secondFactor ? "code" : "setup";
   if (purpose === "setup" && !requiresSecondFactor(user.stored, loginPolicy)) return undefined;
-  return await createChallenge(user, { purpose, now: accounts.options.now() });
+  return await createChallenge(user, { ...accounts.options, purpose, setupId });
 }
 
 async function checkFirstStep(
   accounts: Accounts,
-  { name, password, client, user, source }: LoginWish & {
+  { name, password, client, user, source, setupId }: LoginWish & {
     readonly user: NamedUser | undefined;
     readonly source: GuessSource;
   },
@@ -81,5 +90,5 @@ async function checkFirstStep(
   );
   if (user === undefined || !isRight) throw loginRefused("wrong_password");
   if (user.stored.suspendedAt !== undefined) throw loginRefused("suspended");
-  return await challengeFor(accounts, user);
+  return await challengeFor(accounts, { user, setupId });
 }

@@ -15,7 +15,7 @@ import type { GuessSource } from "../auth/guess_limits.ts";
 import { loginRefused, withLoginLog } from "../auth/login_log.ts";
 import { findTotpStep, generateRecoveryCodes, hashRecoveryCode } from "../auth/totp.ts";
 import { type StoredUser, userRecords } from "./account_records.ts";
-import type { Accounts } from "./accounts.ts";
+import type { Accounts, LoginWish } from "./accounts.ts";
 import { audit } from "./audit.ts";
 import type { NamedUser } from "./directory.ts";
 import { withAudit } from "./pending_commands.ts";
@@ -100,20 +100,23 @@ export async function redeemCode(
  * Starts setting up the caller's authenticator app. An existing one works until the setup is done.
  * @throws as confirmIdentity(); {SkyringError} conflict if a node is too old
  */
-export async function beginSetup(ports: PeoplePorts, given: Confirmation): Promise<Challenge> {
+export async function beginSetup(
+  ports: PeoplePorts,
+  { setupId, ...given }: Confirmation & Pick<LoginWish, "setupId">,
+): Promise<Challenge> {
   const user = await confirmIdentity(ports, given);
   await ports.own.prepareForValue(userRecords, { user: { secondFactor: {} } });
-  return await createChallenge(user, { purpose: "setup", now: ports.now() });
+  return await createChallenge(user, { ...ports.accounts.options, purpose: "setup", setupId });
 }
 
 /** Completes beginSetup(). @returns the recovery codes @throws {SkyringError} forbidden */
 export async function finishSetup(
-  { accounts, caller, own, now }: PeoplePorts,
+  { accounts, caller, own }: PeoplePorts,
   { challenge, code }: Readonly<Record<"challenge" | "code", string>>,
 ): Promise<string[]> {
   const name = accountNameOf(caller);
   const user = { name, stored: await requireUser(own, name) };
-  const secret = (await openChallenge(user, { challenge, now: now() }))?.secret;
+  const secret = (await openChallenge(user, { ...accounts.options, challenge }))?.secret;
   if (secret === undefined) throw notConfirmed("expired", "the setup has expired. Start it again");
   const enabled = await enableSecondFactor(accounts, { user, secret, code });
   if (enabled === undefined) throw notConfirmed("wrong_code", "the code is wrong");
