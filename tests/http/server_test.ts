@@ -418,3 +418,58 @@ Deno.test("createHttpServer() never writes an error into an answer under way", a
     assert.doesNotMatch(got, /\r\n0\r\n/);
   });
 });
+
+Deno.test("pipelined requests take effect in order", async () => {
+  let stored = "none";
+  const handler: FetchHandler = async (request) => {
+    if (request.method === "PUT") stored = (await request.text()).trim();
+    return text(`<${stored}>`);
+  };
+  await withServer(handler, async (port) => {
+    const client = await rawSocket(port);
+    const get = "GET / HTTP/1.1\r\nHost: x\r\n\r\n";
+    const put = "PUT / HTTP/1.1\r\nHost: x\r\n";
+    const puts = [
+      `${put}Content-Length: 3\r\n\r\none`,
+      `${put}Transfer-Encoding: chunked\r\n\r\n1\r\nt\r\n2\r\nwo\r\n0\r\n\r\n`,
+      `${put}Content-Length: ${500 * KiB}\r\n\r\n${"three".padStart(500 * KiB)}`,
+    ];
+    client.write(get + puts.join(get) + get);
+    const seen = (await client.until(/(<\w+>[^<]*){7}/)).match(/(?<=<)\w+/g);
+    assert.equal(seen?.join(" "), "none one one two two three three");
+    client.socket.destroy();
+  });
+});
+
+Deno.test("too many requests behind a write close the connection, and none of them runs", async () => {
+  let handled = 0;
+  const handler: FetchHandler = ({ signal }) => {
+    handled++;
+    return new Promise((resolve) => signal.addEventListener("abort", () => resolve(text("late"))));
+  };
+  await withServer(handler, async (port) => {
+    const client = await rawSocket(port);
+    client.write("DELETE / HTTP/1.1\r\nHost: x\r\n\r\n".repeat(300));
+    assert.deepEqual([await client.closed(), handled], ["", 1]);
+  });
+});
+
+Deno.test("a body with an unknown transfer coding is refused", async () => {
+  await withServer(async (request) => text(await request.text()), async (port) => {
+    for (
+      const [coding, status] of [
+        ["gzip, chunked", /^501/],
+        ["gzip\r\nTransfer-Encoding: chunked", /^501/],
+        // Such a body has no known end, so the server may just close the connection.
+        ["gzip", /^($|400|501)/],
+        ["chunked, gzip", /^($|400|501)/],
+        ["Chunked", /^200/],
+      ] as const
+    ) {
+      const client = await rawSocket(port);
+      const head = `PUT / HTTP/1.1\r\nHost: x\r\nConnection: close\r\nTransfer-Encoding: ${coding}`;
+      client.write(`${head}\r\n\r\n1\r\na\r\n0\r\n\r\n`);
+      assert.match((await client.closed()).slice(9), status, coding);
+    }
+  });
+});

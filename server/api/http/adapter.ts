@@ -24,7 +24,7 @@ import { compressResponse, shouldCompress } from "./compression.ts";
 import type { Connection, HttpSocket } from "./http_sockets.ts";
 import { fieldsOf, plainHeaders } from "./plain_headers.ts";
 import { plainRequest } from "./plain_request.ts";
-import { problemResponse } from "./problems.ts";
+import { problemResponse, refuseTransferCoding } from "./problems.ts";
 import { headersAsSent, type RawRequest, type S3Handler } from "./raw_request.ts";
 import { type S3Domains, s3RouteOf } from "./s3_routing.ts";
 import { piecesOf, wholeBodyOf } from "./responses.ts";
@@ -86,13 +86,15 @@ export function createListener(
   return (incoming, outgoing, expectsContinue = false) => {
     const connection = options.connectionOf(incoming.socket);
     const exchange: Exchange = { incoming, outgoing, connection, holdsBody: expectsContinue };
-    connection.begin(outgoing);
+    const mustWait = connection.begin(outgoing);
     // This event comes once for each answer.
     outgoing.on("close", () => {
       connection.end(outgoing);
       if (!outgoing.writableFinished) exchange.left?.abort(clientLeft());
     });
-    void answer(exchange, listener);
+    // node:http gives a response the socket once all earlier responses have been sent.
+    if (mustWait) outgoing.once("socket", () => void answer(exchange, listener));
+    else void answer(exchange, listener);
   };
 }
 
@@ -136,6 +138,8 @@ async function answer(exchange: Exchange, listener: Listener): Promise<void> {
 async function responseTo(exchange: Exchange, listener: Listener): Promise<Response> {
   const { incoming, connection } = exchange;
   const [{ s3, https }, { encrypted }] = [listener, connection];
+  const refusal = refuseTransferCoding(incoming.headers["transfer-encoding"]);
+  if (refusal !== undefined) return refusal;
   const intercepted = https && await interceptForHttps(exchange, { https, encrypted });
   if (intercepted !== undefined) return intercepted;
   const route = s3 && s3RouteOf(incoming, s3.domains);
@@ -175,7 +179,7 @@ function bodyOf(exchange: Exchange, { bodyWindowMs, keepalive }: Listener): Chun
 function readRequest(exchange: Exchange, listener: Listener): Request {
   const { method = "GET", url = "", headers } = exchange.incoming;
   const readTarget = listener.readTarget[exchange.connection.encrypted ? "tls" : "plain"];
-  const target = readTarget(url, headers.host);
+  const target = readTarget(method === "OPTIONS" && url === "*" ? "/" : url, headers.host);
   if (!target.ok) throw new SkyringError(target.code, target.detail);
   if (refusedMethods.has(method)) {
     throw new SkyringError("bad_request", `Cannot serve ${method} requests`);

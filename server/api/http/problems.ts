@@ -67,6 +67,16 @@ export function wrongMethod(method: string, allow: readonly string[]): SkyringEr
   return new SkyringError("method_not_allowed", text, { data: { allow } });
 }
 
+/**
+ * Returns 501 for any Transfer-Encoding other than `chunked`. The runtime decodes only that one, so
+ * a file would be stored with the other codings still applied. Source: RFC 9112, 6.1
+ */
+export function refuseTransferCoding(header: string | null | undefined): Response | undefined {
+  if (!header || /^([\s,]|identity\s*,)*chunked$/i.test(header)) return undefined;
+  const text = "Cannot read body: the only supported Transfer-Encoding is chunked";
+  return problemResponse(new SkyringError("bad_request", text), 501);
+}
+
 /** The HTTP status of an error code. @throws never */
 export function statusOf(code: ErrorCode): number {
   return kinds[code].status;

@@ -41,7 +41,10 @@ function targetAt(
 ): Target {
   const split = splitForm(raw);
   if (split === undefined) return refused("Cannot read request target: not a path or URL");
-  if (split.authority !== undefined && split.authority.toLowerCase() !== host.toLowerCase()) {
+  // A proxy may have ended TLS, so the target's own scheme decides which port is the default.
+  const normalize = (authority: string) =>
+    authority.toLowerCase().replace(/^https:/i.test(raw) ? /:443$/ : /:80$/, "");
+  if (split.authority !== undefined && normalize(split.authority) !== normalize(host)) {
     return refused("Cannot accept request target: its host differs from the Host header");
   }
   // Printable ASCII without the backslash. All other characters must be percent-encoded.

@@ -13,7 +13,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { parseCid } from "../../../shared/blocks/cid.ts";
 import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import type { LoginDesk } from "../../api/app/login.ts";
-import { problemResponse } from "../../api/http/problems.ts";
+import { problemResponse, refuseTransferCoding } from "../../api/http/problems.ts";
 import { platformResponse } from "../../api/http/responses.ts";
 import { hasDateCondition } from "../../api/http/conditions.ts";
 import { wantsContent } from "../../api/links/link_request.ts";
@@ -62,6 +62,8 @@ export function serveEdge(options: EdgeOptions): Deno.ServeHandler<Deno.NetAddr>
     const { method, url, body } = came;
     const { client, signal } = visit;
     const { target, headers, isS3 } = visit.head;
+    const refusal = refuseTransferCoding(headers["transfer-encoding"]);
+    if (refusal !== undefined) return refusal;
     if (isS3) {
       const sent = body && streamOf(clientBytes(body));
       return s3({ method, target, headers: Object.entries(headers), body: sent, signal })

@@ -35,3 +35,8 @@ Deno.test("isHost() takes one name or address and nothing around it", () => {
   const bad = ["", "a,b", "a b", "user@a", "a/b", "a:", "a:999999", "::1", "[a]b", "a\r\nb"];
   for (const host of bad) assert.ok(!isHost(host), host);
 });
+
+Deno.test("targetReader() treats the scheme's default port as no port", () => {
+  assert.ok(readTarget("https://a:443/b", "a").ok && readTarget("http://a/b", "a:80").ok);
+  assert.ok(!readTarget("http://a:443/b", "a").ok && !readTarget("http://a/b", "a:8080").ok);
+});
