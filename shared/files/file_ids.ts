@@ -57,6 +57,8 @@ export const fileIdBytes = 12;
 const backupName = /(~|\.(tmp|bak)|___jb_old___|^[0-9A-F]{8})$|^\.?~|\.sb-\w+-\w+(\/|$)/i;
 /** What editors append to a document's name for its draft. A download's `.part` is no draft. */
 const draftSuffix = /^(\.te?mp([.-]?\d+)?|___jb_tmp___)$/i;
+/** What Keepass2Android inserts before a document's extension for its draft. */
+const draftInfix = /\.tmp\.[0-9a-f]{8}(?=(\.[^./]*)?$)/;
 /** An editor that deletes a document has already uploaded the draft, so the rename follows soon. */
 const deletedMsMax = 60_000;
 
@@ -162,7 +164,8 @@ function wasRemovedForSave(
     const isRenamedBack = backup === draft && cid === tombstone.gone?.cid;
     return isEditorBackup(name, backup) && (isRenamedBack || isSameKey && now - from <= saveMsMax);
   }
-  const isOwnDraft = draft?.startsWith(name) === true && draftSuffix.test(draft.slice(name.length));
+  const isOwnDraft = draft?.replace(draftInfix, "") === name ||
+    draft?.startsWith(name) === true && draftSuffix.test(draft.slice(name.length));
   return isOwnDraft && isSameKey && !isRoutine && now - from <= deletedMsMax;
 }
 

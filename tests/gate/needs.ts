@@ -43,6 +43,7 @@ export type Need =
   | "unzip"
   | "python3"
   | "javac"
+  | "joplin"
   | "zsh"
   | "promtool"
   | "chromium"
@@ -102,6 +103,7 @@ const remedies: Readonly<Record<Need, string>> = {
   nft: "the Debian package nftables",
   nginx: "the Debian package nginx-light",
   javac: "the Debian package default-jdk-headless",
+  joplin: "the npm package joplin",
   python3: "the Debian package python3",
   unzip: "the Debian package unzip",
   zsh: "the Debian package zsh",

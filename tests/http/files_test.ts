@@ -211,9 +211,9 @@ Deno.test("GET and PUT obey If-None-Match and If-Match", async () => {
   assert.equal(await ask("GET", { "if-none-match": '"x"' }), 200);
   assert.equal(await ask("GET", { "if-match": '"x"' }), 412);
   assert.equal(await ask("GET", { "if-match": `W/"${cid}"` }), 412);
-  assert.equal(await ask("GET", { "if-match": "no quotes" }), 400);
+  assert.equal(await ask("GET", { "if-match": "no quotes" }), 412);
   assert.equal(await ask("PUT", { "if-none-match": "*" }), 412);
-  assert.equal(await ask("PUT", { "if-none-match": `"${cid}"` }), 400);
+  assert.equal(await ask("PUT", { "if-none-match": `"${cid}"` }), 412);
   assert.equal(await ask("PUT", { "if-match": '"x"' }), 412);
   assert.equal(await ask("PUT", { "if-match": `"${cid}"` }), 200);
   assert.equal(await ask("DELETE", { "if-match": '"x"' }), 412);

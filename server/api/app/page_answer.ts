@@ -8,6 +8,7 @@ import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 import { acceptsEncoding } from "../http/compression.ts";
 import { bytesResponse } from "../http/responses.ts";
+import { isNotModified } from "../http/conditions.ts";
 
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
   "media-src 'self'; connect-src 'self'; frame-src 'self'; form-action 'self'; base-uri 'none'; " +
@@ -15,7 +16,7 @@ const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src
 /** Below it compression saves less than it costs. */
 const gzipBytesMin = 860;
 
-/** HTML for this request, or 304 when the client has it already. @throws never */
+/** HTML for this request, or 304 when the client has it already. @throws as isNotModified() */
 export function uiResponse(
   html: string,
   options: { readonly request: Request; readonly status?: number },
@@ -34,7 +35,8 @@ export function uiResponse(
     vary: "Accept-Encoding, Cookie, HX-Request",
     ...(status === 200 ? { etag: tag } : {}),
   };
-  const cached = request.method === "GET" && status === 200 && hasTag(request.headers, tag);
+  const cached = request.method === "GET" && status === 200 &&
+    isNotModified(request.headers, { etag: tag });
   if (cached) return new Response(null, { status: 304, headers });
   return compressed(bytes, { request, status, headers });
 }
@@ -56,12 +58,6 @@ export function compressed(
   }
   const packed = gzipSync(bytes, { level: 5 });
   return bytesResponse(packed, { status, headers: { ...headers, "content-encoding": "gzip" } });
-}
-
-/** Whether If-None-Match holds the tag, compared weakly. @throws never */
-export function hasTag(headers: Headers, tag: string): boolean {
-  const bare = (text: string) => text.trim().replace(/^W\//, "");
-  return (headers.get("if-none-match") ?? "").split(",").some((each) => bare(each) === bare(tag));
 }
 
 /** 303 to an address of this node, after a form. @throws never */

@@ -19,8 +19,9 @@ import style from "../../../web/static/style.css" with { type: "text" };
 import upload from "../../../web/static/upload.js" with { type: "text" };
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { type App, openTo } from "./routes.ts";
-import { compressed, hasTag } from "./page_answer.ts";
+import { compressed } from "./page_answer.ts";
 import { senderScript } from "./tab_bundle.ts";
+import { isNotModified } from "../http/conditions.ts";
 
 interface Asset {
   readonly bytes: Uint8Array;
@@ -79,7 +80,9 @@ export function routeStatic(app: App): void {
       vary: "Accept-Encoding",
       etag,
     };
-    if (hasTag(request.headers, etag)) return new Response(null, { status: 304, headers });
+    if (isNotModified(request.headers, { etag })) {
+      return new Response(null, { status: 304, headers });
+    }
     return compressed(found.bytes, { request, status: 200, headers });
   });
 }

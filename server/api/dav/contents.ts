@@ -1,7 +1,7 @@
 // GET, HEAD and PUT of files, and MKCOL. Source: RFC 4918, 9.3, 9.4 and 9.7
 
 import { nothing } from "../../../shared/base/bytes.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkName } from "../../../shared/base/name.ts";
 import { openIfThere } from "../../engine/files/pool_reads.ts";
 import {
@@ -13,7 +13,7 @@ import { dateOf } from "../../../shared/files/file_attributes.ts";
 import { modeAfterSave } from "../../../shared/files/file_ids.ts";
 import { folderMode } from "../../engine/files/folder_marks.ts";
 import { guarded } from "../../engine/jobs/bulk/work.ts";
-import { etagOf, writeCondition } from "../http/conditions.ts";
+import { etagOf, isNotModified } from "../http/conditions.ts";
 import { requestDigests } from "../http/digests.ts";
 import { contentHeaders } from "../http/media_types.ts";
 import { callerOf, contentLength, refuseServiceWorker } from "../http/requests.ts";
@@ -22,17 +22,24 @@ import { datesOf, sendFile } from "../rest/file_pull.ts";
 import { mtimeHeader, uploadDate } from "./client_dates.ts";
 import { DavError } from "./dav_answers.ts";
 import type { DavPorts, DavRequest } from "./dav_request.ts";
-import { requireAccess } from "./locks.ts";
+import { assertMatches, evaluateIf, requireAccess, validatorsOf } from "./preconditions.ts";
 import { prefetch } from "./prefetch.ts";
 import { propertiesHeader } from "./properties.ts";
 import { existing, findResource, requireParent } from "./resources.ts";
 
 /** GET and HEAD. A browser that opens a folder gets its page. @throws {SkyringError} */
-export async function getFile({ raw, path }: DavRequest, ports: DavPorts): Promise<Response> {
+export async function getFile(request: DavRequest, ports: DavPorts): Promise<Response> {
+  const { raw, path } = request;
   refuseServiceWorker(raw.headers);
+  if (raw.headers.has("if")) await evaluateIf(request, ports);
   const file = path.hasSlash ? undefined : await openIfThere(path.name, ports.pool);
   if (file === undefined) {
     const folder = await existing(path, ports);
+    // Seedvault tests for a folder with HEAD, and its password would not open the dashboard.
+    if (raw.method === "HEAD") {
+      const status = isNotModified(raw.headers, validatorsOf(folder)) ? 304 : 200;
+      return new Response(null, { status, headers: { "content-type": "httpd/unix-directory" } });
+    }
     const query = folder.name === "" ? "" : `?prefix=${encodeURIComponent(`${folder.name}/`)}`;
     const { pathname, search } = urlOf(raw);
     // Gateways take no other redirect for the answer, so the path stays as the client wrote it.
@@ -66,7 +73,7 @@ export async function putFile(request: DavRequest, ports: DavPorts): Promise<Res
   const name = before?.name ?? allowed(checkName(path.name));
   if (before === undefined) await requireParent(name, checks);
   const touched = [{ name, isMember: before === undefined }];
-  const keyring = await requireAccess(request, touched, checks);
+  const access = await requireAccess(request, touched, checks);
   const mtime = uploadDate(raw.headers);
   const length = announcedLength(raw.headers);
   // Windows and the Finder create an empty file, and send its content in a second request.
@@ -79,7 +86,7 @@ export async function putFile(request: DavRequest, ports: DavPorts): Promise<Res
     ...(isEmpty && { labels: () => placeholderLabels }),
     mtime,
     mode: modeAfterSave(before?.info),
-    condition: guarded(keyring, writeCondition(raw.headers, dateOf)),
+    condition: guarded(access, access.condition),
     skipsEarlyRead: true,
     inherits: [propertiesHeader, locksHeader],
   });
@@ -114,16 +121,19 @@ function announcedLength(headers: Headers): number | undefined {
 /** MKCOL. @throws {DavError}, {SkyringError} */
 export async function makeFolder(request: DavRequest, ports: DavPorts): Promise<Response> {
   const { raw, path } = request;
-  if (raw.body !== null) {
+  // A chunked body may turn out to be empty.
+  for await (const chunk of chunksOf(raw)) {
+    if (chunk.length === 0) continue;
     throw new DavError(415, "Cannot create a folder: the request must not have a body");
   }
   const checks = prefetch(ports, { names: [path.name], newName: path.name });
-  if (await findResource(path, checks) !== undefined) {
-    throw new DavError(405, `Cannot create folder ${path.name}: the name is already in use`);
-  }
+  const taken = () =>
+    new DavError(405, `Cannot create folder ${path.name}: the name is already in use`);
+  if (await findResource(path, checks) !== undefined) throw taken();
   const name = allowed(checkName(path.name));
   await requireParent(name, checks);
   await requireAccess(request, [{ name, isMember: true }], checks);
+  assertMatches(request, undefined);
   // A folder that somebody else has just made may already be locked.
   await ports.pool.push(nothing(), {
     name: `${name}/`,
@@ -132,6 +142,9 @@ export async function makeFolder(request: DavRequest, ports: DavPorts): Promise<
     ...callerOf(raw),
     condition: { kind: "absent" },
     skipsEarlyRead: true,
+  }).catch((error) => {
+    // Clients that upload in parallel create a folder twice, and accept only 405 for that.
+    throw hasCode(error, "precondition_failed", "exists") ? taken() : error;
   });
   return new Response(null, { status: 201 });
 }

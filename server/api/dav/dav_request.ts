@@ -72,7 +72,9 @@ export function lastingCaller({ raw }: DavRequest): ChangeCaller {
 export async function documentIn({ raw }: DavRequest): Promise<Element | undefined> {
   const bytes = await readSmall(raw, xmlBytesMax);
   if (bytes.length === 0) return undefined;
-  const root = parseXml(new TextDecoder().decode(bytes));
+  // UTF-16 begins with a byte order mark, whose bytes never occur in UTF-8. Source: RFC 4918, 19
+  const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8";
+  const root = parseXml(new TextDecoder(encoding).decode(bytes));
   if (root !== undefined) return root;
   throw new SkyringError("bad_request", `Cannot read the XML body: ${unreadXmlReason}`);
 }

@@ -20,7 +20,7 @@ interface ConditionList {
 }
 
 /** What is known of a resource. */
-export interface ResourceState {
+interface ResourceState {
   readonly tokens: readonly string[];
   readonly tag: string | undefined;
 }
@@ -69,19 +69,11 @@ export function tokensIn(lists: readonly ConditionList[]): readonly string[] {
   );
 }
 
-/** Whether one of the lists holds, or there is none. @throws as `stateOf` */
-export async function anyHolds(
-  lists: readonly ConditionList[],
-  stateOf: (resource: string | undefined) => Promise<ResourceState>,
-): Promise<boolean> {
-  for (const { resource, conditions } of lists) {
-    const { tokens, tag } = await stateOf(resource);
-    const holds = conditions.every(({ isNegated, kind, value }) =>
-      isNegated !== (kind === "tag" ? value === tag : tokens.includes(value))
-    );
-    if (holds) return true;
-  }
-  return lists.length === 0;
+/** Whether a resource meets all conditions of a list. @throws never */
+export function listHolds({ conditions }: ConditionList, { tokens, tag }: ResourceState): boolean {
+  return conditions.every(({ isNegated, kind, value }) =>
+    isNegated !== (kind === "tag" ? value === tag : tokens.includes(value))
+  );
 }
 
 function malformed(): SkyringError {

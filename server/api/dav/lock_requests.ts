@@ -5,6 +5,7 @@
 import { allowed, checkName } from "../../../shared/base/name.ts";
 import { nothing } from "../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import type { WriteCondition } from "../../engine/files/pool.ts";
 import { guarded } from "../../engine/jobs/bulk/work.ts";
 import { filePages } from "../../engine/files/pool_reads.ts";
 import { placeholderLabels } from "../../../shared/files/file_labels.ts";
@@ -14,16 +15,8 @@ import { element, xmlOf } from "../http/xml.ts";
 import { davDocument, DavError } from "./dav_answers.ts";
 import { type DavPorts, type DavRequest, documentIn } from "./dav_request.ts";
 import { parseIf, tokensIn } from "./if_header.ts";
-import {
-  type Lock,
-  lockedBy,
-  locksIn,
-  locksOver,
-  lockXml,
-  mayShare,
-  requireAccess,
-  withLocks,
-} from "./locks.ts";
+import { type Lock, lockedBy, locksIn, locksOver, lockXml, mayShare, withLocks } from "./locks.ts";
+import { assertMatches, evaluateIf, requireAccess } from "./preconditions.ts";
 import { prefetch } from "./prefetch.ts";
 import { davSpace } from "./properties.ts";
 import { findResource, requireParent, type Resource } from "./resources.ts";
@@ -45,6 +38,8 @@ export async function lockResource(request: DavRequest, ports: DavPorts): Promis
   if (found?.name === "") {
     throw new SkyringError("forbidden", "Cannot lock the root folder");
   }
+  assertMatches(request, found);
+  const access = await requireAccess(request, [], checks);
   const resource = found ?? await makeEmpty(request, checks);
   const record = resource.kind === "folder" ? `${resource.name}/` : resource.name;
   if (resource.kind === "folder") await keepFolder(resource.name, ports.pool);
@@ -53,7 +48,7 @@ export async function lockResource(request: DavRequest, ports: DavPorts): Promis
     const others = locks.filter((each) => !mayShare(each, lock));
     if (others.length > 0) throw lockedBy(others);
     return [...locks, lock];
-  }, ports);
+  }, { ...ports, condition: found?.kind === "file" ? access.condition : undefined });
   const others = await conflictsOf(lock, resource, ports).catch(async (error) => {
     await edit(record, (locks) => without(locks, lock), ports);
     throw error;
@@ -119,7 +114,7 @@ async function makeEmpty(request: DavRequest, ports: DavPorts): Promise<Resource
 async function edit(
   record: string,
   change: (locks: readonly Lock[]) => readonly Lock[],
-  { pool, now }: DavPorts,
+  { pool, now, condition }: DavPorts & { readonly condition?: WriteCondition | undefined },
 ): Promise<void> {
   let refusal: unknown;
   try {
@@ -131,7 +126,7 @@ async function edit(
         refusal = error;
         return undefined;
       }
-    }, { isDriveLock: true });
+    }, { isDriveLock: true, condition });
   } catch (error) {
     throw refusal ?? error;
   }
@@ -160,8 +155,7 @@ async function conflictsOf(
 /** Gives a lock more time, by its token in `If`. */
 async function renew(request: DavRequest, until: number, ports: DavPorts): Promise<Response> {
   const tokens = tokensIn(parseIf(request.raw.headers.get("if")));
-  const locks = await locksOver(request.path.name, ports);
-  const lock = locks.find(({ token }) => tokens.includes(token));
+  const lock = await findLock(request, tokens, ports);
   if (lock === undefined) throw noLock();
   const renewed = { ...lock, until };
   await edit(lock.record, (present) => {
@@ -170,6 +164,21 @@ async function renew(request: DavRequest, until: number, ports: DavPorts): Promi
     return [...others, renewed];
   }, ports);
   return answerOf(renewed, { status: 200, ports });
+}
+
+/** Finds the lock to refresh or release, and evaluates the request's preconditions. */
+async function findLock(
+  request: DavRequest,
+  tokens: readonly string[],
+  ports: DavPorts,
+): Promise<Lock | undefined> {
+  const { path } = request;
+  const checks = prefetch(ports, { names: [path.name] });
+  const lock = (await locksOver(path.name, checks)).find(({ token }) => tokens.includes(token));
+  if (lock === undefined) return undefined;
+  assertMatches(request, await findResource(path, checks, { isQuick: true }));
+  await evaluateIf(request, checks);
+  return lock;
 }
 
 function noLock(): SkyringError {
@@ -193,7 +202,7 @@ export async function unlockResource(request: DavRequest, ports: DavPorts): Prom
   if (token === undefined) {
     throw new SkyringError("bad_request", "Cannot unlock: expected Lock-Token with one token");
   }
-  const lock = (await locksOver(request.path.name, ports)).find((each) => each.token === token);
+  const lock = await findLock(request, [token], ports);
   if (lock === undefined) {
     const condition = "<D:lock-token-matches-request-uri/>";
     throw new DavError(

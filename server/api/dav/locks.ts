@@ -12,8 +12,7 @@ import { locksHeader } from "../../../shared/files/file_labels.ts";
 import type { KnownFile } from "../../engine/files/pool.ts";
 import { element, text } from "../http/xml.ts";
 import { DavError, failureOf } from "./dav_answers.ts";
-import { type DavPorts, type DavRequest, hrefOf, parentOf, pathOf } from "./dav_request.ts";
-import { anyHolds, parseIf, type ResourceState, tokensIn } from "./if_header.ts";
+import { type DavPorts, hrefOf, parentOf } from "./dav_request.ts";
 
 const locksBytesMax = 8_192;
 
@@ -92,55 +91,8 @@ export function lockRecordsOf(name: string): readonly string[] {
 /** What the lock tokens of a client let it do. */
 export interface Keyring {
   readonly tokens: readonly string[];
-  /** Whether the client has a token of each locked record among these. */
-  opens(locks: readonly Lock[]): boolean;
-  /** Whether a record has no lock of others. */
+  /** Whether the client may change a record, as it is at the time of the write. */
   readonly unlocks: (current: KnownFile) => boolean;
-}
-
-/** A name that a request changes. `isMember`: it appears in its folder or goes. */
-interface Touched {
-  readonly name: string;
-  readonly isMember: boolean;
-}
-
-/**
- * Judges the `If` header, and whether the client may change these names.
- * @throws {DavError} 423 with what is locked; {SkyringError} precondition_failed
- */
-export async function requireAccess(
-  { raw, path }: DavRequest,
-  touched: readonly Touched[],
-  ports: DavPorts,
-): Promise<Keyring> {
-  const lists = parseIf(raw.headers.get("if"));
-  const stateOf = async (resource: string | undefined): Promise<ResourceState> => {
-    const url = URL.parse(resource ?? "", raw.url);
-    if (url === null) {
-      throw new SkyringError("bad_request", "Cannot read the If header: expected URLs");
-    }
-    const { name } = resource === undefined ? path : pathOf(url.href);
-    const [locks, file] = await Promise.all([
-      locksOver(name, ports),
-      name === "" ? undefined : openIfThere(name, ports.pool),
-    ]);
-    return { tokens: locks.map(({ token }) => token), tag: file && `"${file.info.cid}"` };
-  };
-  if (!await anyHolds(lists, stateOf)) {
-    throw new SkyringError(
-      "precondition_failed",
-      "Precondition failed: no condition list in the If header matches",
-    );
-  }
-  const keyring = keyringOf(tokensIn(lists), ports);
-  const over = await Promise.all(touched.map((each) => locksOver(each.name, ports, each)));
-  const locks = over.find((each) => !keyring.opens(each));
-  if (locks !== undefined) throw lockedBy(locks);
-  return keyring;
-}
-
-function keyringOf(tokens: readonly string[], { now }: DavPorts): Keyring {
-  return { tokens, opens: (locks) => opensAll(tokens, locks), unlocks: unlocksWith(tokens, now) };
 }
 
 /** A test of whether a client with these lock tokens may change a record. */
@@ -148,7 +100,8 @@ export function unlocksWith(tokens: readonly string[], now: () => number): Keyri
   return (current) => opensAll(tokens, locksIn(current, now()));
 }
 
-function opensAll(tokens: readonly string[], locks: readonly Lock[]): boolean {
+/** Whether the tokens include one for each record that these locks cover. */
+export function opensAll(tokens: readonly string[], locks: readonly Lock[]): boolean {
   return locks.every(({ record }) =>
     locks.some((lock) => lock.record === record && tokens.includes(lock.token))
   );
@@ -192,7 +145,9 @@ export async function lockedBelow(
   for await (const files of filePages(ports.pool, { prefix: `${folder}/`, fresh: true })) {
     for (const file of files) {
       const locks = locksIn(file, ports.now());
-      if (!keyring.opens(locks)) found.push(failureOf(hrefOfRecord(file.name), lockedBy(locks)));
+      if (!opensAll(keyring.tokens, locks)) {
+        found.push(failureOf(hrefOfRecord(file.name), lockedBy(locks)));
+      }
     }
   }
   return found;

@@ -9,7 +9,8 @@ import { element, text, type XmlName, xmlOf } from "../http/xml.ts";
 import { isDateProperty, parseClientDate } from "./client_dates.ts";
 import { DavError, multistatusOf } from "./dav_answers.ts";
 import { type DavPorts, type DavRequest, documentIn, hrefOf } from "./dav_request.ts";
-import { type Lock, locksIn, locksOver, lockXml, requireAccess } from "./locks.ts";
+import { type Lock, locksIn, locksOver, lockXml } from "./locks.ts";
+import { assertMatches, evaluateIf, requireAccess } from "./preconditions.ts";
 import { prefetch } from "./prefetch.ts";
 import {
   davSpace,
@@ -27,13 +28,15 @@ import { existing, type Resource, resourcesIn } from "./resources.ts";
 /** PROPFIND. @throws {DavError}, {SkyringError} */
 export async function findProperties(request: DavRequest, ports: DavPorts): Promise<Response> {
   const depth = request.raw.headers.get("depth")?.toLowerCase() ?? "infinity";
-  if (depth !== "0" && depth !== "1") {
-    const detail = "Cannot list all levels at once: expected Depth 0 or 1";
-    throw new DavError(403, detail, "<D:propfind-finite-depth/>");
-  }
   const wanted = await wantedIn(request);
   const checks = prefetch(ports, { names: showsLocks(wanted) ? [request.path.name] : [] });
   const resource = await existing(request.path, checks);
+  if (resource.kind === "folder" && depth !== "0" && depth !== "1") {
+    const detail = "Cannot list all levels at once: expected Depth 0 or 1";
+    throw new DavError(403, detail, "<D:propfind-finite-depth/>");
+  }
+  assertMatches(request, resource);
+  await evaluateIf(request, checks);
   const { now } = ports;
   const pages = resourcesIn(resource.name, ports);
   const [over, room, first] = await allInOrder([
@@ -105,7 +108,9 @@ export async function changeProperties(request: DavRequest, ports: DavPorts): Pr
       ...(others.length === 0 ? [] : [propstat(others.map(emptyElement), 424)]),
     ]);
   }
-  await requireAccess(request, [{ name: resource.name, isMember: false }], checks);
+  const access = await requireAccess(request, [{ name: resource.name, isMember: false }], checks);
+  assertMatches(request, resource);
+  const condition = resource.kind === "file" ? access.condition : undefined;
   if (resource.kind === "folder") await keepFolder(resource.name, ports.pool);
   const record = resource.kind === "folder" ? `${resource.name}/` : resource.name;
   await ports.pool.setHeaders(record, (headers) => {
@@ -115,7 +120,7 @@ export async function changeProperties(request: DavRequest, ports: DavPorts): Pr
       else kept.set(keyOf({ space, name }), { space, name, xml });
     }
     return withProperties(headers, [...kept.values()]);
-  }, { ...callerOf(request.raw), mtime: parseClientDate(dates.at(-1)?.text ?? "") });
+  }, { ...callerOf(request.raw), condition, mtime: parseClientDate(dates.at(-1)?.text ?? "") });
   return outcomeOf(resource, [propstat(changes.map(emptyElement), 200)]);
 }
 
@@ -123,8 +128,10 @@ const keyOf = ({ space, name }: XmlName) => `${space} ${name}`;
 
 async function changesIn(request: DavRequest): Promise<readonly PropertyChange[]> {
   const root = await documentIn(request);
-  const changes = (root?.children ?? []).flatMap((order) =>
-    order.children.flatMap(({ children }) =>
+  // Unknown elements must be ignored. Source: RFC 4918, 17
+  const orders = root?.children.filter(({ name }) => name === "set" || name === "remove") ?? [];
+  const changes = orders.flatMap((order) =>
+    order.children.filter(({ name }) => name === "prop").flatMap(({ children }) =>
       children.map((property): PropertyChange => ({
         space: property.space,
         name: property.name,

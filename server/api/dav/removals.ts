@@ -3,14 +3,13 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { may } from "../../../shared/access/people/rights.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
-import { dateOf } from "../../../shared/files/file_attributes.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
 import { guarded } from "../../engine/jobs/bulk/work.ts";
 import type { Operation } from "../../engine/jobs/folders/operations.ts";
-import { writeCondition } from "../http/conditions.ts";
 import { failureOf, type Outcome } from "./dav_answers.ts";
 import { type DavPorts, type DavRequest, hrefOf, lastingCaller, parentOf } from "./dav_request.ts";
-import { lockedBelow, requireAccess } from "./locks.ts";
+import { lockedBelow } from "./locks.ts";
+import { assertMatches, requireAccess } from "./preconditions.ts";
 import { prefetch } from "./prefetch.ts";
 import { existing } from "./resources.ts";
 
@@ -22,17 +21,18 @@ export async function deleteResource(request: DavRequest, ports: DavPorts): Prom
   if (name === "") {
     throw new SkyringError("forbidden", "Cannot delete the root folder");
   }
-  const keyring = await requireAccess(request, [{ name, isMember: true }], checks);
+  const access = await requireAccess(request, [{ name, isMember: true }], checks);
+  if (resource.kind === "folder") assertMatches(request, resource);
   await keepParent(name, ports);
   if (resource.kind === "folder") {
-    const locked = await lockedBelow(name, keyring, ports);
+    const locked = await lockedBelow(name, access, ports);
     if (locked.length > 0) return { status: 204, failures: locked };
     // A drive cannot tell anybody what stays attached. A bucket keeps its settings and keys.
     const deletion = { kind: "delete", names: [`${name}/`], detaches: "access" } as const;
-    const failures = await runOperation(ports, { ...deletion, lockTokens: keyring.tokens });
+    const failures = await runOperation(ports, { ...deletion, lockTokens: access.tokens });
     return { status: 204, failures };
   }
-  const condition = guarded(keyring, writeCondition(request.raw.headers, dateOf));
+  const condition = guarded(access, access.condition);
   await ports.pool.remove(name, { ...lastingCaller(request), condition });
   return { status: 204, failures: [] };
 }

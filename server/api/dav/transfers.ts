@@ -3,13 +3,10 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkName } from "../../../shared/base/name.ts";
-import { conditionHolds } from "../../engine/files/file_info.ts";
-import { dateOf } from "../../../shared/files/file_attributes.ts";
 import { keepFolder } from "../../engine/files/folder_marks.ts";
 import { transferFile } from "../../engine/jobs/bulk/file_transfer.ts";
 import { isMoveUnfinished } from "../../engine/jobs/bulk/move_marks.ts";
 import { hasOtherNames } from "../../engine/jobs/folders/upward_moves.ts";
-import { writeCondition } from "../http/conditions.ts";
 import { targetReader } from "../http/target.ts";
 import { DavError, type Outcome } from "./dav_answers.ts";
 import {
@@ -19,7 +16,8 @@ import {
   lastingCaller,
   pathOf,
 } from "./dav_request.ts";
-import { lockedBelow, requireAccess } from "./locks.ts";
+import { lockedBelow } from "./locks.ts";
+import { assertMatches, requireAccess } from "./preconditions.ts";
 import { prefetch } from "./prefetch.ts";
 import { propertiesHeader } from "./properties.ts";
 import { keepParent, runOperation } from "./removals.ts";
@@ -41,7 +39,6 @@ async function transfer(
   kind: "copy" | "move",
 ): Promise<Outcome> {
   const { headers } = request.raw;
-  const depth = depthOf(headers, kind);
   const path = destinationOf(request.raw);
   const checks = prefetch(ports, { names: [request.path.name, path.name], newName: path.name });
   const [source, before] = await Promise.all([
@@ -50,6 +47,8 @@ async function transfer(
   ]);
   const name = before?.name ?? allowed(checkName(path.name));
   const isFolder = source.kind === "folder";
+  // Depth is ignored for a file. Source: RFC 4918, 10.2
+  const isShallow = isFolder && depthOf(headers, kind) === "0";
   const pair = isFolder
     ? { from: `${source.name}/`, to: `${name}/` }
     : { from: source.name, to: name };
@@ -67,7 +66,7 @@ async function transfer(
     throw new SkyringError("exists", `Cannot ${kind} to ${name}: the name is taken`);
   }
   if (before === undefined) await requireParent(name, checks);
-  const keyring = await requireAccess(request, [
+  const access = await requireAccess(request, [
     { name, isMember: before === undefined },
     ...(kind === "move" ? [{ name: source.name, isMember: true }] : []),
   ], checks);
@@ -77,18 +76,14 @@ async function transfer(
     ? before
     : undefined;
   const locked = [
-    ...kind === "move" && isFolder ? await lockedBelow(source.name, keyring, ports) : [],
-    ...doomed?.kind === "folder" ? await lockedBelow(doomed.name, keyring, ports) : [],
+    ...kind === "move" && isFolder ? await lockedBelow(source.name, access, ports) : [],
+    ...doomed?.kind === "folder" ? await lockedBelow(doomed.name, access, ports) : [],
   ];
   if (locked.length > 0) return { status, failures: locked };
-  const condition = writeCondition(headers, dateOf);
-  if (doomed && !isFolder && !conditionHolds(condition, source.info)) {
-    const text = `Cannot ${kind} ${source.name}: it has changed in the meantime`;
-    throw new SkyringError("precondition_failed", text);
-  }
+  if (isFolder || doomed) assertMatches(request, source);
   const clears = doomed && (doomed.kind === "folder" ? `${doomed.name}/` : doomed.name);
-  const { tokens: lockTokens, unlocks } = keyring;
-  if (isFolder && depth === "0") {
+  const { tokens: lockTokens, unlocks, condition } = access;
+  if (isShallow) {
     const deletion = clears && { kind: "delete", names: [clears], lockTokens } as const;
     const failures = deletion ? await runOperation(ports, deletion) : [];
     if (failures.length === 0) await copyFolderAlone(source, name, ports);
@@ -129,7 +124,10 @@ async function copyFolderAlone(
 function destinationOf({ headers, url }: Request): DavPath {
   const { host, protocol } = new URL(url);
   const readTarget = targetReader({ encrypted: protocol === "https:" });
-  const target = readTarget(headers.get("destination") ?? "", headers.get("host") ?? host);
+  // Joplin and Keepass2Android send the URL as it was typed. Each character here is one byte.
+  const destination = (headers.get("destination") ?? "")
+    .replace(/[ \x80-\xff]/g, (byte) => `%${byte.charCodeAt(0).toString(16)}`);
+  const target = readTarget(destination, headers.get("host") ?? host);
   if (!target.ok) throw new SkyringError(target.code, `${target.detail} (Destination)`);
   if (/^\/dav(\/|$)/.test(target.url.pathname)) return pathOf(target.url.href);
   throw new DavError(502, "Cannot copy or move: the destination is outside /dav/");

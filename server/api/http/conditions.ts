@@ -1,42 +1,26 @@
-// Entity tags and the conditional headers. All tags are strong: the CID of a file or block, or the
-// version of a key. Some clients, such as Finder, send only conditions by date.
-// Source: RFC 9110, 8.8.3 and 13.1
+// Entity tags and preconditions for every API except S3, which has its own rules. A tag is the CID
+// of a file or block, or the version of a key. Some clients, such as Finder, send only dates.
+// Source: RFC 9110, 8.8.3 and 13
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asCid } from "../../../shared/base/ids.ts";
 import type { KnownFile, WriteCondition } from "../../engine/files/pool.ts";
-import type { KeyCondition } from "../../engine/files/keys/keys.ts";
+import type { KeyCondition, KeyVersion } from "../../engine/files/keys/keys.ts";
 
 /** A CID as an entity tag. @throws never */
 export function etagOf(cid: string): string {
   return `"${cid}"`;
 }
 
-interface TagList {
-  readonly any: boolean;
-  readonly strong: readonly string[];
-  readonly weak: readonly string[];
+/** The current state of a resource, with which preconditions are compared. */
+export interface Validators {
+  /** The value of the ETag header. Folders have none. */
+  readonly etag?: string | undefined;
+  /** Without dates, conditions by date are ignored. */
+  readonly dates?: VersionDates | undefined;
 }
 
-/** @throws {SkyringError} bad_request */
-function parseTags(header: string, name: string): TagList {
-  if (header.trim() === "*") return { any: true, strong: [], weak: [] };
-  const [strong, weak]: [string[], string[]] = [[], []];
-  const pattern = /\s*(W\/)?"([\x21\x23-\x7e\x80-\xff]*)"\s*(,|$)/gy;
-  let read = 0;
-  for (let match = pattern.exec(header); match !== null; match = pattern.exec(header)) {
-    (match[1] === undefined ? strong : weak).push(match[2] ?? "");
-    read = pattern.lastIndex;
-    if (read >= header.length) break;
-  }
-  if (read < header.length || read === 0) {
-    throw new SkyringError("bad_request", `Cannot read ${name}: entity tags must be in quotes`);
-  }
-  return { any: false, strong, weak };
-}
-
-/** Outcome of the conditions of a GET or HEAD. */
-export type ReadOutcome = "go_on" | "not_modified" | "failed";
+const writeHeaders = ["if-match", "if-none-match", "if-unmodified-since"] as const;
 
 /** When the present version came about, in ms since the epoch. */
 export interface VersionDates {
@@ -76,28 +60,63 @@ function namesVersion(date: number | undefined, dates: VersionDates): boolean {
 }
 
 /**
- * Judges the conditions of a read in their order. A condition by tag replaces that by date.
- * @throws {SkyringError} bad_request
+ * Reads a list of entity tags, or `*`. Missing quotes are added, because Joplin sends a made-up tag
+ * without them in every write.
  */
-export function judgeRead(headers: Headers, cid: string, dates?: VersionDates): ReadOutcome {
-  const match = headers.get("if-match");
-  if (match !== null) {
-    const tags = parseTags(match, "If-Match");
-    if (!tags.any && !tags.strong.includes(cid)) return "failed";
-  }
+function parseTags(header: string): string[] {
+  return (header.match(/(W\/)?"[^"]*"|[^\s,]+/g) ?? [])
+    .map((tag) => /^(\*|(W\/)?".*")$/.test(tag) ? tag : etagOf(tag));
+}
+
+/**
+ * Evaluates the preconditions that apply to all methods, in the order of RFC 9110, 13.2.2.
+ * @param current undefined if the resource does not exist
+ * @returns the first header whose condition is false
+ */
+function failedHeader(
+  headers: Headers,
+  current: Validators | undefined,
+): typeof writeHeaders[number] | undefined {
+  const [match, none] = [headers.get("if-match"), headers.get("if-none-match")];
+  if (current === undefined) return match === null ? undefined : "if-match";
+  const { etag = "", dates } = current;
+  const opaque = (tag: string) => tag.replace(/^W\//, "");
+  const matchesStrongly = (tag: string) => tag === "*" || tag === etag && tag === opaque(tag);
+  const matchesWeakly = (tag: string) => tag === "*" || opaque(tag) === opaque(etag);
+  if (match !== null && !parseTags(match).some(matchesStrongly)) return "if-match";
   const until = unmodifiedSince(headers);
-  if (dates && until !== undefined && isChangedSince(until, dates)) return "failed";
-  const none = headers.get("if-none-match");
-  if (none === null) {
-    const since = parseHttpDate(headers.get("if-modified-since"));
-    if (dates === undefined || since === undefined || isChangedSince(since, dates)) return "go_on";
-    const isLater = secondOf(since) > secondOf(dates.shown);
-    return isLater || namesVersion(since, dates) ? "not_modified" : "go_on";
-  }
-  const tags = parseTags(none, "If-None-Match");
-  // Weak comparison: a cache may have weakened the tag.
-  const known = tags.any || tags.strong.includes(cid) || tags.weak.includes(cid);
-  return known ? "not_modified" : "go_on";
+  if (dates && until !== undefined && isChangedSince(until, dates)) return "if-unmodified-since";
+  return none !== null && parseTags(none).some(matchesWeakly) ? "if-none-match" : undefined;
+}
+
+/**
+ * Evaluates the preconditions of a GET or HEAD. `data` is added to the error.
+ * @returns whether the response is 304 @throws {SkyringError} precondition_failed
+ */
+export function isNotModified(
+  headers: Headers,
+  current: Validators & { readonly data?: SkyringError["data"] },
+): boolean {
+  const failed = failedHeader(headers, current);
+  if (failed === "if-none-match") return true;
+  if (failed !== undefined) throw preconditionFailed(failed, current.data);
+  const [since, { dates }] = [modifiedSince(headers), current];
+  if (dates === undefined || since === undefined || isChangedSince(since, dates)) return false;
+  return secondOf(since) > secondOf(dates.shown) || namesVersion(since, dates);
+}
+
+/**
+ * Evaluates the preconditions of any other method now. To change a file or key atomically, use
+ * writeCondition() or keyCondition() instead. @throws {SkyringError} precondition_failed
+ */
+export function assertPreconditions(headers: Headers, current: Validators | undefined): void {
+  const failed = failedHeader(headers, current);
+  if (failed !== undefined) throw preconditionFailed(failed);
+}
+
+function preconditionFailed(header: string, data: SkyringError["data"] = {}): SkyringError {
+  const text = `Precondition failed: the current version does not satisfy the ${header} header`;
+  return new SkyringError("precondition_failed", text, { data });
 }
 
 /** Whether Range applies: no If-Range, or one that names the current version. @throws never */
@@ -107,63 +126,47 @@ export function rangeApplies(headers: Headers, cid: string, dates?: VersionDates
     (dates !== undefined && namesVersion(parseHttpDate(header), dates));
 }
 
-/**
- * The condition of a file's change, if any. `dateOf` is the Last-Modified of this API.
- * @throws {SkyringError} bad_request
- */
+/** The condition of a file's change, if any. `dateOf` is the Last-Modified of this API. */
 export function writeCondition(
   headers: Headers,
   dateOf: (file: KnownFile) => number = (file) => file.modifiedAt,
 ): WriteCondition | undefined {
-  const condition = tagCondition(headers);
-  const until = unmodifiedSince(headers);
-  if (condition === undefined && until !== undefined) {
-    const allows = (file: KnownFile | undefined) =>
-      file === undefined ||
-      !isChangedSince(until, { shown: dateOf(file), storedAt: file.modifiedAt });
-    return { kind: "judged", allows };
-  }
-  if (condition?.kind !== "matches") return condition;
-  const { tags } = condition;
-  return { kind: "matches", cids: tags === "*" ? tags : tags.map(asCid) };
+  if (!writeHeaders.some((name) => headers.has(name))) return undefined;
+  // The engine can check the two common forms earlier, and knows that "absent" replaces nothing.
+  const [match, none] = [headers.get("if-match"), headers.get("if-none-match")];
+  if (match === null && none === "*") return { kind: "absent" };
+  const cid = none === null ? /^"(\w+)"$/.exec(match ?? "")?.[1] : undefined;
+  if (cid !== undefined) return { kind: "matches", cids: [asCid(cid)] };
+  const validatorsOf = (file: KnownFile): Validators => ({
+    etag: etagOf(file.cid),
+    dates: { shown: dateOf(file), storedAt: file.modifiedAt },
+  });
+  return { kind: "judged", allows: (file) => !failedHeader(headers, file && validatorsOf(file)) };
 }
 
-/** The condition of a key's change, if any. @throws {SkyringError} bad_request */
+/** The condition of a key's change, if any. */
 export function keyCondition(headers: Headers): KeyCondition | undefined {
-  const condition = tagCondition(headers);
-  const until = unmodifiedSince(headers);
-  if (condition === undefined && until !== undefined) return { kind: "before", ms: until + 1_000 };
-  if (condition?.kind !== "matches") return condition;
-  return { kind: "matches", versions: condition.tags };
+  if (!writeHeaders.some((name) => headers.has(name))) return undefined;
+  return { kind: "judged", allows: (key) => !failedHeader(headers, key && keyValidators(key)) };
+}
+
+/** The validators of a key's value. */
+export function keyValidators({ version, modifiedAt }: KeyVersion): Validators {
+  // A key may change many times in a second, and keeps no earlier versions that would show it.
+  const dates = { shown: modifiedAt, storedAt: modifiedAt, isShared: () => true };
+  return { etag: etagOf(version), dates };
 }
 
 /** Whether a read has a condition by date that no condition by tag replaces. */
 export function hasDateCondition(headers: Headers): boolean {
-  const since = headers.has("if-none-match") ? null : headers.get("if-modified-since");
-  const date = parseHttpDate(since) ?? parseHttpDate(headers.get("if-range"));
+  const date = modifiedSince(headers) ?? parseHttpDate(headers.get("if-range"));
   return (date ?? unmodifiedSince(headers)) !== undefined;
+}
+
+function modifiedSince(headers: Headers): number | undefined {
+  return headers.has("if-none-match") ? undefined : parseHttpDate(headers.get("if-modified-since"));
 }
 
 function unmodifiedSince(headers: Headers): number | undefined {
   return headers.has("if-match") ? undefined : parseHttpDate(headers.get("if-unmodified-since"));
-}
-
-function tagCondition(
-  headers: Headers,
-): { kind: "absent" } | { kind: "matches"; tags: readonly string[] | "*" } | undefined {
-  const none = headers.get("if-none-match");
-  const match = headers.get("if-match");
-  if (none !== null && match !== null) {
-    throw new SkyringError("bad_request", "Cannot use If-Match and If-None-Match together");
-  }
-  if (none !== null) {
-    if (none.trim() === "*") return { kind: "absent" };
-    throw new SkyringError(
-      "bad_request",
-      "Cannot use If-None-Match in a write: only * is allowed",
-    );
-  }
-  if (match === null) return undefined;
-  const tags = parseTags(match, "If-Match");
-  return { kind: "matches", tags: tags.any ? "*" : tags.strong };
 }

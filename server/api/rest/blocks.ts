@@ -7,7 +7,7 @@ import { isOn } from "../../../shared/api/fields.ts";
 import { wantedListAnswer } from "../../../shared/api/ring_answers.ts";
 import { type App, pageQuery, route } from "../app/routes.ts";
 import { lasting } from "../http/caching.ts";
-import { etagOf, judgeRead } from "../http/conditions.ts";
+import { etagOf, isNotModified } from "../http/conditions.ts";
 import { knownDigest } from "../http/digests.ts";
 import { dispositionOf } from "../http/media_types.ts";
 import { encodeCursor, pageOf, parseCid, refuseServiceWorker } from "../http/requests.ts";
@@ -52,7 +52,7 @@ export function routeBlocks(app: App, services: Services): void {
         etag: etagOf(cid),
         "x-content-type-options": "nosniff",
       };
-      if (judgeRead(request.headers, cid) === "not_modified") {
+      if (isNotModified(request.headers, { etag: etagOf(cid) })) {
         const kept = { ...lasting({ open: false }), etag: etagOf(cid) };
         return new Response(null, { status: 304, headers: kept });
       }

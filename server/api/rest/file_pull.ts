@@ -14,7 +14,7 @@ import { dateOf } from "../../../shared/files/file_attributes.ts";
 import type { FileInfo, OpenFile, Pool } from "../../engine/files/pool.ts";
 import {
   etagOf,
-  judgeRead,
+  isNotModified,
   rangeApplies,
   secondOf,
   type VersionDates,
@@ -96,7 +96,7 @@ export interface SentFile extends Pick<OpenFile, "load" | "read"> {
 /**
  * 200, 206, 304, 412 or 416 for an opened file. No condition is judged by a stale copy. Blocks are
  * fetched only when the answer has a body.
- * @throws {SkyringError} bad_request, no_quorum, unavailable
+ * @throws {SkyringError} precondition_failed, no_quorum, unavailable
  */
 export async function sendFile(
   file: SentFile,
@@ -122,18 +122,10 @@ export async function sendFile(
     etag: etagOf(tag),
     "accept-ranges": "bytes",
   };
-  const outcome = info.stale ? "go_on" : judgeRead(request.headers, tag, dates);
-  if (outcome === "failed") {
-    const data = { cid: info.cid };
-    throw new SkyringError(
-      "precondition_failed",
-      "Precondition failed: the file has a different version",
-      {
-        data,
-      },
-    );
+  const current = { etag: base.etag, dates, data: { cid: info.cid } };
+  if (!info.stale && isNotModified(request.headers, current)) {
+    return new Response(null, { status: 304, headers: plain(base) });
   }
-  if (outcome === "not_modified") return new Response(null, { status: 304, headers: plain(base) });
   const header = rangeApplies(request.headers, tag, dates) ? request.headers.get("range") : null;
   const range = chooseRange(header, info.size);
   if (range.kind === "unsatisfiable") return unsatisfiable(info);

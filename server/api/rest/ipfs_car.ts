@@ -7,7 +7,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import { encodeCarHeader, encodeCarSection } from "../../../shared/blocks/car.ts";
 import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import { exportBlocks, type ExportOptions } from "../../engine/blocks/dag_export.ts";
-import { judgeRead } from "../http/conditions.ts";
+import { isNotModified } from "../http/conditions.ts";
 import { dispositionOf } from "../http/media_types.ts";
 import type { ResolvedPath } from "./ipfs_path.ts";
 
@@ -60,7 +60,7 @@ export async function sendCar(
     "x-content-type-options": "nosniff",
     etag: `"${tag}"`,
   };
-  if (judgeRead(request.headers, tag) === "not_modified") {
+  if (isNotModified(request.headers, { etag: headers.etag })) {
     return new Response(null, { status: 304, headers });
   }
   // Without its root there is nothing to send, and the status can still say so.

@@ -7,7 +7,7 @@ import { keyTypeCharactersMax } from "../../../shared/names/key_record.ts";
 import { keyAnswer, keyListAnswer } from "../../../shared/api/key_answers.ts";
 import { isOn, type Shaped, text } from "../../../shared/api/fields.ts";
 import type { KeyInfo, Keys } from "../../engine/files/keys/keys.ts";
-import { etagOf, judgeRead, keyCondition } from "../http/conditions.ts";
+import { etagOf, isNotModified, keyCondition, keyValidators } from "../http/conditions.ts";
 import { contentHeaders } from "../http/media_types.ts";
 import { callerOf, encodeCursor, pageOf, prefixIn, readJson, readSmall } from "../http/requests.ts";
 import { refuseServiceWorker } from "../http/requests.ts";
@@ -117,14 +117,10 @@ async function readKey(request: Request, keys: Keys): Promise<Response> {
   headers["last-modified"] = new Date(value.modifiedAt).toUTCString();
   headers["etag"] = etagOf(value.version);
   if (value.stale) Object.assign(headers, staleHeader(value));
-  // A key may change many times in a second, and keeps no earlier versions that would tell.
-  const dates = { shown: value.modifiedAt, storedAt: value.modifiedAt, isShared: () => true };
-  const outcome = value.stale ? "go_on" : judgeRead(request.headers, value.version, dates);
-  if (outcome === "failed") {
-    const text = `Precondition failed: key ${key} has a different version`;
-    throw new SkyringError("precondition_failed", text, { data: { version: value.version } });
+  const current = { ...keyValidators(value), data: { version: value.version } };
+  if (!value.stale && isNotModified(request.headers, current)) {
+    return new Response(null, { status: 304, headers });
   }
-  if (outcome === "not_modified") return new Response(null, { status: 304, headers });
   return bytesResponse(value.bytes, { status: 200, headers });
 }
 

@@ -10,7 +10,7 @@ import type { memberAnswer } from "../../../shared/api/set_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
 import type { Sets } from "../../engine/files/sets/set_service.ts";
 import type { OpenMember } from "../../engine/files/sets/sets.ts";
-import { etagOf, judgeRead, rangeApplies } from "../http/conditions.ts";
+import { etagOf, isNotModified, rangeApplies } from "../http/conditions.ts";
 import { hexOf, plainHexOf } from "../http/hex.ts";
 import { contentHeaders } from "../http/media_types.ts";
 import { chooseRange } from "../http/ranges.ts";
@@ -37,13 +37,8 @@ export async function pullMember(
     vary: "accept",
     "cache-control": "private, no-cache",
   };
-  const outcome = judgeRead(request.headers, hexOf(member.leaf));
-  if (outcome === "not_modified") return new Response(null, { status: 304, headers });
-  if (outcome === "failed") {
-    throw new SkyringError(
-      "precondition_failed",
-      "Precondition failed: the set member has a different version",
-    );
+  if (isNotModified(request.headers, { etag: headers.etag })) {
+    return new Response(null, { status: 304, headers });
   }
   return asBytes
     ? sendBytes(member, { request, headers, name: `${id}-${member.proof.index}` })

@@ -5,7 +5,7 @@ import { versionMarkOf } from "../../../shared/files/thumbnails/thumbnail_rules.
 import type { OpenFile } from "../../engine/files/pool.ts";
 import type { Thumbnails } from "../../engine/files/thumbnails/thumbnails.ts";
 import { lasting } from "../http/caching.ts";
-import { etagOf, judgeRead } from "../http/conditions.ts";
+import { etagOf, isNotModified } from "../http/conditions.ts";
 import { urlOf } from "../http/plain_request.ts";
 import { bytesResponse } from "../http/responses.ts";
 
@@ -27,7 +27,7 @@ export async function thumbnailResponse(
     ...(isLasting ? lasting({ open: false }) : { "cache-control": "private, no-cache" }),
     etag: etagOf(tag),
   };
-  if (judgeRead(request.headers, tag, undefined) === "not_modified") {
+  if (isNotModified(request.headers, { etag: headers.etag })) {
     return new Response(null, { status: 304, headers });
   }
   const bytes = await thumbnails.of(file, request.signal);

@@ -34,7 +34,7 @@ export function conditionHolds(
   if (condition === undefined) return true;
   if (condition.kind === "judged") return condition.allows(current, entry);
   if (condition.kind !== "matches") return current === undefined;
-  return current !== undefined && (condition.cids === "*" || condition.cids.includes(current.cid));
+  return current !== undefined && condition.cids.includes(current.cid);
 }
 
 /** Counts usable owners of the root, as an estimate of the file's copies. @throws never */

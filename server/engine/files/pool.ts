@@ -148,7 +148,7 @@ export type WriteCondition =
     readonly allows: (current: KnownFile | undefined, entry?: FileEntry) => boolean;
   }
   /** The current CID must be one of these (If-Match). */
-  | { readonly kind: "matches"; readonly cids: readonly Cid[] | "*" };
+  | { readonly kind: "matches"; readonly cids: readonly Cid[] };
 
 /** How content that the pool has gets a name. Labels and attributes replace those of the source. */
 export type NameOptions = Omit<PushOptions, "contentLength" | "digests">;
@@ -491,6 +491,7 @@ export interface Pool extends IndexedReads, TrashViews {
       readonly versionId?: string | undefined;
       /** True if only the locks of WebDAV change. */
       readonly isDriveLock?: boolean;
+      readonly condition?: WriteCondition | undefined;
     },
   ): Promise<KnownFile>;
   list(

@@ -14,7 +14,7 @@ import { contentAuthorOf } from "../../../shared/files/file_record.ts";
 import type { Version } from "../../../shared/files/kept_list.ts";
 import { mayRemoveVersion } from "../../../shared/files/purge_rights.ts";
 import { changeOf } from "../names/request_mark.ts";
-import { conditionFailed, knownOf } from "./file_info.ts";
+import { conditionFailed, holdsFor, knownOf } from "./file_info.ts";
 import type { FilePorts, Histories } from "./history_changes.ts";
 import { assertLockAllowed } from "./new_versions.ts";
 import type { KeptVersions, Pool, VersionInfo } from "./pool.ts";
@@ -74,9 +74,10 @@ export function createVersionChanges(
 /** Changes the headers that S3 and WebDAV clients store in a file's record. */
 export function createFileHeaders(histories: Histories): Pick<Pool, "setHeaders"> {
   return {
-    async setHeaders(name, editHeaders, { mtime, versionId, ...caller } = {}) {
+    async setHeaders(name, editHeaders, { mtime, versionId, condition, ...caller } = {}) {
       const edit: EntryEdit = (entry, open) =>
         changeVersion(entry, { name, versionId, open }, (file) => {
+          if (!holdsFor(condition, { name, entry })) return undefined;
           const headers = editHeaders(file.headers ?? {});
           return headers && { ...file, headers, mtime: mtime ?? file.mtime };
         });

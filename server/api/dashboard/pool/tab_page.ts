@@ -25,9 +25,10 @@ import {
   readTabBundle,
   type TabScript,
 } from "../../app/tab_bundle.ts";
-import { compressed, hasTag } from "../../app/page_answer.ts";
+import { compressed } from "../../app/page_answer.ts";
 import { acceptsEncoding } from "../../http/compression.ts";
 import { page, type Ui } from "../base/page_routes.ts";
+import { isNotModified } from "../../http/conditions.ts";
 
 const paths: Readonly<Partial<Record<BundleName, string>>> = {
   "page.js": "/static/tab.js",
@@ -140,7 +141,7 @@ function scriptResponse(
   const etag = `W/"${hash}"`;
   const cacheControl = lasting ? "public, max-age=31536000, immutable" : "private, no-cache";
   const headers = { ...headersOf(cacheControl), vary: "Accept-Encoding", etag };
-  if (hasTag(request.headers, etag)) return new Response(null, { status: 304, headers });
+  if (isNotModified(request.headers, { etag })) return new Response(null, { status: 304, headers });
   if (acceptsEncoding(request.headers.get("accept-encoding"), "br")) {
     return bytesResponse(brotli, {
       status: 200,

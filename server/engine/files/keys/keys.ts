@@ -50,12 +50,14 @@ export interface KeyValue extends KeyInfo {
   readonly stale: boolean;
 }
 
-/** `matches`: the present version is one of these; "*": the key exists. */
+/** What a precondition can test about a key. */
+export type KeyVersion = Pick<KeyValue, "version" | "modifiedAt">;
+
+/** `matches`: the current version is one of these. `allows` gets undefined for a missing key. */
 export type KeyCondition =
   | { readonly kind: "absent" }
-  /** The key is absent, or was last written before this time. */
-  | { readonly kind: "before"; readonly ms: number }
-  | { readonly kind: "matches"; readonly versions: readonly string[] | "*" };
+  | { readonly kind: "judged"; readonly allows: (current: KeyVersion | undefined) => boolean }
+  | { readonly kind: "matches"; readonly versions: readonly string[] };
 
 export interface KeyPut extends ChangeCaller {
   readonly key: string;
@@ -248,9 +250,9 @@ function infoOf(
 function conditionHolds(condition: KeyCondition | undefined, current: Value | undefined): boolean {
   if (condition === undefined) return true;
   if (condition.kind === "absent") return current === undefined;
-  if (condition.kind === "before") return (current?.stamp[0] ?? 0) < condition.ms;
-  if (current === undefined) return false;
-  return condition.versions === "*" || condition.versions.includes(versionText(current.version));
+  const key = current && { version: versionText(current.version), modifiedAt: current.stamp[0] };
+  if (condition.kind === "judged") return condition.allows(key);
+  return key !== undefined && condition.versions.includes(key.version);
 }
 
 function refuseKey(key: string): void {
