@@ -19,3 +19,12 @@ simulatedTest("seven nodes start at once, and share their counters cheaply", asy
     assert.equal(node.look().nodes.reduce((sum, { blocks }) => sum + blocks.held, 0), 3 * puts);
   }
 });
+
+simulatedTest("a node that is still joining logs no failed worker", async (_, world) => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  await pool.node(0).stop();
+  const joining = pool.define();
+  await joining.start([`--join=${pool.node(0).url}`]);
+  await world.root.sleep(30_000);
+  assert.deepEqual(joining.log.filter((line) => line.includes("worker_failed")), []);
+});

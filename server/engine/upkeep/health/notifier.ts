@@ -2,6 +2,7 @@
 // cannot be delivered stays due, and is tried again after a growing pause.
 
 import { backoffMs } from "../../../../shared/base/backoff.ts";
+import { hasCode } from "../../../../shared/base/errors.ts";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { type Notice, Notices, type Poster } from "../../../../shared/upkeep/health/notices.ts";
@@ -61,7 +62,13 @@ export class Notifier {
   async #step(signal: AbortSignal): Promise<StepReport> {
     const { netmap, problems, post, file, monotonic, onFailed } = this.#ports;
     const before = this.#notices.postedKeys();
-    const url = await this.#ports.url();
+    let url: string | undefined;
+    try {
+      url = await this.#ports.url();
+    } catch (error) {
+      if (!hasCode(error, "not_ready")) throw error;
+      return { more: false, progress: "waiting until this node can read the pool's settings" };
+    }
     this.#follow(url);
     const self = { id: netmap.self, isFailing: this.#failures >= failuresMax };
     const moment = () => ({ now: monotonic(), problems: problems(), self, others: this.#others() });
