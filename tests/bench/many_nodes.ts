@@ -1,13 +1,14 @@
-// Grows a pool of real nodes from three to half its size, and then to its full size. It measures
+// Grows a pool of real nodes from three to twelve, and then to its full size. It measures
 // the traffic between the nodes, stores real files, and reads them again after two kills.
 
 import { setTimeout as pause } from "node:timers/promises";
 import { MiB } from "../../shared/base/limits.ts";
 import { createPrng } from "../../shared/base/prng.ts";
-import { until } from "../e2e/until.ts";
+import { counterIntervalMs } from "../../shared/cluster/membership/profile.ts";
 import { fetchWithToken } from "../http/token_fetch.ts";
 import { assertFiles, chooseFiles, storeFiles } from "../soak/real_files.ts";
 import { createFleet, type Fleet, type FleetNode } from "./node_fleet.ts";
+import { whileProgressing } from "./progress.ts";
 import type { Figure } from "./report.ts";
 import type { Bench } from "./scenarios.ts";
 
@@ -15,6 +16,7 @@ const windowMs = 15_000;
 const putEveryMs = 500;
 /** Gossip about a join continues for this long after the pool has settled. */
 const calmMs = 5_000;
+const attemptsMax = 10;
 
 /** Runs the benchmark. `from` is a folder with files to store. */
 export async function manyNodes(
@@ -24,33 +26,35 @@ export async function manyNodes(
   if (!(nodes >= 5)) throw new Error("Cannot kill two nodes: --nodes must be at least 5");
   const { report } = bench;
   const files = await chooseFiles(from, { bytes: 32 * MiB, prng: createPrng(1) });
-  const fleet = createFleet({ ...bench, settings: ["--grace", "15s"] });
+  const fleet = createFleet(bench);
   const timed = async (name: string, work: () => Promise<unknown>) => {
-    const beganAt = performance.now();
+    const [beganAt, cpuBefore] = [performance.now(), fleet.cpuSeconds()];
     await work();
-    report.add(name, (performance.now() - beganAt) / 1_000, "s");
+    const note = `${(fleet.cpuSeconds() - cpuBefore).toFixed(1)} s of CPU`;
+    report.add(name, (performance.now() - beganAt) / 1_000, "s", note);
   };
+  let retries = 0;
+  const entries = () => fleet.nodes.map((node) => entryOf(node, () => retries++));
   try {
     await fleet.add();
     const [idle, put] = [[], []] as [Figure[], Figure[]];
-    for (const size of [3, Math.max(4, Math.floor(nodes / 2)), nodes]) {
+    for (const size of new Set([3, Math.min(12, nodes), nodes])) {
       await timed(`growing to ${size} nodes`, async () => {
         await Promise.all(Array.from({ length: size - fleet.nodes.length }, () => fleet.add()));
         await settled(fleet);
       });
-      await pause(calmMs);
-      const rest = await trafficDuring(fleet, () => pause(windowMs));
+      await pause(Math.max(calmMs, counterIntervalMs(size)));
+      const rest = await trafficDuring(fleet, () => timed("idling", () => pause(windowMs)));
       idle.push({ of: `${size}:`, value: 60 * rest.bytes / rest.ms / size });
-      if (size < nodes) {
-        const busy = await trafficDuring(fleet, () => putSmallFiles(fleet));
+      report.compare("idle node (target: x 4)", "kB/min", idle);
+      if (size <= 12) {
+        const busy = await trafficDuring(fleet, () => putSmallFiles(entries()));
         const bytes = busy.bytes - rest.bytes * busy.ms / rest.ms;
         put.push({ of: `${size}:`, value: bytes / 1_000 / (windowMs / putEveryMs) });
+        report.compare("PUT of 4 kB (target: x 3)", "kB", put);
       }
       report.add("TCP connections per node", (await peerSockets(fleet)).size / size, "");
     }
-    report.compare("PUT of 4 kB (target: x 3)", "kB", put);
-    report.compare("idle node (target: x 4)", "kB/min", idle);
-    const entries = () => fleet.nodes.map(entryOf);
     const [earlier, later] = [files.slice(0, -4), files.slice(-4)];
     await timed(`storing ${earlier.length} real files`, () => storeFiles(earlier, entries()));
     await timed("reading them", () => assertFiles(earlier, entries().toReversed()));
@@ -63,38 +67,56 @@ export async function manyNodes(
     await storeFiles(later, entries());
     await timed("reading old and new files", () => assertFiles(files, entries()));
   } finally {
+    report.add("requests retried after 503 or a stale read", retries, "");
     await Promise.allSettled(fleet.nodes.map((node) => node.kill()));
   }
 }
 
-function entryOf({ name, url }: FleetNode) {
-  return {
-    name,
-    request: (path: string, init?: RequestInit) => fetchWithToken(`${url}${path}`, init),
-  };
-}
-
-/** Waits until the roster has exactly the running nodes, with no handover or repair left. */
-async function settled({ nodes }: Fleet): Promise<void> {
-  for (const { name, url } of [...nodes, ...nodes]) {
-    let text = "";
-    await until(`${name} in a pool of ${nodes.length}`, async () => {
-      text = await (await fetchWithToken(`${url}/api/status`)).text();
-      const { ready, roster, arriving, phase } = JSON.parse(text);
-      return ready && roster.members === nodes.length && arriving === 0 &&
-        phase.phase === "seeding";
-    }, { withinMs: 240_000, everyMs: 1_000, detail: () => text.slice(0, 1_500) });
+/** Retries as clients do, so that one refusal is counted and does not abort a long run. */
+function entryOf({ name, url }: FleetNode, onRetry: () => void) {
+  async function request(path: string, init: RequestInit = {}): Promise<Response> {
+    const body = init.body ? await new Response(init.body).bytes() : null;
+    for (let attempt = 1;; attempt++) {
+      const response = await fetchWithToken(`${url}${path}`, { ...init, body });
+      const isFinal = response.status !== 503 && !response.headers.has("skyring-stale");
+      if (isFinal || attempt === attemptsMax) return response;
+      const text = await response.text();
+      console.log(`  retrying ${path} at ${name}: ${response.ok ? "stale" : text}`);
+      onRetry();
+      await pause(1_000 * attempt);
+    }
   }
+  return { name, request };
 }
 
-async function putSmallFiles({ nodes }: Fleet): Promise<void> {
+/** Waits until all nodes have one roster of exactly the running nodes, and nothing left to fetch. */
+function settled({ nodes }: Fleet): Promise<void> {
+  // Polling takes CPU from the nodes, so it stays with one node until that one has settled.
+  let [index, inARow, newestEpoch] = [0, 0, 0];
+  return whileProgressing(`a pool of ${nodes.length}`, async () => {
+    for (; inARow < nodes.length; inARow++, index++) {
+      const { name, url } = nodes[index % nodes.length] as FleetNode;
+      const response = await fetchWithToken(`${url}/api/status`);
+      const { ready, roster, arriving, phase, epoch = 0 } = await response.json();
+      if (epoch > newestEpoch) [inARow, newestEpoch] = [0, epoch];
+      const isCurrent = epoch === newestEpoch && roster?.members === nodes.length;
+      if (isCurrent && ready && arriving === 0 && phase.phase === "seeding") continue;
+      inARow = 0;
+      return `${name} has ${roster?.members} members in epoch ${epoch}, ` +
+        `${arriving} slots to read; ${phase?.because}`;
+    }
+    return true;
+  }, 1_000);
+}
+
+async function putSmallFiles(entries: readonly ReturnType<typeof entryOf>[]): Promise<void> {
   await Promise.all(Array.from({ length: windowMs / putEveryMs }, async (_, index) => {
     await pause(index * putEveryMs);
     const body = crypto.getRandomValues(new Uint8Array(4_000));
-    const url = `${nodes[0]?.url}/api/files/small/${nodes.length}-${index}`;
-    const response = await fetchWithToken(url, { method: "PUT", body });
-    const text = await response.text();
-    if (!response.ok) throw new Error(`Cannot store a small file: ${text}`);
+    const path = `/api/files/small/${entries.length}-${index}`;
+    const response = await entries[0]?.request(path, { method: "PUT", body });
+    const text = await response?.text();
+    if (!response?.ok) throw new Error(`Cannot store a small file: ${text}`);
   }));
   await pause(putEveryMs);
 }

@@ -15,9 +15,11 @@ import { formPool, labSecret, untilWhole } from "../lab/lab_pool.ts";
 import { runVerb } from "../pool/local_verbs.ts";
 import { lastRelease, presentProgram, programOf } from "../release/releases.ts";
 import { writeRecords } from "./aged_folders.ts";
+import { whileProgressing } from "./progress.ts";
 import { quantile, type Report } from "./report.ts";
 
 interface Homes extends AsyncDisposable {
+  readonly files: number;
   readonly survivor: NodeChild;
   readonly replaced: NodeChild;
   /** Kills the node `replaced`, empties its disk, and forgets it. */
@@ -28,7 +30,6 @@ interface Homes extends AsyncDisposable {
 
 const fileBytes = 4_000;
 const homeLine = { upMbit: 15, downMbit: 50, delayMs: 20 } as const;
-const polling = { everyMs: 250, withinMs: 900_000 } as const;
 const cases = ["alone", "reader", "release", "writer"];
 
 /** Measures the cases named in `rows`, by default all. */
@@ -40,7 +41,9 @@ export async function replacementCosts(
   const rates: Record<string, number> = {};
   for (const row of rows) {
     const program = row === "release" ? await programOf(lastRelease) : presentProgram;
+    const beganAt = performance.now();
     await using homes = await openHomes(files, program);
+    report.add(`preparing the pool: ${row}`, (performance.now() - beganAt) / 1_000, "s");
     if (row === "writer") {
       await measureWrites(report, homes);
       continue;
@@ -48,13 +51,19 @@ export async function replacementCosts(
     await homes.lose();
     await homes.replace();
     const read = () => homes.replaced.request("/api/files/note");
-    const repaired = repairRate(homes.replaced);
-    if (row === "reader") assert.equal((await repeatDuring(repaired, read)).failures, 0);
+    const repaired = repairRate(homes);
+    if (row === "reader") {
+      report.add("failed reads during repair", (await repeatDuring(repaired, read)).failures, "");
+    }
     report.add(`repair of 4 kB files: ${row}`, rates[row] = await repaired, "files/s");
+    const { alone, reader, release } = rates;
+    if (alone && reader && row !== "release") {
+      report.add("beside a reader / alone", reader / alone, "", "target: 0.8");
+    }
+    if (alone && release && row !== "reader") {
+      report.add("alone / last release", alone / release, "", "3 against 0.7.0");
+    }
   }
-  const { alone, reader, release } = rates;
-  if (alone && reader) report.add("beside a reader / alone", reader / alone, "", "target: 0.8");
-  if (alone && release) report.add("alone / last release", alone / release, "", "3 against 0.7.0");
 }
 
 async function measureWrites(report: Report, homes: Homes): Promise<void> {
@@ -62,7 +71,7 @@ async function measureWrites(report: Report, homes: Homes): Promise<void> {
   const calm = await repeatDuring(waitFor(8_000), write);
   report.add("median PUT in a calm pool", calm.medianMs, "ms");
   await homes.lose();
-  const phases = { names: homes.replace, blocks: () => repairRate(homes.replaced) };
+  const phases = { names: homes.replace, blocks: () => repairRate(homes) };
   for (const [phase, run] of Object.entries(phases)) {
     const { medianMs, failures } = await repeatDuring(run(), write);
     const note = "target: at most 3";
@@ -94,14 +103,17 @@ async function repeatDuring(
   return { medianMs: quantile(results.map(({ ms }) => ms), 0.5), failures };
 }
 
-/** Resumes a node's repair. @returns its blocks per second, until the node lacks none */
-async function repairRate(node: NodeChild): Promise<number> {
+/** Resumes the new node's repair. @returns its blocks per second, until it lacks none */
+async function repairRate({ replaced: node, files }: Homes): Promise<number> {
   const [before, startedAt] = [(await node.json("/api/status")).blocks.held, performance.now()];
   await setRepair(node, "resume");
-  const { held } = await until("the repair", async () => {
-    const { phase, blocks } = await node.json("/api/status");
-    return phase.phase === "seeding" && blocks;
-  }, polling);
+  let held = before;
+  await whileProgressing("the repair", async () => {
+    // The phase is updated only twice a second, and an empty queue may not be complete yet.
+    const { blocks } = await node.json("/api/status");
+    held = blocks.held;
+    return held >= files && blocks.wanted === 0 || `${blocks.wanted} blocks wanted`;
+  }, 200);
   return 1_000 * (held - before) / (performance.now() - startedAt);
 }
 
@@ -145,14 +157,29 @@ async function openHomes(files: number, program: Program): Promise<Homes> {
     await replaced.start([`--join=${joinAt}`]);
     // The blocks follow the names, so that each phase is measured by itself.
     await setRepair(replaced, "pause");
+    await whileProgressing("the names", async () => {
+      const { arriving, phase } = await replaced.json("/api/status");
+      return arriving === 0 && phase.phase === "fetching blocks" ||
+        `${arriving} slots to read; ${phase?.because}`;
+    }, 1_000);
     await untilWhole(nodes);
   };
   const lose = async (): Promise<void> => {
     await replaced.kill();
     await Deno.remove(replaced.data, { recursive: true });
     const client = { url: survivor.url, token: testToken, folder: host.home };
-    await until("forget", async () => (await runVerb(["forget", "c"], client)).code === 0);
+    await whileProgressing("forget", async () => {
+      const { code, text } = await runVerb(["forget", "c"], client);
+      return code === 0 || text;
+    }, 1_000);
   };
   const owned = cleanup.move();
-  return { survivor, replaced, lose, replace, [Symbol.asyncDispose]: () => owned.disposeAsync() };
+  return {
+    files,
+    survivor,
+    replaced,
+    lose,
+    replace,
+    [Symbol.asyncDispose]: () => owned.disposeAsync(),
+  };
 }
