@@ -276,6 +276,11 @@ export const swimTickMs = 125;
 export const swimQueueMax = 64;
 /** A node sends its own facts (use, phase) at most this often. */
 export const profileIntervalMs = 1_000;
+/**
+ * From this many members on, background work after a roster change runs less often. Each member
+ * does it for each other member, which can starve the handover on a busy machine.
+ */
+export const largePoolMembers = 11;
 /** Bytes of facts in one message, of profiles in one full exchange, and of one profile. */
 export const swimPiggybackBytesMax = 4 * KiB;
 export const swimExchangeBytesMax = 256 * KiB;

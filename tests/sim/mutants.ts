@@ -163,8 +163,8 @@ const patches = {
   // H4
   "former-drops-at-once": [{
     file: "settle.ts",
-    from: "askAt = core.now + core.prng.between(0, core.settings.settleMs);",
-    to: "askAt = core.now + core.prng.between(0, core.settings.settleMs);" +
+    from: "askAt = core.now + core.prng.between(0, intervalMs());",
+    to: "askAt = core.now + core.prng.between(0, intervalMs());" +
       "\n      forget([...former()]);",
   }],
   // H4

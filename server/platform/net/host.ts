@@ -244,8 +244,14 @@ export class Host implements Network {
   }
 
   connected(): readonly NodeId[] {
-    const members = this.peers().filter((peer) => peer.role === "member");
-    return [...new Set(members.map((peer) => peer.id))];
+    // This runs for every profile and Chord message, so it avoids the cost of peers().
+    const members = new Set<NodeId>();
+    for (const connection of this.#admission.connections()) {
+      const standing = this.#admission.standing(connection);
+      if (standing.kind !== "admitted" || standing.role !== "member") continue;
+      members.add(asNodeId(connection.remotePeer.toString()));
+    }
+    return [...members];
   }
 
   keep(id: NodeId, addresses: readonly string[]): void {

@@ -5,7 +5,7 @@
 
 import { backoffMs } from "../../base/backoff.ts";
 import type { Lineage, NodeId } from "../../base/ids.ts";
-import { rosterChangesMax } from "../../base/limits.ts";
+import { largePoolMembers, rosterChangesMax } from "../../base/limits.ts";
 import type { Prng } from "../../base/prng.ts";
 import type { ConsensusSettings } from "./consensus_port.ts";
 import { compareCouncilBallots } from "./council_acceptor.ts";
@@ -85,6 +85,12 @@ function mayBeDecided(
 /** How long another node's change is kept without a repetition. */
 const otherChangeMs = 10_000;
 
+/**
+ * After a roster change, a large pool collects joins for this long. Each roster restarts every
+ * member's handover, so nodes that start together should share one.
+ */
+const joinBatchMs = 8_000;
+
 /** An attempt lasts at most four times as long as the first. */
 const attemptDoublingsMax = 2;
 
@@ -97,6 +103,7 @@ export function createCouncilProposer(host: CouncilHost): CouncilProposer {
   let failures = 0;
   let waitUntil = 0;
   let forwardedAt = -Infinity;
+  let adoptedAt = -Infinity;
   /** Since when there is a better pool, or the council could be better. */
   let dueSince = Infinity;
 
@@ -140,7 +147,13 @@ export function createCouncilProposer(host: CouncilHost): CouncilProposer {
 
   function mayPropose(roster: Roster, now: number): boolean {
     if (attempt !== undefined || now < waitUntil || !has(roster, self)) return false;
-    const since = [...wanted.values()].map((pending) => pending.firstAt);
+    const joinsFrom = roster.members.length >= largePoolMembers
+      ? adoptedAt + joinBatchMs
+      : -Infinity;
+    // A node that brings records does not wait, because they may not be found until it has joined.
+    const since = [...wanted.values()].map(({ change, firstAt }) =>
+      change.kind === "join" && !change.offers ? Math.max(firstAt, joinsFrom) : firstAt
+    );
     const oldest = Math.min(dueSince, ...since);
     if (now - oldest < settings.batchMs) return false;
     return firstLive(roster) === self || now - oldest >= 2 * attemptMs(host, roster);
@@ -240,6 +253,7 @@ export function createCouncilProposer(host: CouncilHost): CouncilProposer {
       round = 0;
       failures = 0;
       waitUntil = now;
+      adoptedAt = now;
       prune(now);
     },
   };

@@ -7,6 +7,7 @@
 // copy of all registers, too, before anybody drops its rows.
 
 import type { NodeId, Slot } from "../../base/ids.ts";
+import { largePoolMembers } from "../../base/limits.ts";
 import { majority } from "./roster_change.ts";
 import { type Core, isMember, rosterOf } from "./consensus_core.ts";
 import type { RecordBody } from "./register_message.ts";
@@ -14,6 +15,8 @@ import { everySlot, stateOf } from "./slot_table.ts";
 
 /** Slots in one question: far below the message limit. */
 const slotsPerQuestion = 4_096;
+/** Members of a large pool ask this many times less often, which only delays deleting old rows. */
+const largePoolSlowdown = 10;
 
 export interface Settling {
   /** The roster changed. Answers count under one epoch only. */
@@ -84,6 +87,11 @@ export function createSettling(core: Core): Settling {
   /** A leaver asks the council too, even without a slot. */
   const asksCouncil = () => core.leaving && !isMember(core) && !isKnown();
 
+  function intervalMs(): number {
+    const isLarge = (rosterOf(core)?.members.length ?? 0) >= largePoolMembers;
+    return core.settings.settleMs * (isLarge && isMember(core) ? largePoolSlowdown : 1);
+  }
+
   function ask(): void {
     const questions = new Map<NodeId, Slot[]>();
     if (asksCouncil()) { for (const id of rosterOf(core)?.council ?? []) questions.set(id, []); }
@@ -109,7 +117,7 @@ export function createSettling(core: Core): Settling {
       heard.clear();
       asks.clear();
       copiedIn = undefined;
-      askAt = core.now + core.prng.between(0, core.settings.settleMs);
+      askAt = core.now + core.prng.between(0, intervalMs());
     },
     copied: (epoch) => void (copiedIn = epoch),
     hasCopies: (slot) =>
@@ -129,7 +137,7 @@ export function createSettling(core: Core): Settling {
     },
     tick() {
       if (core.now < askAt || rosterOf(core) === undefined) return;
-      askAt = core.now + core.settings.settleMs;
+      askAt = core.now + intervalMs();
       // Answers to older questions of this epoch still count, but their number is limited.
       if (asks.size > 256) asks.clear();
       if (former().size > 0 || asksCouncil()) ask();

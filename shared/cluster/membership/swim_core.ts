@@ -9,6 +9,7 @@
 
 import type { NodeId } from "../../base/ids.ts";
 import {
+  largePoolMembers,
   swimGossipTargets,
   swimHealthMax,
   swimPiggybackBytesMax,
@@ -209,7 +210,9 @@ export function send(
 export function gossip(core: SwimCore): void {
   if (core.rumours.size + core.profileRumours.size === 0) return;
   const targets = core.prng.shuffle(membersIn(core, ["alive", "suspect"]));
-  for (const target of targets.slice(0, swimGossipTargets)) {
+  // A new roster changes every profile at once. Unlike news of a failure, profiles can wait.
+  const isUrgent = core.rumours.size > 0 || core.members.size + 1 < largePoolMembers;
+  for (const target of targets.slice(0, isUrgent ? swimGossipTargets : 1)) {
     send(core, { to: target.id, body: { kind: "gossip" } });
   }
 }

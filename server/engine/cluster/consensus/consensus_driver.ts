@@ -5,7 +5,7 @@
 
 import { BusyMap } from "../../../../shared/base/busy_map.ts";
 import type { Lineage, NodeId, Slot } from "../../../../shared/base/ids.ts";
-import { operationDeadlineMs } from "../../../../shared/base/limits.ts";
+import { largePoolMembers, operationDeadlineMs } from "../../../../shared/base/limits.ts";
 import { createPrng } from "../../../../shared/base/prng.ts";
 import {
   consensusSettings,
@@ -160,7 +160,8 @@ export class ConsensusDriver {
     const tick = () => this.#tick();
     const isAwaited = () => this.#open.size > 0;
     const isMoving = () => this.#machine.status().settledEpoch !== this.roster()?.epoch;
-    this.#timer = new TickTimer({ tick, isAwaited, isMoving, now: options.now, later });
+    const isLarge = () => (this.roster()?.members.length ?? 0) >= largePoolMembers;
+    this.#timer = new TickTimer({ tick, isAwaited, isMoving, isLarge, now: options.now, later });
     const table = createRegisterTable(database);
     this.#written = table.written;
     this.#rows = withDailyTombstones(table.rows, database);

@@ -24,6 +24,8 @@ export interface TickTimerOptions {
   readonly isAwaited: () => boolean;
   /** Whether a member still takes over registers under the present roster. */
   readonly isMoving: () => boolean;
+  /** Whether the pool is so large that only waiting callers justify frequent ticks. */
+  readonly isLarge: () => boolean;
   /** Milliseconds that never go back. */
   readonly now: () => number;
   readonly later: Later;
@@ -43,10 +45,9 @@ export class TickTimer {
   }
 
   start(): void {
-    const { tick, isAwaited, isMoving, now, later } = this.#options;
+    const { tick, later } = this.#options;
     this.#cancel?.();
-    const moves = now() - this.#movedAt < moveMsMax && isMoving();
-    this.#rests = !moves && !isAwaited() && now() - this.#stirredAt >= restAfterMs;
+    this.#rests = this.#mayRest();
     this.#cancel = later(this.#rests ? restTickMs : tickMs, () => {
       this.start(); // before `tick`, which may stop the timer
       tick();
@@ -56,7 +57,7 @@ export class TickTimer {
   /** Notes that something goes on, so that the machine may soon need its clock. */
   stir(now: number = this.#options.now()): void {
     this.#stirredAt = now;
-    if (!this.#rests || this.#cancel === undefined) return;
+    if (!this.#rests || this.#cancel === undefined || this.#mayRest()) return;
     this.#cancel();
     this.start();
   }
@@ -70,6 +71,14 @@ export class TickTimer {
   stop(): void {
     this.#cancel?.();
     this.#cancel = undefined;
+  }
+
+  #mayRest(): boolean {
+    const { isAwaited, isLarge, isMoving, now } = this.#options;
+    if (isAwaited()) return false;
+    if (isLarge()) return true;
+    return now() - this.#stirredAt >= restAfterMs &&
+      !(now() - this.#movedAt < moveMsMax && isMoving());
   }
 }
 

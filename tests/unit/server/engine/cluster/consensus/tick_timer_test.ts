@@ -9,7 +9,7 @@ import {
 } from "../../../../../../server/engine/cluster/consensus/tick_timer.ts";
 
 /** A timer over a clock that jumps to the next tick. */
-function timed() {
+function timed({ isLarge = false } = {}) {
   let [now, awaited, moving] = [0, false, false];
   let next: { readonly at: number; readonly action: () => void } | undefined;
   const ticks: number[] = [];
@@ -17,6 +17,7 @@ function timed() {
     tick: () => void ticks.push(now),
     isAwaited: () => awaited,
     isMoving: () => moving,
+    isLarge: () => isLarge,
     now: () => now,
     later: (ms, action) => {
       assert.equal(next, undefined, "one timer at a time");
@@ -82,6 +83,20 @@ Deno.test("TickTimer ticks often while registers move, but waits a minute at mos
   timer.moved();
   run(60_250);
   assert.equal(run(1_000), 4, "a member is away");
+  timer.stop();
+});
+
+Deno.test("TickTimer of a large pool ticks often only while a caller waits", () => {
+  const { timer, run, move, await: wait } = timed({ isLarge: true });
+  move(true);
+  timer.start();
+  run(200);
+  timer.moved();
+  assert.equal(run(50), 1, "an event does not postpone the tick");
+  assert.equal(run(1_000), 4);
+  wait(true);
+  timer.stir();
+  assert.equal(run(1_000), 40);
   timer.stop();
 });
 
