@@ -371,13 +371,13 @@ function makeClock(options: NodeControlOptions, control: Control): ClockWatch {
   host.onPeer((event) => {
     if (event.kind !== "admitted" || event.role !== "member") return;
     watch.catchUpWith(event.id);
-    watch.wake();
+    watch.wake(event.id);
   });
   netmap.onEvent((event) => {
     if (event.kind !== "state" && event.kind !== "resumed") return;
     const peers = netmap.aliveOthers().filter((id) => event.kind === "resumed" || id === event.id);
     for (const id of peers) if (host.connected().includes(id)) watch.catchUpWith(id);
-    watch.wake();
+    watch.wake(event.kind === "state" ? event.id : undefined);
   });
   return watch;
 }

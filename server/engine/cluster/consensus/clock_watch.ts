@@ -10,7 +10,7 @@ import type { ClockReading, HybridClock } from "../../../../shared/cluster/conse
 import { counted } from "../../../../shared/base/words.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
-import { stampAheadMsMax } from "../../../../shared/base/limits.ts";
+import { largePoolMembers, stampAheadMsMax } from "../../../../shared/base/limits.ts";
 import { formatDuration } from "../../../../shared/base/units.ts";
 import type { StepReport, Workers } from "../../../platform/work/workers.ts";
 
@@ -48,6 +48,7 @@ export class ClockWatch {
   #base: number | undefined;
   /** How far this clock is ahead of the others, if that is too far. */
   #aheadMs: number | undefined;
+  #asked: readonly NodeId[] = [];
   readonly #catchUps = new Set<Promise<unknown>>();
 
   constructor(options: ClockWatchOptions) {
@@ -59,9 +60,15 @@ export class ClockWatch {
     this.#wake = this.#options.workers.start({ name: "clock watch", everyMs, step }).wake;
   }
 
-  /** Schedules a comparison of the nodes' clocks. Call it when a member joins or leaves. */
-  wake(): void {
-    this.#wake();
+  /**
+   * Schedules a comparison of the nodes' clocks. Call it when a member joins or leaves. In a large
+   * pool, it ignores a `peer` that takes no part in the last comparison or the next.
+   */
+  wake(peer?: NodeId): void {
+    const peers = this.#options.peers();
+    const isRelevant = peer === undefined || peers.length + 1 < largePoolMembers ||
+      this.#asked.includes(peer) || peers.slice(0, askedMax).includes(peer);
+    if (isRelevant) this.#wake();
   }
 
   /** Fetches a member's newest stamp, since it may have made changes while it was unreachable. */
@@ -123,7 +130,7 @@ export class ClockWatch {
 
   async #step(signal: AbortSignal): Promise<StepReport> {
     const { peers, ask, now, monotonic } = this.#options;
-    const asked = peers().slice(0, askedMax);
+    const asked = this.#asked = peers().slice(0, askedMax);
     const readings: ClockReading[] = [];
     const ahead = (await Promise.all(asked.map(async (peer) => {
       const from = monotonic();

@@ -45,6 +45,16 @@ Deno.test("ClockWatch says nothing while most others agree", async () => {
   watch.assertRight();
 });
 
+Deno.test("ClockWatch of a large pool ignores members that it does not ask", async () => {
+  const { watch, compare, woken } = watchOf(new Array(23).fill(0));
+  await compare();
+  watch.wake(asNodeId("node-20"));
+  assert.equal(woken(), 0);
+  watch.wake(asNodeId("node-2"));
+  watch.wake();
+  assert.equal(woken(), 2);
+});
+
 Deno.test("ClockWatch says that the clock is off when most others differ", async () => {
   const ahead = watchOf([-hour, -hour, 3]);
   await ahead.compare();
