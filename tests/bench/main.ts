@@ -89,8 +89,9 @@ const { values: args } = parseArgs({
     browse: { type: "string", default: "0" },
     "memory-mb": { type: "string" },
     cgroup: { type: "string" },
-    /** For many: a folder with real files to store. */
+    /** For many: a folder with real files to store, and how many nodes start at once. */
     from: { type: "string", default: "/usr/bin" },
+    joiners: { type: "string", default: "3" },
     /** For pools: their numbers of nodes. */
     pools: { type: "string", default: "3,12,25" },
     /** For crowd: the size of the class. */
@@ -148,7 +149,12 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       counts: args.sizes.split(",").map(Number),
       program: args["last-release"] ? await programOf(lastRelease) : presentProgram,
     }),
-  many: (bench) => manyNodes(bench, { nodes: Number(args.nodes ?? 24), from: args.from }),
+  many: (bench) =>
+    manyNodes(bench, {
+      nodes: Number(args.nodes ?? 24),
+      from: args.from,
+      joiners: Number(args.joiners),
+    }),
   memory: peakMemory,
   replace: ({ report, smallFiles }) =>
     replacementCosts(report, { files: smallFiles, rows: args.rows?.split(",") }),

@@ -18,12 +18,17 @@ const putEveryMs = 500;
 const calmMs = 5_000;
 const attemptsMax = 10;
 
-/** Runs the benchmark. `from` is a folder with files to store. */
+/** Runs the benchmark. `from` is a folder with files to store; `joiners` nodes start at once. */
 export async function manyNodes(
   bench: Bench,
-  { nodes, from }: { readonly nodes: number; readonly from: string },
+  { nodes, from, joiners }: {
+    readonly nodes: number;
+    readonly from: string;
+    readonly joiners: number;
+  },
 ): Promise<void> {
   if (!(nodes >= 5)) throw new Error("Cannot kill two nodes: --nodes must be at least 5");
+  if (!(joiners >= 1)) throw new Error("Cannot grow the pool: --joiners must be at least 1");
   const { report } = bench;
   const files = await chooseFiles(from, { bytes: 32 * MiB, prng: createPrng(1) });
   const fleet = createFleet(bench);
@@ -39,11 +44,14 @@ export async function manyNodes(
     await fleet.add();
     const [idle, put] = [[], []] as [Figure[], Figure[]];
     for (const size of new Set([3, Math.min(12, nodes), nodes])) {
-      await timed(`growing to ${size} nodes`, async () => {
-        await Promise.all(Array.from({ length: size - fleet.nodes.length }, () => fleet.add()));
-        await settled(fleet);
-      });
-      await pause(Math.max(calmMs, counterIntervalMs(size)));
+      while (fleet.nodes.length < size) {
+        const length = Math.min(joiners, size - fleet.nodes.length);
+        await timed(`growing to ${fleet.nodes.length + length} nodes`, async () => {
+          await Promise.all(Array.from({ length }, () => fleet.add()));
+          await settled(fleet);
+        });
+      }
+      await pause(calmMs + counterIntervalMs(size));
       const rest = await trafficDuring(fleet, () => timed("idling", () => pause(windowMs)));
       idle.push({ of: `${size}:`, value: 60 * rest.bytes / rest.ms / size });
       report.compare("idle node (target: x 4)", "kB/min", idle);
@@ -89,7 +97,7 @@ function entryOf({ name, url }: FleetNode, onRetry: () => void) {
   return { name, request };
 }
 
-/** Waits until all nodes have one roster of exactly the running nodes, and nothing left to fetch. */
+/** Waits until all nodes have one roster of exactly the running nodes, and nothing to fetch. */
 function settled({ nodes }: Fleet): Promise<void> {
   // Polling takes CPU from the nodes, so it stays with one node until that one has settled.
   let [index, inARow, newestEpoch] = [0, 0, 0];
