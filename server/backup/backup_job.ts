@@ -26,7 +26,7 @@ import { PackRun } from "./packs/pack_run.ts";
 import { refusalCauseOf } from "../transfer/s3/store_errors.ts";
 import { proxyWarning } from "../transfer/s3/store_proxy.ts";
 import { writePlainBackup } from "./backup_folder.ts";
-import { pruneBackup } from "./backup_prune.ts";
+import { pruneBackup, PrunePostponed } from "./backup_prune.ts";
 import { Reporter } from "./backup_reporter.ts";
 import { compareWithPool, runBackup, type RunResult } from "./backup_run.ts";
 import { lockBackup, readBackup, type Target } from "./backup_target.ts";
@@ -71,6 +71,7 @@ interface Written extends RunResult {
   warning?: string | undefined;
   pruned?: Pruned;
   pruneFault?: CliFailure | undefined;
+  postponed?: PrunePostponed;
 }
 
 const roomShape = v.object({ room: v.optional(v.object({ used: v.number() })) });
@@ -101,7 +102,10 @@ export async function backUp(ports: BackupPorts, order: JobOrder): Promise<ExitC
   const { counts, totals: { files, bytes, failed }, fetched, badBlocks, faults, pruned } = written;
   const sums = { newBlocks: fetched.blocks, newBytes: fetched.bytes, badBlocks };
   output.give?.({ ...counts.json(), ...sums, checkedBytes: written.checkedBytes, pruned });
-  const code = counts.exitCode("backed up") || (faults[0]?.exitCode ?? exitCodes.done);
+  // A scheduled backup prunes after a later run, but a single command has left work undone.
+  const unfinished = faults[0] ?? (everyMs === undefined ? written.postponed : undefined);
+  const code = counts.exitCode("backed up") || (unfinished?.exitCode ?? exitCodes.done);
+  if (written.postponed) output.warn(written.postponed.message);
   for (const { message } of faults) output.warn(message);
   const error = failed > 0
     ? `${formatCount(failed, "name")} not copied completely`
@@ -221,7 +225,12 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   if (written.totals.failed > 0) output.warn("skipped pruning because this run is incomplete");
   else {
     const pruning = pruneBackup(job, { backup, lock, keep, now, keptAgeMs, followsRun: true });
-    written.pruneFault = await attempt(pruning.then((pruned) => written.pruned = pruned));
+    written.pruneFault = await attempt(
+      pruning.then((pruned) => written.pruned = pruned, (error) => {
+        if (!(error instanceof PrunePostponed)) throw error;
+        written.postponed = error;
+      }),
+    );
   }
   return written;
 }

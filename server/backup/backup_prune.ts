@@ -34,6 +34,9 @@ interface PruneRequest extends Pick<LockedBackup, "backup" | "lock"> {
   readonly now: number;
 }
 
+/** A prune that must wait until a hold is released. The backup itself needs no attention. */
+export class PrunePostponed extends CliFailure {}
+
 /** Prunes by a rule, and says so. @throws {CliFailure} with the reason if it may not, or cannot */
 export async function pruneBackup(
   { client, output, signal }: BackupPorts,
@@ -42,12 +45,6 @@ export async function pruneBackup(
   const refusal = (why: string) =>
     new CliFailure(exitCodes.failed, `Cannot prune ${backup.name}: ${why}`);
   const { problems } = readShape(healthShape, await client.json("GET", "/api/health"));
-  if (problems.some(({ code }) => code === "mass_change")) {
-    throw refusal(
-      "the pool has a hold after a mass change. Undo or accept the change first; see skyring " +
-        "holds",
-    );
-  }
   if (!isForced && problems.some(({ code }) => code === "no_quorum")) {
     throw refusal("too few nodes are online to tell whether a folder is on hold");
   }
@@ -55,12 +52,18 @@ export async function pruneBackup(
   if (all.length === 0) throw refusal("it has no finished run");
   const dated = runsUpTo(backup.runs, now);
   const runs = all.filter(({ at }) => dated.includes(at));
+  const dropped = droppedRuns(runs, keep).filter((at) => now - at >= keptAgeMs);
+  if (problems.some(({ code }) => code === "mass_change")) {
+    const text = `Pruning of ${backup.name} is postponed: the pool has a hold after a mass ` +
+      "change. To review and release the hold, see skyring holds";
+    const code = followsRun && dropped.length === 0 ? exitCodes.done : exitCodes.failed;
+    throw new PrunePostponed(code, text);
+  }
   const judged = runs.length > 0 ? runs : all;
   const doubt = judged[0]?.isComplete ? doubtAbout(judged, now) : "its last run is incomplete";
   if (doubt !== undefined && !isForced) {
     throw refusal(`${doubt}. Use --prune --force to prune anyway`);
   }
-  const dropped = droppedRuns(runs, keep).filter((at) => now - at >= keptAgeMs);
   const order = { dropped, lock, isForced, signal };
   const pruned = await prunePacks(backup, order).catch((error) => {
     if (hasCode(error, "corrupt")) throw refusal(error.message);

@@ -21,6 +21,8 @@ export interface RecoveryPlan {
   readonly at: number;
   /** The periods in which the author changed files, newest first. */
   readonly periods: readonly Period[];
+  /** Files that the author replaced, renamed or deleted in the hour before `at`. */
+  readonly earlier: readonly string[];
   readonly folders: readonly UndoPlan[];
   /**
    * What the recovery cannot restore: changed folders that the caller cannot write to, and changed

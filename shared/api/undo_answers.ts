@@ -66,7 +66,20 @@ export const undoPlanAnswer = answer(
       v.description("With `by`: whether that author has changed anything since `at`"),
     ),
     authors: v.pipe(
-      v.optional(v.array(v.object({ by: text, keyIds: texts, undone: group, kept: group }))),
+      v.optional(
+        v.array(
+          v.object({
+            by: text,
+            keyIds: texts,
+            undone: group,
+            kept: group,
+            untouched: v.pipe(
+              v.optional(group),
+              v.description("The files in `kept` that the restore does not change"),
+            ),
+          }),
+        ),
+      ),
       v.description("Who changed files since `at`, and which of their changes are undone or kept"),
     ),
     changedLater: v.pipe(

@@ -9,6 +9,8 @@ import { backupFolder } from "../names/own_names.ts";
 export const reportEveryMs = 5 * 60_000;
 /** The longest name of a target, and the longest error. */
 export const reportTextMax = 400;
+/** The error of a run that stopped without reporting its end. */
+export const interruptedError = "It was interrupted";
 const runsKept = 30;
 /** A run that is silent for so long was killed. */
 const silentMs = 4 * reportEveryMs;
@@ -103,14 +105,19 @@ function withoutPruneError(run: ReportedRun): ReportedRun {
 export function runsAt({ runs }: BackupReport, now: number): ReportedRun[] {
   return runs.map((run, at) =>
     run.state === "running" && (at > 0 || now - run.seenAt > silentMs)
-      ? { ...run, state: "failed", error: "It was interrupted" }
+      ? { ...run, state: "failed", error: interruptedError }
       : run
   );
 }
 
 /** What is wrong with the last run that has ended, if anything. */
 export function lastFault(report: BackupReport, now: number): ReportedRun | undefined {
-  const last = runsAt(report, now).find(({ state }) => state !== "running");
+  const runs = runsAt(report, now);
+  const [latest, previous] = runs;
+  // A run that resumes promptly, as after a restart, has not failed. A second interruption counts.
+  const isResumed = latest?.state === "running" && previous?.error === interruptedError &&
+    latest.startedAt - previous.seenAt <= silentMs;
+  const last = runs.slice(isResumed ? 2 : 0).find(({ state }) => state !== "running");
   return last?.state === "done" && last.error === undefined ? undefined : last;
 }
 

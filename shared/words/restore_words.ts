@@ -2,14 +2,17 @@
 
 import type { UndoPlan } from "../api/undo_answers.ts";
 import { listed } from "../base/words.ts";
+import { sessionIdOf } from "../jobs/undo/authors.ts";
 
 /** Such as "anna (key SKYABCDEFGHIJKLMN)". */
 export function authorWords(
   { by, keyIds }: { readonly by: string; readonly keyIds: readonly string[] },
+  devices: DeviceNames = new Map(),
 ): string {
+  const names = keyIds.map((id) => deviceWords(id, devices));
   return keyIds.length === 0
     ? by
-    : `${by} (${keyIds.length > 1 ? "keys" : "key"} ${listed(keyIds)})`;
+    : `${by} (${keyIds.length > 1 ? "keys" : "key"} ${listed(names)})`;
 }
 
 /**
@@ -19,8 +22,12 @@ export function authorWords(
 export function keptAuthorWords(
   { by, keyIds }: Parameters<typeof authorWords>[0],
   plan: Pick<UndoPlan, "by">,
+  devices?: DeviceNames,
 ): string {
-  return authorWords({ by, keyIds: keyIds.filter((id) => !plan.by?.split(",").includes(id)) });
+  return authorWords(
+    { by, keyIds: keyIds.filter((id) => !plan.by?.split(",").includes(id)) },
+    devices,
+  );
 }
 
 /** What becomes of the files that somebody else changed after the main author. */
@@ -32,7 +39,7 @@ export function changedLaterWords({ by }: Pick<UndoPlan, "by">, after: string): 
 }
 
 /** What becomes of the files that somebody else changed before the only undone author. */
-export function changedEarlierWords({ by }: Pick<UndoPlan, "by">): string {
+export function changedEarlierWords({ by }: { readonly by?: string | undefined }): string {
   return `changed by someone else before ${by}; their version is restored. If that version is ` +
     "damaged, undo their changes next, even if you have done so before";
 }
@@ -42,4 +49,17 @@ export function keptFolderWords(
   { from, to, reason }: { readonly from: string; readonly to: string; readonly reason: string },
 ): string {
   return `${from} cannot be renamed back, because ${reason}; its files are restored into ${to}`;
+}
+
+/** The labels of keys, by their IDs. */
+export type DeviceNames = ReadonlyMap<string, string>;
+
+/** Replaces each known ID in a comma-separated list of authors with its quoted label. */
+export function deviceWords(authors: string, devices: DeviceNames): string {
+  return listed(
+    authors.split(",").map((id) => {
+      if (devices.has(id)) return `“${devices.get(id)}”`;
+      return sessionIdOf(id) === undefined ? id : "a browser session";
+    }),
+  );
 }

@@ -55,7 +55,7 @@ async function measureTab(page: UnwatchedPage, from: {
   const { fleet, url, bytes } = from;
   await page.logIn();
   await page.goto(`${url}/ui/tab`);
-  await page.until(shown("#tab-start"), waitMsMax);
+  await page.until(shown("#tab-browser[data-shown]"), waitMsMax);
   await page.evaluate(`(${set})(["#tab-help", "checked", false])`);
   await page.evaluate(`(${set})(["#tab-quota", "value", "${quotaStep}"])`);
   await page.evaluate('document.querySelector("#tab-start").click()');

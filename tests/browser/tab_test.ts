@@ -263,7 +263,7 @@ async function forgets({ page }: Watched, base: string): Promise<void> {
   await page.reload();
   await seen(page, "h1", /^Paused: /);
   const peer = await peerOf(page);
-  await page.getByRole("button", { name: "Delete all…" }).click();
+  await page.getByRole("button", { name: "Delete browser data…" }).click();
   await seen(page, "#tab-forget-words", /This deletes .* blocks \(/);
   await shoot(page, "tab-forget");
   await page.locator("#tab-forget-now").click();

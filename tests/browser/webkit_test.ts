@@ -58,7 +58,7 @@ Deno.test(
       });
 
       await t.step("a tab seeds, and gives the node a file", async () => {
-        await browser.click("#tab-start:not([hidden])");
+        await browser.click("main:has(#tab-browser[data-shown]) #tab-start");
         await browser.shows(/seeds (it|them) to 1 node/);
         await browser.run(`${drop}([{ name: "b.bin", bytes: 3e6 }])`);
         await browser.shows(/stored in the pool/);

@@ -241,6 +241,7 @@ export function createFixture(
     workers: fakeWorkers(),
     tabs: fixtureTabs,
     invite: () => Promise.resolve("skyring-invite"),
+    offlineBlocks: () => Promise.resolve([]),
     wanted: () => ({ items: [], next: null }),
     holds: (cid) => pool.holds(cid),
     providers: () => Promise.resolve([{ id: "12D3KooWB", addresses: ["/ip4/127.0.0.1/tcp/1"] }]),

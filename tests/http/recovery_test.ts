@@ -76,7 +76,10 @@ for (const [family, layout] of Object.entries(layouts)) {
       await put(carl, { "carl/project/plan": "plan" });
       await share(carl, "carl/project/", "anna");
       const browser = await logIn(office, "anna");
-      const [laptop, phone] = [await keyOf("anna", { label: "Laptop" }), await keyOf("anna", {})];
+      const [laptop, phone] = [
+        await keyOf("anna", { label: "Laptop" }),
+        await keyOf("anna", { label: "Phone" }),
+      ];
       const names = folders.flatMap((folder, index) =>
         Array.from(
           { length: counts[index] ?? 0 },
@@ -112,6 +115,7 @@ for (const [family, layout] of Object.entries(layouts)) {
 
         const visitor = family.startsWith("Lock") ? admin : browser;
         const page = await follow(visitor, (await visitor("GET /ui/files")).text, "Recover…");
+        assert.match(page, /by anna \(key “Phone”\); will be kept/);
         const result = await press(
           visitor,
           await press(visitor, page, "/ui/undo/revoke"),

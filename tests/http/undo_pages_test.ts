@@ -74,6 +74,13 @@ Deno.test("a harmless change gets a calm notice, and only an admin purges or acc
     assert.match(plan.text, /Always accept mass changes.*Restore 100 files.*Revoke this key/s);
 
     assert.match((await admin("GET /ui/trash")).text, /A hold protects 100 deleted files/);
+    await anna("PUT /api/files/anna/unrelated", { body: "text" });
+    await anna("DELETE /api/files/anna/unrelated");
+    const trash = (await admin("GET /ui/trash")).text;
+    const heldRows = [...trash.matchAll(/<tr data-held.*?value="([^"]*)"/g)];
+    assert.deepEqual(heldRows.map(([, name]) => name), ["team/"]);
+    assert.match(trash, /if-held-picked/);
+    assert.doesNotMatch((await admin("GET /ui/trash?q=unrelated")).text, /mass change/);
     assert.equal((await admin("DELETE /api/trash?prefix=team/&limit=10")).json.files, 10);
     const [entry] = (await admin("GET /api/audit")).json.items;
     assert.match(`${entry.action} ${entry.detail}`, /^trash.purge 10 files.*10 despite a hold$/);

@@ -201,6 +201,8 @@ simulatedTest("nothing is pruned while the pool holds a mass change", async () =
     JSON.parse(await run("backup --list --json --key-file key vault")).items.length,
     2,
   );
+  assert.equal((await send("GET /api/backups")).items[0].condition, "ok");
+  assert.match(await run("backup --keep 9 --key-file key vault"), /is postponed/);
   await run("holds --accept docs");
-  assert.match(await run("backup --prune --keep 1 --key-file key vault"), /pruned 1 run/);
+  assert.match(await run("backup --prune --keep 1 --key-file key vault"), /pruned 2 runs/);
 });

@@ -66,6 +66,8 @@ function cameFromHere(): boolean {
 
 function wireButtons(latest: () => TabState | undefined): void {
   byId("tab-start").addEventListener("click", () => order({ t: "start" }));
+  // The worker queues commands while it loads, so the button need not wait for it.
+  byId("tab-start").removeAttribute("disabled");
   byId("tab-pause").addEventListener("click", () => order({ t: "pause" }));
   byId("tab-forget-now").addEventListener("click", () => order({ t: "forget" }));
   const quota = input("tab-quota");

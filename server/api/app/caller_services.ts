@@ -38,6 +38,7 @@ export function servicesOf(node: Services, caller: Caller): Services {
     events: fileEvents(node.events, caller),
     history: new PoolHistory(),
     status: () => ({ ...node.status(), workers: [] }),
+    offlineBlocks: () => Promise.resolve([]),
     wanted: () => ({ items: [], next: null }),
     holds: (cid) => content.knows(cid) && node.holds(cid),
     async holders(cids: readonly Cid[], options) {

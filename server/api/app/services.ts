@@ -8,6 +8,7 @@ import type { PoolHistory } from "../../../shared/cluster/membership/pool_histor
 import type { Ticket } from "../../../shared/peer/admission.ts";
 import type { Sets } from "../../engine/files/sets/set_service.ts";
 import type { HealLine } from "../../engine/upkeep/replication/heal.ts";
+import type { OfflineBlock } from "../../engine/upkeep/replication/offline_blocks.ts";
 import type { Walk } from "../../engine/cluster/chord/ring_walk.ts";
 import type { Lookup } from "../../engine/files/lookup.ts";
 import type { NodeActions } from "../../engine/upkeep/admin/node_actions.ts";
@@ -150,6 +151,8 @@ export interface Services {
   /** Names in the catalog, without walking it. */
   readonly fileCount: () => number;
   readonly wanted: (after: string | undefined, limit: number) => Page<MissingBlock>;
+  /** A sample of the blocks that lack copies because their owners are offline. */
+  readonly offlineBlocks: () => Promise<readonly OfflineBlock[]>;
   /**
    * The answering nodes that hold each block, in the order of the blocks. With `isQuick`, a
    * member's folders are not searched, so a block of theirs may get none.

@@ -157,6 +157,7 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations" | 
     }),
     workers,
     invite: () => Promise.resolve(inviteOf(options)),
+    offlineBlocks: () => engines.repair.offlineBlocks(),
     wanted: (after, limit) => engines.repair.wantedPage(after, limit),
     holders: (cids) => engines.holdersOf(cids),
     metrics: () => [

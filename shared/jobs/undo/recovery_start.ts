@@ -3,8 +3,9 @@
 // or encrypt files in another folder or of unknown formats.
 
 import { lastSegment } from "../../base/name.ts";
+import { hasFile, type NameState } from "../../files/timeline.ts";
 import type { Evidence } from "./file_evidence.ts";
-import { extensionOf, massWindowMs, pauseMs } from "./mass_change.ts";
+import { extensionOf, massWindowMs, type Overwrite, pauseMs } from "./mass_change.ts";
 
 /** The name and creation time of a file that the suspected attacker created. */
 export interface Addition {
@@ -12,9 +13,59 @@ export interface Addition {
   readonly at: number;
 }
 
+/** A change that was examined for encryption, with the encrypted copy that replaced its file. */
+interface Examined {
+  readonly change: Pick<Overwrite, "name" | "at" | "renamedTo">;
+  readonly evidence: Evidence | "deleted" | "unread";
+  readonly copy?: { readonly name: string };
+}
+
+/** Deletions and renames that are at most this far apart may come from one program. */
+const burstMs = 30_000;
 const noteName = /read.?me|decrypt|recover|restore|how.?to|instruction|ransom|unlock/i;
 /** The minimum number of new files with the same new extension that counts as suspicious. */
 const newExtensionFilesMin = 10;
+
+/** Whether a change is a readable edit, a deletion, or a rename that keeps the extension. */
+export function looksOrdinary({ change: { name, renamedTo }, evidence }: Examined): boolean {
+  return evidence === "intact" || evidence === "deleted" ||
+    evidence === "opaque" && renamedTo !== undefined &&
+      extensionOf(renamedTo) === extensionOf(name);
+}
+
+/** Whether a file was renamed as ordinary work, well before its next change at `at`. */
+export function isEarlierRename(state: NameState, { name, at }: Addition): boolean {
+  return hasFile(state) && state.other !== undefined && !state.isCopy &&
+    extensionOf(state.other) === extensionOf(name) && at - state.from > burstMs;
+}
+
+/**
+ * Moves a recovery's start time forward past the ordinary work that precedes the first damaged
+ * file. `findings` are the consecutive changes after `start`, oldest first.
+ */
+export function startAfterOrdinaryWork(
+  start: number,
+  { findings, additions }: {
+    readonly findings: readonly Examined[];
+    readonly additions: readonly Addition[];
+  },
+): number {
+  const damage = findings.find(({ evidence }) => evidence === "encrypted");
+  const count = findings.findIndex((one) => !looksOrdinary(one));
+  if (damage === undefined || count === 0) return start;
+  let first = findings[count]?.change.at ?? start;
+  const newName = damage.copy?.name ?? damage.change.renamedTo;
+  if (newName !== undefined) {
+    // This attack replaces names, and a deletion may arrive before or after its encrypted copy.
+    for (const { change: { at }, evidence } of findings.slice(0, count).reverse()) {
+      if (evidence !== "intact" && first - at <= burstMs) first = at;
+    }
+    for (const { name, at } of additions) {
+      if (at > start && extensionOf(name) === extensionOf(newName)) first = Math.min(first, at);
+    }
+  }
+  return Math.max(start, first - 1);
+}
 
 /**
  * Moves a recovery's start time back to include the suspicious changes that directly precede it.

@@ -69,9 +69,23 @@ Deno.test("headlineOf() is green only without a problem, and else tells the wors
   assert.deepEqual(looks, [
     "held | Healthy | Every block has 3 copies. Any one node can be offline.",
     "off | Counting | The nodes are counting how many copies each block has.",
-    "wanted | Waiting for c | c has not responded for 18 s.",
-    "risk | Read-only | Nothing can be saved until b or c is back.",
+    "wanted | Waiting for c | It is not known yet whether all files are readable and writable.",
+    "risk | Read-only | Writes fail. Some files may be unreadable.",
   ]);
+});
+
+Deno.test("headlineOf() calls files available only after a recount without the failed node", () => {
+  const copies = { blocks: [0, 0, 9, 0], short: 9, at: now } as const;
+  const ring = { epoch: 1, slotCount: 1, arcs: [], uncovered: 0, replicas: 3, copies };
+  const says = (changes: Changes, rest: Partial<PoolView> = {}) =>
+    headlineOf(view({ of: { c: dead }, ...changes }, { ring, ...rest })).sentence;
+  assert.equal(says({}), "All files are still readable and writable.");
+  assert.match(says({ count: null }), /not known/);
+  assert.match(says({ of: { c: { ...dead, state: "suspect" } } }), /not known/);
+  const processes = [{ name: "b", state: "paused" as const, port: 7_000 }];
+  assert.match(says({}, { cluster: { processes, refusal: null } }), /not known/);
+  assert.match(says({}, { status: { ...status, writable: false } }), /readable\. Some writes fail/);
+  assert.match(says({ count: { blocks: [1, 0, 8, 0], short: 9 } }), /^Some files are unreadable/);
 });
 
 Deno.test("headlineOf() welcomes to an empty pool, unless something is broken", () => {

@@ -105,3 +105,8 @@ Deno.test("socketUrl() reads WebSocket addresses alone, originAddress() makes th
     assert.equal(new URL(url ?? "").host || undefined, new URL(origin.replace(/^http/, "ws")).host);
   }
 });
+
+Deno.test("the tab's page shows its buttons before any script has loaded", async () => {
+  const html = await (await askFixture("/ui/tab")).text();
+  assert.match(html, /id="tab-start" disabled>Seed from this tab.*Delete browser data…/s);
+});

@@ -18,6 +18,7 @@ import {
   type RecoveryPlan,
   restoredFiles,
 } from "../../../shared/api/recovery_plan.ts";
+import type { DeviceNames } from "../../../shared/words/restore_words.ts";
 import { Checkbox, Hidden } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { Notice, Section } from "../base/picture.tsx";
@@ -45,6 +46,7 @@ export interface RecoveryView {
   readonly plan: RecoveryPlan;
   readonly holds: readonly ShownHold[];
   readonly cause: Cause;
+  readonly devices: DeviceNames;
   /** The finished restore that was started from this page. */
   readonly job: JobSnapshot | undefined;
   readonly isAdmin: boolean;
@@ -148,7 +150,7 @@ function StopCause({ view: { cause: { keys, isRevoked, more }, plan }, step }: S
   );
 }
 
-function Start({ view: { plan: { author, at, periods } }, step }: StepProps) {
+function Start({ view: { plan: { author, at, periods, earlier } }, step }: StepProps) {
   const first = Math.max(0, periods.filter(({ since }) => since > at).length - periodsShownMax / 2);
   const shown = periods.slice(first, first + periodsShownMax);
   return (
@@ -167,6 +169,10 @@ function Start({ view: { plan: { author, at, periods } }, step }: StepProps) {
         ))}
         {periods.length === 0 && <li>There are no changes since a week before that time.</li>}
       </ul>
+      <Names
+        groups={[{ files: earlier.length, names: earlier }]}
+        says="changed in the hour before the start; those changes are kept"
+      />
       <form class="tools" action="/ui/undo">
         <input type="hidden" name="by" value={author} />
         <TimeField label="Another start" at={at} />
@@ -204,7 +210,7 @@ function Restore({ view, step }: StepProps) {
                 <a href={pastHref(one.folder, plan.at)}>as it was</a>
               </label>
               <PlanGroups plan={one} />
-              <AuthorGroups plan={one} isKeptOnly />
+              <AuthorGroups plan={one} devices={view.devices} isKeptOnly />
             </>
           ))}
           {newer > 0 && (

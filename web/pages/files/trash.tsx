@@ -36,6 +36,8 @@ export interface TrashView extends Pick<FilesView, "now" | "query" | "from" | "h
   /** The count and size of the deleted files that the visitor may not purge. */
   readonly foreign: TrashView["total"];
   readonly held: number;
+  /** Whether a hold protects any file of a row. */
+  readonly isHeld: (row: TrashRow<DeletedRow>) => boolean;
   /** Whether the visitor may restore a file, or some files of a folder. */
   readonly mayRestore: (name: string) => boolean;
   readonly mayRestoreAll: boolean;
@@ -167,8 +169,7 @@ function Contents({ view }: { readonly view: TrashView }) {
 }
 
 /** The boxes of the rows belong to this form, as in the list of files. */
-function Selection({ view: { prefix, query, held } }: { readonly view: TrashView }) {
-  const warning = `Nobody can restore them afterwards.${held ? ` ${purgeHoldWords(held)}` : ""}`;
+function Selection({ view: { prefix, query, rows, isHeld } }: { readonly view: TrashView }) {
   return (
     <>
       <div class="list-tools needs-script">
@@ -181,7 +182,13 @@ function Selection({ view: { prefix, query, held } }: { readonly view: TrashView
         <Hidden prefix={prefix} q={query} />
         <span class="soft" data-picked aria-live="polite">What is selected:</span>
         <button type="submit" class="btn btn-main">Restore</button>
-        <Confirm label="Delete permanently…" warning={warning}>
+        <Confirm label="Delete permanently…" warning="Nobody can restore them afterwards.">
+          {rows.some(isHeld) && (
+            <p class="if-held-picked">
+              The selection includes files that are on hold after a mass change. Only an admin can
+              purge them, after which the mass change cannot be undone.
+            </p>
+          )}
           <button type="submit" class="btn btn-risk" formaction="/ui/trash-selection/delete">
             Delete the selection
           </button>
@@ -199,7 +206,7 @@ function Row({ row, view }: { readonly row: TrashRow<DeletedRow>; readonly view:
   const shown = isInHome ? name.replace(/^[^/]+/, "My files") : name.slice(start);
   const deleters = [...row.deletedBy].map((by) => authorText(by, people)).join(", ");
   return (
-    <tr>
+    <tr data-held={view.isHeld(row) ? "" : undefined}>
       <td class="pick">
         {view.mayChange && <Box name={name} />}
       </td>

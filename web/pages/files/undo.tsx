@@ -8,6 +8,8 @@ import {
   authorWords,
   changedEarlierWords,
   changedLaterWords,
+  type DeviceNames,
+  deviceWords,
   keptAuthorWords,
   keptFolderWords,
 } from "../../../shared/words/restore_words.ts";
@@ -21,6 +23,7 @@ import { pastHref, undoHref } from "./times.tsx";
 /** What the page of a plan shows. */
 export interface UndoView {
   readonly plan: UndoPlan;
+  readonly devices: DeviceNames;
   readonly mayRestore: boolean;
 }
 
@@ -32,7 +35,7 @@ export interface UndoJobView {
 
 /** The page of a plan. */
 export function UndoPage({ view, frame }: PageProps<UndoView>) {
-  const { plan, mayRestore } = view;
+  const { plan, devices, mayRestore } = view;
   const { folder, at } = plan;
   return (
     <Page view={frame} title="Restore a folder" page={pageOfName(folder, frame)} look="undo">
@@ -40,11 +43,13 @@ export function UndoPage({ view, frame }: PageProps<UndoView>) {
         above={<Folders prefix={folder} home={frame.user?.home} />}
         title={plan.by === undefined
           ? `Restore ${folder} as of ${exactTime(at)}.`
-          : `Undo the changes made by ${plan.by} in ${folder} since ${exactTime(at)}.`}
+          : `Undo the changes made by ${deviceWords(plan.by, devices)} in ${folder} since ${
+            exactTime(at)
+          }.`}
       >
         <a class="btn" href={pastHref(folder, at)}>Browse the files at that time</a>
       </Head>
-      <Authors plan={plan} />
+      <Authors plan={plan} devices={devices} />
       <Section id="plan" title="What a restore does">
         <PlanGroups plan={plan} />
         <RestoreForm plan={plan} mayRestore={mayRestore} trashesNewer={plan.by !== undefined} />
@@ -53,7 +58,7 @@ export function UndoPage({ view, frame }: PageProps<UndoView>) {
   );
 }
 
-function Authors({ plan }: { readonly plan: UndoPlan }) {
+function Authors({ plan, devices }: Pick<UndoView, "plan" | "devices">) {
   const { folder, at, by, authors = [] } = plan;
   if (authors.length === 0 && by === undefined) return null;
   const href = (author: string) => `${undoHref(folder, at)}&by=${encodeURIComponent(author)}`;
@@ -61,9 +66,11 @@ function Authors({ plan }: { readonly plan: UndoPlan }) {
     .filter((one, _, all) => one !== by && (all.length > 1 || by !== undefined));
   return (
     <Section id="authors" title="Who changed what">
-      <AuthorGroups plan={plan} />
+      <AuthorGroups plan={plan} devices={devices} />
       <div class="acts">
-        {choices.map((one) => <a class="btn" href={href(one)}>Undo only {one}</a>)}
+        {choices.map((one) => (
+          <a class="btn" href={href(one)}>Undo only {deviceWords(one, devices)}</a>
+        ))}
         {by !== undefined && <a class="btn" href={undoHref(folder, at)}>Undo all changes</a>}
       </div>
     </Section>
@@ -72,9 +79,12 @@ function Authors({ plan }: { readonly plan: UndoPlan }) {
 
 /** Whose changes a plan undoes, and whose it keeps. PlanGroups also lists the undone ones. */
 export function AuthorGroups(
-  { plan, isKeptOnly = false }: { readonly plan: UndoPlan; readonly isKeptOnly?: boolean },
+  { plan, devices, isKeptOnly = false }: Pick<UndoView, "plan" | "devices"> & {
+    readonly isKeptOnly?: boolean;
+  },
 ) {
-  const { by, authors = [], changedLater, changedEarlier } = plan;
+  const { authors = [], changedLater, changedEarlier } = plan;
+  const by = plan.by && deviceWords(plan.by, devices);
   return (
     <>
       {plan.isAuthorFound === false && <p>{by} has changed nothing here since that time.</p>}
@@ -83,19 +93,25 @@ export function AuthorGroups(
           {!isKeptOnly && (
             <Group
               files={author.undone}
-              says={`changed by ${authorWords(author)}; will be undone`}
+              says={`changed by ${authorWords(author, devices)}; will be undone`}
             />
           )}
           <Group
-            files={author.kept}
-            says={`changed by ${keptAuthorWords(author, plan)}; will be kept`}
+            files={author.untouched ?? author.kept}
+            says={`changed by ${keptAuthorWords(author, plan, devices)}; will be kept`}
           />
         </>
       ))}
-      {changedLater && (
-        <Group files={changedLater} says={changedLaterWords(plan, changedLater.after)} />
+      {(changedLater || changedEarlier) && (
+        <p class="caption">Of these files, check the following afterwards:</p>
       )}
-      {changedEarlier && <Group files={changedEarlier} says={changedEarlierWords(plan)} />}
+      {changedLater && (
+        <Group
+          files={changedLater}
+          says={changedLaterWords(plan, deviceWords(changedLater.after, devices))}
+        />
+      )}
+      {changedEarlier && <Group files={changedEarlier} says={changedEarlierWords({ by })} />}
     </>
   );
 }

@@ -5,6 +5,7 @@ import {
   type BackupCondition,
   type BackupReport,
   conditionOf,
+  interruptedError,
   lastFault,
   type ReportedRun,
   runsAt,
@@ -40,17 +41,19 @@ interface ListedBackup extends BackupReport {
 }
 
 /** The worst first. */
-const titles: Readonly<Record<BackupCondition, string>> = {
+const titles: Readonly<Record<BackupCondition | "laterStep", string>> = {
   failed: "A backup has failed.",
   overdue: "A backup is overdue.",
+  laterStep: "A backup completed, but a later step failed.",
   running: "A backup is running.",
   waiting: "A backup is waiting for its first run.",
   ok: "The last backup succeeded.",
 };
-const marks: Readonly<Record<ReportedRun["state"], readonly [Sign, Tone]>> = {
+const marks: Readonly<Record<ReportedRun["state"] | "interrupted", readonly [Sign, Tone]>> = {
   running: ["fetching", "wanted"],
   done: ["seeding", "held"],
   incomplete: ["suspect", "risk"],
+  interrupted: ["paused", "off"],
   failed: ["dead", "risk"],
 };
 
@@ -102,6 +105,7 @@ export function BackupReminder() {
 /** The part that a poll replaces. */
 export function BackupPart({ view: { items, now, notifies } }: { readonly view: BackupView }) {
   const conditions: readonly string[] = items.map((report) => {
+    if (lastFault(report, now)?.state === "done") return "laterStep";
     const condition = conditionOf(report, now);
     return condition === "waiting" && report.plan?.task ? "running" : condition;
   });
@@ -188,7 +192,9 @@ function Backup({ report, now }: { report: ListedBackup; now: number }) {
 }
 
 function Run({ run, now }: { readonly run: ReportedRun; readonly now: number }) {
-  const { state, startedAt, seenAt, files, bytes, newBytes, error } = run;
+  const { startedAt, seenAt, files, bytes, newBytes, error } = run;
+  const state = error === interruptedError ? "interrupted" : run.state;
+  const hasDuration = state !== "running" && state !== "interrupted" && seenAt > startedAt;
   const [sign, tone] = marks[state];
   return (
     <tr>
@@ -204,7 +210,7 @@ function Run({ run, now }: { readonly run: ReportedRun; readonly now: number }) 
       <td class="num">{bytes !== undefined && formatSize(bytes)}</td>
       <td class="num">{newBytes !== undefined && formatSize(newBytes)}</td>
       <td class="num hide-s">
-        {state !== "running" && formatDuration(Math.max(0, seenAt - startedAt))}
+        {hasDuration && formatDuration(seenAt - startedAt)}
       </td>
     </tr>
   );

@@ -9,11 +9,12 @@ import {
   type ProblemCode,
   problemKinds,
 } from "../../../shared/upkeep/health/problem.ts";
+import { holdersMinimum } from "../../../shared/upkeep/replication/push_rule.ts";
 import { countTabs } from "../../../shared/cluster/membership/tab_count.ts";
 import type { Phase } from "../../../shared/cluster/membership/phase.ts";
-import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
+import { isGone, type NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
-import { isPaused } from "./node_sign.ts";
+import { answers, isPaused } from "./node_sign.ts";
 import type { PoolView } from "../base/pool_view.ts";
 import { agreeing, counted, listed, sinceText, whole } from "../base/words.ts";
 
@@ -61,14 +62,58 @@ const signs: Partial<Record<ProblemCode, Sign>> = {
   counting: "picking",
 };
 
+/** Problems that can make requests fail even if every block has enough online copies. */
+const mayBlockReads: readonly ProblemCode[] = ["no_quorum", "names_blocked", "link_broken"];
+const mayBlockWrites: readonly ProblemCode[] = ["handover_stuck", "disk_full", "node_full"];
+
 /** The colour and the sign of a problem. */
 export function lookOf({ code, severity }: Problem): { readonly tone: Tone; readonly sign: Sign } {
   const tones = { critical: "risk", warning: "wanted", info: "off" } as const;
   return { tone: tones[severity], sign: signs[code] ?? "suspect" };
 }
 
-/** The headline of a pool. */
+/** The headline of a pool. While a node is offline, it begins with the effect on files. */
 export function headlineOf(view: PoolView): Headline {
+  const headline = problemHeadline(view);
+  const hasOutage = headline.sign === "paused" ||
+    hasProblem(view, ["node_down", "node_stopped", "node_expelled", "version_refused"]);
+  // A ransomware alarm must not appear under a reassuring headline.
+  if (!hasOutage || headline.problem?.code === "mass_change") return headline;
+  const because = `${headline.sentence} ${headline.because}`;
+  return { ...headline, sentence: describeAvailability(view), because };
+}
+
+function hasProblem({ health }: PoolView, codes: readonly ProblemCode[]): boolean {
+  return health.problems.some(({ code }) => codes.includes(code));
+}
+
+/** Says whether files can be read and written. It reassures only after a complete recount. */
+function describeAvailability(view: PoolView): string {
+  const { nodes, status, health: { problems, blocksShort } } = view;
+  const online = nodes.filter((node) => answers(node, view));
+  // The count includes the copies of a silent node until that node is declared dead.
+  const isCounted = blocksShort !== null &&
+    nodes.every((node) => online.includes(node) || isGone(node.state));
+  const withoutCopy = isCounted ? freshCopies(view)?.blocks[0] : undefined;
+  const isBlocked = !takesChanges(status) ||
+    problems.some(({ code, severity }) => severity === "critical" && code !== "blocks_unavailable");
+  const isReadOnly = hasProblem(view, ["no_quorum", "pool_full"]);
+  const writes = isReadOnly ? "Writes fail." : isBlocked ? "Some writes fail." : "Writes may fail.";
+  if (hasProblem(view, ["blocks_unavailable"])) {
+    return `Some files ${blocksShort === null ? "may be" : "are"} unreadable. ${writes}`;
+  }
+  if (withoutCopy !== 0 || hasProblem(view, mayBlockReads)) {
+    return isBlocked
+      ? `${writes} Some files may be unreadable.`
+      : "It is not known yet whether all files are readable and writable.";
+  }
+  // A write falls back to copies if too few nodes are online for its erasure code.
+  const isWritable = !isBlocked && !hasProblem(view, mayBlockWrites) &&
+    online.length >= holdersMinimum({ need: 1, replicas: 2 }, nodes.length);
+  return `All files are still readable${isWritable ? " and writable." : `. ${writes}`}`;
+}
+
+function problemHeadline(view: PoolView): Headline {
   const { problems, summary, status } = view.health;
   const problem = problems.find((one) => !isCalmChange(one));
   const others = problems.filter((one) => one !== problem);

@@ -355,6 +355,12 @@ function RepairFact({ view }: { readonly view: PoolView }) {
           ? "The nodes are looking for missing copies."
           : "Every online node has all its blocks."} This node: {now}.
       </p>
+      {(wanted > 0 || isShort ||
+        view.health.problems.some(({ code }) => code === "copies_missing")) && (
+        <p>
+          <a href="/ui/wanted">Wanted blocks, by file</a>
+        </p>
+      )}
       {zoneBacklog && zoneBacklog.bytes > 0 && <p>{describeBacklog(zoneBacklog)}</p>}
       {taken.length > 1 && (
         <Picture svg={spark([taken, given], { label: `Traffic of this node: ${now}` })} />

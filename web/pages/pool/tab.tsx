@@ -36,11 +36,13 @@ export function TabPage({ view, frame }: { readonly view: TabView; readonly fram
             </p>
           </div>
           <div class="acts">
-            <button class="btn btn-main" type="button" id="tab-start" hidden>
+            <button class="btn btn-main" type="button" id="tab-start" disabled>
               Seed from this tab
             </button>
             <button class="btn" type="button" id="tab-pause" hidden>Pause</button>
-            <button class="btn btn-risk" type="button" data-sheet="tab-forget">Delete all…</button>
+            <button class="btn btn-risk" type="button" data-sheet="tab-forget">
+              Delete browser data…
+            </button>
           </div>
         </div>
         <div class="cols cols-21">
@@ -137,14 +139,16 @@ function ForgetSheet() {
     <dialog class="sheet" id="tab-forget" aria-labelledby="tab-forget-title">
       <div class="sheet-head">
         <h2 class="sheet-title" id="tab-forget-title">
-          Delete all data stored in this browser?
+          Delete the seeding data in this browser?
         </h2>
-        <p id="tab-forget-words">This deletes its blocks, its identity and its settings.</p>
+        <p id="tab-forget-words">
+          This deletes this tab's blocks, identity and settings. The pool keeps its own copies.
+        </p>
       </div>
       <div class="sheet-foot">
         <button class="btn" type="button" data-close autofocus>Cancel</button>
         <button class="btn btn-risk" type="button" id="tab-forget-now" data-close>
-          Delete all
+          Delete browser data
         </button>
       </div>
     </dialog>

@@ -16,6 +16,9 @@ export interface WantedPageView {
   readonly pool: PoolView;
   /** Those of the nodes that want most. */
   readonly lists: readonly WantedList[];
+  /** A sample of the blocks that lack copies because their owners are offline. */
+  readonly offline:
+    readonly (Pick<WantedRow, "cid" | "file"> & { readonly offlineOwners: readonly string[] })[];
   /** The id of the node whose list alone was asked for. */
   readonly only: string | null;
 }
@@ -76,7 +79,25 @@ export function WantedPart({ view }: { readonly view: WantedPageView }) {
   const rowCount = view.lists.reduce((sum, { rows }) => sum + (rows?.length ?? 0), 0);
   const wanted = Math.max(wantedOf(nodes), rowCount);
   if (wanted === 0) {
-    const [problem] = view.pool.health.problems.filter(({ code }) => aboutCopies.includes(code));
+    const { problems } = view.pool.health;
+    const problem = problems.find(({ code }) => aboutCopies.includes(code)) ??
+      problems.find(({ code }) => code === "counting" || code === "starting");
+    if (view.offline.length > 0) {
+      return (
+        <>
+          <Head
+            title={problem?.message ?? "Some copies are on offline nodes."}
+            says="No node is fetching copies right now."
+          />
+          {problem && (
+            <p>
+              <Advice text={problem.action} />
+            </p>
+          )}
+          <Files view={view} />
+        </>
+      );
+    }
     if (problem !== undefined) {
       return (
         <div class="empty">
@@ -107,10 +128,68 @@ export function WantedPart({ view }: { readonly view: WantedPageView }) {
         says={left}
       />
       <NodeBars pool={view.pool} />
+      <Files view={view} />
       {view.lists.map((list) => <List {...list} view={view} />)}
       {view.only !== null && <a class="btn" href="/ui/wanted">The lists of all nodes</a>}
     </>
   );
+}
+
+/** The sampled blocks by file, with the nodes that should store them. */
+function Files({ view: { pool, lists, offline } }: { readonly view: WantedPageView }) {
+  const copies = [
+    ...lists.flatMap(({ node, rows }) =>
+      (rows ?? []).map((row) => ({ ...row, node, waitsFor: waitWords(node, row) }))
+    ),
+    ...offline.flatMap((block) =>
+      pool.nodes.filter(({ id }) => block.offlineOwners.includes(id))
+        .map((node) => ({ ...block, node, waitsFor: `${node.name} to return or be replaced` }))
+    ),
+  ];
+  if (copies.length === 0) return null;
+  const files = [...Map.groupBy(copies, ({ file }) => file)]
+    .sort(([, one], [, other]) => other.length - one.length);
+  const blocksIn = (some: typeof copies) => new Set(some.map(({ cid }) => cid)).size;
+  const isSample = blocksIn(copies) < (pool.health.blocksShort ?? Infinity) ||
+    copies.length < wantedOf(pool.nodes);
+  return (
+    <Section
+      id="files"
+      title="Files that lack copies"
+      small={isSample ? `a sample of ${counted(blocksIn(copies), "block")}` : undefined}
+    >
+      <Table
+        label="Wanted blocks by file"
+        look="table-stack"
+        columns={["File", "Blocks", "Status"]}
+      >
+        {files.map(([file, own]) => (
+          <tr>
+            <td class="name clip">
+              {file === null ? <span class="quiet">other data</span> : <FileLink name={file} />}
+            </td>
+            <td class="soft">
+              {isSample && "at least "}
+              {counted(blocksIn(own), "block")}, wanted by{" "}
+              {listed([...new Set(own.map(({ node }) => node.name))])}
+            </td>
+            <td class="soft">
+              waiting for {listed([...new Set(own.map(({ waitsFor }) => waitsFor))])}
+            </td>
+          </tr>
+        ))}
+      </Table>
+    </Section>
+  );
+}
+
+function waitWords(node: NodeSnapshot, { from }: WantedRow): string {
+  if (from.length === 0) return "a node that has a copy";
+  return node.phase.phase === "full" ? `free space on ${node.name}` : "the repair";
+}
+
+function FileLink({ name }: { readonly name: string }) {
+  return <a href={`/ui/file?${new URLSearchParams({ name })}`} title={name}>{name}</a>;
 }
 
 function List({ node, rows, view }: WantedList & { readonly view: WantedPageView }) {
@@ -175,7 +254,7 @@ function Row({ row, now }: { readonly row: WantedRow; readonly now: number }) {
       <td class="name clip">
         {file === null
           ? <span class="quiet">{kind === "inner" ? "a list of blocks" : "unknown file"}</span>
-          : <a href={`/ui/file?${new URLSearchParams({ name: file })}`} title={file}>{file}</a>}
+          : <FileLink name={file} />}
       </td>
       <td class="soft">{whyWords(row)}</td>
       <td class={row.from.length === 0 && row.lost ? "is-risk tone" : "soft"}>

@@ -6,6 +6,7 @@ import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { owns } from "../../../../shared/access/people/rights.ts";
 import { keyAuthor, sessionIdOf } from "../../../../shared/jobs/undo/authors.ts";
 import { culpritOf, involves, isAlarm, isUrgent } from "../../../../shared/jobs/undo/hold.ts";
+import type { DeviceNames } from "../../../../shared/words/restore_words.ts";
 import { changesHref } from "../../../../web/pages/base/words.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import {
@@ -134,6 +135,7 @@ export async function recoveryPage(
     holds: own.toSorted((one, other) => other.files - one.files).map((hold) =>
       shownHold(caller, hold)
     ),
+    devices: await deviceNames(services),
     cause: await causeOf(services, { ...incident, by: plan.by }),
     isAdmin: caller.role === "admin",
     seesAll: caller.role === "admin" || plan.by === caller.name && !caller.isLimited,
@@ -142,6 +144,14 @@ export async function recoveryPage(
     ),
   };
   return await page(ui, request, (frame) => RecoveryPage({ view, frame }));
+}
+
+/** Names the keys that the caller may see: all users' keys for an admin, or else their own. */
+export async function deviceNames({ caller, accounts }: Services): Promise<DeviceNames> {
+  const keys = [...(await accounts.directory()).users.values()]
+    .filter(({ name }) => caller.role === "admin" || name === caller.name)
+    .flatMap(({ stored }) => [...stored.keys, ...stored.revokedKeys ?? []]);
+  return new Map(keys.flatMap(({ id, label }) => label ? [[id, label] as const] : []));
 }
 
 async function causeOf(

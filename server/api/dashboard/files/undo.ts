@@ -22,7 +22,7 @@ import { queryInteger } from "../../http/requests.ts";
 import { readAt } from "../../rest/undo.ts";
 import { page, part, routeLive, type Ui } from "../base/page_routes.ts";
 import { currentFolder } from "./file_pages.ts";
-import { findIncident, recoveryPage, routeRecoveryForms } from "./recovery.ts";
+import { deviceNames, findIncident, recoveryPage, routeRecoveryForms } from "./recovery.ts";
 import { planForForm } from "./restore_plan.ts";
 
 /** Adds the pages and their forms. */
@@ -61,7 +61,7 @@ export function routeUndoPages(app: App, ui: Ui): void {
     if (incident !== undefined) return await recoveryPage(ui, req.raw, incident);
     // The link of a notice may be older than the release of its hold.
     if (query.has("change")) return seeOther(filesHref({ prefix: folderOf(query.get("folder")) }));
-    const view = await undoView(services, req.raw);
+    const view = { ...await undoView(services, req.raw), devices: await deviceNames(services) };
     return await page(ui, req.raw, (frame) => UndoPage({ view, frame }));
   });
   members.post("/ui/undo", async ({ req }) => {
@@ -124,7 +124,10 @@ async function pastView(services: Services, { url, signal }: Request): Promise<P
   };
 }
 
-async function undoView(services: Services, { url, signal }: Request): Promise<UndoView> {
+async function undoView(
+  services: Services,
+  { url, signal }: Request,
+): Promise<Omit<UndoView, "devices">> {
   const { caller } = services;
   const undo = services.undoFor(caller);
   const query = new URL(url).searchParams;

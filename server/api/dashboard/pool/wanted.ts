@@ -35,6 +35,7 @@ export function routeWanted(app: App, ui: Ui): void {
 function createReader({ services, views }: Ui): (request: Request) => Promise<WantedPageView> {
   const told = createSharedAnswers<readonly Wanted[] | null>(services.now);
   const held = createSharedAnswers<readonly (readonly string[])[]>(services.now);
+  const sampled = createSharedAnswers<WantedPageView["offline"]>(services.now);
   const listOf = async (node: NodeSnapshot, rowsMax: number): Promise<WantedList> => {
     const all = node.id === services.status().id
       ? ownBlocks(services)
@@ -64,7 +65,9 @@ function createReader({ services, views }: Ui): (request: Request) => Promise<Wa
     const shown = only === undefined ? busy.slice(0, listsMax) : [only];
     const rowsMax = shown.length === 1 ? lookRowsMax : rowsOfManyMax;
     const lists = await Promise.all(shown.map((node) => listOf(node, rowsMax)));
-    return { pool, lists, only: only?.id ?? null };
+    const hasOffline = only === undefined && pool.nodes.some(({ state }) => state !== "alive");
+    const offline = hasOffline ? await sampled("", services.offlineBlocks) : [];
+    return { pool, lists, offline, only: only?.id ?? null };
   };
 }
 

@@ -18,7 +18,9 @@ type Total = TrashView["total"];
 export async function trashTotals(
   { pool, caller, undoFor }: Services,
   prefix: string,
-): Promise<Pick<TrashView, "total" | "foreign" | "held" | "mayRestoreAll" | "mayChange">> {
+): Promise<
+  Pick<TrashView, "total" | "foreign" | "held" | "isHeld" | "mayRestoreAll" | "mayChange">
+> {
   const total = await pool.trashSize(prefix);
   const sizeOf = async (folder: string, selection: TrashSelection = {}): Promise<Total> =>
     await undefinedIf("forbidden", pool.trashSize(folder, selection)) ?? totalOf([]);
@@ -34,7 +36,8 @@ export async function trashTotals(
       ),
       (folder) => sizeOf(folder, { since }),
     );
-  const held = await Promise.all([...undoFor(caller).heldSince()].map(([folder, since]) => {
+  const holds = [...undoFor(caller).heldSince()];
+  const held = await Promise.all(holds.map(([folder, since]) => {
     if (prefix.startsWith(folder)) return purgeable(prefix, since);
     return folder.startsWith(prefix) ? purgeable(folder, since) : totalOf([]);
   }));
@@ -43,6 +46,8 @@ export async function trashTotals(
     total,
     foreign: subtract(total, await purgeable(prefix)),
     held: totalOf(held).files,
+    isHeld: ({ name, deletedAt }) =>
+      holds.some(([folder, since]) => name.startsWith(folder) && deletedAt >= since),
     mayRestoreAll: restorable >= total.files,
     mayChange: restorable > 0 || (await sum(allowed("delete", prefix), sizeOf)).files > 0,
   };

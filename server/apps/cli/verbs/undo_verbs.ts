@@ -200,7 +200,8 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
   const ofAuthor = (author: PlanAuthor, place: number) => [
     ...rows("undone", author.undone, `changed by ${authorWords(author)}`)
       .slice(0, place === 0 ? 1 : undefined),
-    ...rows("kept", author.kept, `changed by ${keptAuthorWords(author, plan)}`).slice(0, 1),
+    ...rows("kept", author.untouched ?? author.kept, `changed by ${keptAuthorWords(author, plan)}`)
+      .slice(0, 1),
   ];
   return [
     ["folder", `${plan.folder} as of ${timeText(plan.at)}`],

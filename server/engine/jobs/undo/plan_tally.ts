@@ -27,6 +27,7 @@ interface Author {
   readonly keyIds: Set<string>;
   readonly undone: Group;
   readonly kept: Group;
+  readonly untouched: Group;
   /** Files that somebody else changed after this author. */
   readonly changedLater: Group;
 }
@@ -76,8 +77,8 @@ export class PlanTally {
   ): Omit<UndoPlan, "folder" | "at" | "mayLackNames"> {
     const all = [...this.#authors].filter(([, one]) => one.undone.files + one.kept.files > 0)
       .sort(([, one], [, other]) => other.undone.files - one.undone.files);
-    const authors = all.map(([by, { keyIds, undone, kept }]) => (
-      { by, keyIds: showsKeysOf(by) ? [...keyIds] : [], undone, kept }
+    const authors = all.map(([by, { keyIds, undone, kept, untouched }]) => (
+      { by, keyIds: showsKeysOf(by) ? [...keyIds] : [], undone, kept, untouched }
     ));
     const [main, { changedLater } = { changedLater: this.#changedLater }] = all[0] ?? [];
     const after = this.#by ?? main;
@@ -98,6 +99,7 @@ export class PlanTally {
     const other = changes.find((state) => !isMadeBy(state, by) && !state.isRoutine);
     if (kind !== "same" && own.length > 0) addTo(this.#author(own).undone, planned);
     if (other !== undefined) addTo(this.#author([other]).kept, planned);
+    if (other !== undefined && kind === "same") addTo(this.#author([other]).untouched, planned);
     // A file that somebody has only renamed since is restored under its new name.
     const isRestoredInFull = kind !== "same" && other === changes[0];
     if (!isRestoredInFull && isChangedAfter(changes, by)) addTo(this.#changedLater, planned);
@@ -109,7 +111,13 @@ export class PlanTally {
   #author(states: readonly NameState[]): Author {
     const name = authorIn(states[0] ?? {});
     const author = this.#authors.get(name) ??
-      { keyIds: new Set(), undone: newGroup(), kept: newGroup(), changedLater: newGroup() };
+      {
+        keyIds: new Set(),
+        undone: newGroup(),
+        kept: newGroup(),
+        untouched: newGroup(),
+        changedLater: newGroup(),
+      };
     this.#authors.set(name, author);
     for (const { keyId } of states) {
       if (keyId && !sessionIdOf(keyId) && author.keyIds.size < keysMax) author.keyIds.add(keyId);

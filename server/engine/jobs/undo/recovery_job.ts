@@ -8,6 +8,7 @@ import { culpritOf, involves } from "../../../../shared/jobs/undo/hold.ts";
 import { restoredFiles } from "../../../../shared/api/recovery_plan.ts";
 import type { BulkRun } from "../bulk/bulk_run.ts";
 import { viewpointOf } from "./past_pool.ts";
+import { skipsOnlyOrdinaryWork } from "./recovery_plan.ts";
 import { restoreRecorder } from "./restore_records.ts";
 import { restoreFolder, type UndoOrder, type UndoPorts } from "./undo_job.ts";
 import { planUndo } from "./undo_plan.ts";
@@ -67,7 +68,9 @@ async function resolveHolds(
       );
     }
     if (hold.undoneAt !== null) continue;
-    const at = Math.max(hold.since - 1, hold.isRelated ? order.at : 0);
+    const mayStartLater = hold.isRelated ||
+      await skipsOnlyOrdinaryWork(ports, { hold, at: order.at, signal });
+    const at = Math.max(hold.since - 1, mayStartLater ? order.at : 0);
     const view = viewpointOf({ caller: tokenHolder, at }, hold.folder);
     const { plan } = await planUndo(ports, {
       ...view,

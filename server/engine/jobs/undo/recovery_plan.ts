@@ -7,13 +7,21 @@ import { decodeEntry } from "../../../../shared/files/file_entry.ts";
 import { hasFile } from "../../../../shared/files/timeline.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { isOwnName } from "../../../../shared/names/own_names.ts";
-import { allowedBelow, type Caller, may } from "../../../../shared/access/people/rights.ts";
+import {
+  allowedBelow,
+  type Caller,
+  may,
+  tokenHolder,
+} from "../../../../shared/access/people/rights.ts";
 import { isMadeBy } from "../../../../shared/jobs/undo/authors.ts";
-import { type Hold, isAlarm } from "../../../../shared/jobs/undo/hold.ts";
-import { Losses, type Overwrite } from "../../../../shared/jobs/undo/mass_change.ts";
+import { culpritOf, type Hold, isAlarm } from "../../../../shared/jobs/undo/hold.ts";
+import { Losses, massWindowMs, type Overwrite } from "../../../../shared/jobs/undo/mass_change.ts";
 import type { Named } from "../../../../shared/jobs/undo/past_state.ts";
 import {
   type Addition,
+  isEarlierRename,
+  looksOrdinary,
+  startAfterOrdinaryWork,
   startBeforeAdditions,
   startBeforeDamage,
 } from "../../../../shared/jobs/undo/recovery_start.ts";
@@ -39,7 +47,7 @@ export interface RecoveryQuery {
  * An overwrite, rename or deletion of a file. `isSuperseded` means that someone else changed the
  * file afterwards, so the recovery leaves the file alone.
  */
-type Loss = Overwrite & { readonly isSuperseded: boolean };
+type Loss = Overwrite & { readonly isSuperseded: boolean; readonly current: Overwrite["after"] };
 
 interface Activity {
   by: string | undefined;
@@ -61,6 +69,8 @@ const lookBackMs = 7 * dayMs;
 const changesKeptMax = 10_000;
 /** How many files to check for encryption per batch and in total. Each may fetch several blocks. */
 const [batchFiles, examinedMax] = [16, 1_000];
+/** How many ordinary changes the suggested start may skip. Each of them is examined. */
+const skippedMax = 128;
 
 /** Plans a recovery with the permissions of `folders.caller`. @throws as planUndo() */
 export async function planRecovery(
@@ -82,6 +92,8 @@ export async function planRecovery(
     if (latest !== undefined) at = latest.since - 1;
     const findings = await examine(ports, losses.filter((loss) => loss.at <= at));
     at = startBeforeDamage(at, findings.map((one) => ({ ...one, at: firstTimeOf(one) })));
+    const later = await examineUntilDamage(ports, losses.filter((loss) => loss.at > at));
+    at = startAfterOrdinaryWork(at, { findings: later, additions });
     at = startBeforeAdditions(at, {
       additions,
       lostNames: new Set(losses.map(({ name }) => name)),
@@ -105,10 +117,7 @@ export async function planRecovery(
       folders.push((await planUndo(ports, { ...view, folders: records })).plan);
     } else unreachable.push(folder);
   }
-  const staying = [
-    losses.filter((loss) => loss.at > at && loss.isSuperseded),
-    losses.filter((loss) => loss.at <= at),
-  ];
+  const staying = keptLosses(losses, at);
   const findings = (await Promise.all(staying.map((part) => examine(ports, part)))).flat();
   const damaged = findings.filter(({ evidence }) => evidence === "encrypted").map((one) => ({
     name: one.copy?.name ?? one.change.renamedTo ?? one.change.name,
@@ -116,7 +125,38 @@ export async function planRecovery(
   })).filter(({ name }) => may(caller, "list", name));
   const unchecked = activity.dropped + staying.flat().length -
     findings.filter(({ evidence }) => evidence !== "unread").length;
-  return { author, by, at, periods, folders, unreachable, damaged, unchecked, isStale };
+  const recent = losses.filter((loss) => loss.at <= at && at - loss.at <= massWindowMs);
+  const earlier = [...new Set(recent.map(({ name }) => name))];
+  return { author, by, at, periods, earlier, folders, unreachable, damaged, unchecked, isStale };
+}
+
+/** Whether a recovery that starts at `at` skips only ordinary work from an alarm's changes. */
+export async function skipsOnlyOrdinaryWork(
+  ports: UndoPorts,
+  { hold, at, signal }: { readonly hold: Hold; readonly at: number; readonly signal: AbortSignal },
+): Promise<boolean> {
+  if (!isAlarm(hold) || at < hold.since || at >= hold.lastAt) return false;
+  const query = { caller: tokenHolder, author: culpritOf(hold), at: hold.since, signal };
+  const skipped = (await readActivity(ports, query)).losses
+    .filter((loss) => loss.at >= hold.since && loss.at <= at);
+  const findings = await examineUntilDamage(ports, skipped);
+  return findings.length === skipped.length && findings.every(looksOrdinary);
+}
+
+/**
+ * The changes that a recovery keeps: superseded ones, and those up to `at`. In each, `after` is the
+ * version that the file will have after the recovery.
+ */
+function keptLosses(losses: readonly Loss[], at: number): Loss[][] {
+  const later = losses.filter((loss) => loss.at > at);
+  // The losses are sorted newest first, so the map keeps the oldest version of each name.
+  const restored = new Map(
+    later.filter((one) => !one.isSuperseded).map((one) => [one.name, one.before]),
+  );
+  return [later.filter((loss) => loss.isSuperseded), losses.filter((loss) => loss.at <= at)]
+    .map((part) =>
+      part.map((loss) => ({ ...loss, after: restored.get(loss.name) ?? loss.current }))
+    );
 }
 
 async function readActivity(
@@ -142,6 +182,7 @@ async function readActivity(
     wasCopied: () => false,
     includesTemporary: true,
   };
+  const rewrittenAt = new Map<string, number>();
   const note = ({ name, entry }: Named): void => {
     const timeline = timelineOf(entry);
     for (const [index, state] of timeline.entries()) {
@@ -151,13 +192,16 @@ async function readActivity(
       const place = placeOf(caller, may(caller, "list", current) ? current : name);
       found.places.set(place, Math.max(state.from, found.places.get(place) ?? 0));
       if (name.endsWith("/")) continue;
+      const previous = timeline[index + 1];
+      const followsRename = previous && isEarlierRename(previous, { name, at: state.from });
+      if (followsRename && rewrittenAt.size < changesKeptMax) rewrittenAt.set(name, state.from);
       // Count a rename once, under its new name, and skip the deletion of its old name.
       const isRename = state.other !== undefined && !state.isCopy;
       if (isRename && !hasFile(state)) continue;
       const kind = isRename ? "renamed" : hasFile(state) ? "replaced" : "deleted";
       const change = { ...state, by: state.by, kind, at: state.from, bytes: 0 } as const;
       const { changed, added } = state.from > at ? undone : kept;
-      if (isRename || timeline[index + 1]?.content) changed.add(change);
+      if (isRename || previous?.content) changed.add(change);
       else if (hasFile(state)) {
         added.add(change);
         found.additions.push({ name, at: state.from });
@@ -166,7 +210,7 @@ async function readActivity(
     const isSuperseded = !isMadeBy(timeline[0] ?? {}, author);
     for (const loss of readLosses(ports, { name, entry }, counted)) {
       if (isMadeBy(loss, author)) {
-        found.losses.push({ ...loss, after: entry.current, isSuperseded });
+        found.losses.push({ ...loss, current: entry.current, isSuperseded });
       }
     }
   };
@@ -183,9 +227,19 @@ async function readActivity(
       keepNearest(found.additions, at);
     }
   }
-  for (const list of [found.losses, found.additions]) list.sort((one, other) => other.at - one.at);
+  const losses = found.losses.flatMap((loss) => splitRename(loss, rewrittenAt));
+  for (const list of [losses, found.additions]) list.sort((one, other) => other.at - one.at);
   const periods = [kept, undone].flatMap(periodsOf);
-  return { ...found, periods: periods.sort((one, other) => other.since - one.since) };
+  return { ...found, losses, periods: periods.sort((one, other) => other.since - one.since) };
+}
+
+/**
+ * A rename and a later overwrite are read as one loss at the time of the rename. This separates
+ * them, so that the damage has its own time and the rename has no content to examine.
+ */
+function splitRename(loss: Loss, rewrittenAt: ReadonlyMap<string, number>): Loss[] {
+  const at = rewrittenAt.get(loss.renamedTo ?? "") ?? 0;
+  return at > loss.at ? [{ ...loss, before: undefined }, { ...loss, at }] : [loss];
 }
 
 function newTallies(): Record<"changed" | "added", Losses> {
@@ -234,6 +288,20 @@ async function examine(
     const rest = await read(evenSample(changes.slice(findings.length), batchFiles));
     if (findings.length >= examinedMax || !hasDamage(rest)) return [...findings, ...rest];
   }
+}
+
+/** Examines changes, oldest first, until one looks encrypted. `changes` are sorted newest first. */
+async function examineUntilDamage(
+  { holds: { grader } }: UndoPorts,
+  changes: readonly Loss[],
+): Promise<Finding[]> {
+  const pending = changes.slice(-skippedMax).reverse();
+  const findings: Finding[] = [];
+  while (pending.length > 0 && !findings.some(({ evidence }) => evidence === "encrypted")) {
+    const batch = pending.splice(0, batchFiles);
+    findings.push(...await Promise.all(batch.map((one) => grader.examine(one))));
+  }
+  return findings;
 }
 
 /**

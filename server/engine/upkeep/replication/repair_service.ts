@@ -25,6 +25,7 @@ import { ReferenceSweep, type ReferenceSweepOptions } from "./references/referen
 import { References, type ReferencesPorts } from "./references/references.ts";
 import { Repair, type RepairCounts, type RepairOptions } from "./repair.ts";
 import { createRepairTalk } from "./repair_talk.ts";
+import { type OfflineBlock, sampleOfflineBlocks } from "./offline_blocks.ts";
 import { Scrub, type ScrubOptions } from "./scrub.ts";
 import { ShardCheck } from "./shard_check.ts";
 import { Trim, type TrimOptions } from "./trim.ts";
@@ -79,6 +80,7 @@ export interface RepairService {
   lost(cid: Cid): void;
   /** Some files with a block that this node has looked for and found nowhere. */
   lostFiles(limit: number): readonly string[];
+  offlineBlocks(): Promise<readonly OfflineBlock[]>;
   wantedPage(after: string | undefined, limit: number): {
     readonly items: readonly SoughtBlock[];
     readonly next: string | null;
@@ -161,6 +163,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
         readAfter: (after) => scrub.readAfter(after),
         heal: (signal) => heal.run(signal),
       }),
+    offlineBlocks: () => sampleOfflineBlocks(upkeep),
     lostFiles: (limit) =>
       [...new Set([...references.wanted.lostFiles(limit), ...copies.unreadableFiles()])].slice(
         0,

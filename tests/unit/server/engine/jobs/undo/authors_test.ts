@@ -47,6 +47,9 @@ Deno.test("a restore by one key keeps all other changes, and can be repeated", a
     plan.authors?.map(({ by, undone, kept }) => [by, undone.files, kept.files]),
     [["anna", 8, 1], ["ben", 0, 8]],
   );
+  const untouched = plan.authors?.flatMap((author) => author.untouched?.names ?? []) ?? [];
+  assert.ok(untouched.includes("d/after"));
+  assert.deepEqual(plan.replaced.names.filter((name) => untouched.includes(name)), []);
   assert.equal((await restore("d/", at, true, laptop)).state, "done");
   assert.deepEqual(await texts(), {
     "after": "ben",

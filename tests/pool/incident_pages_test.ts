@@ -1,0 +1,77 @@
+// What the dashboard says after a node failure, an interrupted backup or an attack.
+
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { until } from "../e2e/until.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
+import { noise } from "../unit/shared/jobs/undo/damaged_files.ts";
+import { type LocalNode, LocalPool } from "./local_pool.ts";
+
+const pageOf = async (node: LocalNode, path: string) => await (await node.fetch(path)).text();
+const put = (node: LocalNode, name: string, body: string) =>
+  node.json(`/api/files/${name}`, { method: "PUT", body });
+const post = (node: LocalNode, path: string, json: unknown) =>
+  node.json(path, {
+    method: "POST",
+    body: JSON.stringify(json),
+    headers: { "content-type": "application/json" },
+  });
+
+simulatedTest("the pages list the files that wait for a dead node", async () => {
+  await using pool = await LocalPool.start({ nodes: 3 });
+  const node = pool.node(0);
+  for (const name of ["a", "b"]) await put(node, `docs/${name}.txt`, name.repeat(9_000));
+  pool.node(2).kill();
+  const settledAt = Date.now() + 15_000;
+  await until("the node to trust its counts", () => Date.now() > settledAt);
+  await until("the recount", () => node.look().health.blocksShort === 2);
+  assert.match(
+    await pageOf(node, "/ui/part/overview"),
+    /<h1>All files are still readable and writable\..*n2 has not responded.*href="\/ui\/wanted"/s,
+  );
+  assert.match(
+    await pageOf(node, "/ui/wanted"),
+    /docs\/a\.txt.*>1 block, wanted by n2<.*waiting for n2 to return/s,
+  );
+});
+
+simulatedTest("a resumed backup has not failed, unless it is interrupted again", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const report = async (id: string, state: string, error?: string) => {
+    await post(pool.node(0), "/api/backups", { target: "usb", run: { id, state, error } });
+    return await pageOf(pool.node(0), "/ui/part/backup");
+  };
+  await report("a", "running");
+  const resumed = await report("b", "running");
+  assert.match(resumed, /A backup is running.* interrupted</s);
+  assert.doesNotMatch(resumed, /failed<|0 ms/);
+  assert.match(await report("c", "running"), /A backup has failed/);
+  assert.match(await report("c", "done", "Cannot prune"), /completed, but a later step failed/);
+});
+
+simulatedTest("the suggested recovery keeps the work from just before an attack", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const node = pool.node(0);
+  const names = Array.from({ length: 110 }, (_, index) => `docs/${index}.txt`);
+  for (const name of [...names, "docs/old.txt", "docs/gone.txt"]) await put(node, name, name);
+  await post(node, "/api/moves", { from: "docs/old.txt", to: "docs/new.txt" });
+  await put(node, "docs/0.txt", "an ordinary edit");
+  await node.json("/api/files/docs/gone.txt", { method: "DELETE" });
+  const attackAt = Date.now() + 40_000;
+  await until("the attack", () => Date.now() > attackAt);
+  for (const name of [...names, "docs/new.txt"]) {
+    await put(node, name, Buffer.from(noise(name)).toString("base64"));
+  }
+  const alarm = () => node.look().health.problems.find(({ code }) => code === "mass_change");
+  await until("the alarm", () => alarm()?.severity === "warning");
+  const page = await pageOf(node, "/ui/undo?folder=docs/");
+  assert.match(page, /3 files<\/b>: changed in the hour before.*Restore 111 files/s);
+  assert.doesNotMatch(page, /apparently damaged/);
+  const [, at = ""] = /name="at" value="(\d+)"/.exec(page) ?? [];
+  const body = new URLSearchParams({ by: "admin token", at, in: "docs/" });
+  await (await node.fetch("/ui/undo", { method: "POST", body })).text();
+  await until("the alarm to be resolved", () => alarm()?.severity === "info");
+  assert.equal(await pageOf(node, "/api/files/docs/0.txt"), "an ordinary edit");
+  assert.equal(await pageOf(node, "/api/files/docs/new.txt"), "docs/old.txt");
+  assert.match(await pageOf(node, "/api/files/docs/gone.txt"), /not_found/);
+});
