@@ -1,4 +1,4 @@
-// How a gateway asks a node for the HTTPS certificate that it serves.
+// How a gateway asks a node for the HTTPS certificate that it serves, and how admins manage them.
 
 import * as v from "valibot";
 import { answer, count, text } from "./fields.ts";
@@ -35,5 +35,24 @@ export const certificateAnswer = answer(
     thumbprint: v.optional(v.pipe(text, v.description("Of the pool's ACME account key"))),
     failure: v.optional(v.pipe(text, v.description("Why the last order failed"))),
     askAgainMs: count,
+  }),
+);
+
+/** An admin's change. `upgrade-ca` keeps the trust of devices, and `replace-ca` does not. */
+export const certificateActionShape = v.object({
+  action: v.picklist(["renew", "upgrade-ca", "replace-ca"]),
+});
+
+/** The ACME certificates that servers have used in the last day, and the pool CA. */
+export const certificatesAnswer = answer(
+  "Certificates",
+  v.object({
+    items: v.array(v.object({
+      names: v.array(text),
+      expiresAt: v.nullable(count),
+      isPending: v.boolean(),
+      failure: v.nullable(text),
+    })),
+    ca: v.nullable(v.object({ fingerprint: text, isOutdated: v.boolean() })),
   }),
 );

@@ -240,6 +240,7 @@ export const s3Samples: readonly string[] = [
 
 /** Patterns of the routes that the test need not measure, keyed by the reason for the exemption. */
 export const unmeasured: Readonly<Record<string, RegExp>> = {
+  "needs a CA, and reads only the records of certificates": /^POST \/api\/certificates\/actions$/,
   "accepts only the admin token, and reads two records by name": /^POST \/api\/certificates$/,
   "the fixture fakes the management of nodes":
     /\/(nodes?|voters|workers|heal|collect|maintenance|cluster|tab|token|invites?|health|jobs?)\b/,

@@ -35,7 +35,6 @@ export async function withEdge(
     });
     await use(url, child.pid);
   } finally {
-    child.kill("SIGTERM");
-    await child.status;
+    await child[Symbol.asyncDispose](); // Unlike kill(), this allows that it has exited.
   }
 }

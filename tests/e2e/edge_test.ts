@@ -32,7 +32,7 @@ Deno.test("an edge node needs the network and its environment alone", async () =
   const rights = tasks.edge.command.split(" ").filter((word: string) => word.startsWith("--allow"));
   assert.deepEqual(rights, ["--allow-net", "--allow-env"]);
   await NodePool.with({ nodes: 2 }, (pool) =>
-    withEdge(pool, async (url) => {
+    withEdge(pool, async (url, pid) => {
       await until("its connections", async () => {
         const lists = await Promise.all(pool.nodes.map((node) => node.json("/api/tabs")));
         return lists.every(({ items }) => items.length === 1);
@@ -70,8 +70,29 @@ Deno.test("an edge node needs the network and its environment alone", async () =
       );
       await speaksLibp2p(url.replace("http", "ws"));
       await servesS3(url);
+      await finishesDownload(url, pid);
     }));
 });
+
+/** A download that is running when the stop signal arrives completes. */
+async function finishesDownload(url: string, pid: number): Promise<void> {
+  // The file exceeds the socket buffers. The first read caches it, so the second needs no node.
+  const [file, length] = [`${url}/api/files/film`, 16_000_000];
+  await (await fetchWithToken(file, { method: "PUT", body: bytesOf(4, length) })).bytes();
+  await (await fetchWithToken(file)).bytes();
+  const response = await fetchWithToken(file);
+  const signalledAt = performance.now();
+  Deno.kill(pid, "SIGTERM");
+  const address = { hostname: "127.0.0.1", port: Number(new URL(url).port) };
+  await until(
+    "the closed port",
+    () => Deno.connect(address).then((open) => open.close(), () => true),
+    { everyMs: 10 },
+  );
+  const received = await response.bytes().then((bytes) => bytes.length, () => 0);
+  // An overloaded machine may use up the grace period, and only then may the download be cut off.
+  assert.ok(received === length || performance.now() - signalledAt > 3_900);
+}
 
 /** The AWS SDK stores, lists and reads through the edge node. */
 async function servesS3(url: string): Promise<void> {

@@ -38,7 +38,9 @@ Deno.test(
     const [laptop, first, second, front] = [lan.host(0), lan.host(1), lan.host(2), lan.host(3)];
     const variables = await preparePebble(laptop);
     const start = (host: LabHost, words: string) =>
-      host.start(`SKYRING_HOME=~ ${variables} skyring ${words} ${common} --https ${name}`);
+      host.start(
+        `SKYRING_HOME=~ ${variables} skyring ${words} ${common} --https ${name},old.example`,
+      );
     let pebble = await startPebble(laptop, { server: first, validSeconds: 9 });
     const node = start(first, "node --host 0.0.0.0");
     const [adminUrl, detail] = [`http://${first.address}:8080`, node.output];
@@ -51,7 +53,7 @@ Deno.test(
 
     await t.step("a failed renewal keeps it, and shows in health", async () => {
       await pebble.stop();
-      const problem = /certificate_failed.*files\.example: cannot reach/;
+      const problem = /certificate_failed.*files\.example, old\.example: cannot reach/;
       await until("the problem", async () => problem.test(await health()), { detail });
       assert.ok(await servedBy(first));
     });
@@ -88,6 +90,11 @@ Deno.test(
       await logInWithSecondFactor(visit);
       await connectComputer(visit);
     });
+
+    await t.step(
+      "an admin renews it, even while one name is dead",
+      () => renewWithDeadName(visit, first),
+    );
   },
 );
 
@@ -133,6 +140,17 @@ Deno.test(needing(needs, "with --https-lan, the commands of Connect a device wor
     );
   }
   await connectComputer({ ...visit, trust: ". ~/.bashrc" });
+  const replace = `skyring certificate replace-ca --node ${node.url} --token=${testToken}`;
+  assert.equal((await server.run(replace)).code, 2);
+  await mustRun(server, `${replace} --yes`);
+  const visitWith = (ca: string) =>
+    `curl -fsS --cacert ${ca} ${node.url.replace("http", "https")}/health`;
+  await until("the new CA", async () => (await host.run(visitWith("skyring-ca.pem"))).code === 60);
+  await mustRun(
+    host,
+    `curl -fsS ${node.url}/skyring-ca.crt | openssl x509 -inform der -out new.pem`,
+  );
+  await mustRun(host, visitWith("new.pem"));
   assert.equal(await node.stop(), 0);
 });
 
@@ -142,6 +160,32 @@ async function servedBy({ address: host }: LabHost): Promise<string | undefined>
   return await once(socket, "secureConnect")
     .then(() => socket.getPeerCertificate().fingerprint256, () => undefined)
     .finally(() => socket.destroy());
+}
+
+async function renewWithDeadName({ host, trust, adminUrl }: Visit, node: LabHost): Promise<void> {
+  const dns = (action: string) => {
+    const record = JSON.stringify({ host: "old.example", addresses: [host.address] });
+    return mustRun(host, `curl -fsS -d '${record}' http://127.0.0.1:8055/${action}`);
+  };
+  const works = async (domain: string) => {
+    const target = `--resolve ${domain}:443:${node.address} https://${domain}/health`;
+    return (await host.run(`${trust}; curl -fsS ${target}`)).code === 0;
+  };
+  const renew = "SKYRING_HOME=~ skyring certificate renew";
+  await dns("add-a");
+  const { code, text } = await node.run(renew);
+  assert.equal(code, 1, text);
+  assert.match(text, /Cannot renew every name: old\.example: /);
+  await until("a certificate without the name", async () => !await works("old.example"));
+  assert.ok(await works(name));
+  await until(
+    "the problem",
+    async () =>
+      (await (await fetchWithToken(`${adminUrl}/api/health`)).text()).includes("(old.example: "),
+  );
+  await dns("clear-a");
+  await mustRun(node, renew);
+  await until("a certificate with both names", () => works("old.example"));
 }
 
 async function renewDuringDownload(server: LabHost): Promise<void> {

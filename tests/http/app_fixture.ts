@@ -279,7 +279,11 @@ function wholePoolServices(
   const pool = createPool({ ...ports, isOwn: true });
   const findContents = createFindContents({ ...ports, kept: pool.kept });
   return {
-    certificates: { request: () => Promise.resolve({ askAgainMs: 1_000 }) },
+    certificates: {
+      request: () => Promise.resolve({ askAgainMs: 1_000 }),
+      list: () => Promise.resolve({ items: [], ca: null }),
+      change: () => Promise.resolve(),
+    },
     presence: new Presence({ catalog: ports.catalog, peers: () => [] }),
     changes: new ChangeFeed({
       ...ports,

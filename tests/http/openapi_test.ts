@@ -44,6 +44,8 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["GET /api/users/{name}/logins", "/api/users/anna/logins"],
   ["PATCH /api/groups/{name}", "/api/groups/office", { add: ["anna"] }],
   ["GET /api/users/{name}", "/api/users/anna"],
+  ["GET /api/certificates", "/api/certificates"],
+  ["POST /api/certificates/actions", "/api/certificates/actions", { action: "renew" }],
   ["POST /api/certificates", "/api/certificates", { names: ["nas.local"] }],
   ["POST /api/callers", "/api/callers", {}],
   ...["/api/users", "/api/groups", "/api/audit", "/api/me", "/api/sharing"]

@@ -60,7 +60,11 @@ export function servicesOf(node: Services, caller: Caller): Services {
     nodeActions: ownJobsOnly(node.nodeActions, caller),
     policies: { ...node.policies, change: () => Promise.reject(forAdmins("change a policy")) },
     voters: { ...node.voters, change: () => Promise.reject(forAdmins("change the voters")) },
-    certificates: { request: () => Promise.reject(forAdmins("request a certificate")) },
+    certificates: {
+      request: () => Promise.reject(forAdmins("request a certificate")),
+      list: () => Promise.reject(forAdmins("list certificates")),
+      change: () => Promise.reject(forAdmins("replace a certificate")),
+    },
     callNode: () => Promise.reject(forAdmins("manage nodes")),
     invite: () => Promise.reject(forAdmins("invite a node")),
     changeToken: () => Promise.reject(forAdmins("change the token")),

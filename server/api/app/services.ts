@@ -180,7 +180,7 @@ export interface Services {
   readonly callNode: CallNode;
   readonly policies: Policies;
   readonly voters: Voters;
-  readonly certificates: Pick<PoolCertificates, "request">;
+  readonly certificates: Pick<PoolCertificates, "request" | "list" | "change">;
   /** Where a key belongs; `cid` is the key as a CID, when it is one. */
   readonly lookup: (key: string, cid: Cid | undefined) => Promise<Lookup>;
   /** Checks and repairs the whole pool; the last line is the report. */

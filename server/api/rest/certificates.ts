@@ -1,8 +1,11 @@
 // /api/certificates: gives a gateway its HTTPS certificate, since it cannot read pool records.
+// Admins list and replace certificates here.
 
 import {
+  certificateActionShape,
   certificateAnswer,
   certificateRequestShape,
+  certificatesAnswer,
 } from "../../../shared/api/certificate_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { type App, route } from "../app/routes.ts";
@@ -10,7 +13,10 @@ import type { Services } from "../app/services.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 
-/** Adds the route. */
+/** A gateway is not notified when a certificate is replaced early, so it has to poll. */
+const gatewayPollMs = 60_000;
+
+/** Adds the routes. */
 export function routeCertificates(app: App, { caller, certificates }: Services): void {
   route(app, "POST /api/certificates", {
     summary: "Obtains or renews a gateway's HTTPS certificate; requires the admin token",
@@ -21,7 +27,22 @@ export function routeCertificates(app: App, { caller, certificates }: Services):
       if (caller.kind !== "token") {
         throw new SkyringError("forbidden", "Access denied: this requires the admin token");
       }
-      return jsonResponse(await certificates.request(await readJson(raw, certificateRequestShape)));
+      const status = await certificates.request(await readJson(raw, certificateRequestShape));
+      return jsonResponse({ ...status, askAgainMs: Math.min(status.askAgainMs, gatewayPollMs) });
+    },
+  });
+  route(app, "GET /api/certificates", {
+    summary: "Lists the HTTPS certificates and the pool CA",
+    gives: certificatesAnswer,
+    handle: async () => jsonResponse(await certificates.list()),
+  });
+  route(app, "POST /api/certificates/actions", {
+    summary: "Starts renewing the HTTPS certificates, or upgrades or replaces the pool CA",
+    body: certificateActionShape,
+    gives: certificatesAnswer,
+    handle: async ({ req: { raw } }) => {
+      await certificates.change(await readJson(raw, certificateActionShape));
+      return jsonResponse(await certificates.list());
     },
   });
 }

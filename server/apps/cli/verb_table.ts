@@ -6,6 +6,7 @@ import { bucketVerb } from "./verbs/bucket_verb.ts";
 import { backupVerb } from "./verbs/backup_verb.ts";
 import { rescueVerb } from "./verbs/rescue_verb.ts";
 import { exportVerb, importVerb } from "./verbs/car_verbs.ts";
+import { certificateVerb } from "./verbs/certificate_verb.ts";
 import { clusterVerb } from "./verbs/cluster_verb.ts";
 import { completionVerb } from "./verbs/completion_verb.ts";
 import { doctorVerb } from "./verbs/doctor_verb.ts";
@@ -72,6 +73,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   resizeVerb,
   policyVerb,
   votersVerb,
+  certificateVerb,
   jobsVerb,
   collectVerb,
   backupVerb,

@@ -8,6 +8,7 @@ import { localUrl } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { banner, createProcessLog, isForPerson } from "../launch/process_output.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
+import { within } from "../../platform/work/until_aborted.ts";
 import { NodeSet } from "../gateway/node_set.ts";
 import { resolveConfig } from "../launch/config.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
@@ -23,6 +24,8 @@ import { loginThrough, visitorsOf } from "../gateway/node_visitors.ts";
 const defaultPort = 8_000;
 /** The process needs about 180 MiB beside it, and small hosts offer 512 MB. */
 const defaultCapacity = "32MiB";
+/** How long transfers may continue after a stop signal. Deno Deploy kills the process after 5 s. */
+const drainMsMax = 4_000;
 const help = `Usage: deno task edge --join URL,URL --token TOKEN [flags]
 
   --join URL,URL    nodes of the pool
@@ -34,7 +37,7 @@ const help = `Usage: deno task edge --join URL,URL --token TOKEN [flags]
 
 Each flag has an environment variable, such as SKYRING_JOIN.`;
 
-async function run(args: readonly string[]): Promise<void> {
+async function run(args: readonly string[]): Promise<Deno.HttpServer> {
   const config = resolveConfig({
     args,
     environment: {
@@ -85,7 +88,7 @@ async function run(args: readonly string[]): Promise<void> {
       isPublic: config.public,
     },
   };
-  Deno.serve(
+  return Deno.serve(
     {
       hostname: host,
       port,
@@ -118,9 +121,12 @@ if (args.some((arg) => arg === "--help" || arg === "-h")) {
   console.log(help);
 } else {
   bypassProxy("all");
-  onStopSignals(() => Deno.exit(0));
-  void supervisorGone().then(() => Deno.exit(0));
-  await run(args).catch((error) => {
+  let server: Deno.HttpServer | undefined;
+  const stopped = new Promise((resolve) => onStopSignals(resolve));
+  void Promise.race([stopped, supervisorGone()])
+    .then(() => server && within(server.shutdown(), drainMsMax))
+    .finally(() => Deno.exit(0));
+  await run(args).then((started) => server = started, (error) => {
     sayFailure(error, args);
     Deno.exit(hasCode(error, "bad_setting") ? 2 : 1);
   });

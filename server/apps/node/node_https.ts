@@ -14,9 +14,11 @@ export function makeCertificates({ engines: { own }, network, log }: HttpsParts)
   const certificates = new PoolCertificates({ own, log, issue: issueInWorker, now: Date.now });
   const [fromFiles, managed] = [network.http.certificate, network.http.https?.certificate];
   network.report.add(() => ({
-    certificateEndsAt: (fromFiles ?? managed)?.nearEnd(Date.now()),
+    certificateEndsAt: (fromFiles ?? managed)?.nearEnd(Date.now()) ??
+      certificates.failure()?.endsAt,
+    poolCaOutdated: certificates.hasOutdatedCa() || undefined,
     certificateUnusable: fromFiles?.isUnusable || undefined,
-    certificateFailure: (managed?.failure ?? certificates.failure())
+    certificateFailure: (managed?.failure ?? certificates.failure()?.text)
       ?.slice(0, reportedFailureCharactersMax),
   }));
   return certificates;

@@ -12,14 +12,27 @@ export interface Validity {
 /** The pool's progress in ordering one certificate. */
 export interface OrderState {
   readonly validity: Validity | undefined;
+  readonly renewAt: number;
+  /** The time before which the CA has asked not to be contacted. */
+  readonly retryAt?: number | undefined;
   /** When a node began the running order; null if none is running. */
   readonly claimedAt: number | null;
   /** When the last order succeeded or failed. */
   readonly finishedAt: number;
-  /** Consecutive failed orders. */
+  /** Consecutive orders that failed for at least one name. */
   readonly failures: number;
 }
 
+/** How much the current certificate needs replacing. */
+export interface OrderNeed {
+  /** The names in the current certificate. */
+  readonly covered: readonly string[];
+  readonly isDue: boolean;
+  /** It is missing, about to expire or revoked, or an admin has asked for a new one. */
+  readonly isUrgent: boolean;
+}
+
+const hourMs = 3_600_000;
 /** The timeout of one ACME certificate order. */
 export const orderMsMax = 120_000;
 /** How long a node's claim on a certificate order lasts before another node may take over. */
@@ -29,12 +42,21 @@ const claimMs = orderMsMax + 30_000;
  * within Let's Encrypt's limit of five failed validations per hour.
  */
 const retryMsMin = 120_000;
-const retryMsMax = 3_600_000;
+/** Let's Encrypt eventually pauses a name that keeps failing more than once a day. */
+export const retryMsMax = 24 * hourMs;
+/** The longest `Retry-After` that is honored. Rate limits last up to a week. */
+const retryAfterMsMax = 7 * retryMsMax;
+const checkMsMin = 60_000;
 const warnMsMax = 21 * 86_400_000;
 
-/** Renewal begins when a third of the lifetime is left, as Let's Encrypt recommends. */
-export function renewalTime({ from, to }: Validity): number {
-  return Math.floor(to - (to - from) / 3);
+/**
+ * Renewal begins at `share` (0 to 1) of the window that the CA suggests, but in time for retries.
+ * Without a window, it begins when a third of the lifetime is left, as Let's Encrypt recommends.
+ */
+export function renewalTime({ from, to }: Validity, window?: Validity & { share: number }): number {
+  if (window === undefined) return Math.floor(to - (to - from) / 3);
+  const suggested = window.from + (window.to - window.from) * window.share;
+  return Math.floor(Math.min(suggested, to - (to - from) / 5));
 }
 
 /** Returns a certificate's expiry time if its renewal is overdue, and otherwise undefined. */
@@ -47,17 +69,55 @@ export function nearExpiry({ from, to }: Validity, now: number): number | undefi
  * its first step, because an operator who restarts a server has probably fixed the cause.
  */
 export function nextOrderTime(
-  { validity, claimedAt, finishedAt, failures }: OrderState,
+  state: OrderState,
   { now, isRestart }: { readonly now: number; readonly isRestart: boolean },
 ): number {
-  // Ignore timestamps far in the future. They come from a wrong clock, and would block renewal.
-  const after = (at: number | null, ms: number) =>
-    at === null || at > now + retryMsMax ? 0 : at + ms;
+  const { validity, renewAt, finishedAt, failures } = state;
   const firstMs = Math.min(retryMsMin, validity ? (validity.to - validity.from) / 20 : Infinity);
   const doublings = isRestart ? 0 : Math.max(0, failures - 1);
+  // The backoff never outlasts a certificate that still works.
+  const leftMs = validity && validity.to > finishedAt ? validity.to - finishedAt : Infinity;
+  const maxMs = Math.min(retryMsMax, Math.max(firstMs, leftMs / 2));
   return Math.ceil(Math.max(
-    validity === undefined ? 0 : renewalTime(validity),
-    after(claimedAt, claimMs),
-    after(finishedAt, backoffMs(doublings, { firstMs, maxMs: retryMsMax })),
+    failures > 0 ? 0 : renewAt,
+    blockedUntil(state, now),
+    after(finishedAt, backoffMs(doublings, { firstMs, maxMs }), now),
   ));
+}
+
+/** Returns the earliest time at which a node may ask the CA for its renewal window again. */
+export function nextCheckTime(
+  state: OrderState,
+  check: { now: number; checkedAt?: number | undefined; checkAfterMs?: number | undefined },
+): number {
+  const { now, checkedAt = null, checkAfterMs = 6 * hourMs } = check;
+  const waitMs = Math.min(retryMsMax, Math.max(checkMsMin, checkAfterMs));
+  return Math.max(blockedUntil(state, now), after(checkedAt, waitMs, now));
+}
+
+/**
+ * Whether to order a certificate for only the names that passed validation. A name is dropped as
+ * late as possible, since its failure may be temporary. Retrying a dead name issues no duplicates.
+ */
+export function acceptsSubset(valid: readonly string[], need: OrderNeed): boolean {
+  const { covered, isDue, isUrgent } = need;
+  const keepsAll = covered.every((name) => valid.includes(name));
+  return valid.length > 0 && (isUrgent || keepsAll && (isDue || valid.length > covered.length));
+}
+
+/** Converts a `Retry-After` header, in seconds or as a date, to a delay in milliseconds. */
+export function parseRetryAfter(header: string | null, now: number): number | undefined {
+  if (header === null) return undefined;
+  const ms = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - now;
+  return ms > 0 ? Math.min(ms, retryAfterMsMax) : undefined;
+}
+
+function blockedUntil({ claimedAt, retryAt = 0 }: OrderState, now: number): number {
+  const isPlausible = retryAt <= now + retryAfterMsMax + hourMs;
+  return Math.max(after(claimedAt, claimMs, now), isPlausible ? retryAt : 0);
+}
+
+/** Ignores timestamps far in the future. They come from a wrong clock, and would block renewal. */
+function after(at: number | null, ms: number, now: number): number {
+  return at === null || at > now + hourMs ? 0 : at + ms;
 }

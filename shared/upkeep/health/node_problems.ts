@@ -94,8 +94,15 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
     !report?.certificateFailure ? undefined : [
       `${name} cannot obtain or renew an HTTPS certificate (${report.certificateFailure}).`,
       "With --https, check that the name points to your server, and that port 80 is reachable from " +
-      "the internet. Skyring keeps any current certificate, and retries at least once an hour.",
+      "the internet. Remove names that you no longer use. Skyring keeps retrying; to retry now, " +
+      "run `skyring certificate renew`.",
     ],
+  certificate_expired: ({ name, report: { certificateEndsAt: at = Infinity } = {} }, { now }) =>
+    at > now ? undefined : [
+      `HTTPS at ${name} has been failing for ${sinceText(now - at)}: its certificate has expired.`,
+      "With --https, run `skyring certificate renew`. With --tls-cert, replace the files.",
+    ],
+  // This also applies after expiry, because existing alerts depend on its code.
   certificate_ends: ({ name, report: { certificateEndsAt: at } = {} }, { now }) =>
     at === undefined ? undefined : [
       at > now
@@ -103,6 +110,12 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
         : `The HTTPS certificate of ${name} has expired, so browsers and programs reject it.`,
       "Renew the certificate; no restart is needed. If you already have, the node's log says " +
       "why it still uses the old one.",
+    ],
+  pool_ca_outdated: (node, { present }) =>
+    node !== present.find(({ report }) => report?.poolCaOutdated) ? undefined : [
+      "Java and Android would accept this pool's CA for public sites too.",
+      "Run `skyring certificate upgrade-ca`, then replace the CA on those devices. " +
+      "Devices with the old CA keep working.",
     ],
   notify_failed: ({ name, report }) =>
     !report?.notify?.isFailing ? undefined : [

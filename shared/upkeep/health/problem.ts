@@ -22,6 +22,7 @@ export const problemKinds = {
   pool_full: { severity: "critical", title: "Full" },
   metadata_full: { severity: "critical", title: "Metadata full" },
   clock_wrong: { severity: "critical", title: "Wrong clock" },
+  certificate_expired: { severity: "critical", title: "Certificate expired" },
   mass_change: { severity: "warning", title: "Mass change" },
   version_refused: { severity: "warning", title: "Incompatible version" },
   node_down: { severity: "warning", title: "Node offline" },
@@ -62,6 +63,7 @@ export const problemKinds = {
   job_waiting: { severity: "info", title: "Job waiting" },
   moving_copies: { severity: "info", title: "Moving copies" },
   counting: { severity: "info", title: "Counting" },
+  pool_ca_outdated: { severity: "info", title: "Pool CA outdated" },
 } as const satisfies Record<string, { severity: Severity; title: string }>;
 
 /** The stable name of a kind of problem. */

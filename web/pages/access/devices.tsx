@@ -102,7 +102,7 @@ function Drive({ url, name }: Pick<DevicesView, "url" | "name">) {
   );
 }
 
-function Phone({ url, name, isLocal }: DevicesView) {
+function Phone({ url, name, isLocal, ca }: DevicesView) {
   return (
     <Section id="phone" title="A phone or tablet">
       <div class="with-qr">
@@ -121,6 +121,7 @@ function Phone({ url, name, isLocal }: DevicesView) {
               To upload new photos automatically, use an app that supports WebDAV. Give it the
               address <code>{url}dav/{name}/</code>, the user{" "}
               <b>{name}</b>, and the key as the password.
+              {ca && " On Android, the app must accept user-installed CAs; most do not."}
             </li>
           </ol>
         </div>

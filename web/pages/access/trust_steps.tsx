@@ -35,8 +35,8 @@ export function TrustSteps(
   return (
     <Section id="trust" title="First, trust this pool" look="stack" small="Once for each device.">
       <p>
-        This pool has its own certificate authority (CA), which can sign only for private addresses
-        and local names. Before you install it, compare its SHA-256 fingerprint with your admin's:
+        This pool has its own certificate authority (CA), for private addresses and local names.
+        Before you install it, compare its SHA-256 fingerprint with your admin's:
       </p>
       <p class="said">
         <code>{ca.fingerprint.replaceAll(":", " ")}</code>
@@ -76,6 +76,7 @@ const phones: readonly SystemSteps[] = [{
     ["Download the certificate."],
     ["In Settings, search for CA certificate, and install the downloaded file."],
     ["Compare the fingerprint under Trusted credentials > User. If it differs, remove the certificate."],
+    ["Chrome now trusts the pool. Most other apps ignore installed CAs, and need a pool with a public name."],
   ],
 }];
 
@@ -116,6 +117,7 @@ function computers({ fingerprint, downloadUrl }: PoolCaView): readonly SystemSte
       ],
       [forPrograms, `setx NODE_EXTRA_CA_CERTS "${pem}" && set "NODE_EXTRA_CA_CERTS=${pem}"`],
       ["Let browsers and network drives trust it:", `certutil -user -addstore Root "${pem}"`],
+      ["With curl, add --ssl-revoke-best-effort, because this CA has no revocation list."],
     ],
   }, {
     label: "macOS",

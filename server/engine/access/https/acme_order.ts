@@ -1,8 +1,11 @@
 // Orders one certificate from an ACME CA (RFC 8555). Only issuer_worker.ts loads this file.
 
-import acme from "acme-client";
+import acme, { type Authorization, type Client, type Order } from "acme-client";
+import { acceptsSubset, type OrderNeed } from "../../../../shared/access/https/renewal.ts";
 import { messageOf } from "../../../../shared/base/errors.ts";
+import { type Refusals, useFetch } from "./acme_transport.ts";
 import type { TlsPair } from "./pem.ts";
+import { certificateId, fetchRenewalInfo, type RenewalInfo } from "./renewal_info.ts";
 
 /** The names to certify, the CA, and the pool's account at that CA. */
 export interface AcmeOrder {
@@ -10,48 +13,96 @@ export interface AcmeOrder {
   readonly directory: string;
   readonly email?: string | undefined;
   readonly accountKey: string;
+  readonly need: OrderNeed;
+  /** The current chain, if the CA offers ARI. Naming it exempts the order from rate limits. */
+  readonly replaces?: string | undefined;
+  readonly now: number;
 }
 
-/** Obtains a certificate with a new key. @throws with the CA's explanation */
-export async function orderCertificate(order: AcmeOrder): Promise<TlsPair> {
-  const { names, directory: directoryUrl, email, accountKey } = order;
-  useFetch();
+/** The result of an order. It has both `pair` and `failure` if some names were left out. */
+export interface AcmeOutcome extends RenewalInfo {
+  readonly pair?: TlsPair | undefined;
+  readonly failure?: string | undefined;
+  readonly retryAfterMs?: number | undefined;
+}
+
+interface Attempt extends AcmeOrder {
+  readonly client: Client;
+  readonly refusals: Readonly<Refusals>;
+  /** Collects the reason for each name that the CA does not certify. */
+  readonly failed: Map<string, string>;
+}
+
+/** Obtains a certificate with a new key. Names that fail are left out, if `need` allows that. */
+export async function orderCertificate(order: AcmeOrder): Promise<AcmeOutcome> {
+  const { directory, email, accountKey, need, now } = order;
+  const refusals = useFetch(now);
   const polling = { backoffMin: 500, backoffMax: 5_000, backoffAttempts: 20 };
-  const client = new acme.Client({ directoryUrl, accountKey, ...polling });
-  // Look up the ACME account first. Otherwise client.auto() sends an empty update for an existing
-  // account, which strict CAs reject. A failed lookup is ignored: auto() then registers the
-  // account, or reports why it cannot.
-  const contact = email === undefined ? {} : { contact: [`mailto:${email}`] };
-  await client.createAccount({ onlyReturnExisting: true, ...contact }).catch(() => undefined);
-  const key = await acme.crypto.createPrivateEcdsaKey();
-  const [, csr] = await acme.crypto.createCsr({ altNames: [...names] }, key);
-  const cert = await client.auto({
-    csr,
-    ...email !== undefined && { email },
-    termsOfServiceAgreed: true,
-    challengePriority: ["http-01"],
-    // Skip the challenge self-test: behind many routers, a machine cannot reach its public address.
-    skipChallengeVerification: true,
-    // These hooks do nothing, since servers derive challenge responses from the account thumbprint.
-    challengeCreateFn: () => Promise.resolve(),
-    challengeRemoveFn: () => Promise.resolve(),
-  });
-  return { cert, key: key.toString() };
+  const client = new acme.Client({ directoryUrl: directory, accountKey, ...polling });
+  const failed = new Map<string, string>();
+  let { names } = order;
+  let pair: TlsPair | undefined;
+  try {
+    // Look up the account first. Registering an existing one makes the library send an empty
+    // update, which strict CAs reject.
+    const contact = email === undefined ? {} : { contact: [`mailto:${email}`] };
+    await client.createAccount({ onlyReturnExisting: true, ...contact })
+      .catch(() => client.getAccountUrl()) // Only the update failed, unless this throws.
+      .catch(() => client.createAccount({ termsOfServiceAgreed: true, ...contact }));
+    do {
+      pair = await attemptOrder({ ...order, names, client, refusals, failed });
+      names = names.filter((name) => !failed.has(name));
+    } while (pair === undefined && acceptsSubset(names, need));
+  } catch (error) {
+    failed.set(names.join(", "), messageOf(error));
+  }
+  return {
+    ...pair && { pair, ...await fetchRenewalInfo({ directory, chain: pair.cert, now }) },
+    failure: [...failed].map(([name, why]) => `${name}: ${why}`).join("; ") || undefined,
+    retryAfterMs: pair ? undefined : refusals.retryAfterMs,
+  };
 }
 
-/**
- * Replaces the library's HTTP transport, which cannot read a sandboxed node's proxy settings,
- * retries outside the pool's backoff, and loses the cause of a network error.
- */
-function useFetch(): void {
-  acme.axios.defaults.adapter = async (config) => {
-    const { url = "", method = "GET", data: body } = config;
-    const headers = config.headers.toJSON(true) as Record<string, string>;
-    const response = await fetch(url, { method, headers, body }).catch((error) => {
-      throw new Error(`cannot reach ${new URL(url).host}: ${messageOf(error.cause ?? error)}`);
-    });
-    const { status, statusText } = response;
-    const data = await response.text();
-    return { config, status, statusText, data, headers: Object.fromEntries(response.headers) };
-  };
+/** Returns undefined only after adding one of its names to `failed`. */
+async function attemptOrder(attempt: Attempt): Promise<TlsPair | undefined> {
+  const { client, names, refusals, failed } = attempt;
+  const earlierProblem = refusals.problem;
+  try {
+    const order = await createOrder(attempt);
+    await Promise.all(
+      (await client.getAuthorizations(order)).map((one) =>
+        validate(client, one).catch((error) => failed.set(one.identifier.value, messageOf(error)))
+      ),
+    );
+    if (names.some((name) => failed.has(name))) return undefined;
+    const key = await acme.crypto.createPrivateEcdsaKey();
+    const [, csr] = await acme.crypto.createCsr({ altNames: [...names] }, key);
+    const cert = await client.getCertificate(await client.finalizeOrder(order, csr));
+    return { cert, key: key.toString() };
+  } catch (error) {
+    // A CA refuses the whole order for one forbidden or paused name. Not all CAs list that name in
+    // `subproblems`, so search the whole response.
+    const words = refusals.problem.split(/\.?[^\w.-]+/);
+    const blamed = names.filter((name) => words.includes(name));
+    if (blamed.length === 0 || refusals.problem === earlierProblem) throw error;
+    for (const name of blamed) failed.set(name, messageOf(error));
+    return undefined;
+  }
+}
+
+function createOrder({ client, names, replaces }: Attempt): Promise<Order> {
+  const plain = { identifiers: names.map((value) => ({ type: "dns", value })) };
+  if (replaces === undefined) return client.createOrder(plain);
+  const renewal = { ...plain, replaces: certificateId(replaces) };
+  // The CA refuses `replaces` if an interrupted order has already used it.
+  return client.createOrder(renewal).catch(() => client.createOrder(plain));
+}
+
+/** Nothing needs preparing, since servers derive challenge responses from the account key. */
+async function validate(client: Client, authorization: Authorization): Promise<void> {
+  if (authorization.status === "valid") return;
+  const challenge = authorization.challenges.find(({ type }) => type === "http-01");
+  if (challenge === undefined) throw new Error("the CA offers no HTTP-01 challenge");
+  await client.completeChallenge(challenge);
+  await client.waitForValidStatus(challenge);
 }

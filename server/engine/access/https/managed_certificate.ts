@@ -1,13 +1,13 @@
-// Keeps the certificate of one node or gateway current. It asks the pool only when a renewal is due
-// or the server's names change. A copy on disk lets the server start with HTTPS while the pool has
-// no quorum. No failure discards the certificate that is in use.
+// Keeps the certificate of one node or gateway current. It asks the pool at the time that the
+// pool sets, or when the server's names change. A copy on disk lets the server start with HTTPS
+// while the pool has no quorum. No failure discards the certificate that is in use.
 
 import { createPrivateKey, type X509Certificate } from "node:crypto";
 import * as v from "valibot";
 import { tlsPairShape } from "../../../../shared/api/certificate_answers.ts";
 import { backoffMs } from "../../../../shared/base/backoff.ts";
 import { messageOf } from "../../../../shared/base/errors.ts";
-import { nearExpiry, type Validity } from "../../../../shared/access/https/renewal.ts";
+import { nearExpiry, renewalTime, type Validity } from "../../../../shared/access/https/renewal.ts";
 import { readIfThere, writeDurably } from "../../../platform/disk/durable_file.ts";
 import { every } from "../../../platform/work/clock.ts";
 import type { Log } from "../../../platform/work/log.ts";
@@ -135,8 +135,10 @@ export class ManagedCertificate {
 
   #refresh(): Promise<void> {
     return this.#refreshing ??= this.#ask().catch((error) => {
-      this.#askAt = Date.now() + backoffMs(this.#errors++, { firstMs: tickMs, maxMs: retryMsMax });
-      if (this.#errors > silentErrors) this.#report(messageOf(error));
+      const [now, current] = [Date.now(), this.#current];
+      this.#askAt = now + backoffMs(this.#errors++, { firstMs: tickMs, maxMs: retryMsMax });
+      const isFresh = current?.names === this.#names.join() && now < renewalTime(current.validity);
+      if (this.#errors > silentErrors && !isFresh) this.#report(messageOf(error));
     }).finally(() => this.#refreshing = undefined);
   }
 

@@ -20,6 +20,11 @@ export function validityOf(certificate: X509Certificate | string): Validity {
   return { from: Date.parse(leaf.validFrom), to: Date.parse(leaf.validTo) };
 }
 
+/** The DNS names of a chain's leaf. @throws as parseChain() */
+export function domainsOf(chain: string): string[] {
+  return parseChain(chain)[0].subjectAltName?.match(/(?<=DNS:)[^,]+/g) ?? [];
+}
+
 /**
  * Extracts and normalizes the blocks with a matching label; a truncated block becomes "". TLS
  * accepts comments, other blocks and lines of any length, but the parsers of node:crypto do not.

@@ -13,9 +13,47 @@ const caDays = 20 * 365;
 const leafDays = 90;
 const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 
-/** Creates a CA that can sign only server certificates for private names. */
-export async function createCa(): Promise<TlsPair> {
+/**
+ * Creates a CA that can sign only server certificates for private names. Java and Android ignore a
+ * root's name constraints, so the root signs one constrained intermediate. Its key is not kept.
+ *
+ * With `previous`, the intermediate takes over that CA's name and key. Server certificates then
+ * verify against both roots, so devices can switch at any time.
+ * @returns the intermediate followed by the root, and the intermediate's key
+ */
+export async function createCa(previous?: TlsPair): Promise<TlsPair> {
+  const rootKeys = await crypto.subtle.generateKey(algorithm, false, ["sign", "verify"]);
+  // Add a random suffix: trust stores look CAs up by name, so each pool's CA needs a unique name.
+  const name = `CN=Skyring pool CA ${crypto.randomUUID().slice(0, 8)}`;
+  const fields = commonFields(caDays);
+  const root = await x509.X509CertificateGenerator.createSelfSigned({
+    name,
+    keys: rootKeys,
+    ...fields,
+    extensions: await caExtensions(rootKeys.publicKey, 1),
+  });
   const keys = await crypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
+  const old = previous && new x509.X509Certificate(previous.cert);
+  const publicKey = old?.publicKey ?? keys.publicKey;
+  const intermediate = await x509.X509CertificateGenerator.create({
+    subject: old?.subjectName ?? `${name} issuer`,
+    issuer: root.subjectName,
+    publicKey,
+    signingKey: rootKeys.privateKey,
+    ...fields,
+    extensions: [
+      ...await caExtensions(publicKey, 0),
+      await x509.AuthorityKeyIdentifierExtension.create(rootKeys.publicKey),
+    ],
+  });
+  const key = previous?.key ?? await exportKey(keys.privateKey);
+  return { cert: `${intermediate}\n${root}\n`, key };
+}
+
+async function caExtensions(
+  publicKey: CryptoKey | x509.PublicKey,
+  pathLength: number,
+): Promise<x509.Extension[]> {
   const permitted = [
     ...privateDomains.map((dNSName) => ({ dNSName })),
     ...privateRanges.map((iPAddress) => ({ iPAddress })),
@@ -23,20 +61,13 @@ export async function createCa(): Promise<TlsPair> {
   const constraints = new asn.NameConstraints({
     permittedSubtrees: new asn.GeneralSubtrees(permitted),
   });
-  const certificate = await x509.X509CertificateGenerator.createSelfSigned({
-    // Add a random suffix: trust stores look CAs up by name, so each pool's CA needs a unique name.
-    name: `CN=Skyring pool CA ${crypto.randomUUID().slice(0, 8)}`,
-    keys,
-    ...commonFields(caDays),
-    extensions: [
-      new x509.BasicConstraintsExtension(true, 0, true),
-      new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
-      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
-      new x509.Extension(asn.id_ce_nameConstraints, true, AsnConvert.serialize(constraints)),
-      await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
-    ],
-  });
-  return { cert: `${certificate}\n`, key: await exportKey(keys.privateKey) };
+  return [
+    new x509.BasicConstraintsExtension(true, pathLength, true),
+    new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign, true),
+    new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
+    new x509.Extension(asn.id_ce_nameConstraints, true, AsnConvert.serialize(constraints)),
+    await x509.SubjectKeyIdentifierExtension.create(publicKey),
+  ];
 }
 
 /** Issues a server certificate with a new key. The returned chain ends with the CA. */

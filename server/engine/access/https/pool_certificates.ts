@@ -8,29 +8,47 @@
 import { createPublicKey, generateKeyPairSync } from "node:crypto";
 import * as v from "valibot";
 import {
+  type certificateActionShape,
   type certificateAnswer,
   type certificateRequestShape,
+  type certificatesAnswer,
   tlsPairShape,
 } from "../../../../shared/api/certificate_answers.ts";
 import type { Shaped } from "../../../../shared/api/fields.ts";
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
-import { printable } from "../../../../shared/base/visible.ts";
-import { nextOrderTime, renewalTime } from "../../../../shared/access/https/renewal.ts";
+import { nearExpiry, renewalTime, retryMsMax } from "../../../../shared/access/https/renewal.ts";
 import { httpsFolder } from "../../../../shared/names/own_names.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import type { Log } from "../../../platform/work/log.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
 import type { OwnKind, OwnRecords } from "../../files/own/own_records.ts";
 import { hashOf } from "../auth/credentials.ts";
-import type { AcmeOrder } from "./acme_order.ts";
+import type { AcmeOutcome } from "./acme_order.ts";
 import type { issueInWorker } from "./issuer.ts";
-import { validityOf } from "./pem.ts";
+import type { IssuerTask } from "./issuer_worker.ts";
+import {
+  type OrderRecord,
+  orderRecords,
+  planOrder,
+  unordered,
+  withAdvice,
+  withOutcome,
+  withRenewalForced,
+} from "./order_record.ts";
+import { domainsOf, parseChain, type TlsPair, validityOf } from "./pem.ts";
 import { isPrivateName } from "./private_names.ts";
 
 /** The names that a server needs, and the certificate that it has. */
 export type CertificateRequest = Shaped<typeof certificateRequestShape>;
 /** The reply to a certificate request: a newer certificate, if any, and when to ask again. */
 export type CertificateStatus = Shaped<typeof certificateAnswer>;
+
+interface Failure {
+  readonly text: string;
+  /** The certificate's expiry time, if it is near or past. */
+  readonly endsAt: number | undefined;
+  readonly askedAt: number;
+}
 
 interface CertificatePorts {
   readonly own: OwnRecords;
@@ -44,25 +62,7 @@ const accountRecords = {
   folder: `${httpsFolder}account/`,
   shape: v.object({ key: v.string() }),
 } as const;
-const orderRecords = {
-  folder: `${httpsFolder}orders/`,
-  shape: v.object({
-    pair: v.nullable(tlsPairShape),
-    claim: v.nullable(v.object({ id: v.string(), at: v.number() })),
-    finishedAt: v.number(),
-    failures: v.number(),
-    failure: v.nullable(v.string()),
-  }),
-} as const;
-type OrderRecord = v.InferOutput<typeof orderRecords.shape>;
-
-const unordered: OrderRecord = {
-  pair: null,
-  claim: null,
-  finishedAt: 0,
-  failures: 0,
-  failure: null,
-};
+const singletonId = "current";
 const orderPollMs = 1_000;
 /**
  * How often a server asks for its certificate again after a failed ACME order. The node reports the
@@ -71,21 +71,21 @@ const orderPollMs = 1_000;
 const failurePollMs = 60_000;
 const saveRetryMs = 5_000;
 const stopMsMax = 2_000;
-const failureCharactersMax = 500;
 
 /** The certificate service of one node. It does nothing until a server asks. */
 export class PoolCertificates {
   readonly #ports: CertificatePorts;
   readonly #stopping = new AbortController();
   readonly #orders = new Map<string, Promise<void>>();
-  readonly #failures = new Map<string, { readonly text: string; readonly askedAt: number }>();
+  readonly #failures = new Map<string, Failure>();
+  #usesCa = false;
 
   constructor(ports: CertificatePorts) {
     this.#ports = ports;
   }
 
   /**
-   * Returns a certificate's state. If an ACME order is due, it begins in the background.
+   * Returns a certificate's state. A due ACME order or ARI check begins in the background.
    * @throws {SkyringError} bad_setting for a name that the pool CA cannot sign; as OwnRecords
    */
   async request(request: CertificateRequest): Promise<CertificateStatus> {
@@ -94,21 +94,28 @@ export class PoolCertificates {
     const { own, now } = this.#ports;
     const { key: accountKey } = await this.#singleton(accountRecords, createAccountKey);
     const id = hashOf(JSON.stringify([acme.directory, ...names.toSorted()]));
-    const isDue = (record: OrderRecord) => this.#dueInMs(record, isRestart) === 0;
+    const dueInMs = (record: OrderRecord) => planOrder(record, now(), isRestart).dueAt - now();
+    const isDue = (record: OrderRecord) => dueInMs(record) <= 0;
     let record = (await own.get(orderRecords, id))?.value ?? unordered;
     if (isDue(record) && !this.#orders.has(id)) {
       const claim = { id: crypto.randomUUID(), at: now() };
-      const edit = (old = unordered) => record = isDue(old) ? { ...old, claim } : old;
+      const wanted = { request: { names: [...names], acme }, at: now() };
+      const edit = (old = unordered) => record = isDue(old) ? { ...old, claim, wanted } : old;
       await own.change(orderRecords, { id, edit });
       if (record.claim?.id === claim.id) {
-        const running = this.#order({ ...acme, names, accountKey }, { id, claimId: claim.id });
+        const { orderAt, need, replaces } = planOrder({ ...record, claim: null }, now(), isRestart);
+        const task: IssuerTask = record.pair !== null && orderAt > now()
+          ? { kind: "check", ...acme, chain: record.pair.cert, now: now() }
+          : { kind: "acme", ...acme, names, accountKey, need, replaces, now: now() };
+        const running = this.#run(task, { id, claimId: claim.id });
         this.#orders.set(id, running.finally(() => this.#orders.delete(id)));
       }
     }
-    const failure = record.failure === null ? undefined : `${names[0]}: ${record.failure}`;
+    const failure = record.failure ?? undefined;
+    const endsAt = record.pair ? nearExpiry(validityOf(record.pair.cert), now()) : undefined;
     if (failure === undefined) this.#failures.delete(id);
-    else this.#failures.set(id, { text: failure, askedAt: now() });
-    const waitMs = Math.min(this.#dueInMs(record, isRestart), failure ? failurePollMs : Infinity);
+    else this.#failures.set(id, { text: failure, endsAt, askedAt: now() });
+    const waitMs = Math.min(dueInMs(record), failure ? failurePollMs : Infinity);
     return {
       pair: record.pair?.cert === current ? undefined : record.pair ?? undefined,
       thumbprint: thumbprintOf(accountKey),
@@ -118,9 +125,49 @@ export class PoolCertificates {
   }
 
   /** Why an ACME order failed. Certificates that no server has asked for recently are ignored. */
-  failure(): string | undefined {
+  failure(): Failure | undefined {
     const since = this.#ports.now() - 3 * failurePollMs;
-    return this.#failures.values().find(({ askedAt }) => askedAt > since)?.text;
+    return this.#failures.values().find(({ askedAt }) => askedAt > since);
+  }
+
+  /** Whether this node serves certificates of a pool CA that has no intermediate. */
+  hasOutdatedCa(): boolean {
+    return this.#usesCa &&
+      [...this.#ports.own.localIndex(caRecords).all()].some(({ value }) => isOutdated(value));
+  }
+
+  /** Describes the certificates in use, without their keys. */
+  async list(): Promise<Shaped<typeof certificatesAnswer>> {
+    const { own, now } = this.#ports;
+    const records = await Array.fromAsync(own.all(orderRecords, { fresh: true }));
+    const items = records.filter(({ value }) => this.#activeRequest(value)).map(({ value }) => ({
+      names: value.pair ? domainsOf(value.pair.cert) : value.wanted?.request.names ?? [],
+      expiresAt: value.pair && validityOf(value.pair.cert).to,
+      isPending: value.claim !== null || value.finishedAt === 0 && (value.retryAt ?? 0) <= now(),
+      failure: value.failure,
+    }));
+    const ca = (await own.get(caRecords, singletonId))?.value;
+    const root = ca && parseChain(ca.cert).at(-1);
+    if (!ca || !root) return { items, ca: null };
+    return { items, ca: { fingerprint: root.fingerprint256, isOutdated: isOutdated(ca) } };
+  }
+
+  /**
+   * Starts renewing all ACME certificates, or changes the pool CA.
+   * @throws {SkyringError} conflict if the pool has no such certificate
+   */
+  async change({ action }: Shaped<typeof certificateActionShape>): Promise<void> {
+    if (action === "renew") return await this.#renewAll();
+    const [{ own }, id] = [this.#ports, singletonId];
+    const old = (await own.get(caRecords, id))?.value;
+    if (old === undefined) {
+      throw new SkyringError("conflict", "Cannot change the pool CA: no server uses --https-lan");
+    }
+    const previous = action === "upgrade-ca" ? old : undefined;
+    if (previous && !isOutdated(previous)) return;
+    const change = await this.#issuePair({ kind: "ca", previous });
+    // An upgrade must not bring back a key that was replaced in the meantime.
+    await own.changeIf(caRecords, { id, change, test: (ca) => !previous || ca.cert === old.cert });
   }
 
   /**
@@ -132,29 +179,51 @@ export class PoolCertificates {
     await within(Promise.all(this.#orders.values()), stopMsMax);
   }
 
-  #dueInMs(record: OrderRecord, isRestart: boolean): number {
-    const now = this.#ports.now();
-    const validity = record.pair === null ? undefined : validityOf(record.pair.cert);
-    const state = { ...record, validity, claimedAt: record.claim?.at ?? null };
-    return Math.max(0, nextOrderTime(state, { now, isRestart }) - now);
+  async #renewAll(): Promise<void> {
+    const { own } = this.#ports;
+    const records = await Array.fromAsync(own.all(orderRecords, { fresh: true }));
+    // Mark unused certificates too, because their server may only be offline.
+    for (const { id } of records) {
+      await own.changeIfThere(orderRecords, { id, edit: withRenewalForced });
+    }
+    const requests = records.flatMap(({ value }) => this.#activeRequest(value) ?? []);
+    if (requests.length === 0) {
+      const text = "Cannot renew: no node of 0.8.0 or later manages a certificate for --https";
+      throw new SkyringError("conflict", text);
+    }
+    for (const request of requests) await this.request(request);
   }
 
-  async #order(order: AcmeOrder, { id, claimId }: { id: string; claimId: string }): Promise<void> {
+  /** The request for a certificate in use. Such a certificate is ordered or checked daily. */
+  #activeRequest({ wanted, retryAt = 0 }: OrderRecord): CertificateRequest | undefined {
+    const since = this.#ports.now() - retryMsMax - 5 * failurePollMs;
+    return wanted && Math.max(wanted.at, retryAt) > since ? wanted.request : undefined;
+  }
+
+  async #issuePair(task: IssuerTask): Promise<TlsPair> {
+    const { pair, failure } = await this.#ports.issue(task, this.#stopping.signal);
+    if (pair === undefined) throw new Error(failure);
+    return pair;
+  }
+
+  async #run(task: IssuerTask, { id, claimId }: { id: string; claimId: string }): Promise<void> {
     const { own, issue, now, log } = this.#ports;
     const { signal } = this.#stopping;
-    let edit: (old?: OrderRecord) => OrderRecord;
+    let outcome: AcmeOutcome;
     try {
-      const pair = await issue({ ...order, kind: "acme" }, signal);
-      validityOf(pair.cert); // An unreadable chain must not replace a working one.
-      edit = () => ({ ...unordered, pair, finishedAt: now() });
+      outcome = await issue(task, signal);
+      // An unreadable chain must not replace a working one.
+      if (outcome.pair) validityOf(outcome.pair.cert);
     } catch (error) {
-      const failure = printable(messageOf(error)).slice(0, failureCharactersMax);
-      edit = (old = unordered) => {
-        if (old.claim?.id !== claimId) return old;
-        if (signal.aborted) return { ...old, claim: null };
-        return { ...old, claim: null, failure, failures: old.failures + 1, finishedAt: now() };
-      };
+      outcome = task.kind === "acme"
+        ? { failure: `${task.names.join(", ")}: ${messageOf(error)}` }
+        : {};
     }
+    const edit = (old = unordered): OrderRecord => {
+      if (!outcome.pair && old.claim?.id !== claimId) return old;
+      if (!outcome.pair && signal.aborted) return { ...old, claim: null };
+      return (task.kind === "check" ? withAdvice : withOutcome)(old, outcome, now());
+    };
     // Retry saving the result until a quorum is back: a new order would use up the CA's rate limit.
     do {
       try {
@@ -167,20 +236,20 @@ export class PoolCertificates {
   }
 
   async #fromPoolCa({ names, current }: CertificateRequest): Promise<CertificateStatus> {
-    const { issue, now } = this.#ports;
-    const { signal } = this.#stopping;
+    const { now } = this.#ports;
     const refused = names.find((name) => !isPrivateName(name));
     if (refused !== undefined) {
       const text = `Cannot issue a certificate for ${refused}: it is not a private name or address`;
       throw new SkyringError("bad_setting", text);
     }
-    const ca = await this.#singleton(caRecords, () => issue({ kind: "ca" }, signal));
+    const ca = await this.#singleton(caRecords, () => this.#issuePair({ kind: "ca" }));
+    this.#usesCa = true;
     const dueInMs = (chain: string) => {
       const validity = validityOf(chain);
       return validity.from > now() ? 0 : Math.max(0, renewalTime(validity) - now());
     };
     if (current?.endsWith(ca.cert) && dueInMs(current) > 0) return { askAgainMs: dueInMs(current) };
-    const pair = await issue({ kind: "leaf", ca, names }, signal);
+    const pair = await this.#issuePair({ kind: "leaf", ca, names });
     return { pair, askAgainMs: dueInMs(pair.cert) };
   }
 
@@ -189,7 +258,7 @@ export class PoolCertificates {
     kind: OwnKind<Value>,
     create: () => Value | Promise<Value>,
   ): Promise<Value> {
-    const [{ own }, id] = [this.#ports, "current"];
+    const [{ own }, id] = [this.#ports, singletonId];
     const stored = await own.get(kind, id);
     if (stored !== undefined) return stored.value;
     const created: Value = await create();
@@ -197,6 +266,10 @@ export class PoolCertificates {
     await own.change(kind, { id, isLikelyNew: true, edit: (old) => winner = old ?? created });
     return winner;
   }
+}
+
+function isOutdated(ca: TlsPair): boolean {
+  return parseChain(ca.cert).length === 1;
 }
 
 function createAccountKey(): { key: string } {

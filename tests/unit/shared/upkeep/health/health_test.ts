@@ -230,9 +230,10 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [reports({ certificateUnusable: true }), "certificate_bad", "desk cannot use its new HTTPS"],
   [
     reports({ certificateEndsAt: now - 1 }),
-    "certificate_ends",
-    "The HTTPS certificate of desk has",
+    "certificate_expired certificate_ends",
+    "HTTPS at desk has been failing",
   ],
+  [reports({ poolCaOutdated: true }), "pool_ca_outdated", "Java and Android"],
   [reports({ notify: { target: "", posted: "", isFailing: true } }), "notify_failed", "desk"],
   [
     desk({ arriving: 9, report: { handoverStuck: { since: now - 120_000 } } }),

@@ -5,28 +5,31 @@ import { PoolCertificates } from "../../../../../../server/engine/access/https/p
 import { renewalTime } from "../../../../../../shared/access/https/renewal.ts";
 import { until } from "../../../../../e2e/until.ts";
 import { createFixture } from "../../../../../http/app_fixture.ts";
+import { createOldCa } from "./old_ca.ts";
 
 const minuteMs = 60_000;
 const request = { names: ["files.example"], acme: { directory: "https://ca.invalid/dir" } };
 const pair = await signLeaf(await createCa(), request.names);
 
 /** Two nodes of one pool. The test decides the time, and the outcome of each ACME order. */
-function createNodes() {
+function createNodes(firstCas: TlsPair[] = []) {
   const { own, log } = createFixture().services;
   const clock = { now: Date.now() + minuteMs };
   const orders: PromiseWithResolvers<TlsPair>[] = [];
+  const advice: { window?: { from: number; to: number } } = {};
   const createNode = () =>
     new PoolCertificates({
       own,
       log,
       now: () => clock.now,
-      issue(task, signal) {
-        if (task.kind === "ca") return createCa();
-        if (task.kind === "leaf") return signLeaf(task.ca, task.names);
+      async issue(task, signal) {
+        if (task.kind === "check") return advice;
+        if (task.kind === "ca") return { pair: firstCas.pop() ?? await createCa(task.previous) };
+        if (task.kind === "leaf") return { pair: await signLeaf(task.ca, task.names) };
         const order = Promise.withResolvers<TlsPair>();
         signal.addEventListener("abort", order.reject);
         orders.push(order);
-        return order.promise;
+        return { pair: await order.promise };
       },
     });
   const [one, other] = [createNode(), createNode()];
@@ -36,7 +39,7 @@ function createNodes() {
       const [status] = await askBoth();
       return status.askAgainMs >= minuteMs && status;
     }, { everyMs: 1 });
-  return { one, other, clock, orders, askBoth, settled };
+  return { one, other, advice, clock, orders, askBoth, settled };
 }
 
 Deno.test("nodes share one account, one order and one backoff", async () => {
@@ -45,8 +48,8 @@ Deno.test("nodes share one account, one order and one backoff", async () => {
   assert.equal(first.thumbprint, second.thumbprint);
   assert.equal(orders.length, 1);
   orders.pop()?.resolve(pair);
-  clock.now += (await settled()).askAgainMs;
-  assert.equal(clock.now, renewalTime(validityOf(pair.cert)));
+  assert.equal((await settled()).askAgainMs, 360 * minuteMs);
+  clock.now = renewalTime(validityOf(pair.cert));
 
   const attemptMinutes = [];
   for (let minute = 0; minute < 190; minute += 2, clock.now += 2 * minuteMs) {
@@ -57,8 +60,8 @@ Deno.test("nodes share one account, one order and one backoff", async () => {
     else orders.pop()?.reject(new Error("no DNS"));
     assert.deepEqual((await settled()).pair, pair);
   }
-  assert.deepEqual(attemptMinutes, [0, 2, 6, 14, 30, 62, 122, 182]);
-  assert.equal(other.failure(), "files.example: no DNS");
+  assert.deepEqual(attemptMinutes, [0, 2, 6, 14, 30, 62, 126]);
+  assert.equal(other.failure()?.text, "files.example: no DNS");
   clock.now += 5 * minuteMs;
   assert.equal(other.failure(), undefined, "no server wants the certificate any more");
   await one.request({ ...request, isRestart: true });
@@ -74,9 +77,9 @@ Deno.test("another node takes over the order of one that hangs or stops", async 
   orders[1]?.resolve(pair);
   await settled();
   orders[0]?.reject(new Error("too late"));
-  const { failure, askAgainMs } = await settled();
+  const { failure } = await settled();
   assert.equal(failure, undefined);
-  clock.now += askAgainMs;
+  clock.now = renewalTime(validityOf(pair.cert));
   await other.request(request);
   await other.stop();
   await one.request(request);
@@ -96,4 +99,35 @@ Deno.test("nodes agree on one pool CA, and replace a leaf that is due or foreign
   for (const name of ["bank.example", "11.0.0.1", "milan", "com"]) {
     await assert.rejects(one.request({ names: [name] }), /not a private name/);
   }
+});
+
+Deno.test("a certificate is replaced when the CA or an admin asks", async () => {
+  const { one, other, advice, clock, orders, askBoth, settled } = createNodes();
+  await assert.rejects(one.change({ action: "renew" }), /Cannot renew/);
+  await askBoth();
+  orders.pop()?.resolve(pair);
+  clock.now += (await settled()).askAgainMs;
+  advice.window = { from: clock.now - 2, to: clock.now - 1 };
+  const order = await until("the order", () => askBoth().then(() => orders.pop()), { everyMs: 1 });
+  order.resolve(await signLeaf(await createCa(), request.names));
+  await settled();
+  await other.change({ action: "renew" });
+  assert.deepEqual([orders.length, (await one.list()).items[0]?.isPending], [1, true]);
+  orders.pop()?.resolve(pair);
+  assert.deepEqual((await settled()).pair, pair);
+  clock.now += 1_500 * minuteMs;
+  assert.deepEqual((await one.list()).items, [], "no server uses it any more");
+});
+
+Deno.test("an old pool CA keeps working, and is upgraded once", async () => {
+  const { one, other } = createNodes([await createOldCa()]);
+  const names = ["nas.local"];
+  const current = (await one.request({ names })).pair?.cert;
+  assert.ok(one.hasOutdatedCa());
+  await other.change({ action: "upgrade-ca" });
+  assert.equal(one.hasOutdatedCa(), false);
+  assert.ok((await one.request({ names, current })).pair);
+  const upgraded = await one.list();
+  await other.change({ action: "upgrade-ca" });
+  assert.deepEqual(await one.list(), upgraded);
 });

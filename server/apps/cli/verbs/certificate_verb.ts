@@ -1,0 +1,75 @@
+// `certificate`: shows and replaces the certificates of --https, and the pool CA.
+
+import { orderMsMax } from "../../../../shared/access/https/renewal.ts";
+import { certificatesAnswer } from "../../../../shared/api/certificate_answers.ts";
+import { allFieldsOf } from "../../../../shared/api/fields.ts";
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import { waitFor } from "../../../../shared/peer/wait.ts";
+import { readShape } from "../../../../web/client/answer_shape.ts";
+import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
+
+const pollMs = 1_000;
+/** Long enough for another node to take over an interrupted order. */
+const pollsMax = 3 * orderMsMax / pollMs;
+
+/** The command `certificate`. */
+export const certificateVerb: Verb = {
+  group: "Pool",
+  usage: "certificate [renew | upgrade-ca | replace-ca --yes]",
+  help: "shows or replaces HTTPS certificates and the pool CA",
+  examples: ["certificate", "certificate renew"],
+  operands: [0, 1],
+  flagHelp: { "--yes": "confirms that every device must install the new CA" },
+  run: certificate,
+};
+
+async function certificate(command: Command): Promise<void> {
+  const { terminal, signal, args: { operands: [action], flags } } = command;
+  if (action !== undefined && !["renew", "upgrade-ca", "replace-ca"].includes(action)) {
+    throw misuse(`Cannot run certificate ${action}: choose renew, upgrade-ca or replace-ca`);
+  }
+  if (action === "replace-ca" && !flags.has("yes")) {
+    throw misuse(
+      "Cannot replace the pool CA without --yes: devices lose HTTPS until they install the new one",
+    );
+  }
+  let state = await send(command, action);
+  const isPending = (): boolean => action === "renew" && state.items.some((one) => one.isPending);
+  for (let polls = 0; isPending() && polls < pollsMax; polls++) {
+    await waitFor(pollMs, signal);
+    signal.throwIfAborted();
+    state = await send(command);
+  }
+  const { items, ca } = state;
+  const rows = items.map(({ names, expiresAt }) => [
+    names.join(", "),
+    expiresAt === null ? "not issued" : `expires ${new Date(expiresAt).toISOString()}`,
+  ]);
+  terminal.table([...rows, ["pool CA", ca?.fingerprint.replaceAll(":", " ") ?? "none"]], state);
+  if (ca?.isOutdated) {
+    terminal.remark("Its format is outdated: run `skyring certificate upgrade-ca`.");
+  }
+  if (action?.endsWith("-ca")) {
+    terminal.remark(
+      "On each device, install this CA (see Connect a device) and remove the old one.",
+    );
+  }
+  const failure = isPending()
+    ? "the order has not finished"
+    : items.flatMap((one) => one.failure ?? []).join("; ");
+  if (failure === "") return;
+  if (action !== "renew") return terminal.warn(failure);
+  throw new CliFailure(exitCodes.failed, `Cannot renew every name: ${failure}`);
+}
+
+async function send({ client }: Command, action?: string) {
+  const request = action === undefined
+    ? client.json("GET", "/api/certificates")
+    : client.json("POST", "/api/certificates/actions", { json: { action } });
+  const answer = await request.catch((error) => {
+    if (!hasCode(error, "not_found", "method_not_allowed")) throw error;
+    throw new SkyringError("conflict", "Cannot manage certificates: use a node of 0.8.0 or later");
+  });
+  return readShape(allFieldsOf(certificatesAnswer), answer);
+}
