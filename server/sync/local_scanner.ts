@@ -46,7 +46,7 @@ import { readUnsent, type UnsentList, unsentListName } from "../transfer/local/u
 import { conditions, type LocalRow, rangeOf, StateFailure, within } from "./state_database.ts";
 import { hasLegacyState } from "./state_file.ts";
 import { seeRoot } from "./sync_root.ts";
-import { identityOf, stateName, type SyncState } from "./sync_state.ts";
+import { containerMarker, identityOf, stateName, type SyncState } from "./sync_state.ts";
 
 /** How much of a folder to scan: children reported as changed, all children, or all descendants. */
 type Reach = "reported" | "children" | "descendants";
@@ -74,10 +74,8 @@ interface Folder {
   readonly reach: Reach;
 }
 
-/** The marker files that `sync --all` puts in each share's folder and in "Shared with me". */
-const shareMarkers = [`${stateName}-share`, `${stateName}-shares`];
 /** Names of files that can exclude a folder's contents from sync. Every scan looks for them. */
-const controlNames = [ignoreFileName, unsentListName, stateName, ...shareMarkers];
+const controlNames = [ignoreFileName, unsentListName, stateName, containerMarker];
 /** The limit on rescans after a detected move, so that a scan ends even if files keep moving. */
 const secondLooksMax = 8;
 /** The limit on changed names kept in memory. Beyond it, a full scan is done instead. */
@@ -88,6 +86,8 @@ const noStamp = { size: 0, mtime: 0, ctime: 0, inode: 0 };
 export class LocalScanner {
   rules: IgnoreRules;
   unsent: UnsentList[] = [];
+  /** The ignored files and folders that were once synced, each with the source of its pattern. */
+  readonly stopped = new Map<string, string>();
   /** When the last full scan ended, on the steady clock, and how long it took. */
   lastFullScan = { at: 0, ms: 0 };
   /** Increases whenever a scan finds a change. */
@@ -170,6 +170,7 @@ export class LocalScanner {
     const synced = new Set(database.synced.names("instr(name, ?) > 0", ignoreFileName));
     this.rules = ignoreRulesOf(this.#command, { hasLitter: true, synced });
     this.unsent = [];
+    this.stopped.clear();
     this.#controls.clear();
     this.#scan(state, undefined);
     // Queue previously ignored files for syncing, since the ignore patterns may no longer match
@@ -309,8 +310,15 @@ export class LocalScanner {
     // Skip the sync state's own files: recording them would change the state in every pass.
     if (kind === "own" && !place.inner.includes("/") && !isPartName(place.inner)) return undefined;
     if (place.isDirectory) scan.database.local.deleteWhere(...within(`${place.inner}/`));
+    if (kind === "ignored") this.#noteIgnored(scan, place.inner + (place.isDirectory ? "/" : ""));
     const reason = kind === "unread" ? reasonOf(error) : undefined;
     return this.#store(scan, { ...place, ...noStamp, skipped: kind, error: reason });
+  }
+
+  #noteIgnored({ database: { synced } }: Scan, name: string): void {
+    const wasSynced = isFolder(name) ? synced.hasWithin(name) : synced.has(name);
+    const source = wasSynced ? this.rules.sourceOf(name) : undefined;
+    if (source !== undefined) this.stopped.set(name, source);
   }
 
   #store(scan: Scan, row: Omit<LocalRow, "depth"> & Pick<LocalEntry, "inner" | "path">): string {
@@ -374,7 +382,7 @@ function isSyncedSeparately(
   { database: { remote, synced, folders } }: Scan,
   { name, path, children }: { name: string; path: string; children: readonly { name: string }[] },
 ): boolean {
-  if (children.some((child) => shareMarkers.includes(child.name))) return true;
+  if (children.some((child) => child.name === containerMarker)) return true;
   if (!children.some((child) => child.name === stateName)) return false;
   if (!hasLegacyState(path)) return true;
   const { inode, born } = identityOf(path);

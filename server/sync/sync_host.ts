@@ -7,7 +7,8 @@ import type { FailedFile } from "../command/command.ts";
 
 /** The error message for a local change in a folder that is read-only for the user. */
 export const readOnlyReason =
-  "this folder is read-only for you, so your change stays on this computer";
+  "this folder is read-only for you, so your change stays on this computer; undo the change, " +
+  "or move your copy elsewhere";
 
 /** A confirmation that sync needs from the user. The affected changes wait for the answer. */
 export interface SyncQuestion {
@@ -38,6 +39,8 @@ export interface SyncStatus {
   readonly questions: readonly SyncQuestion[];
   /** Messages about files that were skipped on purpose. */
   readonly remarks: readonly string[];
+  /** How many files that are still being written, or folder renames, wait for a later pass. */
+  readonly postponed?: number;
   /** Why the whole pass failed. */
   readonly error?: unknown;
 }

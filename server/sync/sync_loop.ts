@@ -72,7 +72,9 @@ async function runPass(command: Command, session: SyncSession): Promise<RunResul
   try {
     const result = await runSync(command, session);
     const { failed, conflicts, remarks } = result;
-    await report({ phase: "idle", failed, conflicts, remarks, questions: session.questions.open });
+    const postponed = session.countRestless() + Number(result.awaitsRename);
+    const questions = session.questions.open;
+    await report({ phase: "idle", failed, conflicts, remarks, postponed, questions });
     return result;
   } catch (error) {
     if (!command.signal.aborted) await report({ phase: "error", error });
@@ -87,9 +89,9 @@ function requireAvailable(session: SyncSession): void {
 
 async function keepInStep(command: Command, given: SyncSession): Promise<ExitCode> {
   const { signal, terminal } = command;
-  const rest = restWatch(command.now);
+  const { endRun, ...rest } = restWatch(command.now);
   const awaitRemovals = () => watch.awaitRemovals();
-  const session: SyncSession = { ...given, isRestless: rest.isRestless, awaitRemovals };
+  const session: SyncSession = { ...given, ...rest, awaitRemovals };
   let told = new Set<string>();
   const tell = (lines: readonly string[]) => {
     for (const line of lines) if (!told.has(line)) terminal.warn(line);
@@ -122,7 +124,7 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
         if (error instanceof ReaderGone) throw error;
         tell([...linesOf(last), `${failureOf(error).message}; trying again`]);
       }
-      await awaitChange(command, { session, watch, msMax: rest.endRun() ? restMs : waitMsMax });
+      await awaitChange(command, { session, watch, msMax: endRun() ? restMs : waitMsMax });
     }
   } finally {
     await watch.stop();
@@ -188,6 +190,7 @@ function restWatch(now: () => number) {
       since.set(inner, first);
       return true;
     },
+    countRestless: (): number => since.size,
     /** @returns whether the run has left files for later */
     endRun: (): boolean => {
       [before, since] = [since, new Map()];

@@ -40,6 +40,8 @@ export interface SyncSession extends SyncedFolder {
   readonly batchSize: number;
   /** Whether to postpone syncing a local file, because a program may still be writing to it. */
   readonly isRestless: (entry: LocalEntry) => boolean;
+  /** Counts the files that isRestless() has postponed in this pass. */
+  readonly countRestless: () => number;
   /** Waits while the user is deleting files. @returns whether it had to wait */
   readonly awaitRemovals: () => Promise<boolean>;
   readonly failures: Map<string, StepFailure>;
@@ -84,6 +86,7 @@ export function createSession(
     scanner: new LocalScanner(command, root),
     batchSize: 1_500,
     isRestless: () => false,
+    countRestless: () => 0,
     awaitRemovals: () => Promise.resolve(false),
     failures: new Map(),
     tally: new SyncTally({ showsSizes: command.terminal.outputIsTerminal }),

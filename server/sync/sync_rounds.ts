@@ -17,6 +17,7 @@ import { OutwardLink } from "../transfer/local/local_files.ts";
 import { isPartName } from "../transfer/local/local_name.ts";
 import { reportedMax } from "./local_scanner.ts";
 import { followPoolRenames } from "./pool_renames.ts";
+import { remarksOnPatterns } from "./skipped_files.ts";
 import { conditions } from "./state_database.ts";
 import { factsOf, runSteps } from "./step_runner.ts";
 import { countingLosses, withConsent } from "./sync_deletions.ts";
@@ -210,7 +211,8 @@ async function runRound(
   rounds.scanner.report(checked.replaced);
   const isOutdated = checked.replaced.length > 0 && !isLast;
   const survey = { ...checked, ...holdUnsent(checked) };
-  const plan = withoutForbidden(rounds, planRound(survey, { isPaused: rounds.restores.isHolding }));
+  const wanted = planRound(survey, { isPaused: rounds.restores.isHolding });
+  const plan = withoutForbidden(rounds, wanted);
   for (const name of plan.settled) noteSettled(name, { survey, common: state.common });
   const noteFlushError = (error: unknown) => {
     if (!hasCode(error, "disk_failed")) throw error;
@@ -222,7 +224,8 @@ async function runRound(
   if (!rounds.restores.isHolding) await recordFolders(rounds, survey);
   markClean(rounds, { survey, plan });
   try {
-    return !isOutdated && await runPlan(rounds, { plan, survey, isLast });
+    if (isOutdated || await restoreReadOnly(rounds, { plan: wanted, survey })) return false;
+    return await runPlan(rounds, { plan, survey, isLast });
   } finally {
     await flushMovedFiles(rounds, [...moved, ...await save()]).catch(noteFlushError);
     rounds.commit();
@@ -325,6 +328,26 @@ function withoutForbidden({ host, folder }: Pass, plan: SyncPlan): SyncPlan {
   return { ...plan, steps, faults: [...plan.faults, ...faults] };
 }
 
+/**
+ * Forgets that the files missing from a read-only folder were synced, so they are downloaded again.
+ * @returns whether the round must be planned again
+ */
+async function restoreReadOnly(
+  { host, folder, state, awaitRemovals }: Pass,
+  { plan, survey }: { readonly plan: SyncPlan; readonly survey: Survey },
+): Promise<boolean> {
+  const missing = plan.steps.filter(({ deed }) => sendingDeeds.has(deed))
+    .map(({ name, from = name }) => from)
+    .filter((name) =>
+      !survey.here.has(name) && state.common.has(name) && host.isReadOnly?.(`${folder}/${name}`)
+    );
+  if (missing.length === 0) return false;
+  // The user may be removing the whole share, which downloads would obstruct.
+  if (await awaitRemovals()) return true;
+  for (const name of missing) state.common.delete(name);
+  return true;
+}
+
 function bringsPatterns({ deed, name }: Step, { here }: Survey): boolean {
   return ["pull", "keep both", "move here"].includes(deed) &&
     lastSegment(name) === ignoreFileName &&
@@ -350,7 +373,7 @@ function resultOf(rounds: Rounds): RunResult {
     cursor,
     count: Math.max(count, failed.length),
     awaitsRename: renames.length > 0 && !renames.some(({ isBlocked }) => isBlocked),
-    remarks: [...rounds.remarks],
+    remarks: [...remarksOnPatterns(rounds), ...rounds.remarks],
     conflicts: database.local.names(conditions.mayBeConflict).filter(isConflictName)
       .slice(0, conflictsMax),
     disks: JSON.stringify([seen.inode, seen.device, mounts]),

@@ -31,6 +31,12 @@ export interface FolderIdentity {
 
 /** The state's file name. Names with this prefix are never uploaded (local_name.ts). */
 export const stateName = ".skyring-sync";
+/** The state file of `sync --all`. */
+export const viewName = ".skyring-view";
+/** The marker file that `sync --all` puts in "Shared with me". */
+export const containerMarker = ".skyring-sync-shares";
+/** The marker file that `sync --all` puts in each share's folder. */
+export const shareMarker = ".skyring-share";
 /** The key under which the settings table stores the sync state as JSON. */
 export const settingsKey = "state";
 

@@ -30,10 +30,10 @@ import type { UnsentList } from "../transfer/local/unsent_list.ts";
 import { hasContent, type Hashes, hashOf } from "../transfer/same_content.ts";
 import { pathOfRow } from "./local_scanner.ts";
 import { conditions, within } from "./state_database.ts";
-import { hasState } from "./state_file.ts";
+import { stateOfSkipped } from "./skipped_files.ts";
 import type { Pass } from "./sync_pass.ts";
 import { withContext } from "./sync_scope.ts";
-import { stateName, type SyncState } from "./sync_state.ts";
+import type { SyncState } from "./sync_state.ts";
 
 /** Both sides, before any file is read. */
 export interface Listing extends Omit<Survey, "cids" | "hashes" | "replaced"> {
@@ -111,37 +111,26 @@ export function loadSides(pass: Pass, names: readonly string[]): Listing {
   const absent = holdAbsentDisks(pass, { held, mounts });
   holdLinkedFolders(sides, root);
   const ignoresCase = (name: string) => habitsAt(name).ignoresCase;
-  const remarks = [...rules.warnings, ...left.flatMap(remarksAbout)];
+  const remarks = [
+    ...rules.warnings,
+    ...left.flatMap((one) => stateOfSkipped(pass, one).remark ?? []),
+  ];
   const unplanned = countUnplanned(pass, sides);
   return { ...sides, ...absent, ignoresCase, rules, unsent, remarks, device, mounts, unplanned };
 }
 
-function remarksAbout({ kind, path }: LeftOut): string[] {
-  if (kind === "special") return [`${path} is skipped: it is a FIFO, socket or device`];
-  if (kind !== "nested" || !hasState(path)) return [];
-  return [
-    `${path} is skipped: it is synced separately. If it no longer is, delete its ${stateName}`,
-  ];
-}
-
-function holdOf({ kind, error, path }: LeftOut): Hold {
-  if (kind === "unread") return { why: String(error), isFault: true };
-  if (kind === "special") return { why: "a local FIFO, socket or device has this name" };
-  if (kind === "nested") return hasState(path) ? {} : { why: "shared folders are synced there" };
-  return { why: "an ignored local file or folder has this name" };
-}
-
 function loadLocal(
-  { root, folder, isRestless, state: { database: { local, synced } } }: Pass,
+  pass: Pass,
   { name, sides: { here, held, left } }: { readonly name: string; readonly sides: Loading },
 ): void {
+  const { root, folder, isRestless, state: { database: { local, synced } } } = pass;
   const row = local.get(name);
   if (row === undefined) return;
   const { skipped: kind, error, isDirectory = false, isRecent = false, device = 0 } = row;
   const place = { inner: name, path: pathOfRow(root, [name, row]) };
   if (kind !== undefined) {
     left.push({ ...place, kind, error, isDirectory });
-    return void held.set(name, holdOf({ ...place, kind, error }));
+    return void held.set(name, stateOfSkipped(pass, { ...place, kind, error }));
   }
   const entry = Object.assign(row, place, { isRecent, device });
   here.set(name, entry);

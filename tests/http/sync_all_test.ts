@@ -229,9 +229,9 @@ Deno.test("a deselection that the long poll has missed still prevents deletions"
     assert.deepEqual(await poolFiles(bench), offersInPool);
   }));
 
-Deno.test("files deleted from a read-only share come back when it becomes writable", () =>
+Deno.test("files deleted from a read-only share come back, even if it becomes writable", () =>
   withComputer(async (bench) => {
-    const { once, run, grant, root, shared } = bench;
+    const { once, grant, shared } = bench;
     const local = join(shared, "offers (team)");
     await grant("team/offers", "read");
     await once();
@@ -240,15 +240,19 @@ Deno.test("files deleted from a read-only share come back when it becomes writab
     await once();
     assert.deepEqual(filesIn(local), offers);
     change(local, "a.txt", undefined);
-    const running = run("sync", "--all", root);
-    try {
-      await until("the error", () => /read-only/.test(bench.warnings.join()));
+    await once();
+    assert.deepEqual(filesIn(local), offers);
+    Deno.renameSync(join(local, "a.txt"), join(local, "mine.txt"));
+    await whileSyncing(bench, async () => {
+      await until(
+        "the error",
+        () => /mine.txt: .*read-only.*move your/.test(bench.warnings.join()),
+      );
+      assert.deepEqual(filesIn(local), { ...offers, "mine.txt": "a.txt" });
       await grant("team/offers", "write");
-      await until("the download", () => existsSync(join(local, "a.txt")));
-    } finally {
-      bench.interrupt();
-      await running;
-    }
+      await until("the upload", async () => (await poolFiles(bench)).length === 3);
+      await deleteFromShare(bench, "mine.txt");
+    });
     assert.deepEqual(await poolFiles(bench), offersInPool);
   }));
 
@@ -315,7 +319,11 @@ Deno.test("a share that is moved back resumes, but a duplicate never takes its p
     Deno.renameSync(join(shared, "copy"), join(root, "copy"));
     change(trashed, "a.txt", undefined);
     Deno.renameSync(trashed, local);
-    assert.match((await once()).complaints, /copy is skipped.*delete its .skyring-sync/);
+    assert.match(
+      await failureOf(bench, "sync", "--all", "--once", root),
+      /dora\/copy: it is a moved or copied share.*delete its .skyring-sync/,
+    );
+    assert.match(await textOn(bench.browser, "/ui/computers"), /cannot sync some files/);
     assert.deepEqual(filesIn(local), offers);
     assert.deepEqual(await poolFiles(bench), offersInPool);
     Deno.removeSync(join(root, "copy/.skyring-sync"));

@@ -23,11 +23,10 @@ import { parseJsonAs } from "../../platform/work/json.ts";
 import { infoAt, isAbsence } from "../../transfer/local/local_entry.ts";
 import { replaceText } from "../../transfer/local/local_files.ts";
 import { cannotSync } from "../sync_root.ts";
-import { identityOf } from "../sync_state.ts";
+import { containerMarker, identityOf, shareMarker, viewName } from "../sync_state.ts";
 import { randomBytes } from "../../platform/work/random.ts";
 
-const [stateName, containerName] = [".skyring-view", "Shared with me"];
-const [containerMarker, shareMarker] = [".skyring-sync-shares", ".skyring-share"];
+const containerName = "Shared with me";
 const metadataNames = [".DS_Store", "desktop.ini", "Thumbs.db"];
 
 const deletionsShape = v.object({ operation: v.string(), firstAt: v.number(), at: v.number() });
@@ -96,7 +95,7 @@ export interface Offer {
 export function openView(root: string, user: ViewState["user"]): ViewState {
   const { inode, born } = identityOf(root);
   const identity: ViewState["root"] = [inode, born];
-  const old = infoAt(join(root, stateName)) && readView(root);
+  const old = infoAt(join(root, viewName)) && readView(root);
   if (old && old.user.id !== user.id) {
     const message = `Cannot sync ${root} as ${user.name}: it is synced with another account ` +
       `(${old.user.name}); log in to that account, or choose another folder`;
@@ -109,12 +108,12 @@ export function openView(root: string, user: ViewState["user"]): ViewState {
 
 /** Reads the state file of `sync --all` from disk. @throws {CliFailure} if missing or damaged */
 export function readView(root: string): ViewState {
-  const text = readIfThere(join(root, stateName));
+  const text = readIfThere(join(root, viewName));
   const state = parseJsonAs(stateShape, text);
   if (state) return state;
   const why = text === undefined
     ? "it was replaced or unmounted; mount it again, or restart sync"
-    : `its ${stateName} is damaged; delete that file to download the shared folders again`;
+    : `its ${viewName} is damaged; delete that file to download the shared folders again`;
   throw cannotSync(root, why);
 }
 
@@ -296,7 +295,7 @@ function isEmpty(path: string): boolean {
 }
 
 function saveView(root: string, state: ViewState): ViewState {
-  const [path, text] = [join(root, stateName), JSON.stringify(v.parse(stateShape, state))];
+  const [path, text] = [join(root, viewName), JSON.stringify(v.parse(stateShape, state))];
   if (text !== readIfThere(path)) replaceText(path, text);
   return state;
 }

@@ -78,6 +78,11 @@ export function reportOf(
       suspicious: question.suspicious,
     }))
   ).sort((a, b) => (b.suspicious ?? 0) - (a.suspicious ?? 0));
+  // The dashboard shows progress in preference to failures, which a postponed file must not hide.
+  const isFailing = failed.length + folderErrors.length > 0;
+  const postponed = isFailing ? 0 : statuses.reduce((sum, one) => sum + (one.postponed ?? 0), 0);
+  const progress = totalProgress(statuses);
+  const waiting = { files: 0, filesTotal: postponed, bytes: 0, bytesTotal: 0 };
   return {
     id,
     computer: shorten(hostname(), reportLimits.name),
@@ -87,7 +92,8 @@ export function reportOf(
     isWaiting: questions.length > 0,
     details: {
       root: name(root),
-      progress: totalProgress(statuses),
+      progress,
+      ...!progress && postponed > 0 && { progress: waiting, isStalled: false },
       isStarting,
       finished: isStarting
         ? finished.slice(0, reportLimits.finished).map((one) => shareKey(name(one)))

@@ -87,6 +87,6 @@ export class SyncReporter {
     const json = JSON.stringify(details.progress ?? null);
     if (json !== this.#current.json) this.#current = { json, since: now() };
     const isStalled = details.progress !== undefined && now() - this.#current.since >= stalledMs;
-    return { ...summary, details: { ...details, isStalled, hasExited: this.#isClosed } };
+    return { ...summary, details: { isStalled, ...details, hasExited: this.#isClosed } };
   }
 }

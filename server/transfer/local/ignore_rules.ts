@@ -42,6 +42,8 @@ export interface IgnoreRules {
   ignores(name: string): boolean;
   /** Whether the files and the default litter match a name, whatever --exclude says. */
   lists(name: string): boolean;
+  /** The file and line of the pattern that ignores a name, unless --exclude or a default does. */
+  sourceOf(name: string): string | undefined;
   /** About lines that are not used, or will match nothing. */
   readonly warnings: string[];
 }
@@ -70,10 +72,15 @@ export function ignoreRulesOf(
   return {
     warnings,
     lists,
+    sourceOf: (name) => excluded.ignores(name) ? undefined : listed.sourceOf(name),
     ignores: (name) => excluded.ignores(name.normalize("NFC")) || (lists(name) && !isSpared(name)),
     add: (folder, bytes) => {
       const lines = patternLinesOf(bytes, folder + ignoreFileName);
-      listed.add(lines.flatMap(({ patterns }) => patterns.map((line) => below(folder, line))));
+      listed.add(
+        lines.flatMap(({ patterns, place }) =>
+          patterns.map((line) => ({ pattern: below(folder, line), mark: place }))
+        ),
+      );
       warnings.push(...warningsOf(lines.map((line) => {
         const [pattern = ""] = line.patterns;
         const [, parent] = /^!\/?([^*?[\\]+\/)./.exec(pattern) ?? [];
@@ -92,11 +99,14 @@ export function litterMatcher(): (name: string) => boolean {
 
 function matcherOf(
   patterns: readonly string[],
-): { add(patterns: readonly string[]): void; ignores(name: string): boolean } {
+): Pick<IgnoreRules, "ignores" | "sourceOf"> & {
+  add(patterns: readonly { pattern: string; mark: string }[]): void;
+} {
   const create = () => ignore({ ignorecase: false, allowRelativePaths: true });
   let [matcher, uses] = [create().add(patterns), 0];
   return {
     add: (more) => void matcher.add(more),
+    sourceOf: (name) => matcher.test(name).rule?.mark,
     ignores: (name) => {
       // Replace the matcher periodically to free memory: the `ignore` library caches every result.
       if (++uses % cachedResultsMax === 0) matcher = create().add(matcher);

@@ -98,6 +98,13 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     invariant: "ignored",
     scenario: "pattern-removed",
   },
+  "ignore-silently": {
+    file: "sync_rounds.ts",
+    from: "...remarksOnPatterns(rounds), ",
+    to: "",
+    invariant: "state",
+    scenario: "pattern-stops-synced-file",
+  },
   "upload-before-patterns": {
     file: "sync_rounds.ts",
     from: "patterns.length > 0 ? patterns : open",

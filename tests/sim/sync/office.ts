@@ -9,6 +9,7 @@
 //   error         sync keeps running, and reports no internal error (computer.ts)
 //   transfer      renames and copies by a single user transfer no content (computer.ts)
 //   sole writer   if only one user made changes, the result is exactly that user's files (run.ts)
+//   state         every local file is synced, ignored by a rule, or reported (file_states.ts)
 //   identity      a file's ID and links follow it, and never reach another file (file_ids.ts)
 
 import { join } from "node:path";
@@ -18,6 +19,7 @@ import { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { LocalPool } from "../../pool/local_pool.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { Computer } from "./computer.ts";
+import { syncAndCheckStates } from "./file_states.ts";
 import { type Ledger, poolFolder } from "./ledger.ts";
 import { PoolUser } from "./pool_user.ts";
 import { ignoreFile, isIgnored, pattern, type Place, sharedAnchor } from "./user.ts";
@@ -107,7 +109,7 @@ export async function settle(office: Office, writer?: Place): Promise<void> {
     ledger.violate(`share: it is on [${shares}]`);
   }
   for (const computer of computers) {
-    const { code, text } = await computer.sync("--once", "--json");
+    const { code, text } = await syncAndCheckStates(computer, () => colleague.contents());
     if (code === 0 && text.includes('"changes":0')) continue;
     ledger.violate(`convergence: a further pass on ${computer.place.owner} reports ${text}`);
   }

@@ -3,6 +3,7 @@
 
 import type { Computer } from "./computer.ts";
 import { FileIds } from "./file_ids.ts";
+import { syncAndCheckStates } from "./file_states.ts";
 import type { Ledger } from "./ledger.ts";
 import { type Office, settle } from "./office.ts";
 import { ignoreFile, mirrored, recording } from "./user.ts";
@@ -100,6 +101,19 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
   async "save-while-pattern-changes"({ ledger, user, colleague, syncWith }) {
     await colleague(({ write }) => write(ignoreFile, "*.other"));
     await syncWith(downloading, () => user.write("b/x/1.env", ledger.newText("ignored")));
+  },
+  async "pattern-stops-synced-file"({ ledger, computer, user, colleague }) {
+    user.remove(ignoreFile);
+    user.write("b/1.env", ledger.newText("secret"));
+    await computer.sync("--once");
+    await colleague(({ write }) => write(ignoreFile, "*.env"));
+    user.write("b/1.env", ledger.newText("ignored"));
+  },
+  async "share-dragged-in"({ office, ledger, computer, user }) {
+    for (const name of [".skyring-share", ".skyring-sync"]) user.write(`b/trip/${name}`, "state");
+    user.write("b/trip/f", ledger.newText("secret"));
+    await syncAndCheckStates(computer, () => office.colleague.contents());
+    user.remove("b/trip/.skyring-sync");
   },
 };
 

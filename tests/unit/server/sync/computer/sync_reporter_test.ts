@@ -8,6 +8,7 @@ import { SyncReporter } from "../../../../../server/sync/computer/sync_reporter.
 import type { SyncStatus } from "../../../../../server/sync/sync_host.ts";
 import { httpJsonBytesMax } from "../../../../../shared/base/limits.ts";
 import {
+  computerState,
   type SyncReport,
   syncReportEveryMs,
   syncReportShape,
@@ -72,4 +73,16 @@ Deno.test("reportOf() fits a request, and has no names with --hide-names", () =>
   assert.deepEqual([report.failed, report.details?.conflictCount], [200, 200]);
   const flags = new Map([["hide-names", ""]]);
   assert.doesNotMatch(JSON.stringify(reportOf(statuses, { ...overview, root: name, flags })), /秘/);
+});
+
+Deno.test("a computer with a postponed file is syncing, unless another file has failed", () => {
+  const stateWith = (change: Partial<SyncStatus>) => {
+    const idle = { folder: "a", failed: [], conflicts: [], questions: [], remarks: [] };
+    const overview = { id: "1", root: "/a", flags: new Map(), isStarting: false };
+    const report = reportOf([{ phase: "idle", ...idle, ...change }], overview);
+    return computerState({ report, seenAt: 0 }, 0);
+  };
+  assert.equal(stateWith({ postponed: 0 }), "synced");
+  assert.equal(stateWith({ postponed: 1 }), "syncing");
+  assert.equal(stateWith({ postponed: 1, failed: [{ name: "a/b", error: "no" }] }), "failing");
 });
