@@ -11,11 +11,15 @@ import type { SyncState } from "./sync_state.ts";
 
 /** Finds a local folder's names by inode and creation time. A bind mount can give it several. */
 export function namesOfFolder(
-  { local }: StateDatabase,
+  { local, folders }: StateDatabase,
   { inode, born }: FileIdentity = {},
 ): string[] {
   if (!inode || !born) return [];
-  return local.names(`${conditions.isFolder} AND inode = ? AND born = ?`, inode, born);
+  const names = local.names(`${conditions.isFolder} AND inode = ? AND born = ?`, inode, born);
+  // Folders that were created together can share a rounded number and a creation time.
+  const isAmbiguous = !Number.isSafeInteger(inode) &&
+    (names.length > 1 || folders.names("inode = ? AND born = ?", inode, born).length > 1);
+  return isAmbiguous ? [] : names;
 }
 
 /**

@@ -39,7 +39,9 @@ export async function storeSyncedVersions(
   const removed = [...durable].filter(([name]) => !common.has(name));
   // Do not flush the content of files that were only moved, since it is already durable.
   const byInode = new Map(removed.map(([, file]) => [file.inode, file]));
-  const written = changed.filter(([, file]) => !isSameOnDisk(file, byInode.get(file.inode)));
+  const written = changed.filter(([, file]) =>
+    !file.inode || !isSameOnDisk(file, byInode.get(file.inode))
+  );
   const pathOf = pathFinder(root);
   const errors: unknown[] = [];
   const markUnflushed = (entries: readonly Entry[]) => (error: unknown) => {

@@ -55,7 +55,7 @@ export function namesOfBatch(database: StateDatabase, { after, through }: Batch)
     `WITH gone AS MATERIALIZED (${departures})
     SELECT name FROM dirty CROSS JOIN local USING (name)
       WHERE name NOT IN (SELECT name FROM synced)
-      AND (size IN (SELECT size FROM gone) OR inode IN (SELECT inode FROM gone))
+      AND (size IN (SELECT size FROM gone) OR inode IN (SELECT inode FROM gone WHERE inode))
     UNION SELECT name FROM dirty CROSS JOIN remote USING (name) WHERE +id IN (SELECT id FROM gone)
     UNION SELECT name FROM remote WHERE cid IN (SELECT cid FROM gone)`,
   );

@@ -7,7 +7,7 @@ import { waitFor, workIsOver } from "../../shared/peer/wait.ts";
 import { parentFolder } from "../../shared/sync/sides.ts";
 import type { Command } from "../command/command.ts";
 import type { IgnoreRules } from "../transfer/local/ignore_rules.ts";
-import { reasonOf } from "../transfer/local/local_entry.ts";
+import { realPathOf, reasonOf } from "../transfer/local/local_entry.ts";
 import { isOwnName } from "../transfer/local/local_name.ts";
 import { unsentListName } from "../transfer/local/unsent_list.ts";
 import type { SyncedFolder, SyncSession } from "./sync_pass.ts";
@@ -187,13 +187,5 @@ export class SyncWatch {
       await waitFor(pollMs / 2, signal);
       if (!signal.aborted) this.#note();
     }
-  }
-}
-
-function realPathOf(path: string): string {
-  try {
-    return Deno.realPathSync(path);
-  } catch {
-    return path; // Watching it reports what is wrong.
   }
 }

@@ -49,6 +49,15 @@ export function infoAt(path: string): Deno.FileInfo | undefined {
   }
 }
 
+/** Resolves the links in a path, or returns it unchanged if that fails. */
+export function realPathOf(path: string): string {
+  try {
+    return Deno.realPathSync(path);
+  } catch {
+    return path; // Some virtual drives have no real paths. Using the path reports any other error.
+  }
+}
+
 /** Removes those of the files that exist. @throws the system's error */
 export function removeFiles(...paths: readonly string[]): void {
   for (const path of paths) if (infoAt(path) !== undefined) Deno.removeSync(path);
@@ -75,10 +84,14 @@ export function isSpecial(info: Deno.FileInfo): boolean {
   return !info.isFile && !info.isDirectory && !info.isSymlink;
 }
 
-/** The stamp of a regular file. */
-export function stampOf({ size, mtime, ctime, ino }: Deno.FileInfo): Stamp {
+/**
+ * The stamp of a file or folder. Deno rounds 64-bit inode numbers, so neighbors can share one. Such
+ * a file counts as having none. A folder keeps it, and namesOfFolder() checks that it is unique.
+ */
+export function stampOf({ size, mtime, ctime, ino, isDirectory }: Deno.FileInfo): Stamp {
   const date = mtime?.getTime() || 0;
-  return { size, mtime: date, ctime: ctime?.getTime() || date, inode: ino ?? 0 };
+  const inode = isDirectory || Number.isSafeInteger(ino) ? ino ?? 0 : 0;
+  return { size, mtime: date, ctime: ctime?.getTime() || date, inode };
 }
 
 /** Describes one path. @throws the system's error */

@@ -8,7 +8,7 @@
 import { basename, dirname, join } from "node:path";
 import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
 import { ifExists } from "../../platform/disk/disk_errors.ts";
-import { infoAt, removeFiles } from "./local_entry.ts";
+import { infoAt, realPathOf, removeFiles, stampOf } from "./local_entry.ts";
 import { partName } from "./local_name.ts";
 import { appendSparse } from "./sparse_file.ts";
 import { syncFile, syncFileNow } from "../../platform/work/system.ts";
@@ -39,7 +39,8 @@ export async function openPart(
 ): Promise<PartFile> {
   await Deno.mkdir(dirname(path), { recursive: true });
   const part = join(dirname(path), partName(basename(path)));
-  const { file, identity } = await openLocked(part, { path, mode });
+  const file = await openLocked(part, { path, mode });
+  const identity = realPathOf(part);
   try {
     refuseClaimed(identity, { path, claims });
     claims.add(identity);
@@ -112,10 +113,9 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
       await onPlace?.();
       // No wait between check and rename, so no other file of this command comes between.
       const there = identityAt(path);
-      if (there !== undefined && there !== identity) refuseClaimed(there, { path, claims });
+      if (there !== undefined) refuseClaimed(there, { path, claims });
       Deno.renameSync(part, path);
       unfinishedCid = undefined;
-      // Without inode numbers the path identifies a file, and the path has just changed.
       const now = identityAt(path);
       if (now !== undefined) claims.add(now);
       await Deno.remove(`${part}.cid`);
@@ -124,7 +124,7 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
     discard(): void {
       unfinishedCid = undefined;
       close();
-      claims.delete(identity); // the disk gives its number to another file
+      claims.delete(identity);
       removeFiles(part, `${part}.cid`);
     },
     /** Keeps an unfinished part for the next pull. */
@@ -136,7 +136,7 @@ function partFile({ path, part, file, identity, claims, length, hasNote }: Opene
 async function openLocked(
   part: string,
   { path, mode }: { readonly path: string; readonly mode: number },
-): Promise<{ readonly file: Deno.FsFile; readonly identity: string }> {
+): Promise<Deno.FsFile> {
   for (let opens = 0; opens < opensMax; opens++) {
     const file = await Deno.open(part, { read: true, write: true, create: true, mode });
     // Some network disks have no locks. Pulls work there without them.
@@ -144,8 +144,9 @@ async function openLocked(
       file.close();
       break;
     }
-    const identity = identityOf(await file.stat(), part);
-    if (identityAt(part) === identity) return { file, identity };
+    // Inode numbers may be rounded or missing, so the sizes must match too.
+    const [opened, named] = [await file.stat(), infoAt(part)];
+    if (named?.isFile && named.ino === opened.ino && named.size === opened.size) return file;
     file.close();
   }
   throw new CliFailure(
@@ -169,10 +170,9 @@ function refuseClaimed(
 /** The identity of the file at a path; undefined when there is none or only a link. */
 function identityAt(path: string): string | undefined {
   const info = infoAt(path);
-  return info === undefined || info.isSymlink ? undefined : identityOf(info, path);
-}
-
-/** Without inode numbers (Windows, some network disks), the real path identifies a file. */
-function identityOf({ dev, ino }: Deno.FileInfo, path: string): string {
-  return ino ? `${dev}:${ino}` : Deno.realPathSync(path);
+  if (info === undefined || info.isSymlink) return undefined;
+  // An exact inode number also reveals aliases that Linux's real paths do not, such as `A` for `a`
+  // on FAT. But empty files can share one, and a deleted file's number is reused.
+  const { inode, size, mtime } = stampOf(info);
+  return inode && size > 0 ? `${info.dev} ${inode} ${size} ${mtime}` : realPathOf(path);
 }

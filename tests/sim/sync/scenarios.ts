@@ -115,6 +115,18 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     await syncAndCheckStates(computer, () => office.colleague.contents());
     user.remove("b/trip/.skyring-sync");
   },
+  async "rounded-inodes"({ ledger, computer, user, colleague }) {
+    computer.machine.disk.roundsInodes = true;
+    await colleague(({ write }) => {
+      for (const name of ["c/f", "c/g", "c/h"]) write(name, ledger.newText("secret"));
+    });
+    for (const name of ["a/y/f", "b/y/f"]) {
+      user.write(name, ledger.newText(name < "b" ? "public" : "secret"));
+    }
+    const { code, text } = await computer.sync("--once");
+    if (code !== 0) ledger.violate(`error: ${text}`);
+    user.remove("b/y/");
+  },
 };
 
 export async function playScenario(office: Office, name: string): Promise<void> {

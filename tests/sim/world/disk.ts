@@ -35,6 +35,8 @@ export class Disk {
   isFull = false;
   /** False for a file system that reports no creation times, such as NFS. */
   hasBirthTimes = true;
+  /** True for 64-bit inode numbers, which Deno rounds so that neighbors share one. */
+  roundsInodes = false;
   /** Called before and after each write, commit and fsync. It may kill the process. */
   onWrite: ((point: WritePoint) => void) | undefined;
   /** Called before each read of the block store that may miss the page cache. */

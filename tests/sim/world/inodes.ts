@@ -46,7 +46,8 @@ export class Inodes {
     const birthtime = currentProcess()?.machine.disk.hasBirthTimes === false
       ? null
       : inode.birthtime;
-    return { ...info, ...inode, birthtime, ctime, atime: inode.mtime, dev: 1 };
+    const ino = inode.ino + (currentProcess()?.machine.disk.roundsInodes ? 2 ** 60 : 0);
+    return { ...info, ...inode, ino, birthtime, ctime, atime: inode.mtime, dev: 1 };
   }
 
   /**

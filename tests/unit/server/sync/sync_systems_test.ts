@@ -1,0 +1,36 @@
+// `sync` on imitations of the disks that laptops have.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { mock } from "node:test";
+import { withVerbs } from "../apps/cli/verb_bench.ts";
+import { change, textsOf, withDeno, withInfo } from "./synced_folders.ts";
+
+const sharedIds: Record<string, (info: Deno.FileInfo) => Partial<Deno.FileInfo>> = {
+  "rounded IDs": () => ({ ino: 2 ** 60, birthtime: new Date(7) }),
+  "one ID for all empty files": ({ isFile, size }) => isFile && size === 0 ? { ino: 9 } : {},
+};
+
+for (const [what, edit] of Object.entries(sharedIds)) {
+  Deno.test(`sync and download -r keep files and folders apart on a disk with ${what}`, () =>
+    withVerbs(async ({ folder, run, store }) => {
+      const files = { "a/1": "1", "b/2": "2", "c": "", "d": "", "e": "3" };
+      for (const [name, text] of Object.entries(files)) await store(`dir/${name}`, text);
+      const { stat } = Deno.FsFile.prototype;
+      const hook = mock.method(Deno.FsFile.prototype, "stat", async function (this: Deno.FsFile) {
+        const info = await stat.call(this);
+        return { ...info, ...edit(info) };
+      });
+      using _ = { [Symbol.dispose]: () => hook.mock.restore() };
+      await withDeno(withInfo((_, info) => edit(info)), async () => {
+        await run("sync", "--once", "dir");
+        for (const name of ["c", "d", "e"]) change(folder, `copy/${name}`, name === "e" ? "" : "x");
+        await run("download", "-r", "--force", "dir", "copy");
+        for (const side of ["dir", "copy"]) assert.deepEqual(textsOf(join(folder, side)), files);
+        change(folder, "dir/new", "unrelated");
+        Deno.removeSync(join(folder, "dir/a"), { recursive: true });
+        const { said } = await run("sync", "--once", "dir");
+        assert.equal(said, "moved a/1 to the pool's trash\nuploaded new");
+      });
+    }));
+}
