@@ -4,6 +4,7 @@
 import type { Command } from "../command/command.ts";
 import { reasonOf } from "../transfer/local/local_entry.ts";
 import { RemoteTree } from "./remote_tree.ts";
+import { detectRestore } from "./restored_folder.ts";
 import { StateFailure } from "./state_database.ts";
 import type { OpenState } from "./state_file.ts";
 import type { Pass, SyncSession } from "./sync_pass.ts";
@@ -158,6 +159,7 @@ async function bindState(
   const user = session.host.userId ? await session.host.userId() : state.user;
   const identity = identityOf(root);
   state.isCopy ||= session.restoresMissing || !isSameFolder(state.root ?? identity, identity);
+  detectRestore(root, state);
   state.isUnproven ||= opened.isUnproven === true;
   return Object.assign(state, binding, { root: identity, user });
 }

@@ -71,6 +71,8 @@ export const settingsShape = v.object({
   hidesNames: v.optional(v.boolean()),
   formerName: text,
   root: v.optional(v.object({ inode: v.number(), born: v.number() })),
+  /** The inode and creation time of the state file, which change if it is restored. */
+  stateFile: text,
   /** The folders at which a disk is expected, each with the ID of that disk. */
   mounts: list(v.tuple([v.string(), v.string()])),
   /**

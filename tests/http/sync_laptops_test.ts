@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";
-import { change, failureOf } from "../unit/server/sync/synced_folders.ts";
-import { computersOf, textOn, withComputer } from "./computer_bench.ts";
+import { change, failureOf, withDeno } from "../unit/server/sync/synced_folders.ts";
+import { computersOf, filesIn, textOn, withComputer } from "./computer_bench.ts";
 
 Deno.test("the terminal and the dashboard name a colleague's pattern that stops synced files", () =>
   withComputer(async ({ once, run, root, shared, browser, office }) => {
@@ -25,4 +25,27 @@ Deno.test("a copy of the folder of shares is reported as not synced", () =>
     cpSync(bench.shared, join(bench.root, "Copy"), { recursive: true });
     const told = await failureOf(bench, "sync", "--all", "--once", bench.root);
     assert.match(told, /dora\/Copy: .* not synced; .*delete its .skyring-sync-shares/);
+  }));
+
+Deno.test("a backup without hidden files uploads no share into the home folder", () =>
+  withComputer(async (bench) => {
+    await bench.once();
+    const restored = join(bench.folder, "restored");
+    for (const [name, text] of Object.entries(filesIn(bench.root))) change(restored, name, text);
+    const before = await bench.office.names();
+    const told = await failureOf(bench, "sync", "--all", "--once", restored);
+    assert.match(told, /offers \(team\) is not synced/);
+    assert.deepEqual(await bench.office.names(), before);
+  }));
+
+Deno.test("a cloned disk becomes a second computer, with its own selection", () =>
+  withComputer(async ({ once, choose, browser, warnings }) => {
+    const syncOn = (name: string) => withDeno({ hostname: () => name }, once);
+    for (const name of ["one.local", "One.lan"]) await syncOn(name);
+    assert.equal((await computersOf(browser)).length, 1);
+    await choose("team/offers/", false);
+    for (const name of ["two", "two"]) await syncOn(name);
+    assert.deepEqual([(await computersOf(browser)).length, warnings], [2, []]);
+    await syncOn("one");
+    assert.match(warnings.join(), /is deselected/);
   }));

@@ -10,6 +10,7 @@
 
 import { join } from "node:path";
 import * as v from "valibot";
+import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import {
   enclosingShare,
   localShareName,
@@ -22,6 +23,7 @@ import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
 import { parseJsonAs } from "../../platform/work/json.ts";
 import { infoAt, isAbsence } from "../../transfer/local/local_entry.ts";
 import { replaceText } from "../../transfer/local/local_files.ts";
+import { hasState } from "../state_file.ts";
 import { cannotSync } from "../sync_root.ts";
 import { containerMarker, identityOf, shareMarker, viewName } from "../sync_state.ts";
 import { randomBytes } from "../../platform/work/random.ts";
@@ -61,6 +63,8 @@ const stateShape = v.object({
   user: v.object({ id: v.string(), name: v.string() }),
   /** The inode and creation time of the local top folder, used to detect a copy of the folder. */
   root: v.tuple([v.number(), v.number()]),
+  /** Identifies the machine to which `id` belongs. 0.7.0 did not record it. */
+  machine: v.optional(v.string()),
   container: v.string(),
   selectionId: v.optional(v.string()),
   shares: v.array(shareShape),
@@ -101,9 +105,15 @@ export function openView(root: string, user: ViewState["user"]): ViewState {
       `(${old.user.name}); log in to that account, or choose another folder`;
     throw new CliFailure(exitCodes.failed, message);
   }
-  if (old?.root.some((part, index) => part === identity[index])) return old;
+  const machine = machineId();
+  if (old?.root.some((part, index) => part === identity[index])) {
+    if (old.machine === undefined) return saveView(root, { ...old, machine });
+    // A cloned disk keeps its inodes. The ID is derived instead of saved, so that a disk that moves
+    // between two machines does not become a new computer each time.
+    return old.machine === machine ? old : { ...old, id: shortHash(old.id + machine) };
+  }
   const state = { container: containerName, shares: [], ...old, id: newId(), user, root: identity };
-  return saveView(root, state);
+  return saveView(root, { ...state, machine });
 }
 
 /** Reads the state file of `sync --all` from disk. @throws {CliFailure} if missing or damaged */
@@ -141,7 +151,7 @@ export function editShare(
  */
 export function arrangeShares(root: string, offer: Offer): ViewState {
   const state = readView(root);
-  state.container = findContainer(root, state);
+  state.container = findContainer(root, state, offer);
   const container = join(root, state.container);
   const marked = Map.groupBy(
     namesIn(container) ?? [],
@@ -267,7 +277,7 @@ function removeIfUnused(path: string): boolean {
 }
 
 /** Finds the "Shared with me" folder, even if the user has renamed it, or else creates it. */
-function findContainer(root: string, { container, shares }: ViewState): string {
+function findContainer(root: string, { container, shares }: ViewState, offer: Offer): string {
   const isMarked = (name: string) => readIfThere(join(root, name, containerMarker)) !== undefined;
   if (isMarked(container)) return container;
   const renamed = namesIn(root)?.find(isMarked);
@@ -275,10 +285,24 @@ function findContainer(root: string, { container, shares }: ViewState): string {
   // No folder has the marker file that identifies "Shared with me", so create that file. If there
   // are known shares, put it in the folder used before, or the shared files would be uploaded to
   // the user's home folder. Otherwise pick an unused name, to leave the user's own folders alone.
-  const name = shares.length > 0 ? container : freeName(root, containerName);
+  const name = shares.length > 0
+    ? container
+    : findRestoredContainer(root, offer) ?? freeName(root, containerName);
   Deno.mkdirSync(join(root, name), { recursive: true });
   replaceText(join(root, name, containerMarker), "");
   return name;
+}
+
+/**
+ * Finds a "Shared with me" that was restored without hidden files. Its folders have lost their
+ * markers, so they are reported as strays instead of being merged into the shares.
+ */
+function findRestoredContainer(root: string, { shares }: Offer): string | undefined {
+  if (hasState(root)) return undefined;
+  const expected = new Set(shares.map((folder) => localShareName(folder)));
+  return namesIn(root)?.find((name) =>
+    name.startsWith(containerName) && namesIn(join(root, name))?.some((one) => expected.has(one))
+  );
 }
 
 function freeName(parent: string, wanted: string): string {
@@ -318,6 +342,16 @@ function unlessMissing<Result>(read: () => Result): Result | undefined {
     if (isUnreadable || isAbsence(error)) return undefined;
     throw error;
   }
+}
+
+/** The host name's domain is left out, because it changes with a laptop's network. */
+function machineId(): string {
+  const [name] = Deno.hostname().toLowerCase().split(".");
+  return shortHash(`${name} ${readIfThere("/etc/machine-id") ?? ""}`);
+}
+
+function shortHash(text: string): string {
+  return toHex(sha256Text(text)).slice(0, 16);
 }
 
 function newId(): string {

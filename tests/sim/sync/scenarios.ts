@@ -127,6 +127,13 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     if (code !== 0) ledger.violate(`error: ${text}`);
     user.remove("b/y/");
   },
+  async "incomplete-backup"({ ledger, computer: { place } }) {
+    await ledger.world.root.sleep(10_000);
+    // The user has not discarded this file, so it must survive.
+    place.remove("b/x/f");
+    const files = [...place.contents().keys(), ".skyring-sync"].filter((one) => !one.endsWith("/"));
+    place.recreate(...files.map((name) => [name, name] as const));
+  },
 };
 
 export async function playScenario(office: Office, name: string): Promise<void> {

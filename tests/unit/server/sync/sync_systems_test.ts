@@ -34,3 +34,13 @@ for (const [what, edit] of Object.entries(sharedIds)) {
       });
     }));
 }
+
+Deno.test("sync sends a deletion from a disk that has renumbered its files", () =>
+  withVerbs(async ({ folder, run }) => {
+    for (const name of ["a", "b"]) change(folder, `dir/${name}`, name);
+    await run("sync", "--once", "dir");
+    change(folder, "dir/a", undefined);
+    await withDeno(withInfo((_, { ino }) => ({ ino: (ino ?? 0) + 1 })), async () => {
+      assert.equal((await run("sync", "--once", "dir")).said, "moved a to the pool's trash");
+    });
+  }));
