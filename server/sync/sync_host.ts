@@ -4,6 +4,7 @@
 import { sha256Text, toHex } from "../../shared/base/hash.ts";
 import type { SyncDetails } from "../../shared/team/computers/sync_report.ts";
 import type { FailedFile } from "../command/command.ts";
+import type { SpaceBudget } from "../transfer/local/space_budget.ts";
 
 /** The error message for a local change in a folder that is read-only for the user. */
 export const readOnlyReason =
@@ -47,6 +48,8 @@ export interface SyncStatus {
 
 /** Optional services that the calling program provides to the engine. */
 export interface SyncHost {
+  /** The disk space that the engines of one process share. */
+  readonly space?: SpaceBudget;
   /** If true, nudged() also reports changes in the pool, so the engine does not poll for them. */
   readonly watchesPool?: boolean;
   /** Returns the user's answer to a question, or undefined, in which case the next pass re-asks. */

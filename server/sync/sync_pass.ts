@@ -2,6 +2,7 @@
 
 import type { Command } from "../command/command.ts";
 import type { LocalEntry } from "../transfer/local/local_entry.ts";
+import { SpaceBudget } from "../transfer/local/space_budget.ts";
 import { LocalScanner } from "./local_scanner.ts";
 import type { RemoteTree } from "./remote_tree.ts";
 import { StateStore } from "./state_file.ts";
@@ -36,6 +37,7 @@ export interface SyncSession extends SyncedFolder {
   readonly questions: Questions;
   readonly store: Pick<StateStore, "open" | "close">;
   readonly scanner: LocalScanner;
+  readonly space: SpaceBudget;
   /** The number of changed paths that sync processes in one batch. */
   readonly batchSize: number;
   /** Whether to postpone syncing a local file, because a program may still be writing to it. */
@@ -84,6 +86,7 @@ export function createSession(
     questions: new Questions(host),
     store: new StateStore(root),
     scanner: new LocalScanner(command, root),
+    space: host.space ?? new SpaceBudget(),
     batchSize: 1_500,
     isRestless: () => false,
     countRestless: () => 0,

@@ -282,6 +282,7 @@ async function fetchInto(
     progress,
     claims,
     root,
+    space: round.space,
     source: round.sources.pathFor(name),
     onAnswer: ({ cid }) => {
       if (cid !== file.cid) throw changedMeanwhile(file.name);

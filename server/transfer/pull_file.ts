@@ -8,7 +8,7 @@ import { formatSize } from "../../shared/base/units.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import type { Doubts, KnownFile } from "../../web/client/file_info.ts";
 import type { DecryptWith, FileContent } from "../../web/client/skyring_client.ts";
-import { freeBytes } from "../platform/disk/disk_space.ts";
+import { measureSpace, type SpaceBudget } from "./local/space_budget.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { Command } from "../command/command.ts";
 import { ChangedMeanwhile, infoAt, reasonOf } from "./local/local_entry.ts";
@@ -35,6 +35,8 @@ export interface Pulled {
 export interface PullOptions extends Target {
   readonly progress: Progress;
   readonly claims: Claims;
+  /** If given, the download must leave a reserve on the disk. */
+  readonly space?: SpaceBudget;
   /** A local file whose matching blocks need no download; by default, the file being replaced. */
   readonly source?: string | undefined;
   /** No link may lead out of it. */
@@ -115,7 +117,7 @@ async function pullLink(command: Command, options: PullOptions): Promise<void> {
 /** Gets the missing bytes of a part file and gives it its final name. */
 async function fillPart(
   command: Command,
-  { file, path, progress, part, mark, decrypt, source, onAnswer, onPlace }: PullOptions & {
+  { file, path, progress, part, mark, decrypt, source, space, onAnswer, onPlace }: PullOptions & {
     readonly part: PartFile;
     /** Follows the CID of a part, because encrypted and decrypted bytes differ. */
     readonly mark: string;
@@ -129,7 +131,8 @@ async function fillPart(
   if (mode !== undefined) setMode(part.path, mode | permissionsOfOwner);
   // The last byte is requested again, because a range must not be empty.
   const from = part.length <= file.size ? Math.max(0, part.length - 1) : 0;
-  requireRoom(part.path, file.size - from);
+  using claim = space?.claim(part.path, { bytes: file.size - from, isUpdate: old !== undefined });
+  if (claim === undefined) requireRoom(part.path, file.size - from);
   const isLarge = file.size > partBytesUsual && old?.isFile === true && old.size >= MiB;
   const similar = source === undefined ? undefined : infoAt(source);
   const copy = source && similar?.isFile
@@ -154,6 +157,7 @@ async function fillPart(
   progress.skip(content.start);
   for await (const chunk of bodyOf(content, file)) {
     await part.write(chunk);
+    if (claim !== undefined) claim.unwritten -= chunk.length;
     if (kept > counted) progress.keep(chunk.length);
     else progress.add(chunk.length);
     counted = kept;
@@ -170,14 +174,7 @@ async function fillPart(
 }
 
 function requireRoom(path: string, bytes: number): void {
-  if (bytes <= unmeasuredBytesMax) return;
-  let free = 0;
-  try {
-    free = freeBytes(path);
-  } catch {
-    // Some disks do not tell, or always say 0. Then the write tells.
-  }
-  if (free === 0 || bytes <= free) return;
+  if (bytes <= unmeasuredBytesMax || bytes <= measureSpace(path).free) return;
   throw new Error(`no space left on this disk; the file needs ${formatSize(bytes)}`);
 }
 

@@ -19,9 +19,15 @@ const btrfsType = 0x9123683e;
  * Needs `--allow-sys=statfs`. @throws when the path does not exist or the permission is missing
  */
 export function freeBytes(path: string): number {
+  return spaceOf(path).free;
+}
+
+/** The free and total bytes of the file system of `path`. @throws as freeBytes() */
+export function spaceOf(path: string): { readonly free: number; readonly total: number } {
   // `bsize` is the best size of a write: 1 MiB on shared folders of virtual machines.
-  const { bavail, bsize, frsize = 0 }: DiskFacts = fs.statfsSync(path);
-  return bavail * (frsize > 0 ? frsize : bsize);
+  const { bavail, blocks, bsize, frsize = 0 }: DiskFacts = fs.statfsSync(path);
+  const unit = frsize > 0 ? frsize : bsize;
+  return { free: bavail * unit, total: blocks * unit };
 }
 
 /** Whether a folder is on btrfs; false if that cannot be determined. */
@@ -35,6 +41,7 @@ export function isOnBtrfs(folder: string): boolean {
 
 interface DiskFacts {
   readonly bavail: number;
+  readonly blocks: number;
   readonly bsize: number;
   readonly frsize?: number;
 }

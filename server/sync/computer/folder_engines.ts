@@ -6,6 +6,7 @@ import { Semaphore } from "../../platform/work/semaphore.ts";
 import { failureOf } from "../../command/cli_failure.ts";
 import type { Command } from "../../command/command.ts";
 import { ReaderGone } from "../../command/terminal.ts";
+import { SpaceBudget } from "../../transfer/local/space_budget.ts";
 import type { SyncHost } from "../sync_host.ts";
 import { syncFolder } from "../sync_loop.ts";
 import type { CurrentLogin } from "./current_login.ts";
@@ -50,6 +51,7 @@ export class FolderEngines implements AsyncDisposable {
   readonly #ports: EnginePorts;
   readonly #engines = new Map<string, Engine>();
   readonly #turns: Semaphore;
+  readonly #shared = { space: new SpaceBudget() };
   #hasStarted = false;
 
   constructor(command: Command, ports: EnginePorts) {
@@ -121,7 +123,7 @@ export class FolderEngines implements AsyncDisposable {
       if (answer === "delete") plan.onDeletionConfirmed?.();
       return answer;
     };
-    const host = { ...linked.host, ...plan.host, onStatus, ask };
+    const host = { ...this.#shared, ...linked.host, ...plan.host, onStatus, ask };
     try {
       endTurn = await this.#turns.take();
       command.signal.throwIfAborted();

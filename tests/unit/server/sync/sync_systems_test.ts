@@ -1,10 +1,11 @@
 // `sync` on imitations of the disks that laptops have.
 
 import assert from "node:assert/strict";
+import fs from "node:fs";
 import { join } from "node:path";
 import { mock } from "node:test";
 import { withVerbs } from "../apps/cli/verb_bench.ts";
-import { change, textsOf, withDeno, withInfo } from "./synced_folders.ts";
+import { change, failureOf, textsOf, withDeno, withInfo } from "./synced_folders.ts";
 
 const sharedIds: Record<string, (info: Deno.FileInfo) => Partial<Deno.FileInfo>> = {
   "rounded IDs": () => ({ ino: 2 ** 60, birthtime: new Date(7) }),
@@ -43,4 +44,29 @@ Deno.test("sync sends a deletion from a disk that has renumbered its files", () 
     await withDeno(withInfo((_, { ino }) => ({ ino: (ino ?? 0) + 1 })), async () => {
       assert.equal((await run("sync", "--once", "dir")).said, "moved a to the pool's trash");
     });
+  }));
+
+Deno.test("concurrent downloads leave a reserve, while edits still sync in both directions", () =>
+  withVerbs(async (bench) => {
+    const { run, store, pool } = bench;
+    const root = join(bench.folder, "dir");
+    await store("dir/theirs", "old");
+    await run("sync", "--once", "dir");
+    for (let at = 0; at < 8; at++) await store(`dir/photo-${at}`, `${at}`.repeat(1_000));
+    const free = () => 8_900 - Object.values(textsOf(root)).join("").length;
+    const { statfsSync } = fs;
+    const hook = mock.method(
+      fs,
+      "statfsSync",
+      (path: string) =>
+        path.startsWith(root) ? { bsize: 1, blocks: 100_000, bavail: free() } : statfsSync(path),
+    );
+    using _ = { [Symbol.dispose]: () => hook.mock.restore() };
+    assert.match(await failureOf(bench, "sync", "--once", "dir"), /sync keeps 5.* kB free/);
+    assert.ok(free() >= 5_000 && free() < 8_000, `${free()} bytes are free`);
+    change(root, "mine", "x".repeat(free() - 4_000));
+    await store("dir/theirs", "new");
+    await failureOf(bench, "sync", "--once", "dir");
+    assert.deepEqual([textsOf(root)["theirs"], pool.files().has("dir/mine")], ["new", true]);
+    await run("download", "dir/photo-0", "dir/requested");
   }));
