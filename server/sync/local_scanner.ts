@@ -88,6 +88,8 @@ export class LocalScanner {
   unsent: UnsentList[] = [];
   /** The ignored files and folders that were once synced, each with the source of its pattern. */
   readonly stopped = new Map<string, string>();
+  /** The paths of the ignored folders that were found in or since the last full scan. */
+  readonly ignoredFolders = new Set<string>();
   /** When the last full scan ended, on the steady clock, and how long it took. */
   lastFullScan = { at: 0, ms: 0 };
   /** Increases whenever a scan finds a change. */
@@ -171,6 +173,7 @@ export class LocalScanner {
     this.rules = ignoreRulesOf(this.#command, { hasLitter: true, synced });
     this.unsent = [];
     this.stopped.clear();
+    this.ignoredFolders.clear();
     this.#controls.clear();
     this.#scan(state, undefined);
     // Queue previously ignored files for syncing, since the ignore patterns may no longer match
@@ -311,6 +314,7 @@ export class LocalScanner {
     if (kind === "own" && !place.inner.includes("/") && !isPartName(place.inner)) return undefined;
     if (place.isDirectory) scan.database.local.deleteWhere(...within(`${place.inner}/`));
     if (kind === "ignored") this.#noteIgnored(scan, place.inner + (place.isDirectory ? "/" : ""));
+    if (kind === "ignored" && place.isDirectory) this.ignoredFolders.add(place.path);
     const reason = kind === "unread" ? reasonOf(error) : undefined;
     return this.#store(scan, { ...place, ...noStamp, skipped: kind, error: reason });
   }

@@ -4,6 +4,7 @@
 import { sha256Text, toHex } from "../../shared/base/hash.ts";
 import type { SyncDetails } from "../../shared/team/computers/sync_report.ts";
 import type { FailedFile } from "../command/command.ts";
+import type { WatchThread } from "../platform/disk/watch_thread.ts";
 import type { SpaceBudget } from "../transfer/local/space_budget.ts";
 
 /** The error message for a local change in a folder that is read-only for the user. */
@@ -50,6 +51,8 @@ export interface SyncStatus {
 export interface SyncHost {
   /** The disk space that the engines of one process share. */
   readonly space?: SpaceBudget;
+  /** The thread in which the engines of one process watch their folders. */
+  readonly watchThread?: WatchThread;
   /** If true, nudged() also reports changes in the pool, so the engine does not poll for them. */
   readonly watchesPool?: boolean;
   /** Returns the user's answer to a question, or undefined, in which case the next pass re-asks. */

@@ -29,6 +29,8 @@ const restlessMsMax = 600_000;
 const retryMs = 5_000;
 /** The fraction of time spent on full scans, which find changes that the file watcher missed. */
 const scanShare = 1 / 1_000;
+/** The same after events that may have overflowed the watcher. */
+const overflowScanShare = 1 / 20;
 const [scanEveryMsMin, scanEveryMsMax] = [60_000, 3_600_000];
 /** The longest time between sync passes, so an idle folder's change feed cursor does not expire. */
 const passEveryMsMax = 6 * 3_600_000;
@@ -108,6 +110,7 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
     ...terminal.quiet ? [] : result?.remarks ?? [],
   ];
   try {
+    await watch.start();
     while (!signal.aborted) {
       let waitMsMax = retryMs;
       try {
@@ -153,12 +156,15 @@ async function awaitChange(
   const [{ now, signal }, { scanner }] = [command, session];
   const scanAt = () => {
     const { at, ms } = scanner.lastFullScan;
-    const everyMs = Math.min(scanEveryMsMax, Math.max(scanEveryMsMin, ms / scanShare));
+    const share = watch.mayHaveOverflowed ? overflowScanShare : scanShare;
+    const everyMs = Math.min(scanEveryMsMax, Math.max(scanEveryMsMin, ms / share));
     return at + (watch.isWatchingDisk ? everyMs : pollMs);
   };
   for (const end = now() + msMax; !signal.aborted;) {
     if (await watch.changed(Math.min(end - now(), Math.max(retryMs, scanAt() - now())))) break;
-    if (signal.aborted || now() + gatherMs >= end || await scanForChanges(command, session)) break;
+    if (signal.aborted || now() + gatherMs >= end) break;
+    watch.mayHaveOverflowed = false;
+    if (await scanForChanges(command, session)) break;
   }
   await waitFor(gatherMs, signal);
   if (watch.hasLostEvents || now() >= scanAt()) scanner.invalidate();

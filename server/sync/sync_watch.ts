@@ -1,16 +1,21 @@
 // Tells a running `sync` when to start a pass, and which local names have changed. Watching only
 // speeds up the detection of changes, so a watcher failure never ends the command.
 
-import { basename, relative, sep } from "node:path";
+import { existsSync } from "node:fs";
+import { basename, join, relative, sep } from "node:path";
 import { changeWaitSecondsMax } from "../../shared/api/change_answers.ts";
 import { waitFor, workIsOver } from "../../shared/peer/wait.ts";
 import { parentFolder } from "../../shared/sync/sides.ts";
 import type { Command } from "../command/command.ts";
-import type { IgnoreRules } from "../transfer/local/ignore_rules.ts";
+import { type WatchListener, WatchThread } from "../platform/disk/watch_thread.ts";
+import { untilAborted } from "../platform/work/until_aborted.ts";
+import { type IgnoreRules, ignoreRulesOf } from "../transfer/local/ignore_rules.ts";
 import { realPathOf, reasonOf } from "../transfer/local/local_entry.ts";
 import { isOwnName } from "../transfer/local/local_name.ts";
+import { findIgnoredFolders } from "../transfer/local/local_tree.ts";
 import { unsentListName } from "../transfer/local/unsent_list.ts";
 import type { SyncedFolder, SyncSession } from "./sync_pass.ts";
+import { containerMarker } from "./sync_state.ts";
 
 /** The polling interval for a local folder that cannot be watched. */
 export const pollMs = 10_000;
@@ -29,16 +34,22 @@ const shareRemovalsMsMax = 30 * 60_000;
 type Watched = SyncedFolder & Partial<Pick<SyncSession, "host" | "scanner">>;
 
 /** Watches the local folder and the pool for changes until stop() is called. */
-export class SyncWatch {
+export class SyncWatch implements WatchListener {
   /** Whether the system has dropped events, so that only a full scan finds all changes. */
   hasLostEvents = false;
+  /** Whether events may have been dropped without notice since the last full scan. */
+  mayHaveOverflowed = false;
+  isWatchingDisk = true;
   readonly #command: Command;
   readonly #synced: Watched;
   readonly #stopping = new AbortController();
   readonly #signal: AbortSignal;
-  readonly #tasks: Promise<void>[] = [];
+  readonly #watchingHost: Promise<void>;
+  readonly #thread: WatchThread;
+  readonly #started = Promise.withResolvers<void>();
   #change = new AbortController();
-  #watcher: Deno.FsWatcher | undefined;
+  #ignored: ReadonlySet<string> | undefined;
+  #roots: readonly string[] = [];
   #last: Parameters<SyncWatch["follow"]>[0] | undefined;
   #cursor: string | undefined;
   #removals = { firstAt: -Infinity, lastAt: -Infinity };
@@ -47,11 +58,37 @@ export class SyncWatch {
     this.#command = command;
     this.#synced = synced;
     this.#signal = AbortSignal.any([command.signal, this.#stopping.signal]);
-    this.#tasks.push(this.#watchDisk(), this.#watchHost());
+    this.#thread = synced.host?.watchThread ?? new WatchThread();
+    this.#watchingHost = this.#watchHost();
   }
 
-  get isWatchingDisk(): boolean {
-    return this.#watcher !== undefined;
+  /** Waits until the disk is watched or polled. The caller must then run a full pass. */
+  async start(): Promise<void> {
+    const rules = ignoreRulesOf(this.#command, { hasLitter: true });
+    this.#watchDisk(() => findIgnoredFolders(this.#synced.root, rules));
+    await untilAborted(this.#started.promise, this.#signal);
+    [this.hasLostEvents, this.#change] = [false, new AbortController()];
+  }
+
+  onEvents(events: readonly Deno.FsEvent[]): void {
+    this.isWatchingDisk = true;
+    this.#started.resolve();
+    for (const { kind, paths, flag } of events) {
+      if (flag === "rescan" || paths.length === 0) this.#noteLostEvents();
+      else for (const path of paths) this.#notePath(path, kind);
+    }
+  }
+
+  /** Falls back to polling. New folders can exceed the system's limit on watches at any time. */
+  onFailure(reason: string): void {
+    if (!this.isWatchingDisk) return;
+    this.isWatchingDisk = false;
+    this.#started.resolve();
+    this.#command.terminal.warn(
+      `checking ${this.#synced.root} for changes every ${pollMs / 1000} seconds, because it ` +
+        `cannot be watched: ${reasonOf(reason)}`,
+    );
+    this.#noteLostEvents();
   }
 
   /** Waits up to `msMax`. @returns whether something has changed since the previous call */
@@ -73,9 +110,10 @@ export class SyncWatch {
    */
   follow(pass: { disks: string; rules: IgnoreRules; cursor?: string | undefined }): void {
     if (this.#last !== undefined && this.#last.disks !== pass.disks) {
-      this.#tasks.push(this.#watchDisk());
-      this.#noteLostEvents();
+      this.#thread.unwatch(this);
+      this.#ignored = undefined;
     }
+    this.#watchDisk(() => this.#synced.scanner?.ignoredFolders ?? []);
     this.#last = pass;
     if (!this.#synced.host?.watchesPool) this.#cursor = pass.cursor;
   }
@@ -93,8 +131,8 @@ export class SyncWatch {
 
   async stop(): Promise<void> {
     this.#stopping.abort(workIsOver);
-    this.#closeWatcher();
-    await Promise.all(this.#tasks);
+    this.#thread.unwatch(this);
+    await this.#watchingHost;
   }
 
   #note(): void {
@@ -106,45 +144,31 @@ export class SyncWatch {
     this.#note();
   }
 
-  #closeWatcher(): void {
-    try {
-      this.#watcher?.close();
-    } catch {
-      // It has closed itself after its error.
-    }
-    this.#watcher = undefined;
-  }
-
-  async #watchDisk(): Promise<void> {
+  /** Starts watching the disk, or updates the ignored folders. A change also retries a failure. */
+  #watchDisk(findIgnored: () => Iterable<string>): void {
+    // Other systems watch a whole tree with one handle.
+    const ignored = new Set(Deno.build.os === "linux" ? findIgnored() : []);
+    if (this.#ignored?.symmetricDifference(ignored).size === 0) return;
     const { root } = this.#synced;
-    this.#closeWatcher();
-    try {
-      // Match events against the real path too, since some systems resolve symbolic links.
-      const roots = [root, realPathOf(root)];
-      this.#watcher = Deno.watchFs(root, { recursive: true });
-      for await (const { kind, paths, flag } of this.#watcher) {
-        if (flag === "rescan" || paths.length === 0) this.#noteLostEvents();
-        // Ignore read events, or the reads of each pass would trigger another pass.
-        else if (kind !== "access") {
-          for (const path of paths) this.#notePath(path, { kind, roots });
-        }
-      }
-    } catch (error) {
-      // Fall back to polling. New folders can exceed the system's limit on watches at any time.
-      this.#closeWatcher();
-      this.#command.terminal.warn(
-        `checking ${root} for changes every ${pollMs / 1000} seconds, because it cannot ` +
-          `be watched: ${reasonOf(error)}`,
-      );
-      this.#noteLostEvents();
-    }
+    // Match events against the real path too, since some systems resolve symbolic links.
+    [this.#ignored, this.#roots] = [ignored, [root, realPathOf(root)]];
+    // The shares' own engines watch "Shared with me", so skipping it would save nothing.
+    const skipped = [...ignored].filter((path) => !existsSync(join(path, containerMarker)));
+    this.#thread.watch(this, { root, skipped });
   }
 
-  #notePath(path: string, { kind, roots }: { kind: string; roots: readonly string[] }): void {
-    const name = roots.map((root) => relative(root, path).split(sep).join("/").normalize("NFC"))
+  #notePath(path: string, kind: string): void {
+    const name = this.#roots.map((root) =>
+      relative(root, path).split(sep).join("/").normalize("NFC")
+    )
       .find((inner) => !`${inner}/`.startsWith("../"));
     if (name === undefined) return this.#noteLostEvents();
     if (name.split("/").some(isOwnName) && basename(path) !== unsentListName) return;
+    // On Windows, a burst overflows the watcher's buffer silently, after its first event arrives.
+    if (Deno.build.os === "windows" && !this.mayHaveOverflowed) {
+      this.mayHaveOverflowed = true;
+      this.#note();
+    }
     const isIgnored = (one: string) => one !== "" && this.#last?.rules.ignores(one);
     if (isIgnored(parentFolder(name))) return;
     if (kind === "modify") this.#synced.scanner?.report([name]);

@@ -64,8 +64,11 @@ async function syncThrough(url: string, check: () => Promise<unknown>): Promise<
     await until("the upload with the new key", isStored, { detail });
     await receive("c");
     await check();
+    // A FIFO blocks the file watcher, which must not keep the process from exiting.
+    await new Deno.Command("mkfifo", { args: [local("pipe")] }).output();
+    await receive("d");
   } finally {
-    child.kill("SIGINT");
+    child.kill("SIGTERM");
     await Promise.all([child.status, logged]);
   }
 }

@@ -15,6 +15,7 @@ const workers = [
   "server/platform/disk/check_worker.ts",
   "server/platform/disk/reader_worker.ts",
   "server/platform/disk/direct_worker.ts",
+  "server/platform/disk/watch_worker.ts",
   "server/engine/files/thumbnails/thumbnail_worker.ts",
   "server/engine/names/index/index_worker.ts",
   "server/engine/access/https/issuer_worker.ts",

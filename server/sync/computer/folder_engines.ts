@@ -2,6 +2,7 @@
 // folders changes. A failure in one folder never stops the others.
 
 import { workIsOver } from "../../../shared/peer/wait.ts";
+import { WatchThread } from "../../platform/disk/watch_thread.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { failureOf } from "../../command/cli_failure.ts";
 import type { Command } from "../../command/command.ts";
@@ -51,7 +52,7 @@ export class FolderEngines implements AsyncDisposable {
   readonly #ports: EnginePorts;
   readonly #engines = new Map<string, Engine>();
   readonly #turns: Semaphore;
-  readonly #shared = { space: new SpaceBudget() };
+  readonly #shared = { space: new SpaceBudget(), watchThread: new WatchThread() };
   #hasStarted = false;
 
   constructor(command: Command, ports: EnginePorts) {

@@ -115,6 +115,22 @@ export function readChildren(
   });
 }
 
+/** Lists the paths of ignored folders. It reads only listings and ignore files. @throws never */
+export function findIgnoredFolders(folder: string, rules: IgnoreRules, above = ""): string[] {
+  try {
+    const found = [...Deno.readDirSync(folder)];
+    if (found.some(({ name }) => name === ignoreFileName)) addIgnoreFile(rules, { folder, above });
+    return found.filter(({ name, isDirectory }) => isDirectory && !isOwnName(name)).flatMap(
+      ({ name }) => {
+        const [path, inner] = [join(folder, name), `${above}${name.normalize("NFC")}/`];
+        return rules.ignores(inner) ? [path] : findIgnoredFolders(path, rules, inner);
+      },
+    );
+  } catch {
+    return []; // A scan reports why the folder is unreadable.
+  }
+}
+
 /** Adds the ignore file of a local folder. @returns whether it has one @throws {CliFailure} */
 export function addIgnoreFile(
   rules: IgnoreRules,

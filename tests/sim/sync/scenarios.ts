@@ -109,6 +109,18 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     await colleague(({ write }) => write(ignoreFile, "*.env"));
     user.write("b/1.env", ledger.newText("ignored"));
   },
+  async "watch-beside-ignored-folder"({ ledger, ledger: { world }, computer, user }) {
+    user.write("b/x/cache.env/", "");
+    void computer.sync();
+    await world.root.sleep(5_000);
+    user.rename(["b/x/y/", "b/z/"]);
+    await world.root.sleep(5_000);
+    const text = ledger.newText("secret");
+    user.write("b/z/g", text);
+    // This is well before the first periodic scan.
+    await world.root.sleep(20_000);
+    if (!ledger.stored.has(text)) ledger.violate("convergence: the watcher has missed a save");
+  },
   async "share-dragged-in"({ office, ledger, computer, user }) {
     for (const name of [".skyring-share", ".skyring-sync"]) user.write(`b/trip/${name}`, "state");
     user.write("b/trip/f", ledger.newText("secret"));

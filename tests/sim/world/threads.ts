@@ -9,6 +9,7 @@ import { serve as index } from "../../../server/engine/names/index/index_worker.
 import { serve as check } from "../../../server/platform/disk/check_worker.ts";
 import { serve as database } from "../../../server/platform/disk/database_worker.ts";
 import { serve as reader } from "../../../server/platform/disk/reader_worker.ts";
+import { serve as watch } from "../../../server/platform/disk/watch_worker.ts";
 import type { ThreadScope } from "../../../server/platform/work/thread.ts";
 import { serve as leaves } from "../../../server/transfer/local/leaf_worker.ts";
 import type { Overrides } from "./overrides.ts";
@@ -23,6 +24,7 @@ const workers: Record<string, (scope: ThreadScope) => void> = {
   "leaf_worker.ts": leaves,
   "reader_worker.ts": reader,
   "sum_worker.ts": sums,
+  "watch_worker.ts": watch,
 };
 
 export function simulateThreads(overrides: Overrides): void {

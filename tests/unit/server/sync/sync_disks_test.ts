@@ -3,12 +3,8 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { parseCliArguments } from "../../../../server/command/cli_arguments.ts";
-import type { Command } from "../../../../server/command/command.ts";
-import { ignoreRulesOf } from "../../../../server/transfer/local/ignore_rules.ts";
-import { SyncWatch } from "../../../../server/sync/sync_watch.ts";
-import { verbs } from "../../../../server/apps/cli/verb_table.ts";
-import { waitFor } from "../../../../shared/peer/wait.ts";
+import { mock } from "node:test";
+import { type WatchListener, WatchThread } from "../../../../server/platform/disk/watch_thread.ts";
 import { entryOf } from "../../../../server/transfer/local/local_entry.ts";
 import { until } from "../../../e2e/until.ts";
 import {
@@ -221,19 +217,20 @@ Deno.test("sync --once ends although a file changes after each upload", async ()
 Deno.test("sync goes on when its watch fails, tells a fault once, and lists it at the end", async () => {
   await withVerbs(async ({ folder, pool, run, warnings, interrupt }) => {
     change(folder, "dir/bad\n", "1");
-    const limit = Promise.withResolvers<never>();
-    const events = { next: () => limit.promise };
-    const watchFs = () => ({ close: () => {}, [Symbol.asyncIterator]: () => events });
-    await withDeno({ watchFs: watchFs as unknown as typeof Deno.watchFs }, async () => {
-      const ended = run("sync", "dir");
-      await until("the first run", () => warnings.length > 0);
-      change(folder, "dir/new", "2");
-      Deno.utimeSync(join(folder, "dir/new"), 1, 1);
-      limit.reject(new Error("OS file watch limit reached."));
-      await until("the new file", () => pool.files().has("dir/new"));
-      interrupt();
-      await ended;
-    });
+    const hook = mock.method(
+      WatchThread.prototype,
+      "watch",
+      (one: WatchListener) => one.onEvents([]),
+    );
+    using _ = { [Symbol.dispose]: () => hook.mock.restore() };
+    const ended = run("sync", "dir");
+    await until("the first run", () => warnings.length > 0);
+    change(folder, "dir/new", "2");
+    Deno.utimeSync(join(folder, "dir/new"), 1, 1);
+    hook.mock.calls[0].arguments[0].onFailure("OS file watch limit reached.");
+    await until("the new file", () => pool.files().has("dir/new"));
+    interrupt();
+    await ended;
     assert.equal(warnings.length, 3, warnings.join("\n"));
     assert.match(
       warnings.join("|"),
@@ -297,29 +294,4 @@ Deno.test("sync deletes nothing when its folder is replaced during a run", async
     });
     assert.deepEqual(textsOf(root), { a: "1" });
   }, ({ method }) => void (method === "PUT" && onUpload()));
-});
-
-Deno.test("sync is not woken by changes of what it ignores", async () => {
-  const events = new TransformStream<Deno.FsEvent>();
-  const watchFs = () => Object.assign(events.readable, { close: () => void writer.close() });
-  const writer = events.writable.getWriter();
-  const rules = ignoreRulesOf({ args: parseCliArguments(["sync", "dir"], verbs) }, {
-    hasLitter: true,
-  });
-  rules.add("", new TextEncoder().encode("build/\n"));
-  const command = { client: { events: () => [] }, signal: new AbortController().signal };
-  await withDeno({ watchFs: watchFs as unknown as typeof Deno.watchFs }, async () => {
-    const watch = new SyncWatch(command as unknown as Command, { root: "/dir", folder: "dir" });
-    watch.follow({ disks: "", rules });
-    let isWoken = false;
-    const changed = watch.changed().then(() => isWoken = true);
-    for (const path of ["/dir/build/out", "/dir/.a.swp", "/dir/.skyring-sync"]) {
-      await writer.write({ kind: "modify", paths: [path] });
-    }
-    await waitFor(0);
-    assert.equal(isWoken, false);
-    await writer.write({ kind: "modify", paths: ["/dir/source"] });
-    await until("the change", () => isWoken);
-    await Promise.all([changed, watch.stop()]);
-  });
 });

@@ -1,0 +1,101 @@
+// Which changes wake a running `sync`, and what its watchers cost on a real Linux disk.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { mock } from "node:test";
+import type { Command } from "../../../../server/command/command.ts";
+import { SyncWatch } from "../../../../server/sync/sync_watch.ts";
+import { ignoreRulesOf } from "../../../../server/transfer/local/ignore_rules.ts";
+import { until } from "../../../e2e/until.ts";
+import { tempFolder } from "../../../temp_folder.ts";
+import { change, withDeno } from "./synced_folders.ts";
+
+/** Watches a new folder that ignores `build/`. */
+async function startWatch() {
+  const temp = await tempFolder();
+  const [root, reported] = [temp.path, new Set<string>()];
+  for (const name of [".skyringignore", "app/build/x/f", "app/src/x/f"]) {
+    change(root, name, "build/");
+  }
+  const command = {
+    args: { flags: new Map() },
+    signal: new AbortController().signal,
+    terminal: { warn: () => {} },
+  } as unknown as Command;
+  const scanner = {
+    ignoredFolders: new Set([join(root, "app/build")]),
+    report: ([name]: string[]) => reported.add(name),
+    reportMoved: (name: string) => reported.add(name),
+  };
+  const watch = new SyncWatch(command, { root, folder: "dir", scanner: scanner as never });
+  const rules = ignoreRulesOf(command, { hasLitter: true });
+  rules.add("", new TextEncoder().encode("build/"));
+  const follow = () => watch.follow({ disks: "", rules });
+  await watch.start();
+  follow();
+  const notices = (name: string) =>
+    until(`an event for ${name}`, () => reported.has(name) || void change(root, name, "new"));
+  const stop = () => watch.stop().then(() => temp[Symbol.asyncDispose]());
+  return { root, watch, scanner, follow, notices, [Symbol.asyncDispose]: stop };
+}
+
+function hasWatch(path: string): boolean {
+  const field = ` ino:${Deno.statSync(path).ino?.toString(16)} `;
+  return [...Deno.readDirSync("/proc/self/fdinfo")].some(({ name }) => {
+    try {
+      return Deno.readTextFileSync(`/proc/self/fdinfo/${name}`).includes(field);
+    } catch {
+      return false; // The descriptor was closed meanwhile.
+    }
+  });
+}
+
+Deno.test("sync is not woken by changes of what it ignores, unless they may overflow", async () => {
+  await using bench = await startWatch();
+  const { root, watch } = bench;
+  const wakes = (...names: string[]) => {
+    watch.onEvents([{ kind: "modify", paths: names.map((name) => join(root, name)) }]);
+    return watch.changed(0);
+  };
+  assert.equal(await wakes("build/out", ".a.swp", ".skyring-sync"), false);
+  assert.deepEqual([await wakes("source"), watch.mayHaveOverflowed], [true, false]);
+  await withDeno({ build: { ...Deno.build, os: "windows" } }, async () => {
+    assert.deepEqual([await wakes("build/1"), await wakes("build/2")], [true, false]);
+  });
+  assert.ok(watch.mayHaveOverflowed);
+});
+
+Deno.test("ignored folders take no watches, while new and renamed folders get them", async () => {
+  await using bench = await startWatch();
+  const { root, watch, scanner, follow, notices } = bench;
+  const isWatched = (name: string) => hasWatch(join(root, name));
+  assert.deepEqual(["app/build", "app/build/x"].filter(isWatched), []);
+  await notices("app/src/x/1");
+  Deno.renameSync(join(root, "app/src"), join(root, "lib"));
+  for (const name of ["lib/x/2", "app/src/y/3"]) await notices(name);
+  Deno.mkdirSync(join(root, "lib/build"));
+  await notices("lib/4");
+  scanner.ignoredFolders.add(join(root, "lib/build"));
+  follow();
+  await until("the release of a watch", () => !isWatched("lib/build"));
+  for (const name of ["lib/5", "lib/x/6"]) await notices(name);
+  await watch.stop();
+  await until("the release of all watches", () => !isWatched("lib"));
+});
+
+Deno.test("a watcher that a FIFO has blocked is noticed and replaced", async () => {
+  // The test runs the periodic probe itself, instead of waiting for it.
+  const [real, timers] = [setInterval, mock.fn(setInterval)];
+  globalThis.setInterval = timers;
+  using _ = { [Symbol.dispose]: () => void (globalThis.setInterval = real) };
+  await using bench = await startWatch();
+  const { root, watch, notices } = bench;
+  const [probe, pipe] = [timers.mock.calls.at(-1)?.arguments[0], join(root, "pipe")];
+  await new Deno.Command("mkfifo", { args: [pipe] }).output();
+  await until("polling", () => !watch.isWatchingDisk || void probe());
+  await until("a new watcher", () => watch.isWatchingDisk || void probe());
+  await notices("after");
+  await watch.stop();
+  // Let the blocked thread end.
+  Deno.openSync(pipe, { read: true, write: true }).close();
+});
