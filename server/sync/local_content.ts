@@ -5,6 +5,7 @@ import { kindOf } from "../../shared/files/file_attributes.ts";
 import type { Step } from "../../shared/sync/sides.ts";
 import { infoAt, type LocalEntry } from "../transfer/local/local_entry.ts";
 import { type Hashes, hashOf } from "../transfer/same_content.ts";
+import { isEvicted } from "./evicted_files.ts";
 import { pathOfRow } from "./local_scanner.ts";
 import type { StateDatabase } from "./state_database.ts";
 import type { Survey } from "./sync_survey.ts";
@@ -36,6 +37,7 @@ export class DownloadSources implements Disposable {
       const row = source === undefined ? undefined : database.local.get(source);
       if (source === undefined || row === undefined) continue;
       const path = pathOfRow(root, [source, row]);
+      if (isEvicted(path)) continue;
       this.#paths.set(name, changed.has(source) ? this.#preserve(path) : path);
     }
   }

@@ -15,6 +15,7 @@ import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
 import { infoAt } from "../transfer/local/local_entry.ts";
 import { OutwardLink } from "../transfer/local/local_files.ts";
 import { isPartName } from "../transfer/local/local_name.ts";
+import { evictionError, holdEvicted } from "./evicted_files.ts";
 import { reportedMax } from "./local_scanner.ts";
 import { followPoolRenames } from "./pool_renames.ts";
 import { remarksOnPatterns } from "./skipped_files.ts";
@@ -75,6 +76,8 @@ interface Rounds extends Pass {
   readonly attempts: Map<string, number>;
   /** The error of each file that has failed to sync so far, keyed by its full path in the pool. */
   readonly failed: Map<string, unknown>;
+  /** The files that cannot be synced because another service has evicted their content. */
+  readonly evicted: Set<string>;
   flushError?: unknown;
   refusal?: CliFailure | undefined;
   /** How many plan-and-run rounds of this sync pass have changed a file or folder. */
@@ -111,6 +114,7 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
     restores,
     attempts: new Map(),
     failed: new Map(),
+    evicted: new Set(),
     busyRounds: 0,
   };
   // Recheck files that were synced right after being modified. They may have been modified again
@@ -134,6 +138,7 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
     const isDue = (pass.failures.get(name)?.retryAt ?? 0) < pass.startedAt;
     if (!isDirty || isDue) pass.failures.delete(name);
   }
+  if (rounds.evicted.size > 0) rounds.failed.set(`${pass.folder}/`, evictionError(rounds.evicted));
   if (!isFinished) rounds.failed.set(`${pass.folder}/`, new Error("it kept changing"));
   return resultOf(rounds);
 }
@@ -198,6 +203,7 @@ async function runRound(
 ): Promise<boolean> {
   const { command, state } = rounds;
   const sides = loadSides(rounds, names);
+  for (const name of holdEvicted(rounds, sides)) rounds.evicted.add(name);
   const stored = new Map(sides.common);
   state.common = sides.common;
   state.mounts = [...sides.expectedMounts];

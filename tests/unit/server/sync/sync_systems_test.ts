@@ -5,7 +5,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { mock } from "node:test";
 import { withVerbs } from "../apps/cli/verb_bench.ts";
-import { change, failureOf, textsOf, withDeno, withInfo } from "./synced_folders.ts";
+import { change, failureOf, storedNames, textsOf, withDeno, withInfo } from "./synced_folders.ts";
 
 const sharedIds: Record<string, (info: Deno.FileInfo) => Partial<Deno.FileInfo>> = {
   "rounded IDs": () => ({ ino: 2 ** 60, birthtime: new Date(7) }),
@@ -69,4 +69,36 @@ Deno.test("concurrent downloads leave a reserve, while edits still sync in both 
     await failureOf(bench, "sync", "--once", "dir");
     assert.deepEqual([textsOf(root)["theirs"], pool.files().has("dir/mine")], ["new", true]);
     await run("download", "dir/photo-0", "dir/requested");
+  }));
+
+Deno.test("sync never reads evicted files, and takes none for an edit or a deletion", () =>
+  withVerbs(async (bench) => {
+    const root = join(bench.folder, "OneDrive/dir");
+    const write = (name: string) => change(root, name, name.repeat(1_000));
+    const words = ["sync", "--once", root];
+    ["kept.doc", "old.doc", "stub.doc", "theirs.doc"].forEach(write);
+    await bench.run(...words);
+    const [names, { open, openSync }, opened] = [storedNames(bench), Deno, new Set<string>()];
+    const evicting: Partial<typeof Deno> = {
+      ...withInfo((path) => path.endsWith(".doc") ? { blocks: 0, ctime: new Date(7) } : {}),
+      open: (path, options) => (opened.add(String(path)), open(path, options)),
+      openSync: (path, options) => (opened.add(String(path)), openSync(path, options)),
+    };
+    Deno.renameSync(join(root, "stub.doc"), join(root, ".stub.doc.icloud"));
+    await withDeno(evicting, async () => {
+      assert.deepEqual(await bench.run(...words), { said: "", complaints: "" });
+      write("new.doc");
+      Deno.renameSync(join(root, "old.doc"), join(root, "moved.doc"));
+      await bench.store("dir/theirs.doc", "edited");
+      assert.match(await failureOf(bench, ...words), /skipped moved.doc, new.doc, theirs.doc, wh/);
+      assert.deepEqual([...opened].filter((path) => path.includes(".doc")), []);
+      assert.deepEqual(storedNames(bench), names);
+      change(bench.folder, "plain/sparse.doc", "\0".repeat(2_000));
+      assert.equal((await bench.run("sync", "--once", "plain")).said, "uploaded sparse.doc");
+    });
+    assert.deepEqual((await bench.run(...words)).said.split("\n").sort(), [
+      "downloaded theirs.doc",
+      "renamed old.doc to moved.doc in the pool",
+      "uploaded new.doc",
+    ]);
   }));
