@@ -15,21 +15,25 @@ export interface Addition {
 
 /** A change that was examined for encryption, with the encrypted copy that replaced its file. */
 interface Examined {
-  readonly change: Pick<Overwrite, "name" | "at" | "renamedTo">;
+  readonly change: Pick<Overwrite, "name" | "at" | "renamedTo" | "before">;
   readonly evidence: Evidence | "deleted" | "unread";
   readonly copy?: { readonly name: string };
+  readonly hasSameContent?: boolean;
 }
 
 /** Deletions and renames that are at most this far apart may come from one program. */
 const burstMs = 30_000;
+/** More deletions than this just before an attack count as part of it. */
+const ordinaryDeletionsMax = 10;
 const noteName = /read.?me|decrypt|recover|restore|how.?to|instruction|ransom|unlock/i;
 /** The minimum number of new files with the same new extension that counts as suspicious. */
 const newExtensionFilesMin = 10;
 
-/** Whether a change is a readable edit, a deletion, or a rename that keeps the extension. */
-export function looksOrdinary({ change: { name, renamedTo }, evidence }: Examined): boolean {
+/** Whether a change is a readable edit, a deletion, or a rename that keeps type and content. */
+export function looksOrdinary({ change, evidence, hasSameContent = false }: Examined): boolean {
+  const { name, renamedTo, before } = change;
   return evidence === "intact" || evidence === "deleted" ||
-    evidence === "opaque" && renamedTo !== undefined &&
+    (hasSameContent || before === undefined) && renamedTo !== undefined &&
       extensionOf(renamedTo) === extensionOf(name);
 }
 
@@ -54,12 +58,15 @@ export function startAfterOrdinaryWork(
   const count = findings.findIndex((one) => !looksOrdinary(one));
   if (damage === undefined || count === 0) return start;
   let first = findings[count]?.change.at ?? start;
+  const skipped = findings.slice(0, count);
+  const deletions = skipped.filter(({ evidence }) => evidence === "deleted");
+  if (deletions.length > ordinaryDeletionsMax) first = deletions[0]?.change.at ?? first;
+  // Ransomware may delete backups first, or delete a file before its encrypted copy arrives.
+  for (const { change: { at }, evidence } of skipped.reverse()) {
+    if (evidence !== "intact" && first - at <= burstMs) first = Math.min(first, at);
+  }
   const newName = damage.copy?.name ?? damage.change.renamedTo;
   if (newName !== undefined) {
-    // This attack replaces names, and a deletion may arrive before or after its encrypted copy.
-    for (const { change: { at }, evidence } of findings.slice(0, count).reverse()) {
-      if (evidence !== "intact" && first - at <= burstMs) first = at;
-    }
     for (const { name, at } of additions) {
       if (at > start && extensionOf(name) === extensionOf(newName)) first = Math.min(first, at);
     }

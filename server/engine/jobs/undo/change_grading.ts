@@ -54,6 +54,8 @@ export interface Finding {
   readonly evidence: Evidence | "deleted" | "unread";
   /** The encrypted file that was stored in the place of a deleted one. */
   readonly copy?: Successor;
+  /** True if the content is unchanged, as after a plain rename. */
+  readonly hasSameContent?: boolean;
 }
 
 type NamedFile = StoredFile & { readonly name: string };
@@ -196,7 +198,7 @@ export class Grader {
         const moved = renamedTo && this.#ports.catalog.get(fileKey(renamedTo));
         const after = moved ? decodeCurrent(moved.value.body) : change.after;
         const isChanged = after !== undefined && after.cid !== before.cid;
-        if (!isChanged) return { change, evidence: "opaque" };
+        if (!isChanged) return { change, evidence: "opaque", hasSameContent: after !== undefined };
         return {
           change,
           evidence: await this.#compare(before, { ...after, name: renamedTo ?? name }),

@@ -210,7 +210,9 @@ async function readActivity(
     const isSuperseded = !isMadeBy(timeline[0] ?? {}, author);
     for (const loss of readLosses(ports, { name, entry }, counted)) {
       if (isMadeBy(loss, author)) {
-        found.losses.push({ ...loss, current: entry.current, isSuperseded });
+        // Some WebDAV clients empty a file before they write its new content.
+        const after = loss.after?.size === 0 ? entry.current : loss.after;
+        found.losses.push({ ...loss, after, current: entry.current, isSuperseded });
       }
     }
   };
