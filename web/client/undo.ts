@@ -71,6 +71,8 @@ export interface PlanAuthor {
   readonly keyIds: readonly string[];
   readonly undone: PlannedFiles;
   readonly kept: PlannedFiles;
+  /** The files in `kept` that the restore does not change. Older nodes omit it. */
+  readonly untouched?: PlannedFiles | undefined;
 }
 
 /** What a restore would do. Replaced, deleted and renamed files come back. */
