@@ -88,6 +88,14 @@ Deno.test("headlineOf() calls files available only after a recount without the f
   assert.match(says({ count: { blocks: [1, 0, 8, 0], short: 9 } }), /^Some files are unreadable/);
 });
 
+Deno.test("headlineOf() does not describe availability during a ransomware alarm", () => {
+  const processes = [{ name: "c", state: "paused" as const, port: 7_000 }];
+  const paused = view({ of: { c: dead } }, { cluster: { processes, refusal: null } });
+  const problems = paused.health.problems.map((one) => ({ ...one, code: "mass_change" as const }));
+  const { sentence } = headlineOf({ ...paused, health: { ...paused.health, problems } });
+  assert.equal(sentence, "c is paused.");
+});
+
 Deno.test("headlineOf() welcomes to an empty pool, unless something is broken", () => {
   const health = healthOf(poolOf("a"));
   const empty = headlineOf(view({}, { health, files: 0 }));

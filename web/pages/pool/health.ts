@@ -78,7 +78,10 @@ export function headlineOf(view: PoolView): Headline {
   const hasOutage = headline.sign === "paused" ||
     hasProblem(view, ["node_down", "node_stopped", "node_expelled", "version_refused"]);
   // A ransomware alarm must not appear under a reassuring headline.
-  if (!hasOutage || headline.problem?.code === "mass_change") return headline;
+  const hasAlarm = view.health.problems.some((one) =>
+    one.code === "mass_change" && !isCalmChange(one)
+  );
+  if (!hasOutage || hasAlarm) return headline;
   const because = `${headline.sentence} ${headline.because}`;
   return { ...headline, sentence: describeAvailability(view), because };
 }

@@ -149,7 +149,7 @@ export async function recoveryPage(
 /** Names the keys that the caller may see: all users' keys for an admin, or else their own. */
 export async function deviceNames({ caller, accounts }: Services): Promise<DeviceNames> {
   const keys = [...(await accounts.directory()).users.values()]
-    .filter(({ name }) => caller.role === "admin" || name === caller.name)
+    .filter(({ name }) => caller.role === "admin" || name === caller.name && !caller.isLimited)
     .flatMap(({ stored }) => [...stored.keys, ...stored.revokedKeys ?? []]);
   return new Map(keys.flatMap(({ id, label }) => label ? [[id, label] as const] : []));
 }
