@@ -336,6 +336,7 @@ for (const [action, [request, body, shownBy]] of Object.entries(changes)) {
 /** Audited requests whose changes are not writes of records in this fixture. */
 const orders: Record<string, [request: string, body: object]> = {
   "node.leave": ["POST /api/nodes/node-1/leave", {}],
+  "certificate.change": ["POST /api/certificates/actions", { action: "replace-ca" }],
   "node.invite": ["POST /api/invites", {}],
   "policy.set": ["PUT /api/policies/team", { replicas: 2 }],
   "token.change": ["PUT /api/token", { token: "another-token-0123456789abcdef" }],

@@ -8,6 +8,7 @@ import {
   certificatesAnswer,
 } from "../../../shared/api/certificate_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { withAudit } from "../../engine/access/people/pending_commands.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { readJson } from "../http/requests.ts";
@@ -17,7 +18,8 @@ import { jsonResponse } from "../http/responses.ts";
 const gatewayPollMs = 60_000;
 
 /** Adds the routes. */
-export function routeCertificates(app: App, { caller, certificates }: Services): void {
+export function routeCertificates(app: App, services: Services): void {
+  const { caller, certificates } = services;
   route(app, "POST /api/certificates", {
     summary: "Obtains or renews a gateway's HTTPS certificate; requires the admin token",
     body: certificateRequestShape,
@@ -41,7 +43,9 @@ export function routeCertificates(app: App, { caller, certificates }: Services):
     body: certificateActionShape,
     gives: certificatesAnswer,
     handle: async ({ req: { raw } }) => {
-      await certificates.change(await readJson(raw, certificateActionShape));
+      const body = await readJson(raw, certificateActionShape);
+      const entry = { action: "certificate.change", subject: "", detail: body.action };
+      await withAudit(services, entry, () => certificates.change(body));
       return jsonResponse(await certificates.list());
     },
   });

@@ -56,6 +56,7 @@ const deeds: Readonly<Record<string, string>> = {
   "trash.purge": "permanently deleted files in",
   "version.delete": "deleted versions in",
   "sync.answer": "answered a sync question of",
+  "certificate.change": "changed the HTTPS certificates",
   "voters.set": "set the number of voters",
   "policy.set": "set the storage policy",
   "policy.unset": "unset the storage policy",
