@@ -53,7 +53,6 @@ const problemMeanings: Readonly<Record<ProblemCode, string>> = {
   worker_stopped: "a background task is paused or failing, and no missing node explains it",
   keys_old_secret: "some access keys are still encrypted with a previous pool secret",
   certificate_expired: "an HTTPS certificate has expired",
-  pool_ca_outdated: "the pool CA needs an [upgrade](network.md#replace-a-certificate)",
   certificate_ends: "a node's [certificate](network.md#https) expires soon, or has expired",
   certificate_failed:
     "a certificate for `--https` or `--https-lan` could not be obtained or renewed",

@@ -311,7 +311,6 @@ export const samples = {
     "about the disk": { ...profile, report: diskReport },
     "about the index": { ...profile, report: { indexFailed: true } },
     "about the pool": { ...profile, report: poolReport },
-    "about the pool CA": { ...profile, report: { poolCaOutdated: true } },
     "about tabs": { ...profile, report: { tabs: [{ mark: 1, name: "Firefox", blocks: 2 }] } },
     "about crowds": {
       ...profile,

@@ -16,7 +16,6 @@ export function makeCertificates({ engines: { own }, network, log }: HttpsParts)
   network.report.add(() => ({
     certificateEndsAt: (fromFiles ?? managed)?.nearEnd(Date.now()) ??
       certificates.failure()?.endsAt,
-    poolCaOutdated: certificates.hasOutdatedCa() || undefined,
     certificateUnusable: fromFiles?.isUnusable || undefined,
     certificateFailure: (managed?.failure ?? certificates.failure()?.text)
       ?.slice(0, reportedFailureCharactersMax),

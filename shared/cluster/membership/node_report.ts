@@ -99,8 +99,6 @@ export const nodeReportShape = v.object({
   certificateUnusable: fact(v.literal(true)),
   /** Why the node cannot obtain or renew a certificate, for itself or for a gateway. */
   certificateFailure: fact(v.pipe(v.string(), v.maxLength(reportedFailureCharactersMax))),
-  /** Present while it uses a pool CA that has no intermediate. */
-  poolCaOutdated: fact(v.literal(true)),
   /** The limit for the profile's `metadata`, in bytes. */
   metadataMax: fact(count),
   /** Present while the collector deletes nothing, to be safe. `reason` follows "because". */

@@ -94,8 +94,8 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
     !report?.certificateFailure ? undefined : [
       `${name} cannot obtain or renew an HTTPS certificate (${report.certificateFailure}).`,
       "With --https, check that the name points to your server, and that port 80 is reachable from " +
-      "the internet. Remove names that you no longer use. Skyring keeps retrying; to retry now, " +
-      "run `skyring certificate renew`.",
+      "the internet. Remove names that you no longer use. Skyring keeps retrying. Once every " +
+      "name works, run `skyring certificate renew`.",
     ],
   certificate_expired: ({ name, report: { certificateEndsAt: at = Infinity } = {} }, { now }) =>
     at > now ? undefined : [
@@ -110,12 +110,6 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
         : `The HTTPS certificate of ${name} has expired, so browsers and programs reject it.`,
       "Renew the certificate; no restart is needed. If you already have, the node's log says " +
       "why it still uses the old one.",
-    ],
-  pool_ca_outdated: (node, { present }) =>
-    node !== present.find(({ report }) => report?.poolCaOutdated) ? undefined : [
-      "Java and Android would accept this pool's CA for public sites too.",
-      "Run `skyring certificate upgrade-ca`, then replace the CA on those devices. " +
-      "Devices with the old CA keep working.",
     ],
   notify_failed: ({ name, report }) =>
     !report?.notify?.isFailing ? undefined : [

@@ -63,7 +63,6 @@ export const problemKinds = {
   job_waiting: { severity: "info", title: "Job waiting" },
   moving_copies: { severity: "info", title: "Moving copies" },
   counting: { severity: "info", title: "Counting" },
-  pool_ca_outdated: { severity: "info", title: "Pool CA outdated" },
 } as const satisfies Record<string, { severity: Severity; title: string }>;
 
 /** The stable name of a kind of problem. */

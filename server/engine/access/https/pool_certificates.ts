@@ -78,7 +78,7 @@ export class PoolCertificates {
   readonly #stopping = new AbortController();
   readonly #orders = new Map<string, Promise<void>>();
   readonly #failures = new Map<string, Failure>();
-  #usesCa = false;
+  #hasWarnedOfCa = false;
 
   constructor(ports: CertificatePorts) {
     this.#ports = ports;
@@ -128,12 +128,6 @@ export class PoolCertificates {
   failure(): Failure | undefined {
     const since = this.#ports.now() - 3 * failurePollMs;
     return this.#failures.values().find(({ askedAt }) => askedAt > since);
-  }
-
-  /** Whether this node serves certificates of a pool CA that has no intermediate. */
-  hasOutdatedCa(): boolean {
-    return this.#usesCa &&
-      [...this.#ports.own.localIndex(caRecords).all()].some(({ value }) => isOutdated(value));
   }
 
   /** Describes the certificates in use, without their keys. */
@@ -236,14 +230,20 @@ export class PoolCertificates {
   }
 
   async #fromPoolCa({ names, current }: CertificateRequest): Promise<CertificateStatus> {
-    const { now } = this.#ports;
+    const { now, log } = this.#ports;
     const refused = names.find((name) => !isPrivateName(name));
     if (refused !== undefined) {
       const text = `Cannot issue a certificate for ${refused}: it is not a private name or address`;
       throw new SkyringError("bad_setting", text);
     }
     const ca = await this.#singleton(caRecords, () => this.#issuePair({ kind: "ca" }));
-    this.#usesCa = true;
+    // This is not a health problem, because scripts wait for the status `ok` after an upgrade.
+    if (!this.#hasWarnedOfCa && isOutdated(ca)) {
+      this.#hasWarnedOfCa = true;
+      log.warn("pool_ca_outdated", {
+        why: "Java and Android accept it for public sites; run `skyring certificate upgrade-ca`",
+      });
+    }
     const dueInMs = (chain: string) => {
       const validity = validityOf(chain);
       return validity.from > now() ? 0 : Math.max(0, renewalTime(validity) - now());

@@ -145,7 +145,6 @@ Deno.test("encodeProfile() keeps every fault of a node that has all faults at on
     diskCapacity: 2 ** 44,
     clock: { aheadMs: -time },
     metadataMax: 2 ** 40,
-    poolCaOutdated: true,
     collectorWaits: { since: time, reason: "r".repeat(160) },
     handoverStuck: { since: time },
     keysOfOldSecret: { count: 1_000, ids: Array(3).fill("k".repeat(40)) },

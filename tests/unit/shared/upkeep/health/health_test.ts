@@ -233,7 +233,6 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "certificate_expired certificate_ends",
     "HTTPS at desk has been failing",
   ],
-  [reports({ poolCaOutdated: true }), "pool_ca_outdated", "Java and Android"],
   [reports({ notify: { target: "", posted: "", isFailing: true } }), "notify_failed", "desk"],
   [
     desk({ arriving: 9, report: { handoverStuck: { since: now - 120_000 } } }),

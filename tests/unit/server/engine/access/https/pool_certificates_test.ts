@@ -17,10 +17,11 @@ function createNodes(firstCas: TlsPair[] = []) {
   const clock = { now: Date.now() + minuteMs };
   const orders: PromiseWithResolvers<TlsPair>[] = [];
   const advice: { window?: { from: number; to: number } } = {};
+  const warnings: string[] = [];
   const createNode = () =>
     new PoolCertificates({
       own,
-      log,
+      log: { ...log, warn: (event) => void warnings.push(event) },
       now: () => clock.now,
       async issue(task, signal) {
         if (task.kind === "check") return advice;
@@ -39,7 +40,7 @@ function createNodes(firstCas: TlsPair[] = []) {
       const [status] = await askBoth();
       return status.askAgainMs >= minuteMs && status;
     }, { everyMs: 1 });
-  return { one, other, advice, clock, orders, askBoth, settled };
+  return { one, other, advice, clock, orders, warnings, askBoth, settled };
 }
 
 Deno.test("nodes share one account, one order and one backoff", async () => {
@@ -120,12 +121,14 @@ Deno.test("a certificate is replaced when the CA or an admin asks", async () => 
 });
 
 Deno.test("an old pool CA keeps working, and is upgraded once", async () => {
-  const { one, other } = createNodes([await createOldCa()]);
+  const { one, other, warnings } = createNodes([await createOldCa()]);
   const names = ["nas.local"];
   const current = (await one.request({ names })).pair?.cert;
-  assert.ok(one.hasOutdatedCa());
+  await one.request({ names, current });
+  assert.deepEqual(warnings, ["pool_ca_outdated"]);
+  assert.equal((await one.list()).ca?.isOutdated, true);
   await other.change({ action: "upgrade-ca" });
-  assert.equal(one.hasOutdatedCa(), false);
+  assert.equal((await one.list()).ca?.isOutdated, false);
   assert.ok((await one.request({ names, current })).pair);
   const upgraded = await one.list();
   await other.change({ action: "upgrade-ca" });
