@@ -15,10 +15,15 @@ export function detectRestore(root: string, state: SyncState): void {
   state.stateFile = info && `${info.ino} ${info.birthtime?.getTime()}`;
   if (known === undefined || known === state.stateFile) return;
   // Some disks renumber their files at every mount, so require that most files were rewritten.
-  const fates = state.database.synced.where(`NOT ${conditions.isFolder} LIMIT ?`, sampledMax)
-    .map(([name, base]) => fateOf(join(root, name), base));
-  const { kept = [], rewritten = [] } = Object.groupBy(fates, (fate) => fate);
-  state.isCopy ||= rewritten.length >= kept.length;
+  const { synced } = state.database;
+  const counts = { kept: 0, rewritten: 0, unknown: 0 };
+  for (const name of synced.names(`NOT ${conditions.isFolder}`)) {
+    const base = synced.get(name);
+    if (base !== undefined) counts[fateOf(join(root, name), base)]++;
+    // Missing files prove nothing, so a large deleted folder must not use up the sample.
+    if (counts.kept + counts.rewritten === sampledMax) break;
+  }
+  state.isCopy ||= counts.rewritten >= counts.kept;
 }
 
 function fateOf(path: string, base: CommonFile): "kept" | "rewritten" | "unknown" {

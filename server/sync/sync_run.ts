@@ -160,6 +160,8 @@ async function bindState(
   const identity = identityOf(root);
   state.isCopy ||= session.restoresMissing || !isSameFolder(state.root ?? identity, identity);
   detectRestore(root, state);
+  // A state in memory is later saved as a new file, which must not look like a restore.
+  if (opened.unsaved !== undefined) state.stateFile = undefined;
   state.isUnproven ||= opened.isUnproven === true;
   return Object.assign(state, binding, { root: identity, user });
 }
