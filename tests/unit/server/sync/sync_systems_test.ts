@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import { mock } from "node:test";
+import { infoAt } from "../../../../server/transfer/local/local_entry.ts";
 import { withVerbs } from "../apps/cli/verb_bench.ts";
 import { change, failureOf, storedNames, textsOf, withDeno, withInfo } from "./synced_folders.ts";
 
@@ -53,7 +54,10 @@ Deno.test("concurrent downloads leave a reserve, while edits still sync in both 
     await store("dir/theirs", "old");
     await run("sync", "--once", "dir");
     for (let at = 0; at < 8; at++) await store(`dir/photo-${at}`, `${at}`.repeat(1_000));
-    const free = () => 8_900 - Object.values(textsOf(root)).join("").length;
+    // Other downloads remove their temporary files during the listing.
+    const free = () =>
+      [...Deno.readDirSync(root)].filter(({ name }) => !name.startsWith(".skyring-sync"))
+        .reduce((left, { name }) => left - (infoAt(join(root, name))?.size ?? 0), 8_900);
     const { statfsSync } = fs;
     const hook = mock.method(
       fs,

@@ -40,10 +40,10 @@ async function startWatch() {
 }
 
 function hasWatch(path: string): boolean {
-  const field = ` ino:${Deno.statSync(path).ino?.toString(16)} `;
+  const field = new RegExp(`inotify wd:\\w+ ino:${Deno.statSync(path).ino?.toString(16)} `);
   return [...Deno.readDirSync("/proc/self/fdinfo")].some(({ name }) => {
     try {
-      return Deno.readTextFileSync(`/proc/self/fdinfo/${name}`).includes(field);
+      return field.test(Deno.readTextFileSync(`/proc/self/fdinfo/${name}`));
     } catch {
       return false; // The descriptor was closed meanwhile.
     }
