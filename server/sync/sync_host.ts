@@ -41,6 +41,8 @@ export interface SyncStatus {
   readonly questions: readonly SyncQuestion[];
   /** Messages about files that were skipped on purpose. */
   readonly remarks: readonly string[];
+  /** Whether an ignore pattern stops files that were synced. */
+  readonly hasStoppedFiles?: boolean;
   /** How many files that are still being written, or folder renames, wait for a later pass. */
   readonly postponed?: number;
   /** Why the whole pass failed. */

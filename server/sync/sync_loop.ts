@@ -73,10 +73,18 @@ async function runPass(command: Command, session: SyncSession): Promise<RunResul
   session.questions.clear("rename");
   try {
     const result = await runSync(command, session);
-    const { failed, conflicts, remarks } = result;
+    const { failed, conflicts, remarks, hasStoppedFiles } = result;
     const postponed = session.countRestless() + Number(result.awaitsRename);
     const questions = session.questions.open;
-    await report({ phase: "idle", failed, conflicts, remarks, postponed, questions });
+    await report({
+      phase: "idle",
+      failed,
+      conflicts,
+      remarks,
+      hasStoppedFiles,
+      postponed,
+      questions,
+    });
     return result;
   } catch (error) {
     if (!command.signal.aborted) await report({ phase: "error", error });

@@ -54,6 +54,8 @@ export interface RunResult {
   readonly failed: readonly FailedFile[];
   /** Messages about files that were skipped on purpose, which do not count as failures. */
   readonly remarks: readonly string[];
+  /** Whether an ignore pattern stops files that were synced. */
+  readonly hasStoppedFiles: boolean;
   /** Changes that wait for a confirmation: a mass deletion, or local changes after a restore. */
   readonly refusal: CliFailure | undefined;
   /**
@@ -373,13 +375,15 @@ function resultOf(rounds: Rounds): RunResult {
   );
   if (flushError !== undefined) failed.unshift({ name: root, error: flushError });
   const mounts = database.rows("SELECT name, disk FROM local WHERE disk IS NOT NULL");
+  const stopped = remarksOnPatterns(rounds);
   return {
     failed,
     refusal,
     cursor,
     count: Math.max(count, failed.length),
     awaitsRename: renames.length > 0 && !renames.some(({ isBlocked }) => isBlocked),
-    remarks: [...remarksOnPatterns(rounds), ...rounds.remarks],
+    remarks: [...stopped, ...rounds.remarks],
+    hasStoppedFiles: stopped.length > 0,
     conflicts: database.local.names(conditions.mayBeConflict).filter(isConflictName)
       .slice(0, conflictsMax),
     disks: JSON.stringify([seen.inode, seen.device, mounts]),

@@ -16,7 +16,9 @@ Deno.test("the terminal and the dashboard name a colleague's pattern that stops 
     assert.match((await once()).complaints, note);
     const [name] = await computersOf(browser);
     assert.match(await textOn(browser, `/ui/computer?name=${name}`), note);
+    assert.match(await textOn(browser, "/ui/computers"), /needs attention.*ignores files that/s);
     assert.equal((await run("sync", "--all", "--once", "--exclude=sub/", root)).complaints, "");
+    assert.match(await textOn(browser, "/ui/computers"), /is up to date/);
   }));
 
 Deno.test("a copy of the folder of shares is reported as not synced", () =>
@@ -40,8 +42,13 @@ Deno.test("a backup without hidden files uploads no share into the home folder",
 
 Deno.test("a cloned disk becomes a second computer, with its own selection", () =>
   withComputer(async ({ once, choose, browser, warnings }) => {
-    const syncOn = (name: string) => withDeno({ hostname: () => name }, once);
-    for (const name of ["one.local", "One.lan"]) await syncOn(name);
+    const read = Deno.readTextFileSync;
+    const syncOn = (machine: string, name = "laptop") =>
+      withDeno({
+        hostname: () => name,
+        readTextFileSync: (path) => path === "/etc/machine-id" ? machine : read(path),
+      }, once);
+    for (const name of ["laptop.local", "dhcp-17.example.org"]) await syncOn("one", name);
     assert.equal((await computersOf(browser)).length, 1);
     await choose("team/offers/", false);
     for (const name of ["two", "two"]) await syncOn(name);

@@ -344,10 +344,10 @@ function unlessMissing<Result>(read: () => Result): Result | undefined {
   }
 }
 
-/** The host name's domain is left out, because it changes with a laptop's network. */
+/** Only Windows has a stable host name. Elsewhere it can change with the network or container. */
 function machineId(): string {
-  const [name] = Deno.hostname().toLowerCase().split(".");
-  return shortHash(`${name} ${readIfThere("/etc/machine-id") ?? ""}`);
+  const id = Deno.build.os === "windows" ? Deno.hostname() : readIfThere("/etc/machine-id");
+  return shortHash(id ?? "");
 }
 
 function shortHash(text: string): string {

@@ -103,6 +103,7 @@ export function reportOf(
       conflicts: first(conflicts).map(name),
       conflictCount: conflicts.length,
       notes: lines([...notes, ...statuses.flatMap(({ remarks }) => remarks)]),
+      ...statuses.some((one) => one.hasStoppedFiles) && { hasStoppedFiles: true },
       questions: questions.slice(0, reportLimits.questions),
       shares,
     },

@@ -62,6 +62,8 @@ const detailsShape = v.object({
   conflicts: list(name, reportLimits.lines),
   conflictCount: count,
   notes: lines,
+  /** True if an ignore pattern stops files that were synced. The notes name the pattern. */
+  hasStoppedFiles: v.optional(v.boolean()),
   questions: list(questionShape, reportLimits.questions),
   /** The computer's selection of shared folders. Only `sync --all` reports it. */
   shares: v.optional(v.object({
@@ -103,6 +105,7 @@ export type ComputerState =
   | "stalled"
   | "syncing"
   | "failing"
+  | "ignoring"
   | "synced";
 
 /** The state to display for a computer. `seenAt` is the time of its last request. */
@@ -122,5 +125,6 @@ export function computerState(
   if (isConnected && (details.hasExited || age > offlineMs)) return "offline";
   if (isWaiting) return "waiting";
   if (details?.progress) return details.isStalled ? "stalled" : "syncing";
-  return failed + (details?.failedFolders ?? 0) > 0 ? "failing" : "synced";
+  if (failed + (details?.failedFolders ?? 0) > 0) return "failing";
+  return details?.hasStoppedFiles ? "ignoring" : "synced";
 }

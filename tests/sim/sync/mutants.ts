@@ -100,7 +100,7 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
   },
   "ignore-silently": {
     file: "sync_rounds.ts",
-    from: "...remarksOnPatterns(rounds), ",
+    from: "...stopped, ",
     to: "",
     invariant: "state",
     scenario: "pattern-stops-synced-file",

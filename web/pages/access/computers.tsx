@@ -45,6 +45,7 @@ export const stateLooks: Readonly<
   silent: { text: "has stopped syncing", sign: "suspect", tone: "wanted" },
   stalled: { text: "is making no progress", sign: "suspect", tone: "wanted" },
   failing: { text: "cannot sync some files", sign: "suspect", tone: "wanted" },
+  ignoring: { text: "ignores files that it used to sync", sign: "suspect", tone: "wanted" },
   offline: { text: "is offline", sign: "looking", tone: "off" },
   syncing: { text: "is syncing", sign: "looking", tone: "held" },
   synced: { text: "is up to date", sign: "seeding", tone: "held" },
