@@ -190,7 +190,7 @@ export function createFileWrites(ports: FilePorts, pool: Pick<Pool, "open" | "pe
 
     async checkWrite(name, { bytes = 0, freedBytes: size = 0 } = {}) {
       await assertMayWrite(ports, { name });
-      const write = { name, bytes, replaced: () => [{ size }], isPart: true };
+      const write = { name, bytes, replaced: () => [{ size }], isPart: true, isDryRun: true };
       (await ports.buckets.quotas.reserve(write)).release();
     },
   };

@@ -33,13 +33,15 @@ export interface QuotaWrite {
     readonly (Pick<FileRecord, "size" | "versionId"> & Partial<FileRecord>)[];
   /** True if the quota has this content already: as parts, or under the old name of a rename. */
   readonly isCounted?: boolean | undefined;
+  /** True if nothing will be stored, so that reserve() itself must give the final decision. */
+  readonly isDryRun?: boolean;
 }
 
 /** Room in a quota that is kept for one write. */
 export interface Reservation {
   /** The same bytes, until they no longer fit. @throws {SkyringError} full */
   counted(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
-  /** Makes sure that a file of this size fits. @throws {SkyringError} full */
+  /** Confirms that this size fits. Call it before the name is written. @throws {SkyringError} full */
   resize(bytes: number): Promise<void>;
   release(): void;
 }

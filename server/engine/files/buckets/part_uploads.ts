@@ -410,7 +410,7 @@ function partRefusal(number: number, why: string): SkyringError {
 async function assertMayPush(pool: Pool, options: PushOptions): Promise<void> {
   const passed = new Error("the push has passed its checks");
   const body = { [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(passed) }) };
-  await pool.push(body, options).catch((error) => {
+  await pool.push(body, { ...options, isDryRun: true }).catch((error) => {
     if (error !== passed) throw error;
   });
 }

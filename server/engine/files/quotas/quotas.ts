@@ -1,6 +1,9 @@
 // Applies the rule of quotas (shared/files/quota.ts) to the writes of one node. A write reserves
 // its bytes before it stores the first one, and keeps them until its name is in the catalog. So
 // writes at the same time cannot pass a quota together, unless they go through different nodes.
+//
+// Invariant: a write is accepted or refused only after a catalog refresh that began after the write
+// did. The decision thus includes every earlier change, whichever node acknowledged it.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
@@ -28,6 +31,22 @@ interface Limited {
   readonly folder: string;
   readonly quota: number;
   readonly settings: VersioningSettings;
+}
+
+/** The bytes that one write has reserved. */
+interface Claim {
+  readonly write: QuotaWrite;
+  readonly folder: string;
+  held: number;
+  isReleased: boolean;
+}
+
+/** Why a write does not fit now. */
+interface Shortage extends Limited {
+  readonly bytes: number;
+  readonly room: number;
+  readonly partBytes: number;
+  readonly mayFitSoon: boolean;
 }
 
 /** A write waits this long for other writes in its way, since they may fail or free room. */
@@ -63,51 +82,37 @@ export class Quotas implements QuotaRules {
   async reserve(write: QuotaWrite): Promise<Reservation> {
     const limited = write.isCounted ? undefined : await this.#limitOf(write.name);
     if (limited === undefined) return unlimited;
-    const { folder } = limited;
-    const { isPart } = write;
-    let held = 0;
-    const hold = (bytes: number) => {
-      const sum = (this.#arriving.get(folder) ?? 0) + bytes - held;
-      if (sum > 0) this.#arriving.set(folder, sum);
-      else this.#arriving.delete(folder);
-      held = bytes;
+    const claim: Claim = { write, folder: limited.folder, held: 0, isReleased: false };
+    const release = () => {
+      claim.isReleased = true;
+      this.#hold(claim, 0);
     };
+    let admission: Promise<void> | undefined;
     const resize = async (bytes: number): Promise<void> => {
-      for (let waitedMs = 0;; waitedMs += askEveryMs) {
-        const freed = await this.#freedBy(write, limited);
-        const usage = await this.#ports.usage.of(folder);
-        const left = limited.quota - usage.bytes;
-        const others = (this.#arriving.get(folder) ?? 0) - held;
-        const adds = isPart ? bytes : Math.max(0, bytes - freed);
-        if (adds <= held) return;
-        const room = roomForWrite({ left: left - others, freed, isPart });
-        if (bytes <= room) return hold(adds);
-        // Another node may just have freed space, or stored the file that this write replaces.
-        if (waitedMs === 0 && bytes <= limited.quota + usage.bytes) {
-          await this.#ports.freshCatalog();
-          continue;
-        }
-        // The catalog may have some of the other writes already, which then count twice.
-        const mayFitSoon = bytes <= roomForWrite({ left: left + others, freed, isPart });
-        const { partBytes } = usage;
-        if (!mayFitSoon || waitedMs >= waitMsMax) {
-          throw overQuota(limited, { bytes, room, partBytes });
-        }
-        await waitFor(askEveryMs);
-      }
+      if (bytes === 0) return;
+      await (admission ??= this.#admit(claim, bytes));
+      await this.#waitForRoom(claim, bytes);
     };
-    await resize(write.bytes);
+    if (write.bytes > 0) {
+      const shortage = await this.#tryHold(claim, write.bytes);
+      // This size only asks whether the folder has a quota, so the usage does not matter.
+      if (shortage && write.bytes === Number.MAX_SAFE_INTEGER) throw overQuota(shortage);
+      admission = this.#admit(claim, write.bytes);
+      admission.catch(release);
+      // A write that seems to fit stores its blocks during the refresh. resize() has the decision.
+      if (shortage || write.isDryRun) await admission;
+    }
     return {
       resize,
       async *counted(body) {
         let bytes = 0;
         for await (const piece of body) {
           bytes += piece.length;
-          if (bytes > write.bytes) await resize(bytes);
+          if (bytes > write.bytes || claim.isReleased) await resize(bytes);
           yield piece;
         }
       },
-      release: () => hold(0),
+      release,
     };
   }
 
@@ -139,6 +144,53 @@ export class Quotas implements QuotaRules {
     }
   }
 
+  /** Decides on a write. If the refresh is incomplete, the usage that this node knows applies. */
+  async #admit(claim: Claim, bytes: number): Promise<void> {
+    await this.#ports.freshCatalog();
+    if (await this.#tryHold(claim, bytes, { rechecks: true })) {
+      await this.#waitForRoom(claim, bytes);
+    }
+  }
+
+  async #waitForRoom(claim: Claim, bytes: number): Promise<void> {
+    for (let waitedMs = 0;; waitedMs += askEveryMs) {
+      const shortage = await this.#tryHold(claim, bytes);
+      if (shortage === undefined) return;
+      if (!shortage.mayFitSoon || waitedMs >= waitMsMax) throw overQuota(shortage);
+      await waitFor(askEveryMs);
+    }
+  }
+
+  /** Reserves space if the write fits. With `rechecks`, its earlier reservation is void. */
+  async #tryHold(
+    claim: Claim,
+    bytes: number,
+    { rechecks = false } = {},
+  ): Promise<Shortage | undefined> {
+    const { write, write: { isPart }, folder } = claim;
+    const limited = await this.#limitOf(write.name);
+    if (limited === undefined) return undefined;
+    const freed = await this.#freedBy(write, limited);
+    const { bytes: used, partBytes } = await this.#ports.usage.of(folder);
+    if (rechecks) this.#hold(claim, 0);
+    const adds = isPart ? bytes : Math.max(0, bytes - freed);
+    if (adds <= claim.held || claim.isReleased) return undefined;
+    const left = limited.quota - used;
+    const others = (this.#arriving.get(folder) ?? 0) - claim.held;
+    const room = roomForWrite({ left: left - others, freed, isPart });
+    if (bytes <= room) return void this.#hold(claim, adds);
+    // The catalog may have some of the other writes already, which then count twice.
+    const mayFitSoon = bytes <= roomForWrite({ left: left + others, freed, isPart });
+    return { ...limited, bytes, room, partBytes, mayFitSoon };
+  }
+
+  #hold(claim: Claim, bytes: number): void {
+    const sum = (this.#arriving.get(claim.folder) ?? 0) + bytes - claim.held;
+    if (sum > 0) this.#arriving.set(claim.folder, sum);
+    else this.#arriving.delete(claim.folder);
+    claim.held = bytes;
+  }
+
   async #freedBy(write: QuotaWrite, { folder, settings }: Limited): Promise<number> {
     const files = [];
     for (const file of write.replaced()) {
@@ -161,10 +213,7 @@ export class Quotas implements QuotaRules {
   }
 }
 
-function overQuota(
-  { folder, quota }: Limited,
-  { bytes, room, partBytes }: Readonly<Record<"bytes" | "room" | "partBytes", number>>,
-): SkyringError {
+function overQuota({ folder, quota, bytes, room, partBytes }: Shortage): SkyringError {
   const parts = partBytes > 0 ? `, and unfinished uploads are using ${formatSize(partBytes)}` : "";
   const text =
     `Cannot store ${formatSize(bytes)} in ${folder}/: only ${formatSize(room)} is left of ` +
