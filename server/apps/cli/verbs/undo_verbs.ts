@@ -233,7 +233,7 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
 function noChangesOf({ folder, at, by, authors = [] }: RestorePlan): CliFailure {
   const others = authors.length === 0
     ? ""
-    : `; the folder was changed by ${listed(authors.map(authorWords))}`;
+    : `; the folder was changed by ${listed(authors.map((author) => authorWords(author)))}`;
   const text = `Cannot find changes by ${by} in ${folder} since ${timeText(at)}${others}`;
   return new CliFailure(exitCodes.notFound, text);
 }
