@@ -41,7 +41,9 @@ export interface QuotaWrite {
 export interface Reservation {
   /** The same bytes, until they no longer fit. @throws {SkyringError} full */
   counted(body: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array>;
-  /** Confirms that this size fits. Call it before the name is written. @throws {SkyringError} full */
+  /**
+   * Confirms that this size fits. Call it before the name is written. @throws {SkyringError} full
+   */
   resize(bytes: number): Promise<void>;
   release(): void;
 }
