@@ -1,4 +1,4 @@
-// What the dashboard says after a node failure, an interrupted backup or an attack.
+// Tests the dashboard's messages after a node failure, an interrupted backup or an attack.
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";

@@ -1,4 +1,4 @@
-// What a WebDAV request must satisfy: the HTTP preconditions, the If header, and the locks.
+// Checks a WebDAV request against its HTTP preconditions, its If header, and the locks.
 //
 // A file's entity tag is compared within the write, since it can change during an upload. A folder
 // has no entity tag and changes in many writes, so its conditions are checked once, beforehand.

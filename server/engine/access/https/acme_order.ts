@@ -63,7 +63,7 @@ export async function orderCertificate(order: AcmeOrder): Promise<AcmeOutcome> {
   };
 }
 
-/** Returns undefined only after adding one of its names to `failed`. */
+/** Orders a certificate, or returns undefined after adding a rejected name to `failed`. */
 async function attemptOrder(attempt: Attempt): Promise<TlsPair | undefined> {
   const { client, names, refusals, failed } = attempt;
   const earlierProblem = refusals.problem;

@@ -93,7 +93,7 @@ export function withRenewalForced(old: OrderRecord): OrderRecord {
   return { ...old, replace: chainHash(old), finishedAt: 0, failures: 0 };
 }
 
-/** Records the end of an order. */
+/** Records the result of an ACME order. */
 export function withOutcome(old: OrderRecord, outcome: AcmeOutcome, now: number): OrderRecord {
   const { pair, failure, retryAfterMs, window, checkAfterMs } = outcome;
   const record: OrderRecord = {

@@ -23,7 +23,7 @@ export function certificateId(chain: string): string {
     .map((part) => part.toString("base64url")).join(".");
 }
 
-/** Never throws, because renewal must work without the advice. */
+/** Ignores errors, because a certificate must be renewed even if the CA's ARI is unavailable. */
 export async function fetchRenewalInfo(
   { directory, chain, now }: { directory: string; chain: string; now: number },
 ): Promise<RenewalInfo> {
