@@ -4,9 +4,9 @@
 import type { Scene } from "./checks.ts";
 import type { Dice } from "./dice.ts";
 import { type Credential, inherits, isLive, may, type Model, parentOf, token } from "./model.ts";
-import { type Pair, type Point, readableContents, topOf } from "./model.ts";
+import { type Point, readableContents, topOf } from "./model.ts";
 import { contentsOf, filesBelow } from "./model_files.ts";
-import { type Reader, readersIn } from "./model_past.ts";
+import { follow, type Reader, readersIn } from "./model_past.ts";
 import { readPastAs } from "./reads.ts";
 import { type Act, knownFolders, queryOf, Violation } from "./step.ts";
 import { contentsIn, surveyAudit } from "./survey.ts";
@@ -150,7 +150,7 @@ async function renameKeepsPast(step: Aftermath, lines: string[]): Promise<string
  * Returns the rows expected when browsing folders as of an earlier time: one row for each file and
  * enclosing folder, under the folder's current name.
  */
-function rowsOfPastViews(model: Model, { files, renames }: Point) {
+function rowsOfPastViews(model: Model, { files, renames, purged }: Point) {
   return [...files].flatMap(([oldName, { content: { id } }]) => {
     const currentName = renames.reduce(follow, oldName);
     const entry = model.files.get(currentName);
@@ -159,7 +159,7 @@ function rowsOfPastViews(model: Model, { files, renames }: Point) {
       const folder = renames.reduce(follow, oldName.slice(0, index + 1));
       // A folder that was renamed inside this one appears under its old name.
       const name = folder + oldName.slice(index + 1);
-      const isKept = isStored && currentName.startsWith(folder);
+      const isKept = isStored && !purged.has(oldName) && currentName.startsWith(folder);
       return { folder, name, id, isKept, isRenamed: currentName !== oldName };
     });
     // A listing has each file once. If a subfolder moved out and was then merged into its former
@@ -266,10 +266,6 @@ function couldRead(
     (who.kind === "link" ? present?.content.id === id : stored?.get(name)?.includes(id)) &&
     may(before, who, "read", departed.get(id) ?? name)
   );
-}
-
-function follow(name: string, { from, to }: Pair): string {
-  return name.startsWith(from) ? to + name.slice(from.length) : name;
 }
 
 /** The files of a point that had this content and this name, then or after the renames since. */

@@ -40,6 +40,8 @@ export interface Point {
   readonly readers: Map<string, string[]>;
   /** Files whose content has since left its name, so that the pool may no longer know it. */
   readonly doubtful: Set<string>;
+  /** Files whose version has since been purged. It stays unknown even if the content returns. */
+  readonly purged: Set<string>;
   /** The folders that have been renamed since. Their past has followed them. */
   readonly renames: Pair[];
 }

@@ -2,7 +2,7 @@
 // Source: docs/undo.md
 
 import { type Content, type Credential, isLive, may, type Model } from "./model.ts";
-import { type Point, token, topOf } from "./model.ts";
+import { type Pair, type Point, token, topOf } from "./model.ts";
 import { contentsOf, entryOf } from "./model_files.ts";
 
 /** What each name may contain after a step; undefined is no file. The usual result is first. */
@@ -34,6 +34,7 @@ export function addPoint(model: Model, who: Credential): void {
     files: new Map(),
     readers: new Map(),
     doubtful: new Set(),
+    purged: new Set(),
     renames: [],
   };
   const readers = readersIn(model);
@@ -61,6 +62,21 @@ export function addPoint(model: Model, who: Credential): void {
  */
 export function hasExactTime({ nodes }: Model, step: number): boolean {
   return nodes === 1 || step % 5 === 0;
+}
+
+/** Call this after a purge, to mark the past files that the name no longer stores. */
+export function notePurge(model: Model, name: string): void {
+  const stored = contentsOf(model, entryOf(model, name)).map(({ id }) => id);
+  for (const { files, renames, purged } of model.points) {
+    for (const [old, { content }] of files) {
+      if (renames.reduce(follow, old) === name && !stored.includes(content.id)) purged.add(old);
+    }
+  }
+}
+
+/** A name after the rename of a folder. */
+export function follow(name: string, { from, to }: Pair): string {
+  return name.startsWith(from) ? to + name.slice(from.length) : name;
 }
 
 /** Whether a folder rename since that point concerns a name, a part of it, or a parent of it. */

@@ -4,7 +4,7 @@ import { type Content, type Credential, type Entry, may, type Model } from "./mo
 import { audienceOf, inherits, isAdmin, owns, readableContents, topOf } from "./model.ts";
 import { contentsOf, entryOf, expire, putFile, restoreFile } from "./model_files.ts";
 import { linkSituations } from "./model_links.ts";
-import { heldSince, isHeld, mayBeHeld } from "./model_past.ts";
+import { heldSince, isHeld, mayBeHeld, notePurge } from "./model_past.ts";
 import { isAllOrNothing } from "./folder_steps.ts";
 import { contentIn, earlierOf } from "./survey.ts";
 import { allOf, byQuota, filePath, knownFolders, pickActor, pickName, queryOf } from "./step.ts";
@@ -111,6 +111,7 @@ const emptyTrash: Step = {
           entry.expiring = entry.expiring.filter(({ step }) => step >= since);
           if (fate !== "held") entry.deleted = undefined;
           entry.isEmptied ||= fate === "purged";
+          notePurge(model, name);
         }
       },
     };
