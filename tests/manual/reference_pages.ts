@@ -45,7 +45,7 @@ async function commandsPage(): Promise<string> {
   ]);
   return `# Commands
 
-\`skyring --help\` lists all commands, and \`skyring COMMAND --help\` describes one.
+This page lists the commands. For all flags of one, with examples, run \`skyring COMMAND --help\`.
 
 ## Programs
 
@@ -74,19 +74,16 @@ ${groups.join("\n\n")}
 }
 
 function verbSection(name: string, verb: VerbUsage): string {
-  const { usage, help, details = "", aliases = [], examples, flagHelp = {} } = verb;
+  const { usage, help, aliases = [] } = verb;
   const forms = usage.slice(name.length).split(` | ${name} `).map((form) =>
     `${name} ${form.trim()}`.trim()
   );
-  const shown = examples.filter((example) => !forms.includes(example));
   return [
     `### ${name}`,
     forms.map((form) => `\`skyring ${form}\``).join("\\\n"),
-    [`${sentence(help)}.`, marked(details), ...aliases.map((alias) => `Also: \`${alias}\`.`)].join(
+    [`${sentence(help)}.`, ...aliases.map((alias) => `Also: \`${alias}\`.`)].join(
       " ",
     ),
-    flagList(flagHelp),
-    shown.length === 0 ? "" : block(shown.map((example) => `skyring ${example}`).join("\n")),
   ].join("\n\n");
 }
 
@@ -157,16 +154,13 @@ ${table(["worker", "task"], workerRows())}
 `;
 }
 
-/** What a setting allows, without what the page's table of formats already says. */
+/** A setting's numeric limits. The error for an invalid value gives the full rule. */
 function limitOf(takes: string, allowed: string): string {
-  if (["switch", "FILE", "DIR", "PORT", "ADDRESS", "URL"].includes(takes) || takes.includes("|")) {
-    return "";
-  }
   const least = /, at least (.*)$/.exec(allowed)?.[1];
   const unit = /^\d+$/.test(least ?? "") ? " bytes" : "";
   if (least !== undefined) return least === "0s" ? "" : ` At least ${least}${unit}.`;
-  const rule = allowed.replace(/,? separated by commas$/, "");
-  return rule === "host names" ? "" : ` Allowed: ${rule}.`;
+  const range = /^\d+ to \d+( characters)?/.exec(allowed)?.[0];
+  return range === undefined || takes === "PORT" ? "" : ` Allowed: ${range}.`;
 }
 
 function sentence(text: string): string {
