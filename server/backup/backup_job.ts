@@ -253,7 +253,7 @@ async function extendLocks({ store, name }: PackBackup, run: PackRun): Promise<s
   ].filter(Boolean).join(". The key also lacks ");
   if (lacks === "") return;
   return `Cannot protect ${name}: its bucket has versioning, and the access key lacks ` +
-    `${lacks}. See "Backup to cloud storage" in the manual for a suitable policy`;
+    `${lacks}. See Backup > Permissions in the manual for a suitable policy`;
 }
 
 /** The time of a new run, and the last run's totals if that run is of another pool. */
