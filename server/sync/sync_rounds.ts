@@ -54,7 +54,7 @@ export interface RunResult {
   readonly failed: readonly FailedFile[];
   /** Messages about files that were skipped on purpose, which do not count as failures. */
   readonly remarks: readonly string[];
-  /** Whether an ignore pattern stops files that were synced. */
+  /** Whether an ignore pattern now excludes previously synced files. */
   readonly hasStoppedFiles: boolean;
   /** Changes that wait for a confirmation: a mass deletion, or local changes after a restore. */
   readonly refusal: CliFailure | undefined;

@@ -1,4 +1,4 @@
-// Waits of benchmarks, which last for as long as the nodes make progress.
+// Lets a benchmark wait for a condition for as long as the nodes make progress.
 
 import { waitFor } from "../../shared/peer/wait.ts";
 import { until } from "../e2e/until.ts";

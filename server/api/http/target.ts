@@ -41,7 +41,7 @@ function targetAt(
 ): Target {
   const split = splitForm(raw);
   if (split === undefined) return refused("Cannot read request target: not a path or URL");
-  // A proxy may have ended TLS, so the target's own scheme decides which port is the default.
+  // A proxy may have terminated TLS, so the target's own scheme decides the default port.
   const normalize = (authority: string) =>
     authority.toLowerCase().replace(/^https:/i.test(raw) ? /:443$/ : /:80$/, "");
   if (split.authority !== undefined && normalize(split.authority) !== normalize(host)) {

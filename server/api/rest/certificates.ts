@@ -17,7 +17,7 @@ import { jsonResponse } from "../http/responses.ts";
 /** A gateway is not notified when a certificate is replaced early, so it has to poll. */
 const gatewayPollMs = 60_000;
 
-/** Adds the routes. */
+/** Adds the routes that issue, list and replace certificates. */
 export function routeCertificates(app: App, services: Services): void {
   const { caller, certificates } = services;
   route(app, "POST /api/certificates", {

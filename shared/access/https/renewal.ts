@@ -23,7 +23,7 @@ export interface OrderState {
   readonly failures: number;
 }
 
-/** How much the current certificate needs replacing. */
+/** How urgently the current certificate must be replaced. */
 export interface OrderNeed {
   /** The names in the current certificate. */
   readonly covered: readonly string[];

@@ -3,7 +3,7 @@
 /** The version of that index. */
 export const lowercasedIndexVersion = 3;
 
-/** The text under which it has a name. SQLite needs the exact text to delete its trigrams. */
+/** A name as 0.7.0 indexed it. SQLite needs the exact text to delete its trigrams. */
 export function lowercasedSearchText(name: string): string {
   return `${name.toLowerCase().normalize("NFD").replace(/\p{M}+/gu, "")}//`;
 }

@@ -62,7 +62,7 @@ const detailsShape = v.object({
   conflicts: list(name, reportLimits.lines),
   conflictCount: count,
   notes: lines,
-  /** True if an ignore pattern stops files that were synced. The notes name the pattern. */
+  /** True if an ignore pattern excludes previously synced files. The notes name the pattern. */
   hasStoppedFiles: v.optional(v.boolean()),
   questions: list(questionShape, reportLimits.questions),
   /** The computer's selection of shared folders. Only `sync --all` reports it. */

@@ -3,7 +3,7 @@
 // the same when shrinking takes other candidates away.
 // Source: weighted rendezvous hashing; Schindelhauer and Schomaker, SPAA 2005
 
-/** The gate's last seed. What no story up to it reaches is too rare for new seeds to test. */
+/** The gate's last seed. A case that needs more seeds is too rare for random runs to cover. */
 export const gateSeedMax = 18_000;
 
 /** Choices that follow from a story's seed and a step's number alone. */

@@ -15,7 +15,8 @@ const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
 
 /**
  * Creates a CA that can sign only server certificates for private names. Java and Android ignore a
- * root's name constraints, so the root signs one constrained intermediate. Its key is not kept.
+ * root's name constraints, so the root signs one constrained intermediate. The root's key is then
+ * discarded.
  *
  * With `previous`, the intermediate takes over that CA's name and key. Server certificates then
  * verify against both roots, so devices can switch at any time.
