@@ -34,6 +34,10 @@ export class ByteCache {
     this.#buffersMax = Math.max(2, Math.floor(bytesMax / bufferBytes));
   }
 
+  has(key: string): boolean {
+    return this.#places.has(key);
+  }
+
   /** A reader of the entry under a key, which counts as used now. */
   get(key: string): ByteReader | undefined {
     const place = this.#places.get(key);

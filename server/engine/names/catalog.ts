@@ -219,7 +219,13 @@ export class Catalog extends CatalogRows implements CatalogView {
 
   /** Ensures that looking up these keys next does not block on the disk. */
   preload(keys: Iterable<RecordKey>): Promise<unknown> | undefined {
-    return this.#options.database.preload(keys, (key) => this.getAny(key));
+    const onDisk = [...keys].filter((key) => !this.isInMemory(registerKey(key)));
+    return onDisk.length === 0 ? undefined : this.preloadEach(onDisk, (key) => this.getAny(key));
+  }
+
+  /** Whether looking up a register key needs no query: it is cached, or known to be absent. */
+  isInMemory(register: string): boolean {
+    return this.#cache.has(register) || !this.#known.mayHave(register);
   }
 
   /** Caches the database pages that `read` needs for each item, off the main thread. */

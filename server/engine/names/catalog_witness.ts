@@ -21,7 +21,7 @@ import type { Clock } from "../../platform/work/clock.ts";
 
 export interface CatalogWitnessOptions {
   readonly database: Database;
-  readonly catalog: Pick<Catalog, "getAny" | "isSaved">;
+  readonly catalog: Pick<Catalog, "getAny" | "isInMemory" | "isSaved">;
   readonly roster: () => Roster | undefined;
   readonly sync: Pick<CatalogSync, "synced" | "isOurs" | "isOld" | "renewOld" | "compareWith">;
   /** Other members that seem alive. */
@@ -68,6 +68,7 @@ export function createCatalogWitness(options: CatalogWitnessOptions): CatalogWit
     known(key) {
       return sync.isOurs() && isRecent() ? catalog.getAny(key)?.value : undefined;
     },
+    isInMemory: (register) => catalog.isInMemory(register),
     isWhole: () => sync.synced && sync.isOurs(),
     async rows(questions) {
       if (compared?.roster !== roster()) compared = { roster: roster(), done: compare() };

@@ -37,7 +37,7 @@ import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import { toBeat } from "../../../platform/work/clock.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import { withDailyTombstones } from "./daily_tombstones.ts";
-import { createRegisterTable } from "./register_rows.ts";
+import { createRegisterTable, type RegisterTable } from "./register_rows.ts";
 import { loadConsensus } from "./roster_table.ts";
 import type { Network } from "../../../platform/net/network.ts";
 import { openConsensusChannels } from "./consensus_channels.ts";
@@ -49,7 +49,7 @@ import { Outbox, type Released } from "./consensus_outbox.ts";
 import { acceptedChange, ownChange } from "./own_change.ts";
 import { ringPlacement } from "./ring_placement.ts";
 import { isRoutine, type Later, TickTimer } from "./tick_timer.ts";
-import type { RegisterHead, WrittenRows } from "./written_rows.ts";
+import type { RegisterHead } from "./written_rows.ts";
 import { firstReadsOf } from "../../../../shared/cluster/consensus/slot_reader.ts";
 
 /** What this node believes about the members. The driver asks once a second. */
@@ -106,6 +106,8 @@ export interface ConsensusDriverOptions {
 export interface CatalogWitness {
   /** The decided value under a key, if this catalog is recent enough. */
   known(key: RecordKey): Value | undefined;
+  /** Whether known() needs no query for this register key. */
+  isInMemory(register: string): boolean;
   /** Whether a key that this catalog does not know is probably new. */
   isWhole(): boolean;
   /**
@@ -133,7 +135,7 @@ export class ConsensusDriver {
   readonly #machine: Consensus;
   readonly #outbox: Outbox;
   readonly #rows: RegisterRows;
-  readonly #written: WrittenRows;
+  readonly #table: RegisterTable;
   readonly #sendTo: ReturnType<typeof openConsensusChannels>;
   readonly #inbox: ConsensusInput[] = [];
   readonly #open = new BusyMap<number, (outcome: Outcome) => void>();
@@ -163,7 +165,7 @@ export class ConsensusDriver {
     const isLarge = () => (this.roster()?.members.length ?? 0) >= largePoolMembers;
     this.#timer = new TickTimer({ tick, isAwaited, isMoving, isLarge, now: options.now, later });
     const table = createRegisterTable(database);
-    this.#written = table.written;
+    this.#table = table;
     this.#rows = withDailyTombstones(table.rows, database);
     this.#machine = createConsensus({
       self,
@@ -233,8 +235,10 @@ export class ConsensusDriver {
 
   /** Preloads a register's rows, because the consensus state machine cannot wait for the disk. */
   #preload(register: string, key?: RecordKey): Promise<unknown> | undefined {
+    const needsCatalog = key !== undefined && this.#catalog?.isInMemory(register) === false;
+    if (!needsCatalog && this.#table.isInMemory(register)) return undefined;
     return this.#options.database.preload([register], () => {
-      if (key !== undefined) this.#catalog?.known(key);
+      if (needsCatalog) this.#catalog?.known(key);
       const slot = ringPlacement.slotOf(register);
       return this.#rows.get(slot, register) ?? this.#rows.floor(slot);
     });
@@ -320,7 +324,7 @@ export class ConsensusDriver {
 
   /** As WrittenRows.take(). It resolves when all that was accepted so far is on disk. */
   takeWritten(): Promise<Map<string, RegisterHead> | undefined> {
-    const rows = this.#written.take();
+    const rows = this.#table.written.take();
     return this.#outbox.flushed().then(() => rows);
   }
 

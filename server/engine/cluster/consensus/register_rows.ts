@@ -45,6 +45,8 @@ export interface RegisterTable {
   readonly rows: RegisterRows;
   /** Notes every write that show() gets. */
   readonly written: WrittenRows;
+  /** Whether the key's row, or the floor that applies without one, can be read without a query. */
+  isInMemory(key: string): boolean;
   /** Shows the rows and floors of a transaction until `settled` gets its number. */
   show(writes: readonly ConsensusWrite[], transaction: number): void;
   /** All transactions up to this one are committed. */
@@ -106,6 +108,11 @@ export function createRegisterTable(database: Database): RegisterTable {
   return {
     rows: shownRows(database, overlay),
     written,
+    isInMemory(key) {
+      const pending = overlay.rows.get(key);
+      if (pending !== undefined) return pending.shown !== undefined;
+      return overlay.recent.has(key) || overlay.floors !== undefined && !overlay.known.mayHave(key);
+    },
     show(writes, transaction) {
       written.note(writes);
       for (const write of writes) {

@@ -22,6 +22,10 @@ export class RowCache {
   readonly #rows = new ByteCache(cachedBytesMax);
   readonly #out = new ByteWriter();
 
+  has(key: string): boolean {
+    return this.#rows.has(key);
+  }
+
   get(key: string): RegisterRow | undefined {
     const from = this.#rows.get(key);
     return from && {

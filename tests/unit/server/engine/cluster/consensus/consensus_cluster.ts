@@ -98,6 +98,7 @@ export function createTestCluster(folder: string): TestCluster {
         lookedUp = registerKey(key);
         return undefined;
       },
+      isInMemory: () => true,
       isWhole: () => !decided.has(lookedUp),
       rows: (questions) =>
         Promise.resolve(questions.map((question) => ({

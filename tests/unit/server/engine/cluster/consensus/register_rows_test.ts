@@ -113,6 +113,22 @@ Deno.test("createRegisterTable() shows rows and floors before they are durable",
   });
 });
 
+Deno.test("isInMemory() is true only if a vote needs no query", async () => {
+  await withDatabase(async (database) => {
+    const [stored, absent] = ["key\0a", "key\0b"];
+    await write(database, { kind: "row", slot, row: row(stored, 1) });
+    const table = createRegisterTable(database);
+    const inMemory = () => [stored, absent].map(table.isInMemory);
+    assert.deepEqual(inMemory(), [false, false]);
+    table.rows.floor(slot);
+    assert.deepEqual(inMemory(), [false, true]);
+    table.rows.get(slot, stored);
+    assert.deepEqual(inMemory(), [true, true]);
+    table.show([{ kind: "install", slot }], 1);
+    assert.deepEqual(inMemory(), [false, false]);
+  });
+});
+
 Deno.test("createRegisterTable() forgets the rows of a slot when the slot is dropped", async () => {
   await withDatabase(async (database) => {
     const old: RegisterWrite = { kind: "row", slot, row: row("key\0a", 1) };
