@@ -50,6 +50,12 @@ export interface MarkedEntry {
   readonly mark: EntryMark;
 }
 
+/** A record with the contents that it needs now, and the stored roots at its point. */
+interface BatchRecord extends MarkedEntry {
+  readonly contents: readonly NeededContent[];
+  readonly atPoint: readonly Root[];
+}
+
 /** The work of one call. */
 interface Work {
   readonly signal: AbortSignal;
@@ -107,16 +113,18 @@ export class ReferenceFeed {
   ): Promise<void> {
     const { rows } = this.#ports.references;
     const work = newWork({ signal, checks });
-    await rows.preload(records, ({ mark }) => rows.rootsAt(mark.point));
+    // Only this class writes roots, so they cannot change during the wait.
+    const roots = await rows.rootsAt(records.map(({ mark }) => mark.point));
     const { store } = this.#ports;
-    const contents = records.values().flatMap(({ entry }) => neededBy(entry, this.#ports));
-    await store.preload?.(contents.map(onlyBlockOf), (block) => block && store.has(block.cid));
-    const found = rows.together(() =>
-      records.map((record) => ({ record, roots: rows.rootsAt(record.mark.point) }))
-    );
+    const batch = records.map(({ entry, mark }): BatchRecord => {
+      const contents = neededBy(entry, this.#ports);
+      return { entry, mark, contents, atPoint: roots.get(mark.point) ?? [] };
+    });
+    const blocks = batch.values().flatMap(({ contents }) => contents).map(onlyBlockOf);
+    await store.preload?.(blocks, (block) => block && store.has(block.cid));
     const unneeded: Root[] = [];
-    await forEachConcurrent(found, recordsAtOnce, async ({ record, roots }) => {
-      unneeded.push(...await this.#enterRecord(record, roots, work));
+    await forEachConcurrent(batch, recordsAtOnce, async (record) => {
+      unneeded.push(...await this.#enterRecord(record, work));
     });
     await this.#finish(unneeded, work);
   }
@@ -190,8 +198,7 @@ export class ReferenceFeed {
 
   /** @returns the roots that the record does not need any more */
   async #enterRecord(
-    { entry, mark: { point, id } }: MarkedEntry,
-    atPoint: readonly Root[],
+    { entry, mark: { point, id }, contents, atPoint }: BatchRecord,
     work: Work,
   ): Promise<Iterable<Root>> {
     const record = recordHashOf(entry);
@@ -200,7 +207,7 @@ export class ReferenceFeed {
     const walks: { readonly root: Root; readonly needed: NeededContent }[] = [];
     const file = entry.key.kind === "file" ? entry.key.name : null;
     // All roots of a record are in one commit, so that a root with its mark stands for all.
-    for (const [content, needed] of contentsByHash(neededBy(entry, this.#ports))) {
+    for (const [content, needed] of contentsByHash(contents)) {
       const old = left.get(content);
       left.delete(content);
       const only = onlyBlockOf(needed);

@@ -156,10 +156,14 @@ export class ReferenceRows {
   }
 
   /** One transaction. */
-  async write(statements: readonly Statement[], { synced } = { synced: false }): Promise<void> {
+  write(statements: readonly Statement[], { synced } = { synced: false }): Promise<void> {
+    return this.#run((tables) => tables.write(statements, { synced }));
+  }
+
+  async #run<Result>(work: (tables: Tables) => Promise<Result>): Promise<Result> {
     const tables = this.#opened();
     try {
-      await tables.write(statements, { synced });
+      return await work(tables);
     } catch (cause) {
       throw tables === this.#tables ? this.#failed(cause) : cause;
     }
@@ -188,8 +192,12 @@ export class ReferenceRows {
     return this.#read(sql, from, to, limit);
   }
 
-  rootsAt(point: number): Root[] {
-    return this.#read(`SELECT ${rootColumns} WHERE point = ?`, point);
+  /** The roots at these points, by point. It makes one query, off the main thread. */
+  async rootsAt(points: readonly number[]): Promise<Map<number, Root[]>> {
+    if (points.length === 0) return new Map();
+    const sql = `SELECT ${rootColumns} WHERE point IN (SELECT value FROM json_each(?))`;
+    const roots = await this.#run((tables) => tables.readAsync<Root>(sql, JSON.stringify(points)));
+    return Map.groupBy(roots, ({ point }) => point);
   }
 
   root(root: number): Root | undefined {
@@ -202,6 +210,9 @@ export class ReferenceRows {
 
   /** Earlier versions that were replaced at or before a time. */
   rootsReplacedBy(time: number, limit: number): Root[] {
+    // This query has no parameters, so its result stays cached, and polling needs no reader thread.
+    const oldest = "SELECT min(replaced_at) AS value FROM roots WHERE replaced_at IS NOT NULL";
+    if ((this.#number(oldest) ?? Infinity) > time) return [];
     return this.#read(`SELECT ${rootColumns} WHERE replaced_at <= ? LIMIT ?`, time, limit);
   }
 
