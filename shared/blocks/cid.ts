@@ -87,7 +87,8 @@ export function cidToBytes(cid: Cid): Uint8Array {
 
 /** The 32 digest bytes of a CID that was parsed or made before. @throws {AssertionError} */
 export function digestOf(cid: Cid): Uint8Array {
-  return cidToBytes(cid).subarray(prefixBytes);
+  // A view would make V8 move the small array off its heap, which costs more than a copy.
+  return cidToBytes(cid).slice(prefixBytes);
 }
 
 /** The codec of a CID that was parsed or made before; reads one character. @throws never */

@@ -81,13 +81,14 @@ export class FingerprintTree {
 
   #apply(point: number, id: Uint8Array, sign: 1 | -1): void {
     assert(id.length === entryIdBytes, "entry id of a wrong length");
+    const terms = [wordOf(id, 0), wordOf(id, 4), wordOf(id, 8), wordOf(id, 12)];
     let index = rangeOfPoint(point, treeDepth).index;
     for (let depth = treeDepth; depth >= 0; depth--, index >>= fanoutBits) {
       const level = this.#levels[depth] as Uint32Array;
       const start = index * words;
       for (let word = 0; word < 4; word++) {
         // Four independent sums modulo 2^32 need no carry.
-        level[start + word] = (level[start + word] ?? 0) + sign * wordOf(id, word * 4);
+        level[start + word] = (level[start + word] ?? 0) + sign * (terms[word] ?? 0);
       }
       level[start + 4] = (level[start + 4] ?? 0) + sign;
     }

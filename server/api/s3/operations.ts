@@ -41,6 +41,8 @@ export const operations: readonly Operation[] = [
   lockOperations,
 ].flat().sort((one, other) => (other.when?.length ?? 0) - (one.when?.length ?? 0));
 
+const operationsByTarget = Map.groupBy(operations, ({ method, on }) => `${method} ${on}`);
+
 /** Headers of the signature, of the body's frames and sums, and those that ask for nothing here. */
 // deno-fmt-ignore
 const commonHeaders = [
@@ -66,8 +68,7 @@ export function operationOf(request: Asked): Operation {
   const on = bucket === "" ? "service" : key === "" ? "bucket" : "object";
   const headers = request.headers.map(([name]) => name).filter((name) => name.startsWith("x-amz-"));
   const names = [...query.keys()].filter((name) => !commonQuery.test(name));
-  const found = operations.find((row) =>
-    row.method === method && row.on === on &&
+  const found = operationsByTarget.get(`${method} ${on}`)?.find((row) =>
     (row.when ?? []).every((name) => names.includes(name) || headers.includes(name))
   );
   const isRead = method === "GET" || method === "HEAD";
