@@ -108,7 +108,7 @@ export interface PushOptions extends ChangeCaller, FileAttributes, ContentOption
   readonly skipsEarlyRead?: boolean;
   /** A check that runs while the content is stored. If it rejects, the name is not written. */
   readonly pendingCheck?: Promise<unknown>;
-  /** The body will fail on purpose, so the quota must decide before it is read. */
+  /** Set by callers that only test an upload: the quota is checked before the body is read. */
   readonly isDryRun?: boolean;
   /**
    * A check that starts once the content is stored. It returns a synchronous check, which runs each

@@ -2,8 +2,8 @@
 // its bytes before it stores the first one, and keeps them until its name is in the catalog. So
 // writes at the same time cannot pass a quota together, unless they go through different nodes.
 //
-// Invariant: a write is accepted or refused only after a catalog refresh that began after the write
-// did. The decision thus includes every earlier change, whichever node acknowledged it.
+// Once a node knows of a quota, it decides each write after a catalog refresh that began after the
+// write did. If that refresh completes, the usage includes the changes made through other nodes.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
@@ -99,7 +99,7 @@ export class Quotas implements QuotaRules {
       if (shortage && write.bytes === Number.MAX_SAFE_INTEGER) throw overQuota(shortage);
       admission = this.#admit(claim, write.bytes);
       admission.catch(release);
-      // A write that seems to fit stores its blocks during the refresh. resize() has the decision.
+      // A write that seems to fit stores its blocks during the refresh; resize() awaits it.
       if (shortage || write.isDryRun) await admission;
     }
     return {
