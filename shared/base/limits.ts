@@ -355,8 +355,6 @@ export const gatewayReplayBytesMax = 1 * MiB;
 export const gatewayReplayTotalBytesMax = 64 * MiB;
 /** Answers that the gateway reads whole: problems, and JSON for the line protocol. */
 export const gatewayAnswerBytesMax = 4 * MiB;
-/** Nodes that one download may try in a row without gaining a byte. */
-export const gatewayResumesMax = 8;
 
 /** The lowest allowed repair bandwidth limit, in bytes/s. At this rate, 1 MiB takes 16 s. */
 export const repairRateMin = 64 * KiB;

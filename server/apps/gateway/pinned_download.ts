@@ -1,18 +1,25 @@
 // The body of an answer whose content has a CID. When the node dies, hangs or sends wrong bytes,
-// another node continues.
+// another node continues. If none can, the download waits for nodes that may be restarting.
 
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
-import { blockBytesMax } from "../../../shared/base/limits.ts";
+import { blockBytesMax, gatewayPollMs, gatewayPollTimeoutMs } from "../../../shared/base/limits.ts";
 import { digestOf } from "../../../shared/blocks/cid.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
 import { readSmall } from "../../api/http/requests.ts";
 import { hashBlock } from "../../engine/blocks/block_hash.ts";
 import { equalInConstantTime } from "../../platform/net/group_keys.ts";
 import type { Log } from "../../platform/work/log.ts";
+import { within } from "../../platform/work/until_aborted.ts";
 import type { KnownNode, NodeSet } from "./node_set.ts";
 import { requestHeaders } from "./passed_headers.ts";
 import { isRest, type Pin, restHeaders, resumedBytes } from "./resumed_body.ts";
 import { ask, type UpstreamAnswer, UpstreamFailure } from "./upstream.ts";
+
+/** How long a download waits for offline nodes. Clients often give up after a minute. */
+const outageMsMax = 50_000;
+/** The attempts that a download makes without progress, even if every node is online. */
+const [roundsMin, nodesPerRoundMax] = [3, 8];
 
 interface Download {
   readonly request: Request;
@@ -25,10 +32,10 @@ export function pinnedDownload(
   download: Download,
   first: { readonly answer: UpstreamAnswer; readonly node: KnownNode; readonly pin: Pin },
 ): AsyncGenerator<Uint8Array> {
-  const { nodes, request, log } = download;
+  const { request, log } = download;
   const { pin } = first;
   let current = first.node;
-  let except = new Set<KnownNode>();
+  let retry: { readonly at: number; readonly nodes: AsyncGenerator<KnownNode, void> } | undefined;
   return resumedBytes(first.answer, {
     pin,
     signal: request.signal,
@@ -40,20 +47,37 @@ export function pinnedDownload(
         left: current.base,
         why: messageOf(error),
       });
-      except.add(current);
     },
     reopen: async (at) => {
-      const node = nodes.choose({ spread: true, except });
-      if (node === undefined) {
-        // Every node was tried. Those that answer now get another chance.
-        await nodes.poll();
-        except = new Set();
-        return undefined;
+      // Only progress resets the limits, since a node may respond and then send nothing useful.
+      if (retry?.at !== at) retry = { at, nodes: nodesToRetry(download, current) };
+      for (;;) {
+        const next = await retry.nodes.next();
+        if (next.done || request.signal.aborted) return undefined;
+        current = next.value;
+        const answer = await askRest(download, { node: current, pin, at });
+        if (answer !== undefined) return answer;
       }
-      current = node;
-      return await askRest(download, { node, pin, at });
     },
   });
+}
+
+/** Yields the nodes to ask after `failed`, in rounds. During an outage it pauses between rounds. */
+async function* nodesToRetry(
+  { nodes, request: { signal } }: Download,
+  failed: KnownNode,
+): AsyncGenerator<KnownNode, void> {
+  const deadline = performance.now() + outageMsMax;
+  // This stays true when the nodes return, because they still have to reconnect to each other.
+  let isOutage = false;
+  for (let round = 1; !signal.aborted; round++) {
+    yield* nodes.candidates({ spread: true }).filter((node) => round > 1 || node !== failed)
+      .take(nodesPerRoundMax);
+    if (isOutage) await waitFor(gatewayPollMs, signal);
+    else await within(nodes.poll(), gatewayPollTimeoutMs);
+    isOutage ||= nodes.all().some((node) => node.state !== "left" && !(node.answers && node.ready));
+    if (round >= roundsMin && (!isOutage || performance.now() >= deadline)) return;
+  }
 }
 
 async function askRest(

@@ -11,7 +11,6 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
-import { gatewayResumesMax } from "../../../shared/base/limits.ts";
 import {
   checkedBytes,
   type CheckedPart,
@@ -112,7 +111,7 @@ function rangeOf(headers: Headers): { start: number; end: number; total: number 
 
 /**
  * The content's bytes, from one node after another. `reopen` returns another node's answer for the
- * rest, or undefined when none fits. @throws {SkyringError} unavailable: no node sent the rest
+ * rest, or undefined to give up. @throws {SkyringError} unavailable: no node sent the rest
  */
 export async function* resumedBytes(
   first: UpstreamAnswer,
@@ -129,24 +128,21 @@ export async function* resumedBytes(
   const checking = { load: options.load, hash: hashPieces };
   let source: UpstreamAnswer | undefined = first;
   let at = pin.start;
-  for (let tries = 0; tries <= gatewayResumesMax; tries++) {
-    const before = at;
+  while (source !== undefined) {
     let failure: unknown = "it stopped sending";
-    if (source !== undefined) {
-      try {
-        const sent = restIn(source, at);
-        const part = pin.content && { ...pin, ...pin.content, start: at };
-        for await (const bytes of part ? checkedBytes(sent, part, checking) : sent) {
-          at += bytes.length;
-          yield bytes;
-        }
-      } catch (error) {
-        if (signal.aborted) throw error;
-        failure = error;
+    try {
+      const sent = restIn(source, at);
+      const part = pin.content && { ...pin, ...pin.content, start: at };
+      for await (const bytes of part ? checkedBytes(sent, part, checking) : sent) {
+        at += bytes.length;
+        yield bytes;
       }
+    } catch (error) {
+      source.body.drop();
+      if (signal.aborted) throw error;
+      failure = error;
     }
     if (at === pin.end) return;
-    if (at > before) tries = 0;
     if (signal.aborted) break;
     options.onResume(at, failure);
     source = await options.reopen(at);

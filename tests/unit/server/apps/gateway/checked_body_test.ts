@@ -139,7 +139,9 @@ Deno.test("what a CID names is checked: empty, of no length, below a folder, a l
     let isLying = false;
     let asked = path;
     const instead = (request: Request, answer: Response) => {
-      return isLying && request.url.endsWith(asked) ? lied(answer) : answer;
+      // The gateway retries without the query, and must get the same wrong bytes.
+      const isAsked = new URL(request.url).pathname === asked.split("?")[0];
+      return isLying && isAsked ? lied(answer) : answer;
     };
     await withGateway([{ instead }], async ({ base, nodes: [node] }) => {
       assert.ok(node !== undefined);

@@ -53,6 +53,31 @@ Deno.test("a download goes on from another node at the same byte when its node d
   });
 });
 
+for (const outage of ["offline", "starting"]) {
+  Deno.test(`a download waits while its only node is ${outage}`, async () => {
+    const bytes = randomBytes(1_500_000);
+    let pollsToFail = 0;
+    const restarting: FakeOptions = {
+      change: breaking(700_000),
+      instead(request, answer) {
+        const { pathname } = new URL(request.url);
+        // The first attempt to resume starts the outage, so the download is certainly under way.
+        if (pathname.startsWith("/ipfs/") && pollsToFail === 0) pollsToFail = 30;
+        if (pollsToFail <= 1) return answer;
+        if (pathname === "/ready") pollsToFail -= 1;
+        // Without the headers that prove its token, the gateway treats a node as offline.
+        const proofs = [...answer.headers].filter(([name]) => name.startsWith("skyring-"));
+        return new Response(null, { status: 503, headers: outage === "starting" ? proofs : [] });
+      },
+    };
+    await withGateway([restarting], async ({ base, nodes }) => {
+      await store(nodes, "f", bytes);
+      assertSameBytes(await (await fetch(`${base}/api/files/f`)).bytes(), bytes);
+      assert.equal(pollsToFail, 1, "the outage has taken place");
+    }, { waits: { pollMs: 30, timeoutMs: 10_000 } });
+  });
+}
+
 Deno.test("a download goes on from another node when its node hangs", async () => {
   const bytes = randomBytes(3_000_000);
   // Like SIGSTOP: connections stay open, and no more bytes come.
