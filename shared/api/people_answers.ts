@@ -299,6 +299,9 @@ export const visitorQuestionShape = v.object({
   /** Users' sessions, not yet verified, and the IDs of verified sessions of the admin token. */
   logout: v.optional(v.object({ sessions: texts, tokenSessions: texts })),
   tokenSessions: v.optional(texts),
+  /** Create or use up the code of a one-time login URL. A node of 0.7.0 ignores both fields. */
+  createCode: v.optional(v.boolean()),
+  redeemCode: v.optional(text),
 });
 export type VisitorQuestion = Shaped<typeof visitorQuestionShape>;
 
@@ -310,6 +313,8 @@ export const visitorAnswer = answer(
     sso: v.optional(v.object({ label: text, passwords: v.boolean() })),
     caller: v.optional(v.object(callerAnswer.entries)),
     haveEnded: v.optional(v.boolean()),
+    createdCode: v.optional(text),
+    isRedeemed: v.optional(v.boolean()),
     /** It has recovery codes only if the user set up a second factor in this login. */
     login: v.optional(v.object({ session: text, device: text, recoveryCodes: v.optional(texts) })),
   }),

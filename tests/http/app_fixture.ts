@@ -5,7 +5,7 @@ import type { Sets } from "../../server/engine/files/sets/set_service.ts";
 import type { NodeSnapshot, StatusSnapshot } from "../../shared/cluster/membership/status.ts";
 import { createApp } from "../../server/apps/node/app.ts";
 import { createEventHub } from "../../server/api/app/event_hub.ts";
-import { LoginCodes } from "../../server/api/http/login_codes.ts";
+import { codesOfNode, LoginCodes } from "../../server/api/http/login_codes.ts";
 import { createProver } from "../../server/api/http/token_proof.ts";
 import type { App } from "../../server/api/app/routes.ts";
 import type { HttpConfig } from "../../server/api/http/auth.ts";
@@ -223,7 +223,7 @@ export function createFixture(
     log,
     requests: () => end.counts(),
     now: () => now,
-    codes: new LoginCodes(() => now),
+    codes: fixtureCodes(() => full),
     ...tokenServices(config),
     isOwnHost: (host) => host === `127.0.0.1:${config.port ?? fixturePort}`,
     events: createEventHub({ boot: "b1", now: () => now }),
@@ -331,3 +331,11 @@ const absentServices: Pick<Services, "callNode" | "thumbnails" | "fingers"> = {
   thumbnails: { of: () => Promise.resolve(undefined) },
   fingers: () => Promise.resolve(null),
 };
+
+function fixtureCodes(services: () => Services): Services["codes"] {
+  return codesOfNode(new LoginCodes(() => now), {
+    tokens: () => [services().config.token, ...services().config.otherTokens ?? []],
+    nodes: () => [],
+    callNode: absentServices.callNode,
+  });
+}

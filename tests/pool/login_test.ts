@@ -64,7 +64,7 @@ Deno.test({
       const site = { pool, gateway: gateway.http, gatewayLog, codes: [] };
       await Deno.writeTextFile(join(pool.folder, "word"), password);
       for (const name of ["anna", "ben"]) await cli(site, `user add ${name} --password-file=word`);
-      for (const step of [limitGuesses, useCodesOnce, logAddresses, loseQuorum]) {
+      for (const step of [limitGuesses, useCodesOnce, logAddresses, useUrlsOnce, loseQuorum]) {
         await test.step(step.name, () => step(site));
       }
     } finally {
@@ -140,10 +140,35 @@ async function logAddresses({ pool, gateway, gatewayLog }: Site): Promise<void> 
   ]);
 }
 
+async function createLoginPath(url: string): Promise<string> {
+  return (await asking(url, { authorization: `Bearer ${testToken}` })("POST /api/logins")).json.url;
+}
+
+async function visit(url: string, path: string): Promise<number> {
+  return (await asking(url, {})(`GET ${path}`)).status;
+}
+
+async function useUrlsOnce({ pool, gateway }: Site): Promise<void> {
+  const urls = [gateway, ...pool.nodes.map(({ url }) => url)];
+  for (const issuer of urls.slice(0, 2)) {
+    for (const url of urls) {
+      const path = await createLoginPath(issuer);
+      assert.deepEqual([await visit(url, path), await visit(issuer, path)], [303, 401]);
+    }
+    const path = await createLoginPath(issuer);
+    const statuses = await Promise.all(urls.map((url) => visit(url, path)));
+    assert.deepEqual(statuses.sort(), [303, 401, 401, 401]);
+  }
+}
+
 async function loseQuorum({ pool, gateway, codes }: Site): Promise<void> {
   const [{ url }, others] = [pool.node(0), pool.nodes.slice(1)];
   const anna = { name: "anna", password, code: codes.pop() };
+  const [earlier, orphaned] = [await createLoginPath(url), await createLoginPath(pool.node(1).url)];
   await Promise.all(others.map((node) => node.stop()));
+  assert.equal(await visit(url, orphaned), 401, "only its issuer knows whether it was used");
+  assert.equal(await visit(url, earlier), 303);
+  for (const at of [url, gateway]) assert.equal(await visit(at, await createLoginPath(at)), 303);
   assert.equal((await logIn(url, { name: "ben", password })).status, 303);
   assert.equal((await logIn(url, { ...anna, code: "wrong" })).status, 503);
   const page = await logIn(gateway, anna, { accept: "text/html" });

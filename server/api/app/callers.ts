@@ -29,7 +29,7 @@ const passwordBody = v.strictObject({
 
 /** Adds the routes. */
 export function routeCallers(app: App, services: Services): void {
-  const { accounts, caller } = services;
+  const { accounts, caller, codes } = services;
   route(app, "GET /api/me", {
     summary: "The caller and their permissions",
     access: "member",
@@ -65,7 +65,7 @@ export function routeCallers(app: App, services: Services): void {
     body: visitorQuestionShape,
     gives: visitorAnswer,
     handle: async ({ req }) => {
-      const { credential, login, logout, tokenSessions } = await readJson(
+      const { credential, login, logout, tokenSessions, createCode, redeemCode } = await readJson(
         req.raw,
         visitorQuestionShape,
       );
@@ -75,6 +75,8 @@ export function routeCallers(app: App, services: Services): void {
         caller: credential && await accounts.identify(credential),
         haveEnded: tokenSessions && await accounts.haveEnded(tokenSessions),
         login: login && await logInWithPassword(accounts, login),
+        createdCode: createCode ? await codes.create() : undefined,
+        isRedeemed: redeemCode ? await codes.redeem(redeemCode) : undefined,
       });
     },
   });

@@ -14,7 +14,7 @@ import { readForm } from "./form_fields.ts";
 import { loginAnswer } from "../../../shared/api/node_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
 import { adminTokens, isSecure, placeOf } from "../http/auth.ts";
-import type { LoginCodes } from "../http/login_codes.ts";
+import type { PoolCodes } from "../http/login_codes.ts";
 import { parseBody, readSmall } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse, textResponse } from "../http/responses.ts";
 import { type App, route } from "./routes.ts";
@@ -47,7 +47,7 @@ const loginBytesMax = 4_096;
 /** What the login needs. */
 export interface LoginDesk {
   readonly config: HttpConfig;
-  readonly codes: LoginCodes;
+  readonly codes: PoolCodes;
   readonly accounts: Visitors;
   /** Checks a password login. A gateway forwards the check to a node. */
   readonly logIn: (wish: LoginWish) => Promise<Login>;
@@ -117,7 +117,7 @@ export async function answerLogin(
       const given = searchParams.get("token");
       return given === null
         ? undefined
-        : logInWithToken(given, { request, desk, address, next: "/" });
+        : await logInWithToken(given, { request, desk, address, next: "/" });
     }
     case "GET /login":
       return await loginPage(200, request, desk);
@@ -126,7 +126,7 @@ export async function answerLogin(
     case "POST /logout":
       return await logOut(request, desk);
     case "POST /api/logins":
-      return newLogin(desk);
+      return await newLogin(desk);
     default:
       return undefined;
   }
@@ -224,8 +224,10 @@ export function ownPath(path: string): string {
   return isOwn && !new URL(path, "http://own").searchParams.has("token") ? path : "/";
 }
 
-function newLogin({ codes, config }: LoginDesk): JsonResponse<Shaped<typeof loginAnswer>> {
-  return jsonResponse(placeOf(`/?token=${codes.make(config.token)}`, config), { status: 201 });
+async function newLogin(
+  { codes, config }: LoginDesk,
+): Promise<JsonResponse<Shaped<typeof loginAnswer>>> {
+  return jsonResponse(placeOf(`/?token=${await codes.create()}`, config), { status: 201 });
 }
 
 /** Sets a user's login cookies, and redirects to `next` or first shows new recovery codes. */
@@ -275,7 +277,7 @@ function usesHttps(request: Request, config: HttpConfig): boolean {
 async function logInByForm(request: Request, { desk, address }: Visit): Promise<Response> {
   const { token, next, ...given } = await readLogin(request);
   const name = given.challenge ? nameIn(given.challenge) : given.name;
-  if (name === "") return logInWithToken(token, { request, desk, address, next });
+  if (name === "") return await logInWithToken(token, { request, desk, address, next });
   const browser = browserText(request.headers.get("user-agent") ?? "");
   const device = deviceIn(request.headers, name.trim().toLowerCase());
   const setupId = setupIdIn(request.headers);
@@ -306,15 +308,15 @@ function wantsHtml(request: Request): boolean {
 }
 
 /** 303 to where the visitor wanted to go, with the session cookie. */
-function logInWithToken(
+async function logInWithToken(
   given: string,
   { request: { method, headers }, desk, address, next }: Visit & { request: Request; next: string },
-): Response {
+): Promise<Response> {
   const { config: { port }, config, codes, log } = desk;
   const now = desk.now();
   const tokens = adminTokens(config);
   const token = tokens.find((one) => isSame(given, one)) ??
-    (codes.take(given, tokens) && config.token);
+    (await codes.redeem(given) && config.token);
   if (token !== false) {
     logLogin(log, { address, method: "token" });
     const secure = isSecure(headers, config);

@@ -31,7 +31,7 @@ import type { Log } from "../../platform/work/log.ts";
 import type { Workers } from "../../platform/work/workers.ts";
 import type { EventHub } from "./event_hub.ts";
 import type { HttpConfig } from "../http/auth.ts";
-import type { LoginCodes } from "../http/login_codes.ts";
+import type { PoolCodes } from "../http/login_codes.ts";
 import type { MetricFamily } from "./metrics_text.ts";
 import type { Challenge } from "../http/token_proof.ts";
 import type { AnswerCount } from "../http/request_end.ts";
@@ -116,7 +116,7 @@ export interface Services {
   readonly config: HttpConfig;
   readonly log: Log;
   readonly now: () => number;
-  readonly codes: LoginCodes;
+  readonly codes: PoolCodes;
   /** The headers that prove this node's tokens to a gateway. */
   readonly prove: (challenge: Challenge) => Promise<Record<string, string>>;
   /** Makes this the pool's only admin token. @returns names of members that have not confirmed */

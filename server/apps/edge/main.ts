@@ -19,7 +19,7 @@ import { joinAsEdge } from "./edge_blocks.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { bypassProxy } from "../launch/proxy_bypass.ts";
 import { supervisorGone } from "../launch/supervisor.ts";
-import { loginThrough, visitorsOf } from "../gateway/node_visitors.ts";
+import { codesThrough, loginThrough, visitorsOf } from "../gateway/node_visitors.ts";
 
 const defaultPort = 8_000;
 /** The process needs about 180 MiB beside it, and small hosts offer 512 MB. */
@@ -68,8 +68,9 @@ async function run(args: readonly string[]): Promise<Deno.HttpServer> {
   });
   await known.start();
   const blocks = await joinAsEdge({ nodes, token: () => known.token, bytesMax: config.capacity });
+  const ownCodes = new LoginCodes(() => performance.now());
   const desk = {
-    codes: new LoginCodes(() => performance.now()),
+    codes: codesThrough(known, ownCodes),
     accounts: visitorsOf(known),
     logIn: loginThrough(known, log),
     log,
@@ -95,7 +96,7 @@ async function run(args: readonly string[]): Promise<Deno.HttpServer> {
       onListen: () => {
         const base = localUrl({ host, port });
         if (config.log === "json") return log.info("edge_listens", { http: base, nodes });
-        const link = `${base}/?token=${desk.codes.make(known.token)}`;
+        const link = `${base}/?token=${ownCodes.make(known.token)}`;
         if (isForPerson(config)) {
           const rows = { Nodes: nodes.join(", "), Cache: `${config.capacity / 2 ** 20} MiB` };
           const title = `Skyring ${version}: the edge node is running.`;

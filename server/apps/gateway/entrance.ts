@@ -1,5 +1,5 @@
 // What gateways and edge nodes do with an allowed request before a node gets it. They answer health
-// and login themselves, with their own login codes, and tell the node about the visitor.
+// and login themselves, and tell the node about the visitor.
 
 import { type Caller, isMember } from "../../../shared/access/people/rights.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";

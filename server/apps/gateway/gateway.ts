@@ -34,7 +34,7 @@ import { HeldBodies } from "./held_body.ts";
 import { NodeSet, type TokenSource } from "./node_set.ts";
 import { joinUpgrades } from "./upgrades.ts";
 import { answerAtEntrance } from "./entrance.ts";
-import { loginThrough, visitorsOf } from "./node_visitors.ts";
+import { codesThrough, loginThrough, visitorsOf } from "./node_visitors.ts";
 import { requestCertificate } from "./node_certificates.ts";
 import type { ManagedHttps } from "../../api/http/managed_https.ts";
 
@@ -88,7 +88,8 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   const nodes = new NodeSet({ ...options, self, given: options.nodes, trustGiven });
   const passing: ForwardOptions = { nodes, bodies: new HeldBodies(), log };
   const config = accessOf(options, nodes);
-  const codes = new LoginCodes(() => performance.now());
+  const ownCodes = new LoginCodes(() => performance.now());
+  const codes = codesThrough(nodes, ownCodes);
   const [accounts, logIn] = [visitorsOf(nodes), loginThrough(nodes, log)];
   const desk: LoginDesk = { config, codes, now: Date.now, log, accounts, logIn };
   const s3 = { answer: createS3Forward(passing, config), domains: options };
@@ -156,7 +157,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
   return {
     http: base,
     certificate: http.certificate,
-    dashboard: () => `${base}/?token=${codes.make(nodes.token)}`,
+    dashboard: () => `${base}/?token=${ownCodes.make(nodes.token)}`,
     allAreReady: () => nodes.all().every(({ given, answers, ready }) => !given || answers && ready),
     line: lineAddress(options.lineHost, options.linePort, []),
     stop,

@@ -10,6 +10,7 @@ import {
 } from "../../../shared/api/people_answers.ts";
 import { isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
+import { isLoginCode, type LoginCodes, type PoolCodes } from "../../api/http/login_codes.ts";
 import type { Login, LoginWish, Visitors } from "../../engine/access/people/accounts.ts";
 import type { KnownNode, NodeSet } from "./node_set.ts";
 import type { Log } from "../../platform/work/log.ts";
@@ -79,6 +80,21 @@ export function loginThrough(nodes: NodeSet, log: Log): (wish: LoginWish) => Pro
   };
 }
 
+/**
+ * Has a node create and redeem login codes, so that they work throughout the pool. If no node can,
+ * it creates one in `own`, which works only here.
+ */
+export function codesThrough(nodes: NodeSet, own: LoginCodes): PoolCodes {
+  const ask = (question: VisitorQuestion): Promise<VisitorAnswer | undefined> =>
+    undefinedIf(isRefusal, askAny(question, nodes));
+  return {
+    create: async () => (await ask({ createCode: true }))?.createdCode ?? own.make(nodes.token),
+    redeem: async (code) =>
+      own.take(code, [nodes.token]) ||
+      isLoginCode(code) && (await ask({ redeemCode: code }))?.isRedeemed === true,
+  };
+}
+
 async function askAny(
   question: VisitorQuestion,
   nodes: NodeSet,
@@ -101,7 +117,8 @@ async function askOne(
   question: VisitorQuestion,
   { node: { base, deadline }, token }: { readonly node: KnownNode; readonly token: string },
 ): Promise<VisitorAnswer> {
-  const lanMs = question.login || question.logout ? waitMs.login : waitMs.other;
+  const mayBeSlow = question.login || question.logout || question.redeemCode;
+  const lanMs = mayBeSlow ? waitMs.login : waitMs.other;
   const response = await fetch(`${base}/api/callers`, {
     method: "POST",
     headers: { authorization: `Bearer ${token}`, "content-type": "application/json" },

@@ -246,7 +246,7 @@ async function makeVisitorParts(shared: CommonParts, engines: NodeParts["engines
   return {
     certificates: makeCertificates({ ...shared, engines }),
     events: createEventHub({ boot: shared.disk.identity.bootId, now: Date.now }),
-    codes: new LoginCodes(() => performance.now()),
+    codes: new LoginCodes(() => performance.now(), shared.network.self),
     history: new PoolHistory(),
     thumbnails: new Thumbnails(join(shared.seat.lock.folder, "thumbnails"), nodeMemory()),
     ...await makeTokens(shared),

@@ -50,6 +50,7 @@ export function makeAdmin(
     control: control.channel,
     nodes: view.nodes,
     handlers: {
+      "login.redeem": ({ code }) => parts.codes.take(code, [tokens.own, ...tokens.others]),
       "log.read": (filter) => log.read(filter),
       "settings.read": () => settings.list(),
       async "settings.save"(change) {

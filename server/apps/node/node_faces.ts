@@ -17,7 +17,7 @@ import type { S3Handler } from "../../api/http/raw_request.ts";
 import { hearsCouncil } from "../../engine/cluster/membership/opinions.ts";
 import { blockFamilies } from "../../api/rest/block_metrics.ts";
 import { createS3Face } from "../../api/s3/s3_face.ts";
-import type { LoginCodes } from "../../api/http/login_codes.ts";
+import { codesOfNode, type LoginCodes } from "../../api/http/login_codes.ts";
 import type { App } from "../../api/app/routes.ts";
 import type { Services } from "../../api/app/services.ts";
 import { createProver } from "../../api/http/token_proof.ts";
@@ -125,7 +125,7 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations" | 
     changes: engines.changes,
     presence: engines.presence,
     events,
-    codes: options.codes,
+    codes: makeCodes(options),
     certificates: options.certificates,
     history: options.history,
     fileIndex: options.engines.catalog.index,
@@ -185,6 +185,14 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations" | 
     providers: (cid, signal) =>
       Array.fromAsync(network.host.providers.findProviders(cid, { signal, limit: providersMax })),
   };
+}
+
+function makeCodes({ codes, tokens, view, callNode }: NodeFacesOptions): Services["codes"] {
+  return codesOfNode(codes, {
+    tokens: () => [tokens.own, ...tokens.others],
+    nodes: view.nodes,
+    callNode,
+  });
 }
 
 function httpConfigOf(

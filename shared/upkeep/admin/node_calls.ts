@@ -16,6 +16,8 @@ const draft = v.object({ draft: text, target: text, recoveryFile: text, notes: v
  * only read-only (`isRead`) calls from other nodes.
  */
 export const nodeCalls = {
+  /** Uses up a login code. It changes no setting, so `--control self` allows it. */
+  "login.redeem": { isRead: true, input: v.object({ code: text }), output: flag },
   "log.read": {
     isRead: true,
     input: v.object({ level, words: v.array(text) }),

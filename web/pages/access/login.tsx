@@ -147,6 +147,6 @@ const refusals = {
   ],
   address: [
     "This address is no longer valid.",
-    "A login address works once, and expires after one hour.",
+    "A login address works once, within an hour, and only while the node that created it is online.",
   ],
 };

@@ -177,3 +177,12 @@ Deno.test("uploads, folders and passwords of links pass a gateway", async () => 
     assert.match(await page.text(), /<h1>a\.txt<\/h1>/);
   });
 });
+
+Deno.test("a gateway without nodes creates a login URL that works once", async () => {
+  await withGateway([], async ({ base }) => {
+    const { url } = await (await fetchWithToken(`${base}/api/logins`, { method: "POST" })).json();
+    for (const status of [303, 401]) {
+      assert.equal((await fetch(base + url, { redirect: "manual" })).status, status);
+    }
+  });
+});
