@@ -36,6 +36,17 @@ export function linkIn(answer: unknown, { url: asked }: Pick<SkyringClient, "url
   return address !== undefined && isLoopback(new URL(asked).hostname) ? address : asked + url;
 }
 
+/**
+ * Like linkIn(), for a URL that other people open. A node with --https-lan returns the HTTP version
+ * of the address that the client uses, since they may not trust the pool CA.
+ */
+export function sharedLinkIn(answer: unknown, client: Pick<SkyringClient, "url">): string {
+  const { url, address } = readShape(loginAnswer, answer);
+  const { protocol, hostname, port } = new URL(client.url);
+  const plain = new URL(url, `http://${hostname}:${port || 443}`).href;
+  return protocol === "https:" && address === plain ? plain : linkIn(answer, client);
+}
+
 /** The headings of `--help`, in its order. */
 export const verbGroups = [
   "Files",

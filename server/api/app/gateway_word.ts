@@ -10,7 +10,7 @@ import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import { isSame } from "../../engine/access/auth/signing.ts";
 import { parseJsonAs } from "../../platform/work/json.ts";
 import { sealOf } from "../http/token_seal.ts";
-import { adminTokens, type HttpConfig, originOf, placeOf } from "../http/auth.ts";
+import { adminTokens, type HttpConfig, originOf } from "../http/auth.ts";
 import { urlOf } from "../http/plain_request.ts";
 
 /** Name of the header. */
@@ -61,12 +61,6 @@ export function readWord(
 /** The origin at which the visitor reached the pool, here or at a gateway. */
 export function visitedOrigin(request: Request, config: HttpConfig): string {
   return readWord(request.headers, config)?.origin ?? ownOrigin(request, config);
-}
-
-/** The path of a link or invitation, and the URL at which people on other machines can open it. */
-export function shareableUrl(path: string, { headers }: Request, config: HttpConfig) {
-  const origin = readWord(headers, config)?.httpsOrigin ?? config.publicUrl ?? config.lanUrl?.();
-  return placeOf(path, { publicUrl: origin ?? undefined });
 }
 
 /** The origin at which the visitor reached this process, directly or through a proxy. */

@@ -33,6 +33,7 @@ import { styleHash } from "./static_files.ts";
 import type { Login, LoginWish, Sessions, Visitors } from "../../engine/access/people/accounts.ts";
 import { statusOf } from "../http/problems.ts";
 import { addressOf, visitedOrigin } from "./gateway_word.ts";
+import { httpsOffer } from "./shared_urls.ts";
 import { logoutCookie } from "./sso_state.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { loginRefused, logLogin } from "../../engine/access/auth/login_log.ts";
@@ -162,7 +163,8 @@ export async function loginPage(
   const onward = isKnown ? pathname.replace(/^\/+/, "/") + search : null;
   const next = request.method === "GET" && status === 401 ? ownPath(pathname + search) : target;
   const ways = await undefinedIf("not_ready", accounts.waysIn());
-  return lonePage(LoginPage({ refused, onward, next, ...ways }), status);
+  const trust = httpsOffer(next, request, config);
+  return lonePage(LoginPage({ refused, onward, next, trust, ...ways }), status);
 }
 
 /** Gives an edited text back to its author, whose login has ended; undefined for a bad form. */

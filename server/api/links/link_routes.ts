@@ -15,7 +15,7 @@ import {
 } from "../../engine/access/links/link_list.ts";
 import { createLink } from "../../engine/access/links/new_links.ts";
 import { sharedFilesMax } from "../../engine/access/links/picked_files.ts";
-import { shareableUrl } from "../app/gateway_word.ts";
+import { shareableUrl } from "../app/shared_urls.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "../rest/file_pull.ts";

@@ -9,6 +9,7 @@ import { type LinkPasswords, passOf } from "../../engine/access/links/link_passw
 import { typeOf } from "../http/requests.ts";
 import { wantsPage } from "./link_request.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
+import { httpsOffer } from "../app/shared_urls.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
 import { seeOther } from "../app/page_answer.ts";
 import { readForm } from "../app/form_fields.ts";
@@ -32,8 +33,11 @@ export async function answerLocked(
     logLogin(services.log, { address, method: "link", reason: "wrong_password" });
     return false;
   };
-  const form = (refused: "wrong" | "busy" | null) =>
-    visitorPage(LinkPasswordPage({ refused }), { status: refused === "busy" ? 429 : 401 });
+  const form = (refused: "wrong" | "busy" | null): Response => {
+    const trust = httpsOffer(new URL(request.url).pathname, request, services.config);
+    const status = refused === "busy" ? 429 : 401;
+    return visitorPage(LinkPasswordPage({ refused, trust }), { status });
+  };
   if (request.method === "POST" && typeOf(request) === "application/x-www-form-urlencoded") {
     try {
       if (!await isRight((await readForm(request)).get("password") ?? "")) return form("wrong");

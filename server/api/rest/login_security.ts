@@ -20,7 +20,8 @@ import {
   renewRecoveryCodes,
   resetSecondFactor,
 } from "../../engine/access/people/second_factor.ts";
-import { addressOf, shareableUrl } from "../app/gateway_word.ts";
+import { addressOf } from "../app/gateway_word.ts";
+import { shareableUrl } from "../app/shared_urls.ts";
 import { type App, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import type { Connection } from "../http/http_sockets.ts";

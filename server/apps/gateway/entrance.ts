@@ -4,7 +4,7 @@
 import { type Caller, isMember } from "../../../shared/access/people/rights.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { answerLogin, type LoginDesk } from "../../api/app/login.ts";
-import { hostName, isOwnPage } from "../../api/http/auth.ts";
+import { isOwnPage } from "../../api/http/auth.ts";
 import { urlOf } from "../../api/http/plain_request.ts";
 import { jsonResponse } from "../../api/http/responses.ts";
 import {
@@ -13,6 +13,7 @@ import {
   sealWord,
   visitorAddress,
 } from "../../api/app/gateway_word.ts";
+import { ownPoolCa } from "../../api/app/shared_urls.ts";
 import { tokenFormPath } from "../../api/rest/token.ts";
 import type { NodeSet } from "./node_set.ts";
 import { passTokenOrder } from "./token_order.ts";
@@ -61,7 +62,7 @@ export async function answerAtEntrance(
   } else headers.delete("sec-fetch-site");
   if (isData) return await pass(undefined, request);
   const origin = ownOrigin(request, desk.config);
-  const poolCa = desk.config.poolCaFor?.(hostName(url.host));
+  const poolCa = ownPoolCa(url.host, headers, desk.config);
   const { publicUrl } = desk.config;
   const httpsOrigin = publicUrl?.startsWith("https:") ? new URL(publicUrl).origin : undefined;
   const word = () => sealWord({ origin, httpsOrigin, poolCa, client, cluster }, desk.config.token);

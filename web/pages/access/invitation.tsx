@@ -7,7 +7,7 @@ import {
 import { InputField } from "../base/fields.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Outcome } from "../base/outcome.tsx";
-import { TrustSteps } from "./trust_steps.tsx";
+import { type TrustView, UnencryptedWarning } from "./trust_steps.tsx";
 
 /** The whole document. `name` is null if the invitation does not work. */
 export function InvitationPage({ name, displayName, refusal, trust }: {
@@ -15,7 +15,7 @@ export function InvitationPage({ name, displayName, refusal, trust }: {
    * The data for the instructions on trusting the pool CA. Set only if the page is served over
    * plain HTTP by a server that also has a certificate from that CA.
    */
-  readonly trust: Parameters<typeof TrustSteps>[0] | undefined;
+  readonly trust: TrustView | undefined;
   readonly displayName: string;
   readonly name: string | null;
   readonly refusal: string | null;
@@ -36,12 +36,7 @@ export function InvitationPage({ name, displayName, refusal, trust }: {
   return (
     <LoneBox title="Invitation" heading={`Welcome, ${name}. Choose a password.`}>
       <Outcome told={null} refusal={refusal} />
-      {trust && (
-        <details>
-          <summary>This connection is not encrypted. Switch to HTTPS first</summary>
-          <TrustSteps {...trust} />
-        </details>
-      )}
+      {trust && <UnencryptedWarning {...trust} />}
       <p class="soft">You will log in with the name {name} and this password.</p>
       <form method="post">
         <DisplayNameField label="Your name, as others see it (optional)" value={displayName} />

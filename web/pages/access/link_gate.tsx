@@ -4,6 +4,7 @@ import { raw } from "hono/html";
 import { InputField } from "../base/fields.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Refusal } from "../base/picture.tsx";
+import { type TrustView, UnencryptedWarning } from "./trust_steps.tsx";
 
 const askAgain = "Ask the sender for a new link.";
 const failures = {
@@ -50,10 +51,14 @@ export function LinkFailurePage(
 }
 
 /** The form for the password. It does not tell what the link opens. */
-export function LinkPasswordPage({ refused }: { readonly refused: keyof typeof refusals | null }) {
+export function LinkPasswordPage({ refused, trust }: {
+  readonly refused: keyof typeof refusals | null;
+  readonly trust: TrustView | undefined;
+}) {
   return (
     <LoneBox title="Link" heading="This link needs a password.">
       <Refusal text={refused && refusals[refused]} />
+      {trust && <UnencryptedWarning {...trust} />}
       <form method="post">
         <InputField
           label="Password"

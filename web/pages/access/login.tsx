@@ -5,6 +5,7 @@ import { ssoPath } from "../../../shared/access/people/sso.ts";
 import { InputField } from "../base/fields.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Command, Notice } from "../base/picture.tsx";
+import { type TrustView, UnencryptedWarning } from "./trust_steps.tsx";
 
 /** Why the login form is shown again. */
 export type LoginRefusal = keyof typeof refusals;
@@ -14,7 +15,8 @@ export type LoginRefusal = keyof typeof refusals;
  * the one that the visitor gets after the login.
  */
 export function LoginPage(
-  { refused, onward, next, hasUsers = false, sso }: {
+  { refused, onward, next, hasUsers = false, sso, trust }: {
+    readonly trust: TrustView | undefined;
     readonly sso?: { readonly label: string; readonly passwords: boolean } | undefined;
     readonly hasUsers?: boolean;
     readonly refused: LoginRefusal | null;
@@ -45,6 +47,7 @@ export function LoginPage(
           </p>
         </Notice>
       )}
+      {trust && <UnencryptedWarning {...trust} />}
       {/* A link, because the page's policy lets no form lead to another site. */}
       {sso && (
         <a

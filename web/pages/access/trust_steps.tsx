@@ -1,7 +1,7 @@
-// The part of "Connect a device" that makes a device trust the pool CA.
+// The steps that make a device trust the pool CA, for "Connect a device" and password forms.
 
 import { shellWord } from "../../../shared/base/shell.ts";
-import { Command, Section } from "../base/picture.tsx";
+import { Command, Section, TextNotice } from "../base/picture.tsx";
 
 /** The CA that issued the certificate of the visited server. */
 export interface PoolCaView {
@@ -9,6 +9,15 @@ export interface PoolCaView {
   readonly fingerprint: string;
   /** The CA certificate's URL. It uses plain HTTP, since a new device cannot verify HTTPS yet. */
   readonly downloadUrl: string;
+}
+
+/** What a visitor needs to switch to the HTTPS base URL `url`. */
+export interface TrustView {
+  readonly ca: PoolCaView;
+  readonly url: string;
+  /** The page to link to once the device trusts the CA, as a path relative to `url`. */
+  readonly path?: string;
+  readonly userAgent: string;
 }
 
 interface SystemSteps {
@@ -21,15 +30,7 @@ interface SystemSteps {
  * Shows the pool CA's fingerprint, and how to trust the CA on each operating system. The
  * instructions for the visitor's system are expanded.
  */
-export function TrustSteps(
-  { ca, url, userAgent, path = "ui/devices" }: {
-    readonly ca: PoolCaView;
-    readonly url: string;
-    /** The page to link to once the device trusts the CA, as a path relative to `url`. */
-    readonly path?: string;
-    readonly userAgent: string;
-  },
-) {
+export function TrustSteps({ ca, url, userAgent, path = "ui/devices" }: TrustView) {
   const systems = [...phones, ...computers(ca)];
   const own = systems.find(({ agents }) => agents.test(userAgent));
   return (
@@ -58,6 +59,22 @@ export function TrustSteps(
         Then continue at <a href={url + path}>{url}</a>, which should open without a warning.
       </p>
     </Section>
+  );
+}
+
+/** Warns that a form would send its password over HTTP, and shows how to switch to HTTPS. */
+export function UnencryptedWarning(trust: TrustView) {
+  return (
+    <>
+      <TextNotice sign="dead" tone="risk">
+        <b>This connection is not encrypted.</b>{" "}
+        Others on this network could read a password that you enter here.
+      </TextNotice>
+      <details>
+        <summary>Switch to HTTPS first</summary>
+        <TrustSteps {...trust} />
+      </details>
+    </>
   );
 }
 

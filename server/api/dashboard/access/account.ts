@@ -27,7 +27,7 @@ import { queryInteger } from "../../http/requests.ts";
 import { addressOf, visitedOrigin } from "../../app/gateway_word.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { poolCaAt } from "../base/address.ts";
+import { httpsOffer } from "../../app/shared_urls.ts";
 import { type Asked, fieldOf, type FormPage, formPage } from "../base/form_page.ts";
 import { visitorPage } from "../../links/link_visit.ts";
 import { challengePage, loggedIn, recoveryCodesPage } from "../../app/login.ts";
@@ -189,13 +189,7 @@ export function routeInvitation(app: App, services: Services): void {
     const displayName = typed ?? users.get(name ?? "")?.stored.displayName ?? "";
     const refusal = error === undefined ? null : `${error.message}.`;
     const status = name === null ? 404 : error === undefined ? 200 : statusOf(error.code);
-    const origin = visitedOrigin(request, services.config);
-    // Over HTTP, offer the pool CA first, so that the new password can be sent over HTTPS.
-    const secure = origin.startsWith("http:")
-      ? poolCaAt(origin, request, services.config)
-      : undefined;
-    const userAgent = request.headers.get("user-agent") ?? "";
-    const trust = secure && { ...secure, userAgent, path: `invitation/${code}` };
+    const trust = httpsOffer(`/invitation/${code}`, request, services.config);
     const html = InvitationPage({ name, displayName, refusal, trust });
     return visitorPage(html, { status });
   };

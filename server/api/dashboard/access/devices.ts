@@ -8,7 +8,8 @@ import { ownerOf, recordIdOf } from "../../../engine/access/people/computer_reco
 import { makeUserKey } from "../../../engine/access/people/user_keys.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { linkTo, poolCaAt } from "../base/address.ts";
+import { poolCaAt } from "../../app/shared_urls.ts";
+import { linkTo } from "../base/address.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
 import { accountNameOf } from "../../../engine/access/people/user_changes.ts";

@@ -14,7 +14,7 @@ import { crowdFileBytesMin } from "../../../../shared/base/crowd_limits.ts";
 import type { LinkInfo } from "../../../../web/client/links.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import { remarkOnExpiry } from "./key_reports.ts";
-import { type Command, linkIn, operandsMax, type Verb } from "../../../command/command.ts";
+import { type Command, operandsMax, sharedLinkIn, type Verb } from "../../../command/command.ts";
 import { newPassword } from "../base/new_password.ts";
 import { checkedName, orFolder } from "../../../command/remote_file.ts";
 import { timeText } from "../../../command/terminal.ts";
@@ -87,7 +87,7 @@ async function share(command: Command): Promise<void> {
   const answer = await client.json("POST", path, { json }).catch(async (error) => {
     throw await orFolder(client, { name, error, advice: `share ${name}/` });
   });
-  const link = linkIn(answer, client);
+  const link = sharedLinkIn(answer, client);
   remarkOnExpiry(terminal, { asked: json.expires, got: answer.expires });
   if (crowd && live === undefined && Number(answer.bytes) < crowdFileBytesMin) {
     terminal.remark("--crowd has no effect here: files below 4 MiB are always downloaded directly");

@@ -16,7 +16,7 @@ import {
 import { loginPolicyText } from "../../../../shared/words/people_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { misuse } from "../../../command/cli_failure.ts";
-import { type Command, linkIn } from "../../../command/command.ts";
+import { type Command, sharedLinkIn } from "../../../command/command.ts";
 import { newPassword } from "../base/new_password.ts";
 import { askHidden } from "../../../command/secrets.ts";
 import type { Orders } from "./orders.ts";
@@ -48,7 +48,7 @@ async function invite(command: Command, [name = ""]: readonly string[]): Promise
   const answer = revokeSessions || revokeKeys
     ? await client.json("POST", `${userPath(name)}/password-reset`, { json })
     : await client.json("POST", `${userPath(name)}/invitation`);
-  const link = linkIn(answer, client);
+  const link = sharedLinkIn(answer, client);
   terminal.say(link);
   terminal.give({ ...answer, link });
   if (revokeKeys) terminal.remark(`revoked the keys of ${name}`);

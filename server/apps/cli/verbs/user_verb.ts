@@ -15,7 +15,7 @@ import {
 } from "../../../../shared/words/people_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
-import { type Command, linkIn, type Verb } from "../../../command/command.ts";
+import { type Command, sharedLinkIn, type Verb } from "../../../command/command.ts";
 import {
   formerAccessOf,
   lastingAttachments,
@@ -130,7 +130,7 @@ async function add(command: Command, [name = ""]: readonly string[]): Promise<vo
       user,
     );
   }
-  const link = linkIn(invited, client);
+  const link = sharedLinkIn(invited, client);
   terminal.report(`${created}. Send ${name} this link to choose a password:`, { ...user, link });
   terminal.say(link);
 }

@@ -1,0 +1,70 @@
+import assert from "node:assert/strict";
+import { gatewayHeader, sealWord } from "../../../../../server/api/app/gateway_word.ts";
+import { linkIn, sharedLinkIn } from "../../../../../server/command/command.ts";
+import { createFixture, now } from "../../../../http/app_fixture.ts";
+import { testToken } from "../../../../http/token_fetch.ts";
+
+const poolCa = Array(32).fill("AB").join(":");
+const host = "192.168.1.2:8080";
+const lan = { loopback: false, poolCaFor: () => poolCa };
+const overTls = { host, "x-forwarded-proto": "https" };
+
+async function start(config = {}, headers = {}) {
+  const { ask, askAsStranger, pool } = createFixture(config);
+  await pool.push(new Blob(["a"]).stream(), { name: "a.txt" });
+  const send = (path: string, body: string, type: string) =>
+    ask(path, {
+      method: "POST",
+      body,
+      headers: { ...headers, "content-type": `application/${type}` },
+    });
+  const post = async (path: string, body = {}) =>
+    await (await send(path, JSON.stringify(body), "json")).json();
+  const submit = async (path: string, body: string) =>
+    await (await send(path, body, "x-www-form-urlencoded")).text();
+  await post("/api/users", { name: "anna" });
+  return { askAsStranger, post, submit };
+}
+
+Deno.test("links and invitations use HTTP if HTTPS would need the pool CA", async () => {
+  const word = { origin: `https://${host}`, poolCa, client: "192.168.1.9", cluster: null };
+  const viaGateway = { [gatewayHeader]: sealWord(word, testToken) };
+  for (const [config, headers] of [[lan, overTls], [{}, viaGateway]]) {
+    const { post, submit } = await start(config, headers);
+    assert.ok((await submit("/ui/share", "name=a.txt&days=1")).includes(`http://${host}/s/`));
+    assert.ok((await submit("/ui/person/invite", "name=anna")).includes(`http://${host}/invit`));
+    const [invitation, client] = [await post("/api/users/anna/invitation"), { url: word.origin }];
+    assert.equal(sharedLinkIn(invitation, client), `http://${host}${invitation.url}`);
+    assert.match(linkIn(await post("/api/logins"), client), /^https:/);
+  }
+});
+
+Deno.test("links keep HTTPS with another certificate, a proxy or an advertised URL", async () => {
+  const cases = [
+    [{ loopback: false }, overTls],
+    [lan, { ...overTls, "x-forwarded-for": "192.168.1.9" }],
+    [{ ...lan, publicUrl: `https://${host}` }, overTls],
+  ];
+  for (const [config, headers] of cases) {
+    const invitation = await (await start(config, headers)).post("/api/users/anna/invitation");
+    assert.match(sharedLinkIn(invitation, { url: `https://${host}` }), /^https:/);
+  }
+});
+
+Deno.test("with --https-lan, password forms warn over HTTP and link to HTTPS", async () => {
+  const { post, askAsStranger } = await start(lan);
+  const link = await post("/api/links", {
+    kind: "files",
+    names: ["a.txt"],
+    password: "sesame street",
+    expires: now + 1_000,
+  });
+  for (const path of ["/", link.url, (await post("/api/users/anna/invitation")).url]) {
+    const open = async (headers: object) =>
+      await (await askAsStranger(path, { headers: { ...headers, accept: "text/html" } })).text();
+    const page = await open({ host });
+    assert.match(page, /could read a password[^]*type="password"/);
+    assert.ok(page.includes(`href="https://${host}${path}"`), path);
+    for (const safe of [overTls, {}]) assert.doesNotMatch(await open(safe), /not encrypted/);
+  }
+});
