@@ -47,12 +47,21 @@ export class LabHost extends Machine {
       `hostname '${place.name}'`,
       `[ ! -e /etc/machine-id ] || mount --bind '${home}/.machine-id' /etc/machine-id`,
       `[ ! -e /etc/resolv.conf ] || mount --bind '${home}/.resolv.conf' /etc/resolv.conf`,
+      `[ ! -e '${home}/.hosts' ] || mount --bind '${home}/.hosts' /etc/hosts`,
       `export HOME='${home}' DENO_DIR='${cache}' PATH='${home}/bin':"$PATH" NO_COLOR=1`,
       "export DENO_NO_UPDATE_CHECK=1",
       "unset XDG_DATA_HOME XDG_CONFIG_HOME http_proxy https_proxy HTTP_PROXY HTTPS_PROXY",
       'exec "$@"',
     ].join("; ");
     this.wrapper = ["ip", "netns", "exec", place.space, "unshare", "-u", "sh", "-ec", enter, "sh"];
+  }
+
+  /** Resolves a name to an address. The first call must precede the processes that need it. */
+  async setHostEntry(name: string, address: string): Promise<void> {
+    await Deno.writeTextFile(
+      join(this.home, ".hosts"),
+      `127.0.0.1 localhost\n${address} ${name}\n`,
+    );
   }
 
   /** A node that is not started yet. The first has the host's name and the default ports. */

@@ -65,6 +65,8 @@ const problemMeanings: Readonly<Record<ProblemCode, string>> = {
   zone_needed: "one machine or zone runs so many nodes that writes fail without it",
   single_relay:
     "some nodes reach each other only through a [single relay](network.md#nat-and-relays)",
+  numeric_address:
+    "other sites reach the pool only at one router's [IP address](network.md#nat-and-relays)",
   starting: "a node has just started, or is catching up",
   node_leaving: "a node is handing over its copies",
   handover: "voters are changing after a node joined or left",

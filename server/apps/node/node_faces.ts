@@ -291,7 +291,9 @@ export function inviteOf(
 ): string {
   const url = http();
   const given = [...config.advertise, ...network.host.addresses(), ...(url === null ? [] : [url])];
-  const others = entryAddresses(network.host.peers());
+  const { netmap, host } = network;
+  const announced = netmap.aliveOthers().flatMap((id) => netmap.profileOf(id)?.addresses[0] ?? []);
+  const others = entryAddresses(host.peers(), announced);
   const own = addressesToInvite(given);
   const addresses = [...own.slice(0, inviteAddressesMax - others.length), ...others];
   return encodeInvite({ group: config.group, addresses, secret: seat.secrets?.[0] });

@@ -6,6 +6,9 @@ import {
   type NodeReport,
   reportedNodesMax,
 } from "../../../shared/cluster/membership/node_report.ts";
+import { urlAddress } from "../../platform/net/address.ts";
+import { dependsOnRouterAddress } from "../../platform/net/entry_addresses.ts";
+import { dialAddressesOf } from "../../platform/net/http_address.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
 import { Notifier } from "../../engine/upkeep/health/notifier.ts";
 import { poolNotifyUrl } from "../../engine/upkeep/health/notify_address.ts";
@@ -73,6 +76,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   report.add(() => ({
     links: linksOf(network.host.peers()),
     noRelay: config.noRelay || undefined,
+    needsDns: needsDns(parts) || undefined,
   }));
   report.add(() => ({ metadataMax: Math.floor(engines.store.use().metadataBytesMax) }));
   report.add(() => notifier.ownReport());
@@ -98,6 +102,15 @@ function linksOf(peers: readonly PeerInfo[]): NodeReport["links"] {
   const some = (ids: ReadonlySet<string>) =>
     [...ids].sort().slice(0, reportedNodesMax).map((id) => idEnding(id));
   return relayed.size === 0 ? undefined : { relayed: some(relayed), direct: some(direct) };
+}
+
+function needsDns({ config, network: { netmap, host, self } }: HealthParts): boolean {
+  if (config.advertise.length === 0) return false;
+  const advertised = config.advertise.map((address) => urlAddress(address) ?? address);
+  const others = (netmap.roster()?.members ?? []).filter(({ id }) => id !== self)
+    .flatMap(({ id }) => netmap.profileOf(id) ?? []).flatMap(dialAddressesOf);
+  const own = { advertised, all: host.addresses() };
+  return dependsOnRouterAddress({ own, others, peers: host.peers() });
 }
 
 function makeNotifier(

@@ -116,6 +116,8 @@ export const nodeReportShape = v.object({
   links: fact(v.object({ relayed: nodes, direct: nodes })),
   /** Present with --no-relay. */
   noRelay: fact(v.literal(true)),
+  /** Present while other sites can find the pool only at the IP address of this node's router. */
+  needsDns: fact(v.literal(true)),
   /** Former members without which the registers of this node's waiting slots cannot be read. */
   awaited: fact(v.pipe(
     v.array(v.object({ node, name: v.pipe(v.string(), v.maxLength(128)) })),

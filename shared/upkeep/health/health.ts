@@ -12,7 +12,7 @@ import { copyProblems, designProblems, wellSummary } from "./copy_problems.ts";
 import type { PoolFacts } from "./facts.ts";
 import { holdProblems } from "./hold_problems.ts";
 import { jobProblems } from "./job_problems.ts";
-import { singleRelays } from "./link_problems.ts";
+import { numericAddresses, singleRelays } from "./link_problems.ts";
 import { memberProblems } from "./member_problems.ts";
 import { nodeProblems, ownProblems, unreadyProblems } from "./node_problems.ts";
 import { type HealthReport, isCalmChange, type Problem, problem, problemCodes } from "./problem.ts";
@@ -27,7 +27,12 @@ export function healthOf(facts: PoolFacts): HealthReport {
   const isKnown = facts.settled && facts.roster !== undefined;
   const zoneBacklog = isKnown ? zoneBacklogOf(pool.copies?.zoneBacklog, facts.backlogTrend) : null;
   const design = isKnown
-    ? [...designProblems(pool), ...codeZoneProblems(pool), ...singleRelays(pool)]
+    ? [
+      ...designProblems(pool),
+      ...codeZoneProblems(pool),
+      ...singleRelays(pool),
+      ...numericAddresses(pool),
+    ]
     : [];
   const accepted = isPoolAccepted(facts) ? design : [];
   const found = !isKnown ? [starting(facts)] : [

@@ -1,5 +1,5 @@
-// Problems of the network between members that run: pairs without a connection, and pairs whose
-// only connection is relayed by one member.
+// Problems of the network between members that run: pairs without a connection, pairs whose only
+// connection is relayed by one member, and sites that depend on one IP address.
 
 import { idEnding } from "../../base/ids.ts";
 import { reportedNodesMax } from "../../cluster/membership/node_report.ts";
@@ -15,10 +15,23 @@ export function singleRelays({ present }: Survey): Problem[] {
       message:
         `${relay.name} is the only relay between ${namesOf(nodes)}. If it stops, they cannot ` +
         "reach each other.",
-      action: "Forward a port to one of them and start it with --advertise, or add a second node " +
-        "that all nodes can reach. To keep the pool as it is, run `skyring health --accept`.",
+      action: "Forward the --p2p-port of one of them, and start it with " +
+        "--advertise /dns4/NAME/tcp/PORT, or add a second node that all nodes can reach. " +
+        "To keep the pool as it is, run `skyring health --accept`.",
     })
   );
+}
+
+/** The members whose router's IP address is the pool's only public one. It may be static. */
+export function numericAddresses({ present }: Survey): Problem[] {
+  const nodes = present.filter(({ report }) => report?.needsDns);
+  return nodes.length === 0 ? [] : [problem("numeric_address", {
+    nodes,
+    message: `Other sites reach this pool only at the public IP address of ${namesOf(nodes)}. ` +
+      "If that address changes, they cannot reconnect.",
+    action: "Set up dynamic DNS on that router, and use --advertise /dns4/NAME/tcp/PORT. " +
+      "If the address is static, run `skyring health --accept`.",
+  })];
 }
 
 /** Whether a node alone connects some others, also if the owner has accepted that. */

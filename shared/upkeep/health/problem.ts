@@ -57,6 +57,7 @@ export const problemKinds = {
   zone_breaks_code: { severity: "warning", title: "Shards in one place" },
   zone_needed: { severity: "warning", title: "Depends on one machine" },
   single_relay: { severity: "warning", title: "One relay" },
+  numeric_address: { severity: "warning", title: "Depends on one IP address" },
   starting: { severity: "info", title: "Starting" },
   node_leaving: { severity: "info", title: "Node leaving" },
   handover: { severity: "info", title: "Moving metadata" },
@@ -149,9 +150,14 @@ export function isCalmChange({ code, severity }: Pick<Problem, "code" | "severit
 
 /** Whether the problem is how the pool was built, and not something that broke. */
 export function isByDesign(code: string): boolean {
-  return ["few_copies", "single_zone", "zone_breaks_code", "zone_needed", "single_relay"].includes(
-    code,
-  );
+  return [
+    "few_copies",
+    "single_zone",
+    "zone_breaks_code",
+    "zone_needed",
+    "single_relay",
+    "numeric_address",
+  ].includes(code);
 }
 
 /** Whether the owner can accept this problem, and keep the pool as it is. */

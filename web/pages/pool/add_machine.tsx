@@ -23,29 +23,37 @@ export interface Invitation {
   readonly known: string;
   /** True if the pool has only loopback addresses, so that other machines cannot join it. */
   readonly isLocal: boolean;
+  /** True if the token contains an address that a machine on another network can reach. */
+  readonly hasPublicAddress: boolean;
   readonly start: "node" | "cluster";
 }
 
 interface MachineView extends FormOutcome, Record<"system" | "name" | "data" | "capacity", string> {
+  readonly site: string;
   readonly invitation: Invitation | null;
 }
 
 const systems = { linux: "Linux", macos: "macOS", windows: "Windows" };
+const sites = { local: "On this network or VPN", remote: "In another home or office" };
+const windowsFirewallRule = "netsh advfirewall firewall add rule name=Skyring dir=in " +
+  "action=allow protocol=TCP localport=8080,10090,10091 remoteip=localsubnet";
 
 /** Asks about the new machine, and then shows the commands to run on it. */
 export function AddMachinePage({ view, frame }: PageProps<MachineView>) {
-  const { system, name, data, capacity, invitation } = view;
+  const { system, name, data, capacity, site, invitation } = view;
+  const needsForwarding = site === "remote" && invitation?.hasPublicAddress === false;
   return (
     <Page view={frame} title="Add a machine" page="nodes" look="narrow">
       <Head
         above={<Crumbs href="/ui/nodes" group="Nodes" here="Add a machine" />}
-        title={invitation
+        title={invitation && !needsForwarding
           ? "Run these commands on the new machine."
           : "Add a machine to this pool."}
         says="Anyone who runs a node can read every file, so add only machines that you trust."
       />
       <Outcome {...view} />
-      {invitation
+      {needsForwarding && <ForwardingSteps />}
+      {invitation && !needsForwarding
         ? <Steps {...view} {...invitation} />
         : (
           <form method="post" action="/ui/invite" class="stack">
@@ -63,6 +71,12 @@ export function AddMachinePage({ view, frame }: PageProps<MachineView>) {
                 placeholder="10GiB"
               />
             </div>
+            <SelectField
+              label="Location"
+              name="site"
+              value={site}
+              options={Object.entries(sites)}
+            />
             <TextField
               label="Node name, if not the machine's name"
               name="name"
@@ -84,25 +98,39 @@ export function AddMachinePage({ view, frame }: PageProps<MachineView>) {
   );
 }
 
-function Steps(
-  { system, name, data, capacity, token, packageUrl, ca, hasLanHttps, known, isLocal, start }:
-    & MachineView
-    & Invitation,
-) {
+function ForwardingSteps() {
+  return (
+    <div class="stack">
+      <TextNotice sign="looking">
+        <b>First, make one node reachable from the internet.</b>{" "}
+        The new machine's router needs no changes.
+      </TextNotice>
+      <ol class="steps">
+        <li>On that node's router, set up dynamic DNS, since a home's IP address can change.</li>
+        <li>
+          Forward TCP port 10090 to that node's machine. Do not forward the dashboard's port, which
+          accepts unencrypted logins.
+        </li>
+        <li>
+          Restart that node with these additional flags, where NAME is the DNS name. Then submit
+          this form again.
+          <Command text="--host 0.0.0.0 --p2p-port 10090 --advertise /dns4/NAME/tcp/10090" />
+        </li>
+      </ol>
+    </div>
+  );
+}
+
+function Steps(view: MachineView & Invitation) {
+  const { system, name, data, capacity, site } = view;
+  const { token, packageUrl, hasLanHttps, known, isLocal, start } = view;
   const isWindows = system === "windows";
-  const sudo = isWindows ? "" : "sudo ";
-  // On Windows, double a trailing backslash, which would otherwise escape the closing quote.
-  const quote = (text: string): string =>
-    isWindows ? `"${text.replace(/\\$/, "\\\\")}"` : shellWord(text);
-  // Make npm trust the pool CA through NODE_EXTRA_CA_CERTS. npm's --cafile option would replace the
-  // public CAs, and npm could then no longer reach its registry.
-  const trust = !ca
-    ? ""
-    : isWindows
-    ? `set "NODE_EXTRA_CA_CERTS=%USERPROFILE%\\skyring-ca.pem" && `
-    : `env NODE_EXTRA_CA_CERTS="$HOME/skyring-ca.pem" `;
+  // Without --system, Windows starts the node only at logon. The firewall rule needs a fixed port.
+  const install = isWindows
+    ? "skyring service install --system --block-port 10091"
+    : "sudo skyring service install";
   const flags = Object.entries({ host: "0.0.0.0", name, data, capacity, join: token })
-    .flatMap(([flag, value]) => value === "" ? [] : `--${flag} ${quote(value)}`).join(" ");
+    .flatMap(([flag, value]) => value === "" ? [] : `--${flag} ${quote(value, system)}`).join(" ");
   return (
     <div class="stack">
       {isLocal && (
@@ -111,23 +139,35 @@ function Steps(
         </div>
       )}
       <ol class="steps">
+        {site === "remote" && (
+          <li>
+            Download <a href={new URL(packageUrl).pathname} download>skyring.tgz</a>{" "}
+            here, and copy it to the new machine. Run the commands in the folder that contains it.
+          </li>
+        )}
         <li>
           Install <a href="https://nodejs.org" rel="noreferrer">Node.js</a> 20 or later. Then open
           {" "}
-          {isWindows ? "Command Prompt" : "a terminal"} and install this pool's version of Skyring:
-          {ca && <Command text={caDownloadCommand(ca, system)} />}
-          <Command
-            text={`${sudo}${trust}npm install --global --allow-remote=all ${quote(packageUrl)}`}
-          />
+          {isWindows ? "Command Prompt as administrator" : "a terminal"}{" "}
+          and install this pool's version of Skyring:
+          {installCommands(view).map((text) => <Command text={text} />)}
         </li>
+        {isWindows && (
+          <li>
+            Open the node's ports to the local network in Windows Firewall:
+            <Command text={windowsFirewallRule} />
+          </li>
+        )}
         <li>
           Join the pool, and run the node as a service. This command contains the pool's secret, so
           keep it private:
-          <Command
-            text={`${sudo}skyring service install ${hasLanHttps ? "--https-lan " : ""}${flags}`}
-          />
-          If the machine has no service manager, replace <code>service install</code> with{" "}
-          <code>node</code>.
+          <Command text={`${install} ${hasLanHttps ? "--https-lan " : ""}${flags}`} />
+          {!isWindows && (
+            <>
+              If the machine has no service manager, replace <code>service install</code> with{" "}
+              <code>node</code>.
+            </>
+          )}
         </li>
       </ol>
       <Live part={`/ui/part/node/arrivals?${new URLSearchParams({ known })}`}>
@@ -135,6 +175,24 @@ function Steps(
       </Live>
     </div>
   );
+}
+
+function installCommands({ system, site, ca, packageUrl }: MachineView & Invitation): string[] {
+  const sudo = system === "windows" ? "" : "sudo ";
+  if (site === "remote") return [`${sudo}npm install --global ./skyring.tgz`];
+  const install = `npm install --global --allow-remote=all ${quote(packageUrl, system)}`;
+  if (ca === undefined) return [sudo + install];
+  // Make npm trust the pool CA through NODE_EXTRA_CA_CERTS. npm's --cafile option would replace the
+  // public CAs, and npm could then no longer reach its registry.
+  const trust = system === "windows"
+    ? `set "NODE_EXTRA_CA_CERTS=%USERPROFILE%\\skyring-ca.pem" && `
+    : `env NODE_EXTRA_CA_CERTS="$HOME/skyring-ca.pem" `;
+  return [caDownloadCommand(ca, system), sudo + trust + install];
+}
+
+function quote(text: string, system: string): string {
+  // On Windows, double a trailing backslash, which would otherwise escape the closing quote.
+  return system === "windows" ? `"${text.replace(/\\$/, "\\\\")}"` : shellWord(text);
 }
 
 /** The nodes that have joined since the commands were shown. */

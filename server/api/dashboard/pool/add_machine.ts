@@ -3,18 +3,21 @@
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { idEnding } from "../../../../shared/base/ids.ts";
 import { parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
+import { decodeInvite } from "../../../../shared/peer/invite.ts";
 import {
   AddMachinePage,
   Arrivals,
   type Invitation,
 } from "../../../../web/pages/pool/add_machine.tsx";
+import { urlAddress } from "../../../platform/net/address.ts";
+import { isPublicAddress } from "../../../platform/net/entry_addresses.ts";
 import { isLoopback } from "../../../platform/net/loopback.ts";
 import type { App } from "../../app/routes.ts";
 import { deviceAddress, packagePath } from "../access/devices.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import { part, type Ui } from "../base/page_routes.ts";
 
-const fieldNames = ["system", "name", "data", "capacity"];
+const fieldNames = ["system", "name", "data", "capacity", "site"];
 
 /** Adds the routes of the "Add a machine" page, including its live list of newly joined nodes. */
 export function routeAddMachine(app: App, ui: Ui): void {
@@ -23,9 +26,9 @@ export function routeAddMachine(app: App, ui: Ui): void {
     ui,
     path: "/ui/node/add",
     render({ frame, outcome, fields, secret: invitation }) {
-      const [system = "", name = "", data = "", capacity = ""] = fieldNames
+      const [system = "", name = "", data = "", capacity = "", site = ""] = fieldNames
         .map((field) => fieldOf({ fields }, field));
-      const view = { ...outcome, system, name, data, capacity, invitation };
+      const view = { ...outcome, system, name, data, capacity, site, invitation };
       return AddMachinePage({ frame, view });
     },
   });
@@ -40,14 +43,17 @@ export function routeAddMachine(app: App, ui: Ui): void {
     }
     const link = deviceAddress(asked.request, ui);
     // If the admin is browsing on localhost, give the new machine this node's LAN address instead.
-    const host = services.status().addresses.map((address) => address.split("/")[2] ?? "")
-      .find((one) => !isLoopback(one));
+    // Only the WebSocket addresses are those of the HTTP port, which a router may not forward.
+    const host = services.status().addresses.filter((address) => /\/wss?(\/|$)/.test(address))
+      .map((address) => address.split("/")[2] ?? "").find((one) => !isLoopback(one));
     const url = new URL(packagePath(services), link.url);
     if (link.isLocal && host) {
       url.host = `${host.includes(":") ? `[${host}]` : host}:${services.config.port}`;
     }
+    const token = await services.invite();
     return await show(asked, {
-      token: await services.invite(),
+      token,
+      hasPublicAddress: hasPublicAddress(token),
       packageUrl: url.href,
       known: services.nodes().map(({ id }) => idEnding(id)).join(),
       isLocal: host === undefined && services.config.publicUrl === undefined,
@@ -65,4 +71,9 @@ export function routeAddMachine(app: App, ui: Ui): void {
     const nodes = view.nodes.filter(({ id }) => !known.includes(idEnding(id)));
     return part(req.raw, Arrivals({ view, nodes }));
   });
+}
+
+function hasPublicAddress(token: string): boolean {
+  const read = decodeInvite(token);
+  return read.ok && read.invite.addresses.some((one) => isPublicAddress(urlAddress(one) ?? one));
 }

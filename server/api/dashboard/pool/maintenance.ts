@@ -11,12 +11,16 @@ const path = "/ui/maintenance";
 
 /** Adds the page. */
 export function routeMaintenancePage(app: App, ui: Ui): void {
-  const { health, nodes, nodeActions, status } = ui.services;
+  const { health, nodes, nodeActions, peers, status } = ui.services;
   const page = formPage(app, {
     ui,
     path,
     async render({ frame, outcome }) {
-      const findings = await examinePool(health.report(), { members: nodes(), self: status().id });
+      const findings = await examinePool(health.report(), {
+        members: nodes(),
+        peers: peers(),
+        self: status().id,
+      });
       return MaintenancePage({ view: { findings, outcome }, frame });
     },
   });

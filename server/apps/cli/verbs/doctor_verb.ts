@@ -41,6 +41,7 @@ const member = fieldsOf(nodeAnswer, [
   "via",
   "roundTripMs",
 ]);
+const peer = v.object({ id: v.string(), address: v.string() });
 
 /** The verb `doctor`. */
 export const doctorVerb: Verb = {
@@ -86,10 +87,11 @@ async function aboutNode(command: Command): Promise<Examined> {
   const isPassing = (code: string) => ["starting", "handover", "counting"].includes(code);
   const report = await awaitHealth(command, { isPassing, withinMs: startMsMax });
   const items = readShape(v.array(member), await client.items("/api/nodes"));
+  const peers = readShape(v.array(peer), await client.items("/api/peers"));
   const findings: readonly Finding[] = [
     { what: "node", state: "good", found },
     clock,
-    ...await examinePool(report, { members: items }),
+    ...await examinePool(report, { members: items, peers }),
     ...await aboutIndex(command),
   ];
   return { findings, health: report };

@@ -8,12 +8,21 @@ import { counted } from "../../../../shared/base/words.ts";
 import type { Finding } from "../../../../shared/upkeep/health/finding.ts";
 import { isFault, type ProblemCode } from "../../../../shared/upkeep/health/problem.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
+import { urlAddress } from "../../../platform/net/address.ts";
+import { isPublicAddress } from "../../../platform/net/entry_addresses.ts";
+import { hostsOf } from "../../../platform/net/http_address.ts";
 
 type Health = Pick<Shaped<typeof healthAnswer>, "problems" | "room" | "summary">;
 type Member = Pick<NodeSnapshot, "id" | "name" | "state" | "version" | "http" | "addresses"> & {
   readonly via?: string | undefined;
   readonly roundTripMs?: number | null | undefined;
 };
+
+/** The members of the pool, and the connections of the examined node. */
+interface Topology {
+  readonly members: readonly Member[];
+  readonly peers: readonly { readonly id: string; readonly address: string }[];
+}
 
 const reachMsMax = 3_000;
 /** Round trips to reach a node: TCP and TLS handshakes, the request, and one retransmission. */
@@ -23,7 +32,7 @@ const reachRoundTrips = 4;
 const subjects: Readonly<Record<string, readonly string[]>> = {
   writing: ["no_quorum", "node_read_only", "handover", "zone_needed"],
   names: ["names_blocked", "handover_stuck", "link_broken"],
-  network: ["single_relay"],
+  network: ["single_relay", "numeric_address"],
   members: ["node_down", "node_stopped", "node_expelled", "node_leaving", "version_refused"],
   copies: [
     "blocks_unavailable",
@@ -43,13 +52,13 @@ const subjects: Readonly<Record<string, readonly string[]>> = {
 /** All findings. A node that asks gives its id as `self`, and does not try its own ports. */
 export async function examinePool(
   report: Health,
-  { members, self }: { readonly members: readonly Member[]; readonly self?: string },
+  { members, peers, self }: Topology & { readonly self?: string },
 ): Promise<readonly Finding[]> {
   const others = members.filter(({ id, state }) => state === "alive" && id !== self);
   return [
     ...findingsOf(report, members.length),
     ...findingOfVersions(report, members),
-    ...await Promise.all(others.map((one) => reach(one, members))),
+    ...await Promise.all(others.map((one) => reach(one, { members, peers }))),
   ];
 }
 
@@ -91,12 +100,17 @@ function findingOfVersions({ problems }: Health, items: readonly Member[]): Find
 }
 
 /** Whether this machine reaches the two ports of a member. */
-async function reach(member: Member, members: readonly Member[]): Promise<Finding> {
+async function reach(member: Member, { members, peers }: Topology): Promise<Finding> {
   const what = `reach ${member.name}`;
   // Its address is one of another network. Here it may even be that of this machine.
   const relay = members.find(({ id }) => id === member.via);
   if (relay !== undefined) return { what, state: "good", found: `through ${relay.name}` };
   const { http } = member;
+  // The same applies behind another site's router, where the HTTP port should stay closed.
+  const remote = peers.find(({ id, address }) => id === member.id && isPublicAddress(address));
+  if (remote !== undefined && !isPublicAddress(urlAddress(http ?? "") ?? "")) {
+    return { what, state: "good", found: `connected at ${hostsOf([remote.address])[0]}` };
+  }
   const tcp = peerPortOf(member);
   const timeoutMs = reachMsMax + Math.ceil(reachRoundTrips * (member.roundTripMs ?? 0));
   if (!http) {
@@ -106,7 +120,8 @@ async function reach(member: Member, members: readonly Member[]): Promise<Findin
     const answer = await fetch(`${http}/health`, { signal: AbortSignal.timeout(timeoutMs) });
     await answer.body?.cancel();
   } catch {
-    const todo = "open the node's port in the firewall, or set its address with --advertise";
+    const todo = "open this port to the local network only, or correct --advertise; " +
+      "nodes at other sites need only --p2p-port";
     return { what, state: "warning", found: `${http} is not reachable from here`, todo };
   }
   if (tcp === undefined || await isOpen(tcp, timeoutMs)) {

@@ -152,6 +152,7 @@ Deno.test("encodeProfile() keeps every fault of a node that has all faults at on
     unreached: others,
     links: { relayed: others, direct: others },
     noRelay: true,
+    needsDns: true,
     awaited: others.map((node) => ({ node, name: "n".repeat(64) })),
     awaitedEpoch: 1_000,
     stoppedWorkers: others,

@@ -152,6 +152,7 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "attic and desk cannot reach each other",
   ],
   [homes({}), "single_relay", "home is the only relay between attic and desk."],
+  [reports({ needsDns: true }), "numeric_address", "Other sites reach this pool only at"],
   [homes({ cellar: {} }), "", "Every block has 3 copies."],
   [homes({ cellar: { noRelay: true } }), "single_relay", "home is the only relay"],
   [homes({ cellar: undefined }), "single_relay", "home is the only relay"],

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { judgeClock } from "../../../../../../server/apps/cli/verbs/doctor_verb.ts";
-import { findingsOf, peerPortOf } from "../../../../../../server/engine/upkeep/health/findings.ts";
+import {
+  examinePool,
+  findingsOf,
+  peerPortOf,
+} from "../../../../../../server/engine/upkeep/health/findings.ts";
 import { healthOf } from "../../../../../../shared/upkeep/health/health.ts";
 import { type Changes, MiB, poolOf } from "../../../../shared/upkeep/health/sample_pool.ts";
 
@@ -41,4 +45,17 @@ Deno.test("peerPortOf() is the TCP port beside the HTTP address", () => {
   assert.equal(port("http://[fd00::2]:8080"), 10_091);
   assert.equal(port("https://files.example.org"), 10_090);
   assert.equal(peerPortOf({ http: null, addresses: [] }), undefined);
+});
+
+Deno.test("examinePool() does not ask for the HTTP port of a node in another home", async () => {
+  const member = { id: "b", name: "b", state: "alive", version: "1", addresses: [] } as const;
+  const findings = await examinePool(healthOf(poolOf("a b c")), {
+    members: [{ ...member, http: "http://127.0.0.1:1" }],
+    peers: [{ id: "b", address: "/ip4/11.0.0.3/tcp/40000" }],
+  });
+  assert.deepEqual(findings.at(-1), {
+    what: "reach b",
+    state: "good",
+    found: "connected at 11.0.0.3",
+  });
 });

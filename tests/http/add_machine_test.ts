@@ -1,0 +1,24 @@
+import assert from "node:assert/strict";
+import { encodeInvite } from "../../shared/peer/invite.ts";
+import { createFixture } from "./app_fixture.ts";
+
+async function submit(body: string, address = "/ip4/192.168.1.2/tcp/10090"): Promise<string> {
+  const token = encodeInvite({ group: "home", addresses: [address], secret: "sesame" });
+  const { ask } = createFixture({}, { invite: () => Promise.resolve(token) });
+  const headers = { "content-type": "application/x-www-form-urlencoded" };
+  return await (await ask("/ui/invite", { method: "POST", body, headers })).text();
+}
+
+Deno.test("Add a machine asks for a forwarded port before it invites another home", async () => {
+  const before = await submit("system=linux&site=remote");
+  assert.match(before, /--advertise \/dns4\/NAME\/tcp\/10090[^]*value="remote" selected/);
+  assert.doesNotMatch(before, /--join/);
+  const after = await submit("system=linux&site=remote", "/dns4/home.example/tcp/10090");
+  assert.match(after, /href="\/api\/package\/[^]*--global \.\/skyring\.tgz[^]*--join sky1/);
+});
+
+Deno.test("Add a machine starts a Windows node at boot, and opens its ports", async () => {
+  const windows = /as administrator[^]*localport=8080,10090,10091[^]*--system --block-port 10091/;
+  assert.match(await submit("system=windows"), windows);
+  assert.match(await submit("system=linux"), /http\S+tgz[^]*sudo skyring service install --host/);
+});
