@@ -15,6 +15,11 @@ import {
   xmlText,
 } from "./service_manager.ts";
 
+/** A PowerShell script that prints the process ID and command line of each cmd.exe. */
+const listShells = "Get-CimInstance Win32_Process -Filter 'Name=''cmd.exe''' -ErrorAction Stop | " +
+  "ForEach-Object { '{0} {1}' -f $_.ProcessId, $_.CommandLine }";
+const killsMax = 3;
+
 /** `folder` lies in the user's profile, which others cannot read. `logs` must exist. */
 export function taskScheduler({ isSystem, folder, logs, run }: {
   readonly isSystem: boolean;
@@ -28,8 +33,9 @@ export function taskScheduler({ isSystem, folder, logs, run }: {
   const markOf = (name: string) => pathOf(name, ".failing");
   const schtasks = (verb: string, name: string, ...more: string[]) =>
     run("schtasks", [verb, "/TN", name, ...more]);
-  // It fails for a task that does not exist or does not run.
-  const end = (name: string) => schtasks("/End", name).catch(() => undefined);
+  // /End fails for a task that does not exist or does not run.
+  const end = (name: string) =>
+    killBatch(name, run).finally(() => schtasks("/End", name).catch(() => undefined));
   return {
     folder,
     ending: ".xml",
@@ -50,10 +56,7 @@ export function taskScheduler({ isSystem, folder, logs, run }: {
       await schtasks("/Create", name, "/XML", pathOf(name, ".xml"), "/F");
       await schtasks("/Run", name);
     },
-    stop: async (name) => {
-      await end(name);
-      await schtasks("/Delete", name, "/F");
-    },
+    stop: (name) => end(name).finally(() => schtasks("/Delete", name, "/F")),
     stateOf: async (name) => {
       // schtasks answers in the language of the system.
       const script = `(Get-ScheduledTask -TaskName '${name}' -ErrorAction Ignore).State`;
@@ -65,6 +68,29 @@ export function taskScheduler({ isSystem, folder, logs, run }: {
     followLog: (name) => followFile(logOf(name)),
     runsWhen: isSystem ? "from boot" : "while you are logged in",
   };
+}
+
+/**
+ * Kills every run of a service's batch file, with its child processes. `schtasks /End` would kill
+ * only conhost.exe. @throws if one keeps running
+ */
+async function killBatch(name: string, run: RunProgram): Promise<void> {
+  const ending = ` ${shellArguments(name)}`.toLowerCase();
+  for (let kills = 0;; kills++) {
+    const pids = (await run("powershell", ["-NoProfile", "-Command", listShells])).split("\n")
+      .filter((line) => line.trimEnd().toLowerCase().endsWith(ending))
+      .flatMap((line) => /^\d+/.exec(line)?.[0] ?? []);
+    if (pids.length === 0) return;
+    if (kills === killsMax) throw new Error(`process ${pids[0]} cannot be stopped`);
+    // taskkill also fails if a process has just exited, so the next listing decides.
+    await run("taskkill", ["/T", "/F", ...pids.flatMap((pid) => ["/PID", pid])])
+      .catch(() => undefined);
+  }
+}
+
+/** These arguments also identify the processes that earlier releases have started. */
+function shellArguments(name: string): string {
+  return `/d /c .\\${name}.cmd`;
 }
 
 function taskOf(
@@ -94,7 +120,7 @@ function taskOf(
   <Actions Context="Author">
     <Exec>
       <Command>conhost.exe</Command>
-      <Arguments>--headless cmd.exe /d /c .\\${name}.cmd</Arguments>
+      <Arguments>--headless cmd.exe ${shellArguments(name)}</Arguments>
       <WorkingDirectory>${xmlText(folder)}</WorkingDirectory>
     </Exec>
   </Actions>

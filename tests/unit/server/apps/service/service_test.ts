@@ -290,6 +290,32 @@ Deno.test({
   },
 });
 
+Deno.test("replacing or removing a Windows task kills its processes, and no others", async () => {
+  const shellOf = (name: string) => `cmd.exe  /d /c .\\${name}.cmd`;
+  const shells = new Map([[1, shellOf("skyring-2")], [2, "cmd.exe"], [3, shellOf("skyring")]]);
+  let [nextPid, isDenied] = [4, false];
+  // As on Windows, /End leaves the shell running.
+  const { calls, run } = recorder((call) => {
+    if (call.startsWith("schtasks /Run")) shells.set(nextPid++, shellOf("skyring"));
+    if (call.startsWith("taskkill /T /F")) {
+      if (isDenied) throw new Error("Access is denied");
+      for (const [pid] of call.matchAll(/\d+/g)) shells.delete(Number(pid));
+    }
+    return [...shells].map((shell) => `${shell.join(" ")}\r\n`).join("");
+  });
+  await using temp = await tempFolder();
+  const manager = taskScheduler({ isSystem: false, folder: temp.path, logs: "/logs", run });
+  await manager.start("skyring");
+  assert.deepEqual([...shells.keys()], [1, 2, 4]);
+  isDenied = true;
+  await assert.rejects(manager.start("skyring"), /process 4 cannot be stopped/);
+  await assert.rejects(manager.stop("skyring"), /process 4 cannot be stopped/);
+  assert.equal(calls.at(-1), "schtasks /Delete /TN skyring /F");
+  isDenied = false;
+  await manager.stop("skyring");
+  assert.deepEqual([...shells.keys()], [1, 2]);
+});
+
 Deno.test("writeFiles() leaves a unit alone that somebody else wrote", async () => {
   await using temp = await tempFolder();
   const manager = systemd({ isSystem: true, configFolder: temp.path, run: recorder().run });
