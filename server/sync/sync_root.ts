@@ -7,7 +7,7 @@ import * as v from "valibot";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { mountPointOf } from "../transfer/local/local_disk.ts";
-import { reasonOf } from "../transfer/local/local_entry.ts";
+import { realPathOf, reasonOf } from "../transfer/local/local_entry.ts";
 import { hasState, outerPath, readOuter, wasReadOnly } from "./state_file.ts";
 import type { SyncHost } from "./sync_host.ts";
 import { type FolderIdentity, identityOf, isSameFolder } from "./sync_state.ts";
@@ -107,17 +107,29 @@ export function requirePresent({ root, host }: { root: string; host: SyncHost })
  */
 export async function lockRoot(root: string, signal: AbortSignal): Promise<Disposable> {
   for (let waited = 0; waited < lockMsMax; waited += lockPollMs) {
-    let folder: Deno.FsFile | undefined;
-    try {
-      folder = Deno.openSync(root);
-      if (folder.tryLockSync(true)) return folder;
-    } catch {
-      // Windows and some network disks cannot lock a folder. Each change has its condition there.
-      return folder ?? { [Symbol.dispose]: () => undefined };
-    }
-    folder.close();
+    const lock = tryLockRoot(root);
+    if (lock !== undefined) return lock;
     await waitFor(lockPollMs, signal);
     signal.throwIfAborted();
   }
   throw cannotSync(root, "another process is already syncing it");
+}
+
+/** @returns undefined if another process has the lock */
+function tryLockRoot(root: string): Disposable | undefined {
+  const openLockFile = () => {
+    const path = outerPath(realPathOf(root), "lock");
+    Deno.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
+    return Deno.openSync(path, { write: true, create: true });
+  };
+  for (const open of [() => Deno.openSync(root), openLockFile]) {
+    using stack = new DisposableStack();
+    try {
+      return stack.use(open()).tryLockSync(true) ? stack.move() : undefined;
+    } catch {
+      // Windows and some network disks cannot lock a folder, so the lock file is tried next.
+    }
+  }
+  // Without any lock, the precondition of each change still prevents data loss.
+  return new DisposableStack();
 }

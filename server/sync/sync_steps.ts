@@ -2,7 +2,7 @@
 // Every overwrite and deletion has a condition, so a file that has changed meanwhile waits for the
 // next round. A local file is hashed just before it is replaced or deleted.
 
-import { basename, dirname } from "node:path";
+import { basename, dirname, relative, sep } from "node:path";
 import { hasCode, undefinedIf } from "../../shared/base/errors.ts";
 import { chunkBytesOf } from "../../shared/blocks/file_layout.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
@@ -284,6 +284,8 @@ async function fetchInto(
     root,
     space: round.space,
     source: round.sources.pathFor(name),
+    expectsFolder: (target) =>
+      round.state.database.remote.hasWithin(`${relative(root, target).replaceAll(sep, "/")}/`),
     onAnswer: ({ cid }) => {
       if (cid !== file.cid) throw changedMeanwhile(file.name);
     },

@@ -12,7 +12,7 @@ import { measureSpace, type SpaceBudget } from "./local/space_budget.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { Command } from "../command/command.ts";
 import { ChangedMeanwhile, infoAt, reasonOf } from "./local/local_entry.ts";
-import { makeLink, setAttributes, setMode } from "./local/local_files.ts";
+import { type LinkTarget, makeLink, setAttributes, setMode } from "./local/local_files.ts";
 import { type Claims, openPart, type PartFile } from "./local/part_file.ts";
 import type { Progress } from "../command/progress.ts";
 import { copyOf } from "./same_content.ts";
@@ -32,7 +32,7 @@ export interface Pulled {
 }
 
 /** How one file is pulled. */
-export interface PullOptions extends Target {
+export interface PullOptions extends Target, Pick<LinkTarget, "expectsFolder"> {
   readonly progress: Progress;
   readonly claims: Claims;
   /** If given, the download must leave a reserve on the disk. */
@@ -103,7 +103,7 @@ function refusalOf(error: unknown): string {
 }
 
 async function pullLink(command: Command, options: PullOptions): Promise<void> {
-  const { file, path, root, onAnswer, onPlace = () => undefined } = options;
+  const { file, path, root, expectsFolder, onAnswer, onPlace = () => undefined } = options;
   if (file.size > linkBytesMax) throw new Error("it is a symbolic link whose target is too long");
   const content = await command.client.files.get(file.name, {
     decrypt: decryptionOf(command),
@@ -111,7 +111,7 @@ async function pullLink(command: Command, options: PullOptions): Promise<void> {
   });
   const target = await content.text();
   onAnswer?.(content);
-  await makeLink(path, { target, root, onPlace });
+  await makeLink(path, { target, root, onPlace, expectsFolder });
 }
 
 /** Gets the missing bytes of a part file and gives it its final name. */

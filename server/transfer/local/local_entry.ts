@@ -1,5 +1,6 @@
 // One file, link or folder on this disk: what the disk says about it, and the CID of its content.
 
+import { win32 } from "node:path";
 import { messageOf } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";
@@ -147,9 +148,11 @@ export function changedMeanwhile(path: string): ChangedMeanwhile {
   return new ChangedMeanwhile(`Cannot change ${path}: it was modified in the meantime`);
 }
 
-/** The content of a link: its target in UTF-8. @throws the system's error */
+/** The content of a link: its target in UTF-8, with slashes. @throws the system's error */
 export function targetOf(path: string): Uint8Array {
-  return new TextEncoder().encode(Deno.readLinkSync(path));
+  const target = Deno.readLinkSync(path);
+  const isRelativeOnWindows = Deno.build.os === "windows" && !win32.isAbsolute(target);
+  return new TextEncoder().encode(isRelativeOnWindows ? target.replaceAll("\\", "/") : target);
 }
 
 /**

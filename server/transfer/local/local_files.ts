@@ -1,6 +1,7 @@
 // Writes what a pulled file is beside its bytes: its date, its mode, or that it is a link or an
 // empty folder. Also writes this program's own small files.
 
+import { existsSync } from "node:fs";
 import { basename, dirname, join, relative, sep } from "node:path";
 import { dateOf, kindOf } from "../../../shared/files/file_attributes.ts";
 import type { KnownFile } from "../../../web/client/file_info.ts";
@@ -14,6 +15,13 @@ const permissionsOfOwner = 0o700;
 
 /** A link that is not made, because a later pull would write through it. */
 export class OutwardLink extends CliFailure {}
+
+/** What a symbolic link points to. */
+export interface LinkTarget {
+  readonly target: string;
+  /** Whether a folder is yet to be downloaded to this path. */
+  readonly expectsFolder?: ((path: string) => boolean) | undefined;
+}
 
 /** Gives a file its date and permissions. A folder only becomes more private. */
 export function setAttributes(path: string, file: KnownFile): void {
@@ -50,8 +58,7 @@ function ifKept(change: () => void): void {
  */
 export async function makeLink(
   path: string,
-  { target, root, onPlace }: {
-    readonly target: string;
+  { target, root, onPlace, expectsFolder }: LinkTarget & {
     readonly root: string;
     readonly onPlace: () => Promise<void> | void;
   },
@@ -66,7 +73,7 @@ export async function makeLink(
   // Made beside its place, so that a disk without links loses no file over it.
   const part = join(dirname(path), `${partName(basename(path))}.link`);
   removeFiles(part);
-  Deno.symlinkSync(target, part);
+  createSymlink(part, { target, expectsFolder });
   try {
     await onPlace();
     Deno.renameSync(part, path);
@@ -74,6 +81,16 @@ export async function makeLink(
     Deno.removeSync(part);
     throw error;
   }
+}
+
+/** Creates a symbolic link. Windows needs backslashes, and the type of the target. */
+function createSymlink(path: string, { target, expectsFolder }: LinkTarget): void {
+  if (Deno.build.os !== "windows") return Deno.symlinkSync(target, path);
+  const resolved = join(dirname(path), target);
+  const isFolder = existsSync(resolved)
+    ? Deno.statSync(resolved).isDirectory
+    : expectsFolder?.(resolved);
+  Deno.symlinkSync(target.replaceAll("/", "\\"), path, { type: isFolder ? "dir" : "file" });
 }
 
 /**

@@ -4,7 +4,10 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import { mock } from "node:test";
-import { infoAt } from "../../../../server/transfer/local/local_entry.ts";
+import { lockRoot } from "../../../../server/sync/sync_root.ts";
+import { infoAt, targetOf } from "../../../../server/transfer/local/local_entry.ts";
+import { makeLink } from "../../../../server/transfer/local/local_files.ts";
+import { tempFolder } from "../../../temp_folder.ts";
 import { withVerbs } from "../apps/cli/verb_bench.ts";
 import { change, failureOf, storedNames, textsOf, withDeno, withInfo } from "./synced_folders.ts";
 
@@ -106,3 +109,45 @@ Deno.test("sync never reads evicted files, and takes none for an edit or a delet
       "uploaded new.doc",
     ]);
   }));
+
+Deno.test("lockRoot() excludes a second sync where folders cannot be opened", async () => {
+  await using temp = await tempFolder();
+  const [root, alias] = [join(temp.path, "dir"), join(temp.path, "alias")];
+  Deno.mkdirSync(root);
+  Deno.symlinkSync(root, alias);
+  const real = { ...Deno };
+  const openSync: typeof Deno.openSync = (path, options) => {
+    if (path === root || path === alias) throw new Deno.errors.PermissionDenied();
+    return real.openSync(path, options);
+  };
+  Deno.env.set("SKYRING_HOME", temp.path);
+  using _home = { [Symbol.dispose]: () => Deno.env.delete("SKYRING_HOME") };
+  await withDeno({ openSync }, async () => {
+    const signal = AbortSignal.abort(new Error("had to wait"));
+    {
+      using _first = await lockRoot(root, signal);
+      await assert.rejects(lockRoot(alias, signal), /had to wait/);
+    }
+    using _second = await lockRoot(alias, signal);
+  });
+  assert.equal([...Deno.readDirSync(join(temp.path, "data/.synced"))].length, 1);
+});
+
+Deno.test("a link on Windows gets a type and backslashes, and reads back unchanged", async () => {
+  await using temp = await tempFolder();
+  const [root, real, created] = [temp.path, Deno.symlinkSync, [] as string[]];
+  change(root, "a/b/f", "text");
+  const symlinkSync: typeof real = (target, path, options) => {
+    created.push(`${options?.type} ${target}`);
+    real(target, path);
+  };
+  const expectsFolder = (path: string) => path === join(root, "later");
+  await withDeno({ symlinkSync, build: { ...Deno.build, os: "windows" } }, async () => {
+    for (const target of ["b", "b/f", "../later", "none"]) {
+      const path = join(root, "a/link");
+      await makeLink(path, { target, root, expectsFolder, onPlace: () => undefined });
+      assert.equal(new TextDecoder().decode(targetOf(path)), target);
+    }
+  });
+  assert.deepEqual(created, ["dir b", "file b\\f", "dir ..\\later", "file none"]);
+});
