@@ -127,6 +127,8 @@ export class StateDatabase implements Disposable {
     this.#connection = this.#guard(() => new sqlite.DatabaseSync(path));
     this.#prepare = cacheStatements(this.#connection);
     try {
+      // Without fullfsync, macOS leaves a commit in the drive's volatile cache.
+      this.#exec("PRAGMA fullfsync = ON");
       this.#exec("PRAGMA synchronous = EXTRA; PRAGMA cache_size = -8000; BEGIN");
       if (this.number("PRAGMA user_version") === 0) this.#exec(schema());
     } catch (error) {

@@ -19,7 +19,7 @@ import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import type { Command } from "../command/command.ts";
 import { someOf } from "../command/question.ts";
 import { pathFinder } from "../transfer/local/local_disk.ts";
-import { entryAt } from "../transfer/local/local_entry.ts";
+import { entryAt, type LocalEntry } from "../transfer/local/local_entry.ts";
 import { pathOfRow } from "./local_scanner.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
@@ -51,7 +51,7 @@ export async function storeSyncedVersions(
     }
   };
   await forEachConcurrent(
-    written,
+    written.filter(([name, file]) => !file.isFlushed && !isRechecked(file, durable.get(name))),
     flushesAtOnce,
     (entry) => flushContents(pathsOf([entry], pathOf)).catch(markUnflushed([entry])),
   );
@@ -72,6 +72,14 @@ export async function storeSyncedVersions(
   }
   if (errors.length > 0) throw errors[0];
   return moved;
+}
+
+/** Whether a file that was flushed before its rename needs only a flush of its folder. */
+export function isDurableDownload({ root, seen, scanner }: Pass, placed: LocalEntry): boolean {
+  // Windows cannot flush folders, and FAT stores a file's size in its new directory entry.
+  if (Deno.build.os === "windows" || placed.device !== seen.device) return false;
+  // A read-only file gets its permissions after the flush.
+  return ((placed.mode ?? 0) & 0o600) === 0o600 && !scanner.habitsAt(root, seen.device).fakesModes;
 }
 
 /** Finds synced files that the user moved before they were flushed, and flushes them. */
@@ -126,6 +134,12 @@ function hasLeftPath([name, file]: Entry, pathOf: (name: string) => string): boo
   } catch {
     return false; // The next scan reports why the path is unreadable.
   }
+}
+
+/** Whether a durable file was only hashed again, because its stamp was too recent to trust. */
+function isRechecked(file: CommonFile, old: CommonFile | undefined): boolean {
+  return !old?.isUnflushed && file.born === old?.born &&
+    isSameOnDisk({ ...file, ctime: undefined }, old);
 }
 
 function isSameOnDisk(file: CommonFile, other: CommonFile | undefined): boolean {

@@ -34,6 +34,7 @@ import { pushFile, pushLatest } from "../transfer/push_file.ts";
 import { requireContent } from "../transfer/same_content.ts";
 import { type DownloadSources, syncedCidOf } from "./local_content.ts";
 import { freeConflictName, isReplaced } from "./local_folders.ts";
+import { isDurableDownload } from "./sync_durability.ts";
 import type { Pass } from "./sync_pass.ts";
 import { requirePresent, requireSameRoot } from "./sync_root.ts";
 import type { SyncState } from "./sync_state.ts";
@@ -299,6 +300,9 @@ async function fetchInto(
   const placed = hasSameFolders(round, name) ? entryAt(path) : undefined;
   if (placed === undefined) round.common.set(name, commonOf({ mtime: -1 }, file));
   else note(round, { name, local: { ...placed, isRecent: true }, file });
+  if (placed !== undefined && kindOf(file) === "file" && isDurableDownload(round, placed)) {
+    round.common.set(name, { ...sideOf(round.common, name), isFlushed: true });
+  }
   return round.tally.addTransfer("downloaded", { bytes, keptBytes: resumed + unchanged });
 }
 

@@ -56,6 +56,18 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     await computer.sync("--once");
     computer.cutPower();
   },
+  async "power-failure-after-download"({ ledger, computer, colleague }) {
+    const names = Array.from({ length: 12 }, (_, at) => `b/${at % 3}/new-${at}`);
+    await colleague(({ write }) => names.forEach((name) => write(name, ledger.newText("secret"))));
+    let flushes = 0;
+    computer.onEvent = (event) => {
+      if (/^after fsync .*(new-|skyring-part-)/.test(event)) flushes++;
+    };
+    await computer.sync("--once");
+    computer.cutPower();
+    await computer.sync("--once");
+    if (flushes !== names.length) ledger.violate(`cost: ${flushes} flushes of downloaded files`);
+  },
   async "rename-during-scan"({ user, syncWith }) {
     await syncWith(/^list a$/, () => user.rename(["a/", "d/"]));
   },

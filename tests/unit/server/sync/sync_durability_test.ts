@@ -25,7 +25,11 @@ Deno.test("sync rewrites a file that the disk could not flush", () =>
     const sync = () => Promise.reject(new Error("Input/output error (os error 5)"));
     const openSync: typeof real = (path, options) =>
       Object.assign(real(path, options), String(path).endsWith("photo") ? { sync } : {});
-    await withDeno({ openSync }, async () => {
+    // The download that would repair the file cannot be flushed either.
+    const realOpen = Deno.open;
+    const open: typeof realOpen = async (path, options) =>
+      Object.assign(await realOpen(path, options), String(path).includes("-part-") ? { sync } : {});
+    await withDeno({ open, openSync }, async () => {
       const failure = await failureOf(bench, "sync", "--once", "one", "shared");
       assert.match(failure, /Cannot flush .*photo to disk: Input\/output error/);
     });
