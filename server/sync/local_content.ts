@@ -20,9 +20,14 @@ export class DownloadSources implements Disposable {
 
   constructor(
     steps: readonly Step[],
-    { root, database, survey }: { root: string; database: StateDatabase; survey: Survey },
+    { root, database, survey, isNested }: {
+      root: string;
+      database: StateDatabase;
+      survey: Survey;
+      isNested: boolean;
+    },
   ) {
-    this.#linkFolder = join(root, linkFolderName);
+    this.#linkFolder = join(root, linkFolderName, isNested ? "nested" : "");
     this[Symbol.dispose]();
     const changed = new Set(steps.map(({ name, from = name }) => from));
     for (const { deed, name } of steps) {

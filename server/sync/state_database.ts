@@ -116,6 +116,8 @@ export class StateDatabase implements Disposable {
   readonly synced: Tree<CommonFile> = new Tree(this, "synced");
   readonly folders: Tree<FolderRow> = new Tree(this, "folders");
   readonly settings: Tree<{ readonly json: string }> = new Tree(this, "settings");
+  /** Called when a local, remote or synced row is added or changed. */
+  onSet?: (name: string) => void;
   readonly #connection: DatabaseSync;
   readonly #prepare: (sql: string) => StatementSync;
   #failure: StateFailure | undefined;
@@ -243,7 +245,10 @@ export class Tree<Row extends object> {
       return value === true ? 1 : value === false ? null : value ?? null;
     });
     const hasChanged = this.#database.run(this.#upsert, name, ...values) > 0;
-    if (hasChanged && this.#marksDirty) this.#database.markDirty(name);
+    if (hasChanged && this.#marksDirty) {
+      this.#database.markDirty(name);
+      this.#database.onSet?.(name);
+    }
     return hasChanged;
   }
 

@@ -3,6 +3,7 @@
 
 import { backoffMs } from "../../shared/base/backoff.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
+import { MiB } from "../../shared/base/limits.ts";
 import { formatCount } from "../../shared/base/units.ts";
 import { bare, foldersAbove, foldersAround, isFolder, type Step } from "../../shared/sync/sides.ts";
 import { CliFailure } from "../command/cli_failure.ts";
@@ -13,7 +14,14 @@ import { pathFinder } from "../transfer/local/local_disk.ts";
 import { entryAt, reasonOf } from "../transfer/local/local_entry.ts";
 import { DownloadSources } from "./local_content.ts";
 import type { Pass } from "./sync_pass.ts";
-import { carryOut, hasSameFolders, isMeanwhile, type Round, turnOf } from "./sync_steps.ts";
+import {
+  carryOut,
+  hasSameFolders,
+  isMeanwhile,
+  type Round,
+  transferTurn,
+  turnOf,
+} from "./sync_steps.ts";
 import type { Survey } from "./sync_survey.ts";
 import { patternChanges } from "./sync_unsent.ts";
 
@@ -37,10 +45,14 @@ export function factsOf({ deed, name }: Step, { here, there }: Survey): string {
 /** Runs steps until all are done, or a folder is renamed in the pool. */
 export async function runSteps(
   pass: Pass,
-  { survey, steps, attempts }: {
+  { survey, steps, attempts, isNested = false, openLane }: {
     readonly survey: Survey;
     readonly steps: readonly Step[];
     readonly attempts: Map<string, number>;
+    /** Whether another round is running its steps at the same time. */
+    readonly isNested?: boolean;
+    /** Starts work that runs beside the file transfers. @returns a function that stops it */
+    readonly openLane?: ((unfinished: ReadonlySet<string>) => () => Promise<void>) | undefined;
   },
 ): Promise<void> {
   const { command, root, scanner, state: { database, common } } = pass;
@@ -50,7 +62,7 @@ export async function runSteps(
     return { ...step, size: side?.get(step.name)?.size ?? 0, turn: turnOf(step, survey) };
   });
   const progress = trackProgress(pass, sized);
-  using sources = new DownloadSources(steps, { root, database, survey });
+  using sources = new DownloadSources(steps, { root, database, survey, isNested });
   const tools = { progress, sources, claims: new Set<string>(), pathOf: pathFinder(root) };
   const round: Round = {
     ...pass,
@@ -60,13 +72,13 @@ export async function runSteps(
     created: new Map(),
     patternChanges: patternChanges(steps, survey),
   };
+  const unfinished = new Set(steps.map(({ name }) => name));
   const work = async (step: Step) => {
     // Downloads do not wait for the check for folder renames, which would stall them for a round
     // trip every second. A download fails by itself if its name no longer has the planned content.
     if (await pass.remote.hasNewRenames({ waits: step.deed !== "pull" })) return;
     const attempt = (attempts.get(step.name) ?? 0) + 1;
     attempts.set(step.name, attempt);
-    scanner.report([step.name, step.from ?? step.name]);
     try {
       const line = await carryOut(round, step);
       pass.failures.delete(step.name);
@@ -81,6 +93,8 @@ export async function runSteps(
         pass.remote.distrust();
       }
     } finally {
+      scanner.report([step.name, step.from ?? step.name]);
+      unfinished.delete(step.name);
       progress.finishStep();
     }
   };
@@ -89,7 +103,8 @@ export async function runSteps(
     // crash. A first sync skips this write, so that it can start uploading even from a failing
     // disk.
     if (database.synced.hasWithin("")) pass.commit();
-    for (const [, some] of [...Map.groupBy(sized, ({ turn }) => turn)].sort(([a], [b]) => a - b)) {
+    const turns = [...Map.groupBy(sized, ({ turn }) => turn)].sort(([a], [b]) => a - b);
+    for (const [turn, some] of turns) {
       const { size } = round.created;
       createFolders(round, some);
       if (round.created.size > size) pass.commit();
@@ -97,7 +112,11 @@ export async function runSteps(
       const ordered = some[0]?.deed.startsWith("delete") ? some.toReversed() : some;
       const isBatched = ({ deed }: Step) => deed === "push";
       const { signal } = command;
-      const failed = await transferEach(ordered, { work, signal, isAlone: false, isBatched });
+      const closeLane = turn === transferTurn ? openLane?.(unfinished) : undefined;
+      // Otherwise a few large files would take all transfer slots ahead of the small ones.
+      if (closeLane) ordered.sort((a, b) => Math.floor(a.size / MiB) - Math.floor(b.size / MiB));
+      const failed = await transferEach(ordered, { work, signal, isAlone: false, isBatched })
+        .finally(closeLane);
       const gone = failed.find(({ error }) => error instanceof ReaderGone);
       if (gone !== undefined) throw gone.error;
     }

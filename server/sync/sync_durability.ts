@@ -32,9 +32,15 @@ type Entry = readonly [name: string, file: CommonFile];
  * @returns the files that were moved before they could be flushed; pass them to flushMovedFiles()
  */
 export async function storeSyncedVersions(
-  { root, state: { common, database } }: Pass,
+  { root, state: { common: live, database } }: Pass,
   durable: Map<string, CommonFile>,
 ): Promise<Entry[]> {
+  // Steps may finish during the flushes. The next call stores their results.
+  const common = new Map(live);
+  const correct = (name: string, file: CommonFile) => {
+    if (live.get(name) === common.get(name)) live.set(name, file);
+    common.set(name, file);
+  };
   const changed = [...common].filter(([name, file]) => !isSameOnDisk(file, durable.get(name)));
   const removed = [...durable].filter(([name]) => !common.has(name));
   // Do not flush the content of files that were only moved, since it is already durable.
@@ -47,7 +53,7 @@ export async function storeSyncedVersions(
   const markUnflushed = (entries: readonly Entry[]) => (error: unknown) => {
     errors.push(error);
     for (const [name, file] of entries) {
-      common.set(name, { ...file, ctime: undefined, isUnflushed: true });
+      correct(name, { ...file, ctime: undefined, isUnflushed: true });
     }
   };
   await forEachConcurrent(
@@ -60,7 +66,7 @@ export async function storeSyncedVersions(
     markUnflushed(changed)(error);
     // The local deletions could not be flushed, so keep those files in the sync state. Otherwise, a
     // file that reappears after a power failure would be uploaded as new.
-    for (const [name, file] of removed) common.set(name, file);
+    for (const [name, file] of removed) correct(name, file);
   });
   for (const [name] of removed) {
     database.synced.delete(name);

@@ -83,6 +83,17 @@ export async function recordFolders(pass: Pass, survey: Survey): Promise<void> {
   }
 }
 
+/** Lists the old and new names of the folders that only one side has renamed so far. */
+export function renamedFolders({ database, renames }: Pass["state"]): string[] {
+  // findLocalRenames() omits a folder whose name the pool does not have at the moment.
+  const moved = database.folders.where("name IN dirty").flatMap(([from, known]) => {
+    const names = namesOfFolder(database, known);
+    return names.includes(from) ? [] : names.map((to) => ({ from, to }));
+  });
+  return [...renames, ...moved, ...findLocalRenames(database)]
+    .flatMap(({ from, to }) => [from ?? [], to ?? []].flat());
+}
+
 /**
  * Finds folders that were renamed locally but not yet in the pool. The result is sorted by the
  * depth of the new path, so parents come first.

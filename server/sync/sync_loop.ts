@@ -101,7 +101,13 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
   const { signal, terminal } = command;
   const { endRun, ...rest } = restWatch(command.now);
   const awaitRemovals = () => watch.awaitRemovals();
-  const session: SyncSession = { ...given, ...rest, awaitRemovals };
+  const scheduleScan = (): void => {
+    if (watch.hasLostEvents || command.now() >= nextScanAt(given, watch)) {
+      given.scanner.invalidate();
+    }
+    watch.hasLostEvents = false;
+  };
+  const session: SyncSession = { ...given, ...rest, awaitRemovals, scheduleScan };
   let told = new Set<string>();
   const tell = (lines: readonly string[]) => {
     for (const line of lines) if (!told.has(line)) terminal.warn(line);
@@ -161,13 +167,8 @@ async function awaitChange(
   command: Command,
   { session, watch, msMax }: { session: SyncSession; watch: SyncWatch; msMax: number },
 ): Promise<void> {
-  const [{ now, signal }, { scanner }] = [command, session];
-  const scanAt = () => {
-    const { at, ms } = scanner.lastFullScan;
-    const share = watch.mayHaveOverflowed ? overflowScanShare : scanShare;
-    const everyMs = Math.min(scanEveryMsMax, Math.max(scanEveryMsMin, ms / share));
-    return at + (watch.isWatchingDisk ? everyMs : pollMs);
-  };
+  const { now, signal } = command;
+  const scanAt = () => nextScanAt(session, watch);
   for (const end = now() + msMax; !signal.aborted;) {
     if (await watch.changed(Math.min(end - now(), Math.max(retryMs, scanAt() - now())))) break;
     if (signal.aborted || now() + gatherMs >= end) break;
@@ -175,8 +176,14 @@ async function awaitChange(
     if (await scanForChanges(command, session)) break;
   }
   await waitFor(gatherMs, signal);
-  if (watch.hasLostEvents || now() >= scanAt()) scanner.invalidate();
-  watch.hasLostEvents = false;
+  session.scheduleScan?.();
+}
+
+function nextScanAt({ scanner }: SyncSession, watch: SyncWatch): number {
+  const { at, ms } = scanner.lastFullScan;
+  const share = watch.mayHaveOverflowed ? overflowScanShare : scanShare;
+  const everyMs = Math.min(scanEveryMsMax, Math.max(scanEveryMsMin, ms / share));
+  return at + (watch.isWatchingDisk ? everyMs : pollMs);
 }
 
 /** At the start of a system, `sync` may come before the folder's disk. Then it waits. */
@@ -195,7 +202,7 @@ function hasRoot(session: SyncSession, tell: (lines: readonly string[]) => void)
 function restWatch(now: () => number) {
   let [before, since] = [new Map<string, number>(), new Map<string, number>()];
   return {
-    isRestless: ({ inner, mtime }: LocalEntry): boolean => {
+    isRestless: ({ inner, mtime }: Pick<LocalEntry, "inner" | "mtime">): boolean => {
       const age = Date.now() - mtime;
       // A date a little ahead comes from a coarse disk or a file server, and not from the future.
       if (Math.abs(age) >= restMs) return false;

@@ -41,11 +41,13 @@ export interface SyncSession extends SyncedFolder {
   /** The number of changed paths that sync processes in one batch. */
   readonly batchSize: number;
   /** Whether to postpone syncing a local file, because a program may still be writing to it. */
-  readonly isRestless: (entry: LocalEntry) => boolean;
+  readonly isRestless: (entry: Pick<LocalEntry, "inner" | "mtime" | "size">) => boolean;
   /** Counts the files that isRestless() has postponed in this pass. */
   readonly countRestless: () => number;
   /** Waits while the user is deleting files. @returns whether it had to wait */
   readonly awaitRemovals: () => Promise<boolean>;
+  /** Makes the next scan a full one if that is due. Absent with --once, which watches nothing. */
+  readonly scheduleScan?: () => void;
   readonly failures: Map<string, StepFailure>;
   /** What was done since the last summary. */
   readonly tally: SyncTally;

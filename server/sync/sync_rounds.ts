@@ -7,17 +7,17 @@ import { basename } from "node:path";
 import { hasCode } from "../../shared/base/errors.ts";
 import { lastSegment } from "../../shared/base/name.ts";
 import { isConflictName } from "../../shared/sync/conflict_name.ts";
-import { bare, foldersAbove, isFolder, type Step, topOf } from "../../shared/sync/sides.ts";
+import { isFolder, type Step, topOf } from "../../shared/sync/sides.ts";
 import { planRound, type SyncPlan } from "../../shared/sync/sync_plan.ts";
 import type { CliFailure } from "../command/cli_failure.ts";
 import type { FailedFile } from "../command/command.ts";
-import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
 import { infoAt } from "../transfer/local/local_entry.ts";
 import { OutwardLink } from "../transfer/local/local_files.ts";
 import { isPartName } from "../transfer/local/local_name.ts";
 import { evictionError, holdEvicted } from "./evicted_files.ts";
 import { reportedMax } from "./local_scanner.ts";
 import { followPoolRenames } from "./pool_renames.ts";
+import { type LaneRound, SaveLane } from "./save_lane.ts";
 import { remarksOnPatterns } from "./skipped_files.ts";
 import { conditions } from "./state_database.ts";
 import { factsOf, runSteps } from "./step_runner.ts";
@@ -46,7 +46,7 @@ import {
   suggestOwnFolder,
   type Survey,
 } from "./sync_survey.ts";
-import { holdUnsent } from "./sync_unsent.ts";
+import { bringsPatterns, holdUnsent } from "./sync_unsent.ts";
 
 /** How a pass ended. */
 export interface RunResult {
@@ -74,6 +74,7 @@ export interface RunResult {
 
 interface Rounds extends Pass {
   readonly restores: RestoreGuard;
+  readonly lane: SaveLane;
   /** The number of sync steps attempted for each name in the current batch. */
   readonly attempts: Map<string, number>;
   /** The error of each file that has failed to sync so far, keyed by its full path in the pool. */
@@ -114,6 +115,7 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
   const rounds: Rounds = {
     ...pass,
     restores,
+    lane: new SaveLane(pass),
     attempts: new Map(),
     failed: new Map(),
     evicted: new Set(),
@@ -163,16 +165,32 @@ async function runBatch(rounds: Rounds, after: string): Promise<string | undefin
     batch = needsProof || restores.isHolding
       ? { after: "" }
       : limitBatch(state.database, batch, rounds.batchSize);
-    const unsent = rounds.scanner.unsent
-      .flatMap(({ above, names }) => names.map((name) => above + name));
-    const names = [
-      ...namesOfBatch(state.database, batch).filter((name) => topOf(name, held) === undefined),
-      ...namesOfChains(state.database, held),
-      ...(needsProof ? [""] : unsent).flatMap((name) => namesWithin(state.database, name)),
-      ...rounds.scanner.controlFiles,
-    ];
+    const names = namesToPlan(rounds, { batch, held, needsProof });
     if (await runRound(rounds, { names, held, isLast: round++ >= roundsMax })) return batch.through;
   }
+}
+
+function namesToPlan(
+  { scanner, state: { database } }: Pass,
+  { batch, held, needsProof }: { batch: Batch; held: Survey["held"]; needsProof?: boolean },
+): string[] {
+  const unsent = scanner.unsent.flatMap(({ above, names }) => names.map((name) => above + name));
+  return [
+    ...namesOfBatch(database, batch).filter((name) => topOf(name, held) === undefined),
+    ...namesOfChains(database, held),
+    ...(needsProof ? [""] : unsent).flatMap((name) => namesWithin(database, name)),
+    ...scanner.controlFiles,
+  ];
+}
+
+async function runLaneRound(outer: Rounds, { pass, names, held, run }: LaneRound): Promise<void> {
+  const rounds: Rounds = { ...outer, ...pass };
+  await requireNotRenamed(rounds, { isForbidden: false });
+  await rounds.restores.update();
+  if (rounds.restores.isHolding) return;
+  const context = namesToPlan(rounds, { batch: { after: "", through: "" }, held });
+  await runRound(rounds, { names: [...names, ...context], held, isLast: false, run });
+  outer.flushError ??= rounds.flushError;
 }
 
 /**
@@ -201,7 +219,10 @@ async function updateTrees(rounds: Rounds): Promise<boolean> {
 /** Plans and runs the sync steps for these names once. @returns whether there was nothing to do */
 async function runRound(
   rounds: Rounds,
-  { names, held, isLast }: { names: readonly string[]; held: Survey["held"]; isLast: boolean },
+  { names, held, isLast, run }: Pick<LaneRound, "names" | "held"> & {
+    isLast: boolean;
+    run?: LaneRound["run"];
+  },
 ): Promise<boolean> {
   const { command, state } = rounds;
   const sides = loadSides(rounds, names);
@@ -228,14 +249,19 @@ async function runRound(
     return [];
   };
   const save = () => storeSyncedVersions(rounds, stored).catch(noteFlushError);
-  const moved = await save();
+  const moved = [...await save()];
+  const storeResults = async (): Promise<void> => {
+    await flushMovedFiles(rounds, [...moved.splice(0), ...await save()]).catch(noteFlushError);
+  };
   if (!rounds.restores.isHolding) await recordFolders(rounds, survey);
   markClean(rounds, { survey, plan });
   try {
     if (isOutdated || await restoreReadOnly(rounds, { plan: wanted, survey })) return false;
-    return await runPlan(rounds, { plan, survey, isLast });
+    if (run === undefined) return await runPlan(rounds, { plan, survey, isLast, storeResults });
+    await run(plan.steps, survey);
+    return false;
   } finally {
-    await flushMovedFiles(rounds, [...moved, ...await save()]).catch(noteFlushError);
+    await storeResults();
     rounds.commit();
   }
 }
@@ -246,7 +272,12 @@ async function runRound(
  */
 async function runPlan(
   rounds: Rounds,
-  { plan, survey, isLast }: { plan: SyncPlan; survey: Survey; isLast: boolean },
+  { plan, survey, isLast, storeResults }: {
+    plan: SyncPlan;
+    survey: Survey;
+    isLast: boolean;
+    storeResults: () => Promise<void>;
+  },
 ): Promise<boolean> {
   const { folder, failures, attempts, state } = rounds;
   const deletes = plan.steps.some(({ deed }) => deed === "delete there");
@@ -272,7 +303,11 @@ async function runPlan(
     // Download changed ignore files first, so that nothing that they exclude is uploaded.
     const patterns = open.filter((step) => bringsPatterns(step, survey));
     const steps = patterns.length > 0 ? patterns : open;
-    const work = () => runSteps(rounds, { survey, steps, attempts });
+    const runRound = (round: LaneRound) => storeResults().then(() => runLaneRound(rounds, round));
+    const openLane = rounds.scheduleScan && patterns.length === 0
+      ? (unfinished: ReadonlySet<string>) => rounds.lane.open({ survey, unfinished, runRound })
+      : undefined;
+    const work = () => runSteps(rounds, { survey, steps, attempts, openLane });
     await countingLosses({ state, survey, losses: consent.losses }, work);
     return false;
   }
@@ -354,12 +389,6 @@ async function restoreReadOnly(
   if (await awaitRemovals()) return true;
   for (const name of missing) state.common.delete(name);
   return true;
-}
-
-function bringsPatterns({ deed, name }: Step, { here }: Survey): boolean {
-  return ["pull", "keep both", "move here"].includes(deed) &&
-    lastSegment(name) === ignoreFileName &&
-    !foldersAbove(name).some((folder) => here.has(bare(folder)));
 }
 
 function resultOf(rounds: Rounds): RunResult {

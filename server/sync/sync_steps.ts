@@ -58,6 +58,8 @@ export interface Round extends Pass {
 
 /** What everybody may do with a folder that is no longer private. */
 const permissionsOfPublic = 0o055;
+/** The turn in which files are uploaded and downloaded. */
+export const transferTurn = 4;
 
 /**
  * Steps of one turn may run at once. Moves and deletions make place for what comes, a private
@@ -67,7 +69,9 @@ export function turnOf({ deed, name, followers = 0 }: Step, { there }: Survey): 
   if (deed.startsWith("move") || deed === "respell") return -followers;
   if (deed.startsWith("delete")) return isFolder(name) ? 2 : 1;
   if (isFolder(name) || deed === "set aside") return 3;
-  return deed !== "push" && kindOf(there.get(name) ?? {}) === "link" ? 5 : 4;
+  return deed !== "push" && kindOf(there.get(name) ?? {}) === "link"
+    ? transferTurn + 1
+    : transferTurn;
 }
 
 /** Whether a step failed because one side has changed since it was planned. */

@@ -2,7 +2,7 @@
 // has under such a name.
 
 import { lastSegment } from "../../shared/base/name.ts";
-import { bare, type Hold, type Step, topOf } from "../../shared/sync/sides.ts";
+import { bare, foldersAbove, type Hold, type Step, topOf } from "../../shared/sync/sides.ts";
 import { unknownToPool } from "../../shared/sync/sync_plan.ts";
 import { someOf } from "../command/question.ts";
 import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
@@ -38,6 +38,13 @@ export function patternChanges(
     if (folders.length > 0) changes.set(name, folders);
   }
   return changes;
+}
+
+/** Whether a step downloads an ignore file, and must therefore precede all uploads. */
+export function bringsPatterns({ deed, name }: Step, { here }: Survey): boolean {
+  return ["pull", "keep both", "move here"].includes(deed) &&
+    lastSegment(name) === ignoreFileName &&
+    !foldersAbove(name).some((folder) => here.has(bare(folder)));
 }
 
 /** Holds what must not be sent, and shortens the lists. `remarks` tell what stays here. */

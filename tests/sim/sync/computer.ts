@@ -27,6 +27,8 @@ export class Computer {
    * "after fsync f", "list a/x" or "PUT /api/files/home/a/f".
    */
   onEvent: ((event: string) => void) | undefined;
+  /** Delays a request until the returned promise resolves. */
+  stall: ((event: string) => Promise<void> | undefined) | undefined;
   /** Makes the node reject the next cursor with which a pass reads the feed. */
   isCursorExpired = false;
   lostEventAt = -Infinity;
@@ -136,11 +138,20 @@ export class Computer {
       init = { ...init, body: await inspect(new Response(init.body)) };
     }
     if (ledger.fault("delayed request", 0.6)) await process.sleep(ledger.world.prng.int(500));
+    await this.stall?.(event);
+    // Other files are synced beside a slow transfer, whose request or response may be late.
+    const linger = async () => {
+      const isSlow = /^(PUT|GET|POST) .api.(files.|uploads)/.test(event) &&
+        ledger.fault("slow transfer", 0.2);
+      if (isSlow) await process.sleep(ledger.world.prng.int(7_000));
+    };
+    await linger();
     const own = process.fetch;
     process.fetch = undefined;
     const sent = fetch(url.href, init);
     process.fetch = own;
     const response = await sent;
+    await linger();
     travel();
     if (!ledger.allowsTransfers) await inspect(response.clone());
     return response;

@@ -11,6 +11,7 @@ export const allFaults = [
   "lost request",
   "lost lookup",
   "delayed request",
+  "slow transfer",
   "kill",
   "power failure",
   "expired cursor",

@@ -84,6 +84,20 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     invariant: "audience",
     scenario: "swap-during-upload",
   },
+  "save-despite-rename": {
+    file: "save_lane.ts",
+    from: ", ...renamedFolders(pass.state)",
+    to: "",
+    invariant: "audience",
+    scenario: "swap-and-saves-during-upload",
+  },
+  "saves-wait": {
+    file: "step_runner.ts",
+    from: "turn === transferTurn",
+    to: "false",
+    invariant: "delay",
+    scenario: "saves-during-upload",
+  },
   "overlook-feed-gap": {
     file: "remote_tree.ts",
     from: "state.hasFeedGap ||= state.cursor === undefined;",

@@ -10,6 +10,8 @@
 //   transfer      renames and copies by a single user transfer no content (computer.ts)
 //   sole writer   if only one user made changes, the result is exactly that user's files (run.ts)
 //   state         every local file is synced, ignored by a rule, or reported (file_states.ts)
+//   delay         a small save does not wait for a long transfer (scenarios.ts)
+//   cost          a download is flushed once (scenarios.ts)
 //   identity      a file's ID and links follow it, and never reach another file (file_ids.ts)
 
 import { join } from "node:path";

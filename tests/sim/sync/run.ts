@@ -84,7 +84,8 @@ async function playPhases(office: Office): Promise<void> {
     await ids?.check();
     ledger.allowsTransfers = kind !== "renames";
     const acts = actsOfOneUser[kind];
-    await play(office, { writer, acts, faults: faults.filter((one) => one === "lost event") });
+    const harmless = faults.filter((one) => one === "lost event" || one === "slow transfer");
+    await play(office, { writer, acts, faults: harmless });
     ledger.allowsTransfers = true;
     const difference = differenceOf(writer, await colleague.contents());
     if (difference !== "") ledger.violate(`sole writer: ${difference}`);

@@ -37,6 +37,24 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
       await colleague(({ write }) => write("b/x/f", ledger.newText("secret")));
     });
   },
+  async "saves-during-upload"(scene) {
+    scene.user.write("c/film", scene.ledger.newText("secret", { isLarge }));
+    await saveDuring(uploading, scene);
+  },
+  async "saves-during-download"(scene) {
+    await scene.colleague(({ write }) =>
+      write("c/film", scene.ledger.newText("secret", { isLarge }))
+    );
+    await saveDuring(downloading, scene);
+  },
+  async "swap-and-saves-during-upload"(scene) {
+    const { ledger, user, colleague } = scene;
+    user.write("c/film", ledger.newText("secret", { isLarge }));
+    await saveDuring(uploading, scene, async () => {
+      await colleague(swap);
+      user.write("b/new", ledger.newText("secret"));
+    });
+  },
   async "swap-during-upload"({ ledger, user, colleague, syncWith }) {
     user.write("b/new", ledger.newText("secret", { isLarge }));
     await syncWith(uploading, () => ledger.world.root.sleep(300).then(() => colleague(swap)));
@@ -159,6 +177,35 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     place.recreate(...files.map((name) => [name, name] as const));
   },
 };
+
+/** Stalls the transfer of c/film, and requires that saves on both sides arrive meanwhile. */
+async function saveDuring(transfer: RegExp, scene: Scene, first?: () => Promise<void>) {
+  const { ledger, ledger: { world }, computer, user, colleague } = scene;
+  const [started, resumed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  computer.stall = (event) => {
+    if (!transfer.test(event) || !event.endsWith("c/film")) return undefined;
+    started.resolve();
+    return resumed.promise;
+  };
+  // This file is first uploaded by the round that stalls.
+  user.write("c/mine", ledger.newText("secret"));
+  await world.root.sleep(5_000);
+  void computer.sync();
+  await started.promise;
+  await first?.();
+  for (let save = 0; save < 2; save++) {
+    const [mine, theirs] = [ledger.newText("secret"), ledger.newText("secret")];
+    await colleague(({ write }) => write("c/theirs", theirs));
+    user.write("c/mine", mine);
+    // This is twice the usual time of a save.
+    await world.root.sleep(6_000);
+    if (!ledger.stored.has(mine)) ledger.violate("delay: an upload waits");
+    const local = computer.place.contents();
+    if (local.get("c/theirs") !== theirs) ledger.violate("delay: a download waits");
+    if (local.get("c/mine") !== mine) ledger.violate("sole writer: a save became a conflict");
+  }
+  resumed.resolve();
+}
 
 export async function playScenario(office: Office, name: string): Promise<void> {
   const [{ ledger }, computer, play] = [office, office.computers[0] as Computer, scenarios[name]];

@@ -1,0 +1,23 @@
+// Selects the steps of a plan that can run even though the rest of the plan has to wait.
+
+import { replacementsOf } from "./mass_deletion.ts";
+import { bare, foldersAround, type Sides, type Step, topOf } from "./sides.ts";
+
+/**
+ * Returns the uploads and downloads of `names` and their folders. It omits those that must follow
+ * another step, and new files that replace deleted ones, since ransomware may have written them.
+ */
+export function independentSteps(
+  steps: readonly Step[],
+  { names, common }: Pick<Sides, "common"> & { readonly names: readonly string[] },
+): Step[] {
+  const wanted = foldersAround(names).union(new Set(names));
+  const others = steps.filter(({ deed, name }) =>
+    !wanted.has(name) || !["push", "pull", "keep both"].includes(deed)
+  );
+  const blocked = new Set(
+    [...others, ...replacementsOf(steps, { gone: others, common })]
+      .flatMap(({ name, from = name }) => [bare(name), bare(from)]),
+  );
+  return steps.filter(({ name }) => topOf(name, blocked) === undefined);
+}
