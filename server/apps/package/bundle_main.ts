@@ -5,7 +5,7 @@
 
 import "./deno_check_main.ts";
 import { existsSync } from "node:fs";
-import { brotliCompressSync } from "node:zlib";
+import { brotliCompressSync, constants } from "node:zlib";
 import { basename, dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { messageOf } from "../../../shared/base/errors.ts";
@@ -19,6 +19,7 @@ import {
 } from "../../api/app/tab_bundle.ts";
 import { parseArguments } from "../launch/deno_program.ts";
 import { builtNodeOf, stampOf } from "../../platform/program/built_node.ts";
+import { minify } from "./minify.ts";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 /** The other scripts share one document, so each gets a scope of its own. */
@@ -57,7 +58,10 @@ async function makeTabScripts(): Promise<void> {
     const scripts = bundleNames.map((name) => {
       const subfolder = basename(dirname(bundleEntryOf(name)));
       const text = Deno.readTextFileSync(join(folder, subfolder, name));
-      const packed = brotliCompressSync(modules.includes(name) ? text : `(()=>{${text}\n})();`);
+      const scoped = modules.includes(name) ? text : `(()=>{${text}\n})();`;
+      // The best quality saves 9% and takes seconds. Only the cipher needs it for its size limit.
+      const params = { [constants.BROTLI_PARAM_QUALITY]: name === "cipher.js" ? 11 : 6 };
+      const packed = brotliCompressSync(scoped, { params });
       return [name, toString(packed, "base64")] as const;
     });
     const made: BundleFile = { stamp, scripts: Object.fromEntries(scripts) };
@@ -68,7 +72,7 @@ async function makeTabScripts(): Promise<void> {
 async function makeNodeScript(path: string): Promise<void> {
   if (Deno.stderr.isTerminal()) console.error("Building Skyring from this checkout ...");
   await make(path, ["--platform", "deno", "server/main.ts"], (folder) => {
-    return inAscii(withOwnPlaces(Deno.readTextFileSync(join(folder, "main.js"))));
+    return minify(withOwnPlaces(Deno.readTextFileSync(join(folder, "main.js"))));
   });
   // As parseAhead(), which needs permissions that this task does not have.
   await runDeno([...parseArguments, path]);
@@ -76,12 +80,6 @@ async function makeNodeScript(path: string): Promise<void> {
     const isEarlier = /^node-\w+\.js$/.test(name) && name !== basename(path);
     if (isEarlier) await Deno.remove(join(dirname(path), name));
   }
-}
-
-/** V8 keeps the script in memory, with two bytes for each character if a single one needs them. */
-function inAscii(script: string): string {
-  const escape = (one: string) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  return script.replace(/[\u0080-\uffff]/g, escape);
 }
 
 /** Lets each module find its workers and files from the place of its source, which a line names. */

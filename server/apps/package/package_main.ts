@@ -8,6 +8,7 @@ import { version } from "../../../shared/base/version.ts";
 import { denoVersion } from "../launch/deno_program.ts";
 import { bundleInto, checkout, emptyFolder } from "./bundled_folder.ts";
 import { bundleEntryOf, bundleNames, bundlePath } from "../../api/app/tab_bundle.ts";
+import { minify } from "./minify.ts";
 
 const folder = resolve(Deno.args[0] ?? join(checkout, "built/skyring"));
 const workers = [
@@ -93,6 +94,6 @@ async function adapt(place: string): Promise<void> {
     for (const [, worker = ""] of text.matchAll(/"(\.\/[\w/]+_worker\.js)"/g)) {
       if (!existsSync(join(place, worker))) throw new Error(`Cannot find ${worker} from ${path}`);
     }
-    await Deno.writeTextFile(path, text);
+    await Deno.writeTextFile(path, minify(text));
   }
 }
