@@ -45,7 +45,7 @@ export interface BundleFile {
 export interface TabScript {
   readonly plain: Uint8Array;
   readonly brotli: Uint8Array;
-  /** First half of a SHA-256 of the text, in hexadecimal: the version in its address. */
+  /** The start of a SHA-256 of `brotli`, in hexadecimal: the version in its address. */
   readonly hash: string;
 }
 
@@ -77,11 +77,17 @@ export function readTabBundle(): TabBundle | undefined {
   return read;
 }
 
+/** Most nodes never serve the large scripts, so each is decompressed on first use. */
 function scriptOf(packed: string): TabScript {
   const brotli = Buffer.from(packed, "base64");
-  const plain = brotliDecompressSync(brotli);
-  const hash = createHash("sha256").update(plain).digest("hex").slice(0, 16);
-  return { plain, brotli, hash };
+  let plain: Uint8Array | undefined;
+  return {
+    brotli,
+    hash: createHash("sha256").update(brotli).digest("hex").slice(0, 16),
+    get plain(): Uint8Array {
+      return plain ??= brotliDecompressSync(brotli);
+    },
+  };
 }
 
 /** The address of the script that decrypts files; null when nobody made it. @throws never */
