@@ -5,10 +5,7 @@
 import { pathToFileURL } from "node:url";
 import process from "node:process";
 import { parseAhead, requireNewDeno } from "./apps/launch/deno_program.ts";
-import { readSettings, rightsOfGateway, rightsOfNode, startDeno } from "./apps/launch/launch.ts";
-import { machineZone, machineZoneVariable } from "./apps/launch/machine.ts";
-import { memoryVariable, nodeMemory } from "./apps/launch/machine_memory.ts";
-import { runNodes } from "./apps/launch/node_launch.ts";
+import { startDeno } from "./apps/launch/deno_child.ts";
 import { sayFailure } from "./apps/launch/plain_or_json.ts";
 import {
   askedPart,
@@ -32,14 +29,6 @@ if (process.env.SKYRING_CWD === undefined) {
   process.env.SKYRING_HOME = variableValue(process.env.SKYRING_HOME) ?? userDataFolder();
 }
 
-const rightsOf = {
-  node: rightsOfNode,
-  gateway: rightsOfGateway,
-  cluster: () => ["--allow-all"],
-  edge: () => ["--no-prompt", "--allow-net", "--allow-env"],
-  service: () => ["--allow-all"],
-};
-
 /** Runs what the user asked for. @returns its exit code, or nothing when the part ends by itself */
 async function run(): Promise<number | void> {
   requireNewDeno();
@@ -53,6 +42,18 @@ async function run(): Promise<number | void> {
     const all = [...partArguments(client, ["--allow-all"]), ...words];
     return await startDeno(all, { isSupervised: false }).ended;
   }
+  // A client command starts sooner without these.
+  const { readSettings, rightsOfGateway, rightsOfNode } = await import("./apps/launch/launch.ts");
+  const { machineZone, machineZoneVariable } = await import("./apps/launch/machine.ts");
+  const { memoryVariable, nodeMemory } = await import("./apps/launch/machine_memory.ts");
+  const { runNodes } = await import("./apps/launch/node_launch.ts");
+  const rightsOf = {
+    node: rightsOfNode,
+    gateway: rightsOfGateway,
+    cluster: () => ["--allow-all"],
+    edge: () => ["--no-prompt", "--allow-net", "--allow-env"],
+    service: () => ["--allow-all"],
+  };
   const file = programFile(name);
   const needsAllRights = name === "cluster" || name === "service";
   // A gateway's requests go straight to its nodes, so its polls must, too.

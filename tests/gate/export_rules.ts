@@ -11,7 +11,7 @@ export function deadExports(
   entries: ReadonlySet<string>,
 ): Violation[] {
   const product = sources.filter(({ path }) => !path.startsWith("tests/"));
-  const imported = new Set(product.flatMap(importedNames));
+  const imported = new Set([...product.flatMap(importedNames), ...product.flatMap(lazyNames)]);
   return product.filter(({ path }) => !entries.has(path)).flatMap((source) =>
     exportedValues(source)
       .filter(({ text }) => !imported.has(`${source.path} ${text}`))
@@ -39,6 +39,13 @@ function importedNames(source: Source): string[] {
       `${target} ${(propertyName ?? name).text}`
     );
   });
+}
+
+/** The same for `const { name } = await import("file")`. */
+function lazyNames({ path, text }: Source): string[] {
+  return [...text.matchAll(/const \{ ([\w, ]+) \} = await import\("([^"]+)"\)/g)].flatMap((found) =>
+    found[1].split(", ").map((name) => `${normalize(join(dirname(path), found[2]))} ${name}`)
+  );
 }
 
 function exportedValues({ tree }: Source): ts.Identifier[] {

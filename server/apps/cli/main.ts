@@ -7,7 +7,7 @@ import { hasCode } from "../../../shared/base/errors.ts";
 import { version } from "../../../shared/base/version.ts";
 import { printable } from "../../../shared/base/visible.ts";
 import { SkyringClient } from "../../../web/client/skyring_client.ts";
-import { type CliArguments, parseCliArguments } from "../../command/cli_arguments.ts";
+import type { CliArguments } from "../../command/cli_arguments.ts";
 import type { Verb } from "../../command/command.ts";
 import { helpText, verbHelp } from "./base/cli_help.ts";
 import { type ExitCode, exitCodes, failureOf } from "../../command/cli_failure.ts";
@@ -16,7 +16,7 @@ import { orAborted } from "../../platform/work/until_aborted.ts";
 import { readLogin } from "../../command/login_file.ts";
 import { answeringFirst, chooseNode, waitForNode } from "./base/node_choice.ts";
 import { asOnWindows } from "../../transfer/local/windows_words.ts";
-import { verbs } from "./verb_table.ts";
+import { loadCommand } from "./command_loader.ts";
 import { readPassphrase } from "../../command/secrets.ts";
 import { createTerminal, ReaderGone } from "../../command/terminal.ts";
 import { withPriority } from "../../platform/work/journal.ts";
@@ -31,6 +31,7 @@ const endMsMax = 1_000;
 async function run(signal: AbortSignal): Promise<ExitCode> {
   const [first, second = ""] = Deno.args;
   if (["--help", "-h", "help", undefined].includes(first)) {
+    const { verbs } = await import("./verb_table.ts");
     const asked = Object.hasOwn(verbs, second) ? verbs[second] : undefined;
     console.log(asked === undefined ? helpText(verbs) : verbHelp(asked));
     return Deno.args.length === 0 ? exitCodes.usage : exitCodes.done;
@@ -39,8 +40,7 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
     console.log(`skyring ${version}`);
     return exitCodes.done;
   }
-  const typed = parseCliArguments(Deno.args, verbs);
-  const verb = verbs[typed.verb];
+  const { typed, verb } = await loadCommand(Deno.args);
   if (verb === undefined || typed.flags.has("help")) {
     console.log(verb === undefined ? "" : verbHelp(verb));
     return exitCodes.done;

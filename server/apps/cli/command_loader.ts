@@ -1,0 +1,36 @@
+// Loads the code for a command line. Scripts call the file commands in loops, so these start
+// without the others, which include backup, sync and parts of the engine.
+
+import { type CliArguments, parseCliArguments } from "../../command/cli_arguments.ts";
+import type { Verb } from "../../command/command.ts";
+
+/** The commands that load alone, by name. verb_table.ts lists them too. */
+export const quickVerbs: ReadonlyMap<string, () => Promise<Verb>> = new Map(Object.entries({
+  ls: async () => (await import("./verbs/file_verbs.ts")).lsVerb,
+  stat: async () => (await import("./verbs/file_verbs.ts")).statVerb,
+  mv: async () => (await import("./verbs/file_verbs.ts")).mvVerb,
+  cp: async () => (await import("./verbs/file_verbs.ts")).cpVerb,
+  rm: async () => (await import("./verbs/rm_verb.ts")).rmVerb,
+  upload: async () => (await import("./verbs/push_verb.ts")).pushVerb,
+  download: async () => (await import("./verbs/pull_verb.ts")).pullVerb,
+  kv: async () => (await import("./verbs/kv_verb.ts")).kvVerb,
+  status: async () => (await import("./verbs/node_verbs.ts")).statusVerb,
+}));
+
+/** Parses a command line, and loads its command. @throws as parseCliArguments() */
+export async function loadCommand(
+  args: readonly string[],
+): Promise<{ readonly typed: CliArguments; readonly verb: Verb | undefined }> {
+  const [name = ""] = args;
+  const verb = await quickVerbs.get(name)?.();
+  try {
+    const typed = parseCliArguments(args, verb === undefined ? {} : { [name]: verb });
+    // Such a value may be another command's flag, which is a usage error.
+    if (!typed.flags.values().some((value) => /^--/m.test(value))) return { typed, verb };
+  } catch {
+    // The full table has the command, or gives the error its hints.
+  }
+  const { verbs } = await import("./verb_table.ts");
+  const typed = parseCliArguments(args, verbs);
+  return { typed, verb: verbs[typed.verb] };
+}
