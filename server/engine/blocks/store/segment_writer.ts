@@ -26,8 +26,18 @@ import { syncFolder } from "../../../platform/work/system.ts";
 import type { SyncTimes } from "../../../platform/disk/sync_times.ts";
 import { headerOf, placeAt, recordHeaderBytes } from "./segment_format.ts";
 
-/** A group commit is synced after `silence` ms without a new block, or `age` ms at the latest. */
-const openGroupMsMax = { silence: 60, age: 500 };
+/**
+ * A group commit is synced after a `silence` without a new block, or at its `age`. Both are counted
+ * in gaps between blocks, so that a slow processor does not cause a sync for each block. The age
+ * stays within the sender's window and its grace period (lagging_peers.ts).
+ */
+const openGroupLimits = {
+  silence: { gaps: 2.5, msMin: 60, msMax: 200 },
+  age: { gaps: 12, msMin: 500, msMax: 1_000 },
+};
+/** The weight of the latest gap in their moving average. */
+const gapWeight = 0.4;
+const idleGapDecay = 0.9;
 
 /** The blocks of a large file come one by one. Some of them wait so long for others. */
 const gatherMs = 30;
@@ -95,6 +105,7 @@ export class SegmentWriter {
   /** The current burst of writes: its total bytes, and the time of its latest write. */
   #transfer = { bytes: 0, at: -Infinity };
   #arrivedAt = -Infinity;
+  #gapMs = 0;
   #onArrival: (block: BlockToWrite) => void = () => {};
 
   constructor(options: WriterOptions) {
@@ -116,7 +127,7 @@ export class SegmentWriter {
     if (this.#failed !== undefined) return Promise.reject(this.#failed);
     return new Promise((resolve, reject) => {
       this.#waiting.push({ block, resolve, reject });
-      this.#arrivedAt = performance.now();
+      this.#recordArrival(block);
       this.#onArrival(block);
       this.#start();
     });
@@ -223,12 +234,13 @@ export class SegmentWriter {
     if (group.length === 0) return start;
     const path = paths.segment(this.#segment);
     const file = this.#file ??= await Deno.open(path, { write: true, create: true });
-    const openUntil = syncs.areCostly ? performance.now() + openGroupMsMax.age : -Infinity;
+    const openedAt = syncs.areCostly ? performance.now() : -Infinity;
     let bytes = 0;
     try {
       for (let batch = [...group]; batch.length > 0; group.push(...batch)) {
         bytes += await this.#writeBatch(batch, { file, path, offset: this.#end + bytes });
-        batch = performance.now() < openUntil ? await this.#nextBatch(batch, bytes) : [];
+        const isOpen = performance.now() - openedAt < this.#limitMs("age");
+        batch = isOpen ? await this.#nextBatch(batch, bytes) : [];
       }
       // The kernel may have dropped data that it could not write, so a failure here is final.
       const synced = syncs.begin();
@@ -253,12 +265,27 @@ export class SegmentWriter {
    * wait briefly for another block.
    */
   async #nextBatch(last: readonly Waiting[], groupBytes: number): Promise<Waiting[]> {
-    const waitMs = this.#arrivedAt + openGroupMsMax.silence - performance.now();
+    const waitMs = this.#arrivedAt + this.#limitMs("silence") - performance.now();
     if (!last.some(({ block }) => isLarge(block))) return [];
     const mayWait = waitMs > 0 && this.#spaceAfter(groupBytes) > chunkBytesLarge &&
       last.every(({ block }) => isLarge(block));
     if (mayWait && this.#waiting.length === 0) await this.#waitForBlocks(waitMs, () => 1);
     return this.#takeBatch(groupBytes);
+  }
+
+  #recordArrival(block: BlockToWrite): void {
+    const now = performance.now();
+    const gapMs = now - this.#arrivedAt;
+    this.#arrivedAt = now;
+    if (gapMs >= pauseMs || !isLarge(block)) this.#gapMs = 0;
+    else if (this.#running) this.#gapMs += gapWeight * (gapMs - this.#gapMs);
+    // If the writer is idle, the sender may have waited for it. Waiting longer would slow both.
+    else this.#gapMs *= idleGapDecay;
+  }
+
+  #limitMs(limit: keyof typeof openGroupLimits): number {
+    const { gaps, msMin, msMax } = openGroupLimits[limit];
+    return Math.min(msMax, Math.max(msMin, gaps * this.#gapMs));
   }
 
   /** Writes records without syncing them. @returns their size in bytes */
