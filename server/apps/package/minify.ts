@@ -50,11 +50,7 @@ export function minify(script: string): string {
     copyUpTo(at + token.length + rest.length);
   }
   copyUpTo(script.length);
-  return inAscii(parts.join(""));
-}
-
-/** V8 stores a script with two bytes for each character if a single character needs them. */
-function inAscii(script: string): string {
+  // V8 stores a script with two bytes for each character if a single character needs them.
   const escape = (one: string) => `\\u${one.charCodeAt(0).toString(16).padStart(4, "0")}`;
-  return script.replace(/[\u0080-\uffff]/g, escape);
+  return parts.join("").replace(/[\u0080-\uffff]/g, escape);
 }
