@@ -4,8 +4,7 @@
 
 import { pathToFileURL } from "node:url";
 import process from "node:process";
-import { parseAhead, requireNewDeno } from "./apps/launch/deno_program.ts";
-import { startDeno } from "./apps/launch/deno_child.ts";
+import { parseAhead, requireNewDeno, startDeno } from "./apps/launch/deno_program.ts";
 import { sayFailure } from "./apps/launch/plain_or_json.ts";
 import {
   askedPart,

@@ -1,10 +1,12 @@
-// The Deno that runs Skyring: where it is, whether it is new enough, and which flags its V8 knows.
+// The Deno that runs Skyring: where it is, whether it is new enough, and how to start it.
 // Node.js and old versions of Deno load this file, too.
 
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { createRequire } from "node:module";
+import { constants } from "node:os";
 import process from "node:process";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { askToStop, onStopSignals } from "../../platform/work/system.ts";
 
 /** The version that the gate runs, and that packages bring with them. */
 export const denoVersion = "2.9.6";
@@ -14,6 +16,17 @@ const probeMsMax = 30_000;
 export const parseArguments: readonly string[] = ["cache", "--quiet", "--no-config", "--no-lock"];
 
 const isDeno = "Deno" in globalThis;
+/** A second signal within this time is the same Ctrl-C, which `deno task` has forwarded. */
+const echoMs = 700;
+/** Exit code of a shell for a program that Ctrl-C ended. */
+const interruptedCode = 130;
+
+/** A program that runs in Deno. */
+export interface DenoChild {
+  readonly pid: number | undefined;
+  /** Its exit code. It rejects when Deno cannot be started. */
+  readonly ended: Promise<number>;
+}
 
 /** This Deno; in Node.js, that of the package `deno` beside this one, or the one on the path. */
 export function denoPath(): string {
@@ -56,6 +69,42 @@ export function knownV8Flags(flags: readonly string[]): readonly string[] {
  */
 export function parseAhead(script: string): void {
   outputOf([...parseArguments, script]);
+}
+
+/**
+ * Starts Deno with these arguments, and passes signals on. A supervised program also stops when
+ * this process is gone.
+ */
+export function startDeno(
+  args: readonly string[],
+  { isSupervised, environment = {} }: {
+    readonly isSupervised: boolean;
+    readonly environment?: Readonly<Record<string, string>>;
+  },
+): DenoChild {
+  const child = spawn(denoPath(), [...args], {
+    stdio: [isSupervised ? "pipe" : "inherit", "inherit", "inherit"],
+    env: { ...process.env, ...environment, ...isSupervised && { SKYRING_SUPERVISED: "launcher" } },
+  });
+  const { pid } = child;
+  let toldAt: number | undefined;
+  const unlisten = onStopSignals(() => {
+    const isEcho = toldAt === undefined || performance.now() - toldAt < echoMs;
+    toldAt ??= performance.now();
+    if (pid === undefined) return;
+    // After child.kill(), Deno forgets the exit code of the child.
+    if (isEcho) askToStop({ pid, closeInput: () => child.stdin?.end() });
+    else process.kill(pid, "SIGKILL");
+  });
+  const ended = new Promise<number>((resolve, reject) => {
+    child.on("error", reject);
+    child.on("exit", (code, signal) => {
+      // A service manager must not take a crash for an order to stop.
+      const crashCode = signal === null ? 1 : 128 + constants.signals[signal];
+      resolve(code ?? (toldAt === undefined ? crashCode : interruptedCode));
+    });
+  });
+  return { pid, ended: ended.finally(unlisten) };
 }
 
 /** Empty when Deno cannot be started. */

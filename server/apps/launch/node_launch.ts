@@ -12,7 +12,7 @@ import { withPriority } from "../../platform/work/journal.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import type { Config } from "./config.ts";
 import { argumentsOfDisk, diskNumberVariable, siblingVariable } from "./disk_plan.ts";
-import { type DenoChild, startDeno } from "./deno_child.ts";
+import { type DenoChild, startDeno } from "./deno_program.ts";
 import { readSettings, rightsOfNode } from "./launch.ts";
 import { machineZone, machineZoneVariable } from "./machine.ts";
 import { memoryVariable, nodeMemory } from "./machine_memory.ts";
