@@ -45,14 +45,14 @@ export class HybridClock {
 
   /** Returns the current time. Changes just before and after the call may have the same time. */
   readonly now = (): number => {
-    const wall = this.wall();
+    const [wall, at] = [this.wall(), this.#monotonic()];
     // Follow a clock that was set far back, but not to 1970: files that were deleted with such a
     // date would leave the trash as soon as the clock is set.
-    if (isFromWrongClock(this.#floorMs(), wall) && isClockSet(wall)) {
+    if (isFromWrongClock(this.#floorMs(at), wall) && isClockSet(wall)) {
       [this.#floor, this.#last] = [noReading, [0, 0]];
     }
-    if (isFromWrongClock(this.#peerMs(), wall)) this.#fastestPeer = noReading;
-    return Math.max(wall, this.#floorMs(), this.#peerMs());
+    if (isFromWrongClock(this.#peerMs(at), wall)) this.#fastestPeer = noReading;
+    return Math.max(wall, this.#floorMs(at), this.#peerMs(at));
   };
 
   /** Issues the stamp of a local change. */
@@ -93,12 +93,12 @@ export class HybridClock {
     return ms;
   }
 
-  #floorMs(): number {
-    return this.#floor.ms + Math.floor((this.#monotonic() - this.#floor.at) / 2);
+  #floorMs(at: number = this.#monotonic()): number {
+    return this.#floor.ms + Math.floor((at - this.#floor.at) / 2);
   }
 
-  #peerMs(): number {
-    return this.#fastestPeer.ms + Math.floor(this.#monotonic() - this.#fastestPeer.at);
+  #peerMs(at: number = this.#monotonic()): number {
+    return this.#fastestPeer.ms + Math.floor(at - this.#fastestPeer.at);
   }
 }
 

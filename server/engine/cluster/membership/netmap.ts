@@ -179,7 +179,9 @@ export function createNetmap(options: NetmapOptions): Netmap {
     undecided: undecided.count,
     stateOf,
     alive,
-    aliveOthers: () => alive().filter((id) => id !== self),
+    aliveOthers: () =>
+      (roster?.members ?? []).filter(({ id }) => id !== self && states.get(id) === "alive")
+        .map(({ id }) => id),
     deadFor: (id) => stateOf(id) === "dead" ? goneFor(id) : undefined,
     awayFor: (id) => stateOf(id) === "left" ? goneFor(id) : undefined,
     profileOf,
