@@ -9,6 +9,7 @@ import { join, resolve } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { lastRelease, presentProgram, programOf } from "../release/releases.ts";
+import { againstRelease } from "./against_release.ts";
 import { agedCosts } from "./aged.ts";
 import { backupRates, listRates } from "./backup_rates.ts";
 import { changedBlocks } from "./changed_blocks.ts";
@@ -156,6 +157,7 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       joiners: Number(args.joiners),
     }),
   memory: peakMemory,
+  release: (bench) => againstRelease(bench, 1_000 * Number(args.rest)),
   replace: ({ report, smallFiles }) =>
     replacementCosts(report, { files: smallFiles, rows: args.rows?.split(",") }),
   sync: async (bench) =>

@@ -4,10 +4,24 @@ const ticksPerSecond = 100;
 
 /** User and system seconds of all threads of a process so far. */
 export function cpuSecondsOf(pid: number): number {
-  const stat = Deno.readTextFileSync(`/proc/${pid}/stat`);
+  return statSeconds(`/proc/${pid}/stat`, 11);
+}
+
+/** The same for the main thread alone. */
+export function mainThreadSecondsOf(pid: number): number {
+  return statSeconds(`/proc/${pid}/task/${pid}/stat`, 11);
+}
+
+/** The same for all children of this process that have ended, and their descendants. */
+export function childrenCpuSeconds(): number {
+  return statSeconds(`/proc/${Deno.pid}/stat`, 13);
+}
+
+function statSeconds(path: string, userField: number): number {
+  const stat = Deno.readTextFileSync(path);
   // The name in parentheses may hold blanks: fields are counted behind it.
   const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
-  return (Number(fields[11]) + Number(fields[12])) / ticksPerSecond;
+  return (Number(fields[userField]) + Number(fields[userField + 1])) / ticksPerSecond;
 }
 
 /** A process and all that it has started. */
@@ -35,6 +49,11 @@ export function resetPeakOf(pid: number): void {
 /** Resident size of a process now, in bytes. */
 export function residentBytesOf(pid: number): number {
   return statusBytes(pid, "VmRSS");
+}
+
+/** The resident bytes that no file backs, and that the kernel therefore cannot drop. */
+export function anonymousBytesOf(pid: number): number {
+  return statusBytes(pid, "RssAnon");
 }
 
 function statusBytes(pid: number, field: string): number {
