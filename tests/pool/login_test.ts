@@ -67,6 +67,7 @@ Deno.test({
       for (const step of [limitGuesses, useCodesOnce, logAddresses, useUrlsOnce, loseQuorum]) {
         await test.step(step.name, () => step(site));
       }
+      await test.step("--control self refuses other nodes' login URLs", () => refuseUrls(site));
     } finally {
       await gateway.stop();
     }
@@ -159,6 +160,15 @@ async function useUrlsOnce({ pool, gateway }: Site): Promise<void> {
     const statuses = await Promise.all(urls.map((url) => visit(url, path)));
     assert.deepEqual(statuses.sort(), [303, 401, 401, 401]);
   }
+}
+
+async function refuseUrls({ pool }: Site): Promise<void> {
+  const [other, node] = [pool.node(0), pool.node(2)];
+  await node.stop();
+  await node.start(["--control=self"]);
+  await pool.formed();
+  assert.equal(await visit(node.url, await createLoginPath(other.url)), 401);
+  assert.equal(await visit(node.url, await createLoginPath(node.url)), 303);
 }
 
 async function loseQuorum({ pool, gateway, codes }: Site): Promise<void> {

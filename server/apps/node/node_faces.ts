@@ -187,10 +187,11 @@ function makeServices(options: NodeFacesOptions): Omit<Services, "operations" | 
   };
 }
 
-function makeCodes({ codes, tokens, view, callNode }: NodeFacesOptions): Services["codes"] {
+function makeCodes({ config, codes, tokens, view, callNode }: NodeFacesOptions): Services["codes"] {
   return codesOfNode(codes, {
     tokens: () => [tokens.own, ...tokens.others],
-    nodes: view.nodes,
+    // With --control self, another node's admin must not be able to log in here.
+    nodes: config.control === "self" ? () => [] : view.nodes,
     callNode,
   });
 }
