@@ -38,9 +38,14 @@ export function linkIn(answer: unknown, { url: asked }: Pick<SkyringClient, "url
 
 /**
  * Like linkIn(), for a URL that other people open. A node with --https-lan returns the HTTP version
- * of the address that the client uses, since they may not trust the pool CA.
+ * of the address that the client uses, since they may not trust the pool CA. Scripts keep HTTPS,
+ * because they may send a password or files to the URL without seeing any warning.
  */
-export function sharedLinkIn(answer: unknown, client: Pick<SkyringClient, "url">): string {
+export function sharedLinkIn(
+  answer: unknown,
+  { client, terminal }: Pick<Command, "client" | "terminal">,
+): string {
+  if (terminal.json || !terminal.outputIsTerminal) return linkIn(answer, client);
   const { url, address } = readShape(loginAnswer, answer);
   const { protocol, hostname, port } = new URL(client.url);
   const plain = new URL(url, `http://${hostname}:${port || 443}`).href;

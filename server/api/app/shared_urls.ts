@@ -9,8 +9,8 @@ import { readWord, visitedOrigin } from "./gateway_word.ts";
 
 /** The path of a link or invitation, and the URL at which people on other machines can open it. */
 export function shareableUrl(path: string, request: Request, config: HttpConfig) {
-  const origin = readWord(request.headers, config)?.httpsOrigin ?? guestOrigin(request, config) ??
-    config.publicUrl ?? config.lanUrl?.();
+  const origin = readWord(request.headers, config)?.httpsOrigin ?? config.publicUrl ??
+    guestOrigin(request, config) ?? config.lanUrl?.();
   return placeOf(path, { publicUrl: origin ?? undefined });
 }
 

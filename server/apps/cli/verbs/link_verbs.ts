@@ -87,7 +87,7 @@ async function share(command: Command): Promise<void> {
   const answer = await client.json("POST", path, { json }).catch(async (error) => {
     throw await orFolder(client, { name, error, advice: `share ${name}/` });
   });
-  const link = sharedLinkIn(answer, client);
+  const link = sharedLinkIn(answer, command);
   remarkOnExpiry(terminal, { asked: json.expires, got: answer.expires });
   if (crowd && live === undefined && Number(answer.bytes) < crowdFileBytesMin) {
     terminal.remark("--crowd has no effect here: files below 4 MiB are always downloaded directly");

@@ -48,7 +48,7 @@ async function invite(command: Command, [name = ""]: readonly string[]): Promise
   const answer = revokeSessions || revokeKeys
     ? await client.json("POST", `${userPath(name)}/password-reset`, { json })
     : await client.json("POST", `${userPath(name)}/invitation`);
-  const link = sharedLinkIn(answer, client);
+  const link = sharedLinkIn(answer, command);
   terminal.say(link);
   terminal.give({ ...answer, link });
   if (revokeKeys) terminal.remark(`revoked the keys of ${name}`);

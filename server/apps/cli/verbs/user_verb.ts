@@ -130,7 +130,7 @@ async function add(command: Command, [name = ""]: readonly string[]): Promise<vo
       user,
     );
   }
-  const link = sharedLinkIn(invited, client);
+  const link = sharedLinkIn(invited, command);
   terminal.report(`${created}. Send ${name} this link to choose a password:`, { ...user, link });
   terminal.say(link);
 }

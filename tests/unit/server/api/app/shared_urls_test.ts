@@ -8,6 +8,7 @@ const poolCa = Array(32).fill("AB").join(":");
 const host = "192.168.1.2:8080";
 const lan = { loopback: false, poolCaFor: () => poolCa };
 const overTls = { host, "x-forwarded-proto": "https" };
+const atTerminal = { client: { url: `https://${host}` }, terminal: { outputIsTerminal: true } };
 
 async function start(config = {}, headers = {}) {
   const { ask, askAsStranger, pool } = createFixture(config);
@@ -34,7 +35,10 @@ Deno.test("links and invitations use HTTP if HTTPS would need the pool CA", asyn
     assert.ok((await submit("/ui/share", "name=a.txt&days=1")).includes(`http://${host}/s/`));
     assert.ok((await submit("/ui/person/invite", "name=anna")).includes(`http://${host}/invit`));
     const [invitation, client] = [await post("/api/users/anna/invitation"), { url: word.origin }];
-    assert.equal(sharedLinkIn(invitation, client), `http://${host}${invitation.url}`);
+    assert.equal(sharedLinkIn(invitation, atTerminal), `http://${host}${invitation.url}`);
+    for (const terminal of [{ outputIsTerminal: false }, { outputIsTerminal: true, json: true }]) {
+      assert.equal(sharedLinkIn(invitation, { client, terminal }), client.url + invitation.url);
+    }
     assert.match(linkIn(await post("/api/logins"), client), /^https:/);
   }
 });
@@ -47,8 +51,15 @@ Deno.test("links keep HTTPS with another certificate, a proxy or an advertised U
   ];
   for (const [config, headers] of cases) {
     const invitation = await (await start(config, headers)).post("/api/users/anna/invitation");
-    assert.match(sharedLinkIn(invitation, { url: `https://${host}` }), /^https:/);
+    assert.match(sharedLinkIn(invitation, atTerminal), /^https:/);
   }
+});
+
+Deno.test("with --https-lan, the API still returns the address of --advertise", async () => {
+  const publicUrl = "http://nas.lan:8080";
+  const { post } = await start({ ...lan, publicUrl }, overTls);
+  const { url, address } = await post("/api/users/anna/invitation");
+  assert.equal(address, publicUrl + url);
 });
 
 Deno.test("with --https-lan, password forms warn over HTTP and link to HTTPS", async () => {
