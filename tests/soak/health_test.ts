@@ -157,7 +157,7 @@ Deno.test("one node, two nodes, unequal zones: the report says what one failure 
     await pool.add({ flags: ["--zone=shed", "--capacity=400MiB"] }).start();
     await agreed(node, {
       codes: ["few_copies"],
-      summary: /nothing can be saved while n0 is offline/,
+      summary: /nothing can be saved if n0 goes offline/,
     });
     await Promise.all([pool.add().start(), pool.add().start()]);
     const summary = /^\d\d % of all blocks have every copy in zone here/;

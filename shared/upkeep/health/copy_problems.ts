@@ -63,10 +63,10 @@ function describeRepair(pool: Survey): string {
   const { fetching, wanted } = repairBacklog(pool.present);
   const subject = `${namesOf(fetching)} ${verbFor(fetching, ["is", "are"])} fetching`;
   const amount = counted(wanted, pool.hasShards ? "block" : "copy");
-  if (isScanning(pool)) return `${subject} at least ${amount}`;
+  const [bound, scope] = isScanning(pool) ? ["at least ", "for these"] : ["", "left"];
   const rate = pool.repairTrend?.shrinkPerSecond ?? 0;
-  const timeLeft = rate > 0 ? ` (about ${sinceText(1_000 * Math.ceil(wanted / rate))} left)` : "";
-  return `${subject} ${amount}${timeLeft}`;
+  const time = rate > 0 ? ` (about ${sinceText(1_000 * Math.ceil(wanted / rate))} ${scope})` : "";
+  return `${subject} ${bound}${amount}${time}`;
 }
 
 function missing(pool: Survey): Problem[] {
@@ -84,9 +84,11 @@ function missing(pool: Survey): Problem[] {
       action: "Wait. In a large pool this takes a few minutes.",
     });
     // A new node counts only after it has received all names, but the others already see the gap.
-    const known = isScanning(pool) ? shortSoFar(pool) : 0;
+    const isCatchingUp = wanted > 0 || isScanning(pool) ||
+      present.some(({ phase }) => ["joining", "read-only"].includes(phase.phase));
+    const known = isCatchingUp ? shortSoFar(pool) : 0;
     if (known === 0) return [counting];
-    const message = `At least ${counted(known, "block", "has")} too few ${parts}.`;
+    const message = `At least ${counted(known, "block")} had too few ${parts} at the last count.`;
     const action = "Wait for the repair. The nodes are still counting.";
     return [problem("copies_missing", { nodes: fetching, message, action }), counting];
   }
@@ -156,7 +158,7 @@ function fewCopies(pool: Survey): Problem[] {
 function elderWords({ members, layout }: Survey): string | undefined {
   const sole = members.find(({ id }) => id === layout.soleDecider);
   return sole && members.length > 1
-    ? `nothing can be saved while ${sole.name} is offline`
+    ? `nothing can be saved if ${sole.name} goes offline`
     : undefined;
 }
 

@@ -95,7 +95,8 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
       `${name} cannot obtain or renew an HTTPS certificate (${report.certificateFailure}).`,
       "With --https, check that the name points to your server, and that port 80 is reachable from " +
       "the internet. Remove names that you no longer use. Skyring keeps retrying. Once every " +
-      "name works, run `skyring certificate renew`.",
+      "name works, run `skyring certificate renew`. A failing name does not block the others: " +
+      "`skyring certificate` shows which names have a certificate.",
     ],
   certificate_expired: ({ name, report: { certificateEndsAt: at = Infinity } = {} }, { now }) =>
     at > now ? undefined : [
@@ -260,7 +261,9 @@ function underWay({ present, roster, lacksQuorum, away, undecided }: Survey): Pr
     // Long after its start, a node without peers only misses those that are away.
     const isAlone = phase === "looking for peers" && away.length > 0 && present.length === 1;
     if (doing[phase] === undefined || isAlone) return [];
-    const message = `${node.name} ${doing[phase]}.`;
+    const isFetching = phase === "picking blocks" && node.blocks.wanted > 0;
+    const activity = isFetching ? "is checking for more blocks to fetch" : doing[phase];
+    const message = `${node.name} ${activity}.`;
     return [problem("starting", { nodes: [node], message, action })];
   });
   const nodes = present.filter(({ arriving, epoch, report }) =>

@@ -93,12 +93,12 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     poolOf("home attic"),
     "few_copies",
-    "Files have 2 of 3 copies, and nothing can be saved while home is offline.",
+    "Files have 2 of 3 copies, and nothing can be saved if home goes offline.",
   ],
   [
     poolOf("home attic", { replicas: 2 }),
     "",
-    "Every block has all its copies. But nothing can be saved while home is offline.",
+    "Every block has all its copies. But nothing can be saved if home goes offline.",
   ],
   [poolOf("home"), "few_copies", "home is the only node: if its disk fails, all files are lost."],
   [poolOf(three, { replicas: 1 }), "few_copies", "Files have one copy: if any disk fails"],
@@ -441,12 +441,21 @@ Deno.test("healthOf() gives the amount and duration of a repair, or a lower boun
   assert.equal(known?.message, "10 blocks have too few copies.", "the count is outdated");
   assert.equal(known?.action, "Wait for the repair: desk is fetching 10 copies (about 20 s left).");
 
-  const pool = desk({ ...wants, ...inPhase("picking blocks") }, { count, repairTrend });
-  const members = pool.members.map((one) =>
-    one.name === "desk" ? { ...one, copies: undefined } : one
-  );
-  const { status, summary, problems } = healthOf({ ...pool, members });
-  assert.deepEqual([status, summary], ["warning", "At least 900 blocks have too few copies."]);
-  const counting = problems.find(({ code }) => code === "counting");
-  assert.match(counting?.message ?? "", /^desk is fetching at least 10 copies, and/);
+  const beforeDeskCounts = (facts: Partial<MemberFacts>) => {
+    const pool = desk(facts, { count, repairTrend });
+    const members = pool.members.map((one) =>
+      one.name === "desk" ? { ...one, copies: undefined } : one
+    );
+    return healthOf({ ...pool, members });
+  };
+  const scanning = { ...wants, ...inPhase("picking blocks") };
+  for (const facts of [inPhase("joining"), inPhase("read-only"), scanning, wants]) {
+    const { status, summary } = beforeDeskCounts(facts);
+    assert.equal(status, "warning");
+    assert.equal(summary, "At least 900 blocks had too few copies at the last count.");
+  }
+  assert.deepEqual(beforeDeskCounts(scanning).problems.slice(1).map(({ message }) => message), [
+    "desk is checking for more blocks to fetch.",
+    "desk is fetching at least 10 copies (about 20 s for these), and the nodes are recounting.",
+  ]);
 });
