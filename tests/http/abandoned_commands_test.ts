@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import * as sdk from "@aws-sdk/client-s3";
+import { withAudit } from "../../server/engine/access/people/pending_commands.ts";
 import { commandFolder } from "../../shared/names/own_names.ts";
 import { withProvider } from "./fake_provider.ts";
 import {
@@ -358,4 +359,21 @@ Deno.test("a crash after a change of nodes, policies or the token loses no audit
     for (const action of Object.keys(orders)) {
       assert.match((await audited(office, action)).join("\n"), /^.*interrupted.*$/, action);
     }
+  }));
+
+Deno.test("a slow change is not logged as interrupted", () =>
+  withOffice(async (office) => {
+    const realSetInterval = setInterval;
+    const ticks: (() => unknown)[] = [];
+    globalThis.setInterval = (tick, ms) => {
+      ticks.push(tick);
+      return realSetInterval(tick, ms);
+    };
+    await withAudit(office.services, { action: "certificate.change", subject: "" }, async () => {
+      for (let round = 0; round < 3; round++) {
+        assert.equal(await sweep(office, 15_000), 0);
+        for (const tick of ticks) await tick();
+      }
+    }).finally(() => globalThis.setInterval = realSetInterval);
+    assert.deepEqual(await audited(office, "certificate.change"), [""]);
   }));

@@ -187,7 +187,8 @@ export async function withAudit<Result>(
   }
   const key = [deed.action, deed.subject, deed.detail ?? ""];
   const pending = await beginCommand(ports, { key, deed, cleanup });
-  const result = await discardIfRejected(ports, { pending, refusals, step: change() });
+  const step = renewClaimDuring(ports, pending, change());
+  const result = await discardIfRejected(ports, { pending, refusals, step });
   if (isLogged(result)) await finishCommand(ports, pending, detailOf?.(result));
   else await discardCommand(ports, key);
   return result;
@@ -201,15 +202,33 @@ export async function keepClaimed(
   ports: AuditPorts,
   { pending, step }: { readonly pending: PendingCommand; readonly step: Promise<void> },
 ): Promise<void> {
-  const { now, log } = ports.accounts.options;
-  const note = (change: Partial<PendingCommand>) =>
-    amendCommand(ports, pending, change)
-      .catch((error) => log.warn("command_claim_not_renewed", { error }));
-  const timer = setInterval(() => note({ claimedAt: now() }), claimMs / 3);
-  await step.finally(() => clearInterval(timer)).catch(async (error) => {
-    if (isFinalRefusal(error)) await note({ hasFailed: true });
+  await renewClaimDuring(ports, pending, step).catch(async (error) => {
+    if (isFinalRefusal(error)) await amendOrWarn(ports, pending, { hasFailed: true });
     throw error;
   });
+}
+
+async function renewClaimDuring<Result>(
+  ports: AuditPorts,
+  pending: PendingCommand,
+  step: Promise<Result>,
+): Promise<Result> {
+  const renew = () => amendOrWarn(ports, pending, { claimedAt: ports.accounts.options.now() });
+  const timer = setInterval(renew, claimMs / 3);
+  try {
+    return await step;
+  } finally {
+    clearInterval(timer);
+  }
+}
+
+function amendOrWarn(
+  ports: AuditPorts,
+  pending: PendingCommand,
+  change: Partial<PendingCommand>,
+): Promise<void> {
+  return amendCommand(ports, pending, change)
+    .catch((error) => ports.accounts.options.log.warn("command_claim_not_renewed", { error }));
 }
 
 /**
