@@ -13,3 +13,16 @@ Deno.test("deleting a folder over WebDAV needs write access to it, but not to it
       assert.deepEqual([status, await statusFor(admin, `${folder}a`)], expected);
     }
   }));
+
+Deno.test("a refused MKCOL or conditional PUT says why", () =>
+  withOffice(async ({ carl }) => {
+    for (const path of ["Joplin", "Joplin/", "anna/Joplin/"]) {
+      const { status, text } = await carl(`MKCOL /dav/${path}`);
+      assert.equal(status, 403);
+      assert.match(text, /Cannot create folder .*Joplin: you do not have permission/);
+    }
+    const create = (body: string) =>
+      carl("PUT /dav/carl/a", { body, headers: { "if-none-match": "*" } });
+    assert.equal((await create("a")).status, 201);
+    assert.match((await create("b")).text, /already exists/);
+  }));

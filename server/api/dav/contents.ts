@@ -129,7 +129,12 @@ export async function makeFolder(request: DavRequest, ports: DavPorts): Promise<
   const checks = prefetch(ports, { names: [path.name], newName: path.name });
   const taken = () =>
     new DavError(405, `Cannot create folder ${path.name}: the name is already in use`);
-  if (await findResource(path, checks) !== undefined) throw taken();
+  const found = await findResource(path, checks).catch((error) => {
+    if (!hasCode(error, "forbidden")) throw error;
+    const text = `Cannot create folder ${path.name}: you do not have permission there`;
+    throw new SkyringError("forbidden", text, { data: error.data });
+  });
+  if (found !== undefined) throw taken();
   const name = allowed(checkName(path.name));
   await requireParent(name, checks);
   await requireAccess(request, [{ name, isMember: true }], checks);

@@ -70,7 +70,9 @@ export function holdsFor(
 /** The error for a change whose condition does not hold. @throws never */
 export function conditionFailed(name: string, value: Value | undefined): SkyringError {
   const cid = value && decodeCurrent(value.body)?.cid;
-  const state = cid === undefined ? "there is none" : `it is ${cid} now`;
+  const state = cid === undefined
+    ? "it does not exist"
+    : `it already exists or has changed (its CID is ${cid})`;
   return new SkyringError("precondition_failed", `Cannot change file ${name}: ${state}`, {
     data: { name, cid: cid ?? "" },
   });
