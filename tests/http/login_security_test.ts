@@ -172,6 +172,9 @@ Deno.test("a required second factor is set up at the next login, and an admin ca
     assert.equal(new Set(codes).size, 10);
     assert.ok(await works(browserOf(done)));
     assert.equal((await logIn({ code })).json.reason, "wrong_code", "the setup has used this code");
+    const reload = async (ask: Ask) => (await ask("POST /login", form({ ...setup, code }))).text;
+    assert.match(await reload(browserOf(done)), /still logged in.*New recovery codes/);
+    assert.match(await reload(stranger), /This login has expired/);
     const body = { password, code: codes[0] };
     assert.match((await anna("POST /api/me/second-factor/disable", { body })).text, /requires it/);
     assert.equal((await anna("DELETE /api/users/anna/second-factor")).status, 403);

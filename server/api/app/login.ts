@@ -39,8 +39,12 @@ import type { Log } from "../../platform/work/log.ts";
 import { loginRefused, logLogin } from "../../engine/access/auth/login_log.ts";
 import { nameIn } from "../../engine/access/auth/credentials.ts";
 import { type Challenge, challengeShape } from "../../../shared/access/people/login_policy.ts";
-import { ChallengePage, RecoveryCodesPage } from "../../../web/pages/access/second_factor.tsx";
-import { setupIdOf } from "../../engine/access/auth/challenges.ts";
+import {
+  ChallengePage,
+  RecoveryCodesPage,
+  SetupEndedPage,
+} from "../../../web/pages/access/second_factor.tsx";
+import { isSetupChallenge, setupIdOf } from "../../engine/access/auth/challenges.ts";
 import { recoveryCodesAnswer } from "../../../shared/api/login_answers.ts";
 
 const loginBytesMax = 4_096;
@@ -301,6 +305,11 @@ async function logInByForm(request: Request, { desk, address }: Visit): Promise<
       one === data["reason"]
     ) ??
       (code === "busy" ? "tries" : code === "unauthorized" ? "password" : "unavailable");
+    // Reloading the page of recovery codes submits the finished setup again.
+    const isOldSetup = refused === "expired" && isSetupChallenge(given.challenge ?? "");
+    if (isOldSetup && await isLoggedIn(request.headers, desk)) {
+      return lonePage(SetupEndedPage(), statusOf(code));
+    }
     return await loginPage(statusOf(code), request, { ...desk, refused, target: next });
   }
 }

@@ -85,6 +85,20 @@ export function RecoveryCodesPage({ codes, next, refusal = null }: {
   );
 }
 
+/** Shown to a logged-in user who submits a setup that is finished or has expired. */
+export function SetupEndedPage() {
+  return (
+    <LoneBox title="Second factor" heading="This setup is finished or has expired.">
+      <p>
+        You are still logged in, and your Account page shows whether your second factor is on.
+        Recovery codes are shown only once. If you did not save them, choose "New recovery codes"
+        there.
+      </p>
+      <a class="btn btn-main" href="/ui/account#second-factor">Open Account</a>
+    </LoneBox>
+  );
+}
+
 /** The state of the user's own second factor, with a dialog for each possible change. */
 export function SecondFactorSection({ user }: { readonly user: UserRow }) {
   const { isEnabled, isRequired } = user.secondFactor ?? {};

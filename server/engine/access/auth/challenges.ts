@@ -47,6 +47,11 @@ export function setupIdOf({ challenge }: Challenge): string {
   return challenge.split("~").slice(2, 4).join("~");
 }
 
+/** Whether a challenge is for setting up a second factor. This does not verify it. */
+export function isSetupChallenge(challenge: string): boolean {
+  return challenge.split("~")[1] === "setup";
+}
+
 /** Verifies a challenge. @returns undefined if it is forged, expired or for another user */
 export async function openChallenge(
   user: SessionOwner,
@@ -62,7 +67,7 @@ async function signChallenge(
   { text, pool }: Readonly<Record<"text" | "pool", string>>,
 ): Promise<Challenge> {
   const challenge = `${text}~${sign(`challenge\n${text}`, stored.sessionKey)}`;
-  if (text.split("~")[1] !== "setup") return { challenge };
+  if (!isSetupChallenge(text)) return { challenge };
   // Derive the TOTP secret from the challenge, so that a client cannot choose a weak one.
   const secret = totpSecretOf(Buffer.from(sign(`totp\n${text}`, stored.sessionKey), "base64url"));
   return { challenge, secret, uri: await totpUri({ pool, name, secret }) };
