@@ -165,3 +165,21 @@ Deno.test("a client of a public port is not trusted as local, even through a tun
   assert.deepEqual(server.clients, ["192.0.2.1", host]);
   assert.deepEqual(admitted, [true, false]);
 });
+
+Deno.test("a renewal logs only the names that were certified", async () => {
+  const [folder, ready] = [await Deno.makeTempDir(), Promise.withResolvers()];
+  const logged: unknown[] = [];
+  const certificate = new ManagedCertificate({
+    names: () => ["files.example", "dead.example"],
+    acme: { directory: "https://ca.invalid/dir" },
+    cachePath: join(folder, "https.json"),
+    log: { ...createFixture().services.log, info: (_, fields) => void logged.push(fields?.names) },
+    onReady: ready.resolve,
+  });
+  const pair = await signLeaf(ca, ["files.example"]);
+  certificate.start(() => Promise.resolve({ pair, askAgainMs: 3_600_000 }));
+  await ready.promise;
+  certificate.stop();
+  await Deno.remove(folder, { recursive: true });
+  assert.deepEqual(logged, ["files.example"]);
+});

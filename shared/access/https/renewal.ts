@@ -46,6 +46,8 @@ const retryMsMin = 120_000;
 export const retryMsMax = 24 * hourMs;
 /** The longest `Retry-After` that is honored. Rate limits last up to a week. */
 const retryAfterMsMax = 7 * retryMsMax;
+/** How long after expiry orders are retried hourly. It is limited, so that no name gets paused. */
+const hourlyRetriesMs = 7 * 24 * hourMs;
 const checkMsMin = 60_000;
 const warnMsMax = 21 * 86_400_000;
 
@@ -75,9 +77,7 @@ export function nextOrderTime(
   const { validity, renewAt, finishedAt, failures } = state;
   const firstMs = Math.min(retryMsMin, validity ? (validity.to - validity.from) / 20 : Infinity);
   const doublings = isRestart ? 0 : Math.max(0, failures - 1);
-  // The backoff never outlasts a certificate that still works.
-  const leftMs = validity && validity.to > finishedAt ? validity.to - finishedAt : Infinity;
-  const maxMs = Math.min(retryMsMax, Math.max(firstMs, leftMs / 2));
+  const maxMs = Math.max(firstMs, backoffLimitMs((validity?.to ?? Infinity) - finishedAt));
   return Math.ceil(Math.max(
     failures > 0 ? 0 : renewAt,
     blockedUntil(state, now),
@@ -110,6 +110,12 @@ export function parseRetryAfter(header: string | null, now: number): number | un
   if (header === null) return undefined;
   const ms = /^\d+$/.test(header) ? Number(header) * 1_000 : Date.parse(header) - now;
   return ms > 0 ? Math.min(ms, retryAfterMsMax) : undefined;
+}
+
+/** The backoff never outlasts a certificate that still works, and stays short after its expiry. */
+function backoffLimitMs(leftMs: number): number {
+  if (leftMs > 0) return Math.min(retryMsMax, leftMs / 2);
+  return -leftMs < hourlyRetriesMs ? hourMs : retryMsMax;
 }
 
 function blockedUntil({ claimedAt, retryAt = 0 }: OrderState, now: number): number {

@@ -34,7 +34,8 @@ async function certificate(command: Command): Promise<void> {
       "Cannot replace the pool CA without --yes: devices lose HTTPS until they install the new one",
     );
   }
-  let state = await send(command, action);
+  const isUpToDate = action === "upgrade-ca" && (await send(command)).ca?.isOutdated === false;
+  let state = await send(command, isUpToDate ? undefined : action);
   const isPending = (): boolean => action === "renew" && state.items.some((one) => one.isPending);
   for (let polls = 0; isPending() && polls < pollsMax; polls++) {
     await waitFor(pollMs, signal);
@@ -48,11 +49,16 @@ async function certificate(command: Command): Promise<void> {
   ]);
   terminal.table([...rows, ["pool CA", ca?.fingerprint.replaceAll(":", " ") ?? "none"]], state);
   if (ca?.isOutdated) {
-    terminal.remark("Its format is outdated: run `skyring certificate upgrade-ca`.");
-  }
-  if (action?.endsWith("-ca")) {
     terminal.remark(
-      "On each device, install this CA (see Connect a device) and remove the old one.",
+      "This CA is outdated: Java and Android ignore its restriction to private names, and accept " +
+        "it for public sites. Run `skyring certificate upgrade-ca`.",
+    );
+  }
+  if (isUpToDate) terminal.remark("The pool CA is already up to date.");
+  else if (action?.endsWith("-ca")) {
+    terminal.remark(
+      "Servers switch to this CA in about a minute. Once Connect a device shows this " +
+        "fingerprint, install the CA on each device and remove the old one.",
     );
   }
   const failure = isPending()

@@ -11,7 +11,7 @@ import { nearExpiry, renewalTime, type Validity } from "../../../../shared/acces
 import { readIfThere, writeDurably } from "../../../platform/disk/durable_file.ts";
 import { every } from "../../../platform/work/clock.ts";
 import type { Log } from "../../../platform/work/log.ts";
-import { parseChain, type TlsPair, validityOf } from "./pem.ts";
+import { domainsOf, parseChain, type TlsPair, validityOf } from "./pem.ts";
 import type { CertificateRequest, CertificateStatus } from "./pool_certificates.ts";
 
 interface ManagedOptions extends Pick<CertificateRequest, "acme"> {
@@ -167,7 +167,7 @@ export class ManagedCertificate {
     const cached = { pair, names, directory: acme?.directory };
     this.#use(cached);
     const until = new Date(validityOf(pair.cert).to).toISOString();
-    log.info("certificate_renewed", { names, until });
+    log.info("certificate_renewed", { names: acme ? domainsOf(pair.cert).join() : names, until });
     await writeDurably(cachePath, JSON.stringify(cached))
       .catch((error) => log.warn("certificate_not_cached", { error }));
   }

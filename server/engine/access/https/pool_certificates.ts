@@ -182,7 +182,9 @@ export class PoolCertificates {
     }
     const requests = records.flatMap(({ value }) => this.#activeRequest(value) ?? []);
     if (requests.length === 0) {
-      const text = "Cannot renew: no node of 0.8.0 or later manages a certificate for --https";
+      const text = records.length === 0
+        ? "Cannot renew: no server uses --https. Certificates for --https-lan renew automatically"
+        : "Cannot renew: no server has used --https in the last day, or its node still runs 0.7.0";
       throw new SkyringError("conflict", text);
     }
     for (const request of requests) await this.request(request);

@@ -48,3 +48,11 @@ Deno.test("the CA's window moves the renewal of its certificate only", () => {
   const renewedByOldNode = { ...withRenewalForced(record), pair: partial };
   assert.equal(planOrder(renewedByOldNode, start).orderAt, renewalTime(validityOf(partial.cert)));
 });
+
+Deno.test("an expired certificate is retried hourly for a week, and then daily", () => {
+  const waitsMs = [0, 6, 7].map((days) => {
+    const now = validity.to + days * dayMs;
+    return planOrder(withOutcome({ ...issued, failures: 40 }, { failure }, now), now).orderAt - now;
+  });
+  assert.deepEqual(waitsMs, [dayMs / 24, dayMs / 24, dayMs]);
+});

@@ -104,7 +104,7 @@ Deno.test("nodes agree on one pool CA, and replace a leaf that is due or foreign
 
 Deno.test("a certificate is replaced when the CA or an admin asks", async () => {
   const { one, other, advice, clock, orders, askBoth, settled } = createNodes();
-  await assert.rejects(one.change({ action: "renew" }), /Cannot renew/);
+  await assert.rejects(one.change({ action: "renew" }), /Cannot renew: no server uses --https/);
   await askBoth();
   orders.pop()?.resolve(pair);
   clock.now += (await settled()).askAgainMs;
