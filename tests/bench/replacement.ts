@@ -168,8 +168,10 @@ async function openHomes(files: number, program: Program): Promise<Homes> {
     await replaced.kill();
     await Deno.remove(replaced.data, { recursive: true });
     const client = { url: survivor.url, token: testToken, folder: host.home };
+    // A node of 0.7.0 cannot check this many files, which the command reports as a failure.
+    const flags = program === presentProgram ? [] : ["--force"];
     await whileProgressing("forget", async () => {
-      const { code, text } = await runVerb(["forget", "c"], client);
+      const { code, text } = await runVerb(["forget", "c", ...flags], client);
       return code === 0 || text;
     }, 1_000);
   };
