@@ -35,7 +35,7 @@ async function certificate(command: Command): Promise<void> {
     );
   }
   const isUpToDate = action === "upgrade-ca" && (await send(command)).ca?.isOutdated === false;
-  let state = await send(command, isUpToDate ? undefined : action);
+  let state = await send(command, action);
   const isPending = (): boolean => action === "renew" && state.items.some((one) => one.isPending);
   for (let polls = 0; isPending() && polls < pollsMax; polls++) {
     await waitFor(pollMs, signal);
