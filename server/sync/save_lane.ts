@@ -20,7 +20,7 @@ import type { Survey } from "./sync_survey.ts";
 import { bringsPatterns } from "./sync_unsent.ts";
 
 const checkMs = 1_000;
-/** The limits of one round in the lane, since the next save waits for it. */
+/** Limits each batch of small files, because the next saved file has to wait for it. */
 const [bytesMax, filesMax] = [8 * MiB, 100];
 const attemptsMax = 3;
 
@@ -38,7 +38,7 @@ interface BusyRound {
   readonly runRound: (round: LaneRound) => Promise<void>;
 }
 
-/** The lane of one pass. */
+/** Syncs small files beside the long transfers of one sync pass. */
 export class SaveLane {
   readonly #pass: Pass;
   /** The names that have changed since the lane was first opened, oldest first. */
@@ -81,7 +81,8 @@ export class SaveLane {
   }
 
   async #syncSaves(pass: Pass, busy: BusyRound): Promise<void> {
-    // A step that finishes from now on may be missing from the feed or the scan.
+    // Copy the names first: the change feed and disk scan below may miss a transfer that ends
+    // while they run, so its file must stay excluded.
     const unfinished = new Set(busy.unfinished);
     await pass.remote.update();
     requirePresent(pass);

@@ -1,4 +1,4 @@
-// Selects the steps of a plan that can run even though the rest of the plan has to wait.
+// Selects the uploads and downloads that sync can safely run while a long transfer is in progress.
 
 import { replacementsOf } from "./mass_deletion.ts";
 import { bare, foldersAround, type Sides, type Step, topOf } from "./sides.ts";

@@ -32,7 +32,7 @@ export class LoginCodes {
     codesMax,
   );
 
-  /** `now` in milliseconds of any steady clock. `issuer` is the ID of a node. */
+  /** `now` is a monotonic clock in ms. `issuer` is this node's ID; a gateway has none. */
   constructor(now: () => number, issuer = "") {
     this.#prefix = prefixOf(issuer);
     this.#now = now;

@@ -25,10 +25,10 @@ export async function loadCommand(
   const verb = await quickVerbs.get(name)?.();
   try {
     const typed = parseCliArguments(args, verb === undefined ? {} : { [name]: verb });
-    // Such a value may be another command's flag, which is a usage error.
+    // A value that starts with "--" may be another subcommand's flag, which is a usage error.
     if (!typed.flags.values().some((value) => /^--/m.test(value))) return { typed, verb };
   } catch {
-    // The full table has the command, or gives the error its hints.
+    // Parsing is repeated below with all subcommands, which reports any error with suggestions.
   }
   const { verbs } = await import("./verb_table.ts");
   const typed = parseCliArguments(args, verbs);

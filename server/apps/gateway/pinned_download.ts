@@ -18,7 +18,7 @@ import { ask, type UpstreamAnswer, UpstreamFailure } from "./upstream.ts";
 
 /** How long a download waits for offline nodes. Clients often give up after a minute. */
 const outageMsMax = 50_000;
-/** The attempts that a download makes without progress, even if every node is online. */
+/** A stalled download is retried for at least this many rounds, on this many nodes in each. */
 const [roundsMin, nodesPerRoundMax] = [3, 8];
 
 interface Download {
@@ -62,7 +62,7 @@ export function pinnedDownload(
   });
 }
 
-/** Yields the nodes to ask after `failed`, in rounds. During an outage it pauses between rounds. */
+/** Yields the nodes from which to resume a download. It waits while any of them is offline. */
 async function* nodesToRetry(
   { nodes, request: { signal } }: Download,
   failed: KnownNode,

@@ -99,7 +99,7 @@ export function startDeno(
   const ended = new Promise<number>((resolve, reject) => {
     child.on("error", reject);
     child.on("exit", (code, signal) => {
-      // A service manager must not take a crash for an order to stop.
+      // A service manager must be able to tell a crash from a requested stop.
       const crashCode = signal === null ? 1 : 128 + constants.signals[signal];
       resolve(code ?? (toldAt === undefined ? crashCode : interruptedCode));
     });

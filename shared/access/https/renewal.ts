@@ -46,7 +46,7 @@ const retryMsMin = 120_000;
 export const retryMsMax = 24 * hourMs;
 /** The longest `Retry-After` that is honored. Rate limits last up to a week. */
 const retryAfterMsMax = 7 * retryMsMax;
-/** How long after expiry orders are retried hourly. It is limited, so that no name gets paused. */
+/** How long an expired certificate is reordered hourly. CAs pause names that keep failing. */
 const hourlyRetriesMs = 7 * 24 * hourMs;
 const checkMsMin = 60_000;
 const warnMsMax = 21 * 86_400_000;

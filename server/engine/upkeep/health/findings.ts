@@ -106,7 +106,7 @@ async function reach(member: Member, { members, peers }: Topology): Promise<Find
   const relay = members.find(({ id }) => id === member.via);
   if (relay !== undefined) return { what, state: "good", found: `through ${relay.name}` };
   const { http } = member;
-  // The same applies behind another site's router, where the HTTP port should stay closed.
+  // A node behind another site's router is not probed, because its HTTP port should stay closed.
   const remote = peers.find(({ id, address }) => id === member.id && isPublicAddress(address));
   if (remote !== undefined && !isPublicAddress(urlAddress(http ?? "") ?? "")) {
     return { what, state: "good", found: `connected at ${hostsOf([remote.address])[0]}` };

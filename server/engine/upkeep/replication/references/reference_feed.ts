@@ -50,7 +50,7 @@ export interface MarkedEntry {
   readonly mark: EntryMark;
 }
 
-/** A record with the contents that it needs now, and the stored roots at its point. */
+/** A catalog record, the contents that it references, and the rows stored under its key's hash. */
 interface BatchRecord extends MarkedEntry {
   readonly contents: readonly NeededContent[];
   readonly atPoint: readonly Root[];
