@@ -157,6 +157,8 @@ export class ChangeLog {
    * lag behind the change log.
    */
   readFiles(names: readonly string[]): Promise<ListedName[]> {
+    // An idle client's polls must not start a reader thread.
+    if (names.length === 0) return Promise.resolve([]);
     const sql = `SELECT name, stamp_ms AS changedAt, body FROM json_each(?) AS asked
                    CROSS JOIN catalog ON kind = 'file' AND name = asked.value WHERE deleted = 0`;
     return this.#database.readAsync<ListedName>(sql, JSON.stringify(names));

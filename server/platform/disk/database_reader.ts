@@ -64,7 +64,7 @@ export class DatabaseReader {
     this.#connection.exec("PRAGMA busy_timeout = 5000; PRAGMA query_only = ON");
     this.#connection.exec(`PRAGMA cache_size = ${options.isDerived ? -2_048 : -8_192}`);
     this.#prepare = cacheStatements(this.#connection);
-    this.#threads = new ReaderThreads(options.path, options.isDerived ? 0 : 1);
+    this.#threads = new ReaderThreads(options.path);
     this.#streak = new CacheStreak({ isStalled: options.isStalled, holdOffFactor: 30 });
   }
 

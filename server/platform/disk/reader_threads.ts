@@ -12,10 +12,11 @@ const threadsMax = 4;
 const queueMsMax = 250;
 /**
  * How long a new thread may take to start before another is added. A slow start may only mean that
- * the CPU is busy, and more threads would then waste memory.
+ * the CPU is busy, and more threads would then waste memory. This also paces failed starts.
  */
 const startupMsMax = 2_000;
-const surplusIdleMs = 10_000;
+/** An unused thread ends after this long. Starting one takes about 0.1 s of CPU time. */
+const idleMsMax = 30_000;
 
 type Reader = WorkerClient<ReaderRequest, QueryResult[]>;
 
@@ -24,22 +25,20 @@ interface Job {
   readonly resolve: (result: QueryResult | undefined) => void;
 }
 
-/** A pool of database reader threads, which are started on demand. No method throws. */
+/** A pool of database reader threads, which start on demand and end when idle. No method throws. */
 export class ReaderThreads {
   readonly #path: string;
-  readonly #threadsKept: number;
   readonly #queue: Job[] = [];
-  readonly #idle: Reader[] = [];
+  /** Longest idle first. Queries go to the last one, so that the others can expire. */
+  readonly #idle: { readonly worker: Reader; readonly since: number }[] = [];
   readonly #busy = new Map<Reader, Promise<void>>();
   #growTimer: ReturnType<typeof setTimeout> | undefined;
   #shrinkTimer: ReturnType<typeof setTimeout> | undefined;
   #spawnedAt = -Infinity;
   #isStopped = false;
 
-  /** @param threadsKept how many threads keep running while there are no queries */
-  constructor(path: string, threadsKept: number) {
+  constructor(path: string) {
     this.#path = path;
-    this.#threadsKept = threadsKept;
   }
 
   /** @returns undefined if no thread is available, so that the caller must run the query itself */
@@ -55,14 +54,16 @@ export class ReaderThreads {
     await Promise.all(this.#busy.values());
     clearTimeout(this.#growTimer);
     clearTimeout(this.#shrinkTimer);
-    for (const worker of this.#idle.splice(0)) this.#send(worker, []);
+    for (const { worker } of this.#idle.splice(0)) this.#send(worker, []);
     await Promise.all(this.#busy.values());
   }
 
   #dispatch(mayGrow = this.#busy.size === 0): void {
     clearTimeout(this.#growTimer);
     if (this.#queue.length === 0) return;
-    const worker = this.#isStopped ? undefined : this.#idle.pop() ?? (mayGrow && this.#spawn());
+    const worker = this.#isStopped
+      ? undefined
+      : this.#idle.pop()?.worker ?? (mayGrow && this.#spawn());
     if (worker) this.#send(worker, this.#queue.splice(0));
     else if (this.#isStopped || this.#busy.size === 0) {
       for (const { resolve } of this.#queue.splice(0)) resolve(undefined);
@@ -70,7 +71,7 @@ export class ReaderThreads {
   }
 
   #spawn(): Reader | undefined {
-    if (this.#busy.size > 0 && performance.now() - this.#spawnedAt < startupMsMax) return undefined;
+    if (performance.now() - this.#spawnedAt < startupMsMax) return undefined;
     // The check for free file handles opens and closes a file. Give it the WAL file, because
     // closing any handle of the database file would release SQLite's POSIX locks.
     if (this.#busy.size >= threadsMax || !hasSpareHandles(`${this.#path}-wal`)) return undefined;
@@ -85,19 +86,26 @@ export class ReaderThreads {
     const finished = reply.then((results) => {
       this.#busy.delete(worker);
       if (results.length === 0) worker.stop();
-      else if (this.#idle.push(worker) > this.#threadsKept) this.#shrinkLater();
+      else {
+        this.#idle.push({ worker, since: performance.now() });
+        this.#shrinkTimer ??= setTimeout(() => this.#shrink(), idleMsMax);
+      }
       jobs.forEach(({ resolve }, index) => resolve(results[index]));
       this.#dispatch();
     });
     this.#busy.set(worker, finished);
   }
 
-  #shrinkLater(): void {
-    if (this.#idle.length === 1) clearTimeout(this.#shrinkTimer);
-    else if (this.#shrinkTimer !== undefined) return;
-    this.#shrinkTimer = setTimeout(() => {
-      this.#shrinkTimer = undefined;
-      for (const worker of this.#idle.splice(this.#threadsKept)) this.#send(worker, []);
-    }, surplusIdleMs);
+  #shrink(): void {
+    this.#shrinkTimer = undefined;
+    for (const { worker, since } of [...this.#idle]) {
+      const leftMs = since + idleMsMax - performance.now();
+      if (leftMs > 0) {
+        this.#shrinkTimer = setTimeout(() => this.#shrink(), Math.ceil(leftMs));
+        return;
+      }
+      this.#idle.shift();
+      this.#send(worker, []);
+    }
   }
 }
