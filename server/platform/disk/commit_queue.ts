@@ -17,7 +17,8 @@ import {
 } from "../../../shared/base/disk_limits.ts";
 import type { Answer, DatabaseSizes, Failure, Statement } from "./database_messages.ts";
 import type { SyncTimes } from "./sync_times.ts";
-import { sharedBytesOf, type SqlValue, type ThreadMemory } from "./thread_memory.ts";
+import { sharedBytesOf, type SqlValue } from "./thread_memory.ts";
+import type { WriterThread } from "./writer_thread.ts";
 
 /** Whether a commit must be on disk when it resolves; it must, when not said otherwise. */
 export interface WriteOptions {
@@ -25,8 +26,8 @@ export interface WriteOptions {
 }
 
 export interface CommitQueueOptions {
-  readonly worker: Worker;
-  readonly memory: ThreadMemory;
+  readonly thread: WriterThread;
+  readonly suspendsWhenIdle: boolean;
   readonly sizes: DatabaseSizes;
   readonly syncs: SyncTimes;
   readonly errorOf: (failure: Failure) => SkyringError;
@@ -43,6 +44,7 @@ interface Waiting {
 
 /** A commit of up to so many statements takes about as long as its sync. */
 const timedStatementsMax = 200;
+const suspendAfterMs = 45_000;
 
 /** The queue of an open worker. No method throws. */
 export class CommitQueue {
@@ -57,15 +59,15 @@ export class CommitQueue {
   #failed: SkyringError | undefined;
   #stopping = false;
   #onIdle: (() => void)[] = [];
+  #idleTimer: ReturnType<typeof setTimeout> | undefined;
   #onClosed: (() => void) | undefined;
 
   constructor(options: CommitQueueOptions) {
     this.#options = options;
     this.#sizes = options.sizes;
-    options.worker.onerror = (event) => {
-      event.preventDefault();
-      this.#fail({ kind: "disk", message: `the database worker ended: ${event.message}` });
-    };
+    options.thread.onCrash = (message) =>
+      this.#fail({ kind: "disk", message: `the database worker ended: ${message}` });
+    this.#tellIdle();
   }
 
   /** @throws as Database.write() */
@@ -96,6 +98,7 @@ export class CommitQueue {
   /** Accepts no more writes. Resolves when all queued ones have ended. Never throws. */
   drain(): Promise<void> {
     this.#stopping = true;
+    clearTimeout(this.#idleTimer);
     if (this.#idle()) return Promise.resolve();
     return new Promise((resolve) => this.#onIdle.push(resolve));
   }
@@ -167,7 +170,7 @@ export class CommitQueue {
   }
 
   #ask(question: readonly SqlValue[], onAnswer?: () => void): void {
-    this.#options.memory.ask(question).then(
+    this.#options.thread.ask(question).then(
       (answer) => {
         onAnswer?.();
         this.#receive(answer as unknown as Answer);
@@ -223,6 +226,15 @@ export class CommitQueue {
     if (!this.#idle()) return;
     for (const resolve of this.#onIdle) resolve();
     this.#onIdle = [];
+    if (!this.#options.suspendsWhenIdle || this.#stopping) return;
+    clearTimeout(this.#idleTimer);
+    this.#idleTimer = setTimeout(() => this.#suspend(), suspendAfterMs);
+  }
+
+  #suspend(): void {
+    if (!this.#idle() || this.#failed !== undefined) return;
+    this.#textNumbers.clear();
+    this.#options.thread.suspend();
   }
 }
 

@@ -30,7 +30,8 @@ import { damageAdvice } from "./renewal.ts";
 import { failureOf } from "./sqlite_failure.ts";
 import { type AwakeClock, createAwakeClock } from "../work/clock.ts";
 import { SyncTimes } from "./sync_times.ts";
-import { type SqlValue, ThreadMemory } from "./thread_memory.ts";
+import type { SqlValue } from "./thread_memory.ts";
+import { WriterThread } from "./writer_thread.ts";
 
 export type { DatabaseSizes, Migrations, Statement } from "./database_messages.ts";
 export type { SqlValue } from "./thread_memory.ts";
@@ -46,7 +47,7 @@ export interface DatabaseOptions {
   readonly checkAll?: boolean;
   /** When a large file gets the quick check before its use. By default after a crash. */
   readonly checksLarge?: Opening["checksLarge"];
-  /** For a file that can be made again: it is never checked, and has a quarter of the cache. */
+  /** For a file that can be rebuilt: no checks, a smaller cache, and no thread while idle. */
   readonly isDerived?: boolean;
   /** The clock that times its syncs. */
   readonly awake?: AwakeClock;
@@ -125,14 +126,14 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
   const readAhead = new ReadAhead(options.path);
   const checksAnySize = options.checkAll === true || options.checksLarge === "always";
   await readAhead.load(checksAnySize ? Infinity : checkBytesMax);
-  const worker = new Worker(new URL("./database_worker.ts", import.meta.url), { type: "module" });
+  const opening = openingOf(options);
+  const thread = new WriterThread(opening);
   try {
-    const memory = new SharedArrayBuffer(commitMemoryBytes);
-    const checking = new SharedArrayBuffer(4);
-    const opened = await openInWorker(worker, { ...options, memory, checking });
-    return assemble({ worker, memory, checking, readAhead, options, opened });
+    const opened = await thread.start();
+    if (opened.kind === "refused") throw errorOf(opened.failure, options.path);
+    return assemble({ thread, checking: opening.checking, readAhead, options, opened });
   } catch (thrown) {
-    worker.terminate();
+    thread.terminate();
     await readAhead.close();
     throw thrown instanceof SkyringError ? thrown : errorOf(failureOf(thrown), options.path);
   }
@@ -140,46 +141,30 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
 
 type Ready = Extract<Opened, { kind: "opened" }>;
 
-function openInWorker(
-  worker: Worker,
-  options: DatabaseOptions & Pick<Opening, "memory" | "checking">,
-): Promise<Ready> {
-  return new Promise((resolve, reject) => {
-    worker.onerror = (event) => {
-      event.preventDefault();
-      reject(errorOf({ kind: "disk", message: event.message }, options.path));
-    };
-    worker.onmessage = (event: MessageEvent<Opened>) => {
-      const answer = event.data;
-      if (answer.kind === "opened") resolve(answer);
-      else reject(errorOf(answer.failure, options.path));
-    };
-    const { path, migrations, memory, checking } = options;
-    const { checkAll = false, checksLarge = "after a crash", isDerived = false } = options;
-    const checks = { checkAll, checksLarge, checking, isDerived };
-    const features = knownFeatures;
-    const exclusiveUrl = isOnBtrfs(dirname(path)) ? pathToFileURL(path).href : undefined;
-    const opening: Opening = { path, exclusiveUrl, migrations, features, memory, ...checks };
-    worker.postMessage(opening);
-  });
+function openingOf(options: DatabaseOptions): Opening {
+  const { path, migrations } = options;
+  const { checkAll = false, checksLarge = "after a crash", isDerived = false } = options;
+  const checks = { checkAll, checksLarge, checking: new SharedArrayBuffer(4), isDerived };
+  const exclusiveUrl = isOnBtrfs(dirname(path)) ? pathToFileURL(path).href : undefined;
+  const memory = new SharedArrayBuffer(commitMemoryBytes);
+  return { path, exclusiveUrl, migrations, features: knownFeatures, memory, ...checks };
 }
 
 interface Parts {
-  readonly worker: Worker;
-  readonly memory: SharedArrayBuffer;
+  readonly thread: WriterThread;
   readonly checking: SharedArrayBuffer;
   readonly readAhead: ReadAhead;
   readonly options: DatabaseOptions;
   readonly opened: Ready;
 }
 
-function assemble({ worker, memory, checking, readAhead, options, opened }: Parts): Database {
+function assemble({ thread, checking, readAhead, options, opened }: Parts): Database {
   const { now, lateMs } = options.awake ?? createAwakeClock();
   const syncs = new SyncTimes(now, lateMs);
   const queue = new CommitQueue({
     syncs,
-    worker,
-    memory: new ThreadMemory(memory),
+    thread,
+    suspendsWhenIdle: options.isDerived ?? false,
     sizes: opened.sizes,
     errorOf: (failure) => errorOf(failure, options.path),
     onFailed: options.onFailed ?? (() => {}),
@@ -221,7 +206,7 @@ function assemble({ worker, memory, checking, readAhead, options, opened }: Part
     },
     stop() {
       ended.resolve("stopped");
-      return stopping ??= stopAll({ queue, reader, worker }).then(() => readAhead.close());
+      return stopping ??= stopAll({ queue, reader, thread }).then(() => readAhead.close());
     },
   };
 }
@@ -244,13 +229,13 @@ async function checkAside(
 }
 
 async function stopAll(
-  parts: { queue: CommitQueue; reader: DatabaseReader; worker: Worker },
+  parts: { queue: CommitQueue; reader: DatabaseReader; thread: WriterThread },
 ): Promise<void> {
   await parts.queue.drain();
   // The reader closes first, because the last connection removes the log.
   await parts.reader.close();
   await parts.queue.close();
-  parts.worker.terminate();
+  parts.thread.terminate();
 }
 
 async function* scan<Row>(

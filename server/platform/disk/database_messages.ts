@@ -3,7 +3,7 @@
 //
 //   "commit", synced (0 or 1), and for each transaction: the number of its statements, and for each
 //             statement: its text, the number of its parameters, and these
-//   "stop"
+//   "stop", or "suspend", which closes without a checkpoint
 //
 // Each SQL text is sent once, and its number in that order replaces it afterwards.
 
@@ -42,6 +42,8 @@ export interface Opening {
   readonly checksLarge: "after a crash" | "always" | "never";
   /** See DatabaseOptions. */
   readonly isDerived: boolean;
+  /** Whether an earlier thread of this process has migrated the file. */
+  readonly isResumed?: boolean;
   /** Its first 32 bits are 1 while a check reads the file. */
   readonly checking: SharedArrayBuffer;
   /** For all later questions. */

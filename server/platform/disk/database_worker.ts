@@ -61,7 +61,9 @@ class Writer {
 
   #answer(question: readonly SqlValue[]): Answer {
     try {
-      return question[0] === "commit" ? this.#commit(question) : this.#stop();
+      if (question[0] === "commit") return this.#commit(question);
+      if (question[0] === "stop" && this.#database) this.#checkpoint(this.#database);
+      return this.#close();
     } catch (thrown) {
       const { kind, message } = failureOf(thrown);
       return ["failed", kind, message];
@@ -89,11 +91,13 @@ class Writer {
     const damage = wasChecked ? findDamage(opened, checkAll) : undefined;
     if (damage !== undefined) throw new Refusal({ kind: "corrupt", message: damage });
     this.#checking = new Int32Array(message.checking);
-    opened.exec("BEGIN IMMEDIATE");
-    migrate(opened, message);
-    this.#commitTransaction(opened);
-    this.#checkpoint(opened);
-    freezeAccessTime(`${this.#path}-wal`);
+    if (!message.isResumed) {
+      opened.exec("BEGIN IMMEDIATE");
+      migrate(opened, message);
+      this.#commitTransaction(opened);
+      this.#checkpoint(opened);
+      freezeAccessTime(`${this.#path}-wal`);
+    }
     this.#known = this.#sizes();
     return { kind: "opened", sizes: this.#known, wasUnclean, wasChecked };
   }
@@ -220,12 +224,9 @@ class Writer {
     }
   }
 
-  #stop(): Answer {
-    // Closing moves and removes the log, which marks a clean stop.
-    if (this.#database !== undefined) {
-      this.#checkpoint(this.#database);
-      this.#database.close();
-    }
+  #close(): Answer {
+    // The last connection to close removes the log, which marks a clean stop.
+    this.#database?.close();
     this.#database = undefined;
     return ["stopped"];
   }

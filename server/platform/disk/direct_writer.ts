@@ -10,6 +10,8 @@ import { alignedMemory, hasDirectIo, pageBytes } from "./direct_io.ts";
 import type { DirectAnswer, DirectWrite } from "./direct_worker.ts";
 import { hasSpareHandles } from "./disk_errors.ts";
 
+const idleMs = 10_000;
+
 /** Bytes for the end of a file. */
 export interface Appended {
   readonly path: string;
@@ -20,12 +22,13 @@ export interface Appended {
   readonly write: (bytes: Uint8Array) => Promise<void>;
 }
 
-/** Makes one append at a time. Its thread and memory exist from the first start() to stop(). */
+/** Makes one append at a time. Its thread and memory are released when it is idle. */
 export class DirectWriter {
   readonly #bytesMax: number;
   #state: "unused" | "starting" | "ready" | "over" = hasDirectIo ? "unused" : "over";
   #worker: Worker | undefined;
   #buffer: Uint8Array = new Uint8Array(0);
+  #idleTimer: ReturnType<typeof setTimeout> | undefined;
   #answered: (answer: DirectAnswer) => void = () => undefined;
 
   /** @param bytesMax the most bytes of one append */
@@ -56,6 +59,7 @@ export class DirectWriter {
   /** Writes all pieces, without a sync. Call it only after start() was true. @throws as `write` */
   async append({ path, offset, pieces, write }: Appended): Promise<void> {
     assert(this.#state === "ready", "a direct write needs its thread");
+    clearTimeout(this.#idleTimer);
     // Each byte has the same place in its page as in the file.
     const start = offset % pageBytes;
     let end = start;
@@ -69,7 +73,13 @@ export class DirectWriter {
 
   /** Ends the thread. Call it only while nothing is being written. @throws never */
   stop(): void {
-    this.#state = "over";
+    this.#release("over");
+  }
+
+  #release(state: "unused" | "over"): void {
+    clearTimeout(this.#idleTimer);
+    this.#state = state;
+    this.#buffer = new Uint8Array(0);
     this.#worker?.terminate();
     this.#worker = undefined;
   }
@@ -85,6 +95,9 @@ export class DirectWriter {
   #hear(answer: DirectAnswer): void {
     if (answer === "ready" && this.#state === "starting") this.#state = "ready";
     if (answer === "unsupported") this.stop();
+    if (this.#state === "ready") {
+      this.#idleTimer = setTimeout(() => this.#release("unused"), idleMs);
+    }
     this.#answered(answer);
   }
 }
