@@ -11,6 +11,9 @@ import type { DirectAnswer, DirectWrite } from "./direct_worker.ts";
 import { hasSpareHandles } from "./disk_errors.ts";
 
 const idleMs = 10_000;
+const wordBytes = 8;
+/** Small enough to stay in the processor's cache. */
+const stagingBytes = 16_384;
 
 /** Bytes for the end of a file. */
 export interface Appended {
@@ -25,6 +28,7 @@ export interface Appended {
 /** Makes one append at a time. Its thread and memory are released when it is idle. */
 export class DirectWriter {
   readonly #bytesMax: number;
+  readonly #staging: Uint8Array = new Uint8Array(stagingBytes + wordBytes);
   #state: "unused" | "starting" | "ready" | "over" = hasDirectIo ? "unused" : "over";
   #worker: Worker | undefined;
   #buffer: Uint8Array = new Uint8Array(0);
@@ -64,7 +68,7 @@ export class DirectWriter {
     const start = offset % pageBytes;
     let end = start;
     for (const piece of pieces) {
-      this.#buffer.set(piece, end);
+      this.#copy(piece, end);
       end += piece.length;
     }
     const bytes = this.#buffer.subarray(start, end);
@@ -82,6 +86,17 @@ export class DirectWriter {
     this.#buffer = new Uint8Array(0);
     this.#worker?.terminate();
     this.#worker = undefined;
+  }
+
+  /** V8 copies into shared memory byte by byte, unless both sides have the same word alignment. */
+  #copy(piece: Uint8Array, offset: number): void {
+    const shift = offset % wordBytes;
+    if (piece.byteOffset % wordBytes === shift) return this.#buffer.set(piece, offset);
+    for (let at = 0; at < piece.length; at += stagingBytes) {
+      const part = piece.subarray(at, at + stagingBytes);
+      this.#staging.set(part, shift);
+      this.#buffer.set(this.#staging.subarray(shift, shift + part.length), offset + at);
+    }
   }
 
   #ask(write: DirectWrite): Promise<DirectAnswer> {

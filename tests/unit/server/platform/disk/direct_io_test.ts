@@ -66,6 +66,27 @@ test("DirectWriter tries again after an error that may pass", async (path) => {
   assert.deepEqual([cached, goesOn], [all.length, true]);
 });
 
+test("DirectWriter ends an idle thread, and starts another on demand", async (path) => {
+  await Deno.writeTextFile(path, "");
+  const writer = new DirectWriter(bytesMax);
+  const { setTimeout } = globalThis;
+  try {
+    for (const offset of [0, 1]) {
+      await until("the thread of the writer", () => writer.start(path));
+      const timers: (() => void)[] = [];
+      Reflect.set(globalThis, "setTimeout", (expire: () => void) => void timers.push(expire));
+      await writer.append({ path, offset, pieces: [Buffer.from("a")], write: () => assert.fail() });
+      globalThis.setTimeout = setTimeout;
+      for (const expire of timers) expire();
+      assert.equal(writer.start(path), false);
+    }
+    assert.equal(await Deno.readTextFile(path), "aa");
+  } finally {
+    globalThis.setTimeout = setTimeout;
+    writer.stop();
+  }
+});
+
 test("DirectWriter starts no thread while the process has few files left", async (path) => {
   const writer = new URL("../../../../../server/platform/disk/direct_writer.ts", import.meta.url);
   // The child must not wait while it has no files: Deno may then open a socket, and crash.
