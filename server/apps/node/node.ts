@@ -33,7 +33,8 @@ import type { Features } from "../../engine/cluster/membership/features.ts";
 import { startHistory } from "../../engine/cluster/membership/history_loop.ts";
 import { withSingles } from "../../../shared/upkeep/replication/copy_count.ts";
 import { PoolHistory } from "../../../shared/cluster/membership/pool_history.ts";
-import { createSetBackCheck, every } from "../../platform/work/clock.ts";
+import { createSetBackCheck } from "../../platform/work/clock.ts";
+import { idleBeatMs, IdleScheduler } from "../../platform/work/idle_scheduler.ts";
 import { linkRecords } from "../../engine/access/links/link_records.ts";
 import { withDiskAdvice } from "../../platform/disk/disk_failure.ts";
 import { Workers } from "../../platform/work/workers.ts";
@@ -82,7 +83,7 @@ interface NodeParts extends Omit<NodeFacesOptions, "http"> {
   readonly again: () => void;
 }
 
-const viewEveryMs = 500;
+const viewDelay = { ms: 500, idleMs: 2_000 };
 /** A change of a file is news for so long. */
 const newsMs = 60_000;
 /** A stop that takes longer counts as finished. */
@@ -135,7 +136,8 @@ export async function startNode(
   };
   try {
     await startParts(parts, stopping);
-    stopping.push(watchSetBack(options.log, restart));
+    stopping.push(watchClock(parts, restart));
+    parts.network.scheduler.allowIdle();
   } catch (error) {
     await stop();
     throw error;
@@ -167,11 +169,15 @@ function withSavedSettings(given: NodeOptions): StartOptions {
 
 /**
  * Many loops and caches remember times of the wall clock. After it was set back, each of them would
- * wait until that time comes again. A new start forgets them all. @returns its stop function
+ * wait until that time comes again. A new start forgets them all. After a jump forward, some of
+ * their deadlines may have passed. @returns its stop function
  */
-function watchSetBack(log: NodeOptions["log"], startAgain: () => void): () => void {
+function watchClock({ log, network }: NodeParts, startAgain: () => void): () => void {
   const setBackMs = createSetBackCheck({ wall: Date.now, monotonic: () => performance.now() });
-  return every(viewEveryMs, () => {
+  let sleptMs = 0;
+  return network.scheduler.every({ ...viewDelay, idleMs: idleBeatMs }, () => {
+    if (network.sleptMs() > sleptMs) network.scheduler.noteActivity();
+    sleptMs = network.sleptMs();
     const byMs = setBackMs();
     if (byMs === undefined) return;
     log.warn("clock_set_back", { byMs, next: "the node is restarting" });
@@ -194,11 +200,12 @@ async function makeParts(
   const reach: NodeParts["reach"] = { http: null, local: "", line: null };
   const sweeping: NodeParts["sweeping"] = { records: undefined, contents: undefined };
   const prng = createPrng(crypto.getRandomValues(new Int32Array(1))[0] ?? 1);
-  const workers = new Workers((name, error) =>
-    log.warn("worker_failed", { name, error: withDiskAdvice(error, options.seat.lock.folder) })
-  );
+  const scheduler = new IdleScheduler();
+  const onFailed = (name: string, error: unknown) =>
+    log.warn("worker_failed", { name, error: withDiskAdvice(error, seat.lock.folder) });
+  const workers = new Workers(onFailed, scheduler);
   const clockIsRight = (): boolean => control.clock.fault() === undefined;
-  const network = await makeNetwork({ ...options, disk, prng, fail, clockIsRight });
+  const network = await makeNetwork({ ...options, disk, prng, fail, clockIsRight, scheduler });
   const shared = { ...options, disk, network, workers, timings: createTimings() };
   const restored = watchRestoredDisk({
     self: network.self,
@@ -256,9 +263,9 @@ async function makeVisitorParts(shared: CommonParts, engines: NodeParts["engines
 /** Starts everything. Each part adds its stop function to `stopping`. */
 async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promise<void> {
   const { network, engines, workers, config, disk } = parts;
-  const { http, host, swim, goodbyes, netmap, consensus } = network;
+  const { http, host, swim, goodbyes, netmap, consensus, scheduler } = network;
   connect(parts);
-  stopping.push(disk.awake.watch());
+  stopping.push(disk.awake.watch(scheduler));
   const unsaved = (error: unknown) => parts.log.warn("start_not_prepared", { error });
   stopping.push(() => engines.catalog.close().catch(unsaved));
   stopping.push(() => parts.thumbnails.stop(), () => http.stop());
@@ -301,7 +308,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   stopping.push(() => parts.backups.stop());
   await parts.backups.start();
   disk.check.start(() => consensus.wake());
-  stopping.push(every(viewEveryMs, () => refresh(parts)), () => parts.events.stop());
+  stopping.push(scheduler.every(viewDelay, () => refresh(parts)), () => parts.events.stop());
   stopping.push(() => engines.changes.stop(), () => engines.presence.stop());
   parts.log.info("node_started", {
     id: disk.identity.id,
@@ -393,7 +400,8 @@ function settledIn({ roster, arriving }: ConsensusStatus): number | undefined {
 
 /** Connects the events of one part with the actions of others. */
 function connect(parts: NodeParts): void {
-  const { network: { host, swim, netmap, consensus }, engines, events, log, fail } = parts;
+  const { engines, events, log, fail } = parts;
+  const { host, swim, netmap, consensus, scheduler } = parts.network;
   const trouble = (event: string) => (error: unknown) => log.warn(event, { error });
   parts.network.report.add(() => ({ collectorWaits: parts.disk.brake.waits() }));
   consensus.onRoster((roster) => void adopt(parts, roster).catch(trouble("roster_not_followed")));
@@ -402,6 +410,7 @@ function connect(parts: NodeParts): void {
   );
   host.onDiscovered((found) => engines.mesh.discovered(found));
   host.onPeer((event) => {
+    scheduler.noteActivity();
     if (event.kind === "gone") {
       swim.lost(event.id);
       // It may have answered clients just before, without telling the other catalogs.
@@ -415,6 +424,7 @@ function connect(parts: NodeParts): void {
     if (event.kind === "admitted") engines.sync.wake();
   });
   netmap.onEvent((event) => {
+    scheduler.noteActivity();
     if (event.kind === "profile") {
       engines.mesh.wake();
       engines.repair.profilesChanged();
@@ -426,6 +436,7 @@ function connect(parts: NodeParts): void {
     events.publish("member", { id: event.id, state: event.state });
   });
   engines.catalog.onChange((changes) => {
+    scheduler.noteActivity();
     for (const { entry: { key, value }, before } of changes) {
       if (key.kind !== "file" || isSecretName(key.name)) continue;
       if (isConversion(before?.value, value)) continue;
@@ -469,8 +480,13 @@ function refresh({ view, network, engines, events, log, again }: NodeParts): voi
     log.info("phase", { phase, because });
     events.publish("phase", { phase, because });
   }
-  network.swim.setProfile({ ...view.profile(), report: network.report.read() });
-  network.goodbyes.follow(network.swim.others());
+  const [profile, others] = [view.profile(), network.swim.others()];
+  network.swim.setProfile({ ...profile, report: network.report.read() });
+  network.goodbyes.follow(others);
+  // Outages, repair and handovers advance by timeouts and retries, without any event.
+  const isSettled = profile.ready && profile.arriving + profile.blocks.surplus === 0 &&
+    network.netmap.alive().filter(network.netmap.lacksNothing).length === others.length + 1;
+  if (!isSettled) network.scheduler.noteActivity();
   network.features.carryOver();
   network.voters.follow();
 }

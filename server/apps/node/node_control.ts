@@ -105,7 +105,10 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     open: config.control === "any",
     now: Date.now,
     lastStampMs: () => options.network.clock.lastStampMs,
-    obey: (order) => local.obey(order),
+    obey: (order) => {
+      options.network.scheduler.noteActivity();
+      return local.obey(order);
+    },
     jobs: () => jobs.list(),
     collect: () => engines.repair.collect(),
     release: options.disk.brake.release,

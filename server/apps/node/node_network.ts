@@ -28,6 +28,7 @@ import type { App } from "../../api/app/routes.ts";
 import type { S3Handler } from "../../api/http/raw_request.ts";
 import { asS3Error, errorAnswer } from "../../api/s3/s3_answers.ts";
 import { createHttpServer, type HttpServer } from "../../api/http/server.ts";
+import type { IdleScheduler } from "../../platform/work/idle_scheduler.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { urlAddress } from "../../platform/net/address.ts";
 import {
@@ -49,6 +50,8 @@ const startingAnswer = (resource: string) =>
   errorAnswer(asS3Error(starting), { resource, requestId: "" });
 const starting = new SkyringError("not_ready", "Cannot serve the request: the node is starting");
 
+/** Gateways and monitoring poll these routes all the time, which must not keep a node active. */
+const monitoringUrl = /^\w+:\/\/[^/]+\/(ready|health|metrics|api\/nodes)(\?|$)/;
 const sockets = { createHost, createHttpServer };
 
 export interface NodeNetworkOptions {
@@ -57,6 +60,7 @@ export interface NodeNetworkOptions {
   readonly log: Log;
   readonly disk: NodeDisk;
   readonly prng: Prng;
+  readonly scheduler: IdleScheduler;
   readonly fail: (error: unknown) => void;
   /** Whether this node's clock agrees with the others'. Called after all parts are made. */
   readonly clockIsRight: () => boolean;
@@ -68,6 +72,7 @@ export interface NodeNetworkOptions {
 
 export interface NodeNetwork {
   readonly self: NodeId;
+  readonly scheduler: IdleScheduler;
   readonly http: HttpServer;
   /** Sets the app that answers requests. Before that, they get 503. */
   serve(app: App, s3: S3Handler): void;
@@ -95,7 +100,7 @@ export interface NodeNetwork {
 
 /** Makes the network of a node. @throws {SkyringError} bad_setting */
 export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetwork> {
-  const { disk: { identity, database, awake }, log, prng, fail } = options;
+  const { disk: { identity, database, awake }, log, prng, fail, scheduler } = options;
   const self = identity.id;
   const { http, serve } = makeHttp(options);
   const host = await makeHost(options, { http, origins: () => netmap });
@@ -113,6 +118,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     database,
     network: host,
     paths: voterPathsOf(host.streams, netmap),
+    scheduler,
     onFailed: fail,
     mayVote: options.disk.check.mayVote,
     now: steady.now,
@@ -153,10 +159,10 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   const clocks = { now: Date.now, awake: awake.now };
   report.add(handoverReport(() => consensus.status(), { ...clocks, nameOf: netmap.nameOf }));
   report.add(() => ({ refused: refused.among(netmap.roster()?.members ?? []) }));
-  const { sleptMs } = steady; // consensus reads this clock all the time
+  const { sleptMs } = steady; // watchClock() reads this clock every second
   const voters = createVoters({ consensus, features, netmap, clock: systemClock });
   const parts = { http, host, ...membership, consensus, features, voters, votes, clock };
-  return { self, serve, sleptMs, report, ...keys, ...parts };
+  return { self, scheduler, serve, sleptMs, report, ...keys, ...parts };
 }
 
 /** The first living member does the work that a pool needs only once. */
@@ -181,7 +187,7 @@ async function makeKeys(
 
 /** Who belongs to the pool and who answers. */
 async function makeMembership(
-  { disk: { identity, database, awake }, seat, log, prng }: NodeNetworkOptions,
+  { disk: { identity, database, awake }, seat, log, prng, scheduler }: NodeNetworkOptions,
   { host, history }: { readonly host: Host; readonly history: ConsensusDriver["history"] },
 ) {
   const goodbyes = openGoodbyes(database, (error) => log.warn("goodbye_not_kept", { error }));
@@ -194,6 +200,8 @@ async function makeMembership(
     boot: identity.boot,
     prng,
     log,
+    now: () => performance.now(),
+    scheduler,
     left: goodbyes.left,
     timing: host.timing,
     channel: host.channel("swim", swimChannelLimits),
@@ -220,13 +228,16 @@ async function makeMembership(
 }
 
 function makeHttp(
-  { config, seat, log, disk: { buffers }, transports = sockets }: NodeNetworkOptions,
+  { config, seat, log, disk: { buffers }, scheduler, transports = sockets }: NodeNetworkOptions,
 ) {
   let app: App | undefined;
   let s3: S3Handler | undefined;
   const http = transports.createHttpServer(
-    async (request, connection) =>
-      await app?.fetch(request, connection) ?? problemResponse(starting),
+    async (request, connection) => {
+      if (request.method !== "GET") scheduler.noteActivity();
+      else if (!monitoringUrl.test(request.url)) scheduler.noteActivity("routine");
+      return await app?.fetch(request, connection) ?? problemResponse(starting);
+    },
     {
       host: config.host,
       port: seat.port,

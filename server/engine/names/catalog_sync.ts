@@ -122,7 +122,8 @@ export class CatalogSync {
     channel.handle((from, bytes) => this.#answer(from, bytes));
     // Catalog.failures counts a failed merge, and a comparison brings its entries.
     gossip.handle((bytes) => void this.#hearNews(bytes).catch(() => undefined));
-    const step = (signal: AbortSignal) => this.#step(signal);
+    // A node that missed a change seems idle, so it must not compare less often.
+    const step = async (signal: AbortSignal) => ({ ...await this.#step(signal), restMs: everyMs });
     this.#wake = workers.start({ name: "catalog sync", everyMs, step }).wake;
   }
 

@@ -125,7 +125,7 @@ export class Offers {
     let offered = 0;
     const step = async (signal: AbortSignal): Promise<StepReport> => {
       const progress = `${counted(offered, "metadata record")} copied from a merged pool`;
-      if (this.done()) return { more: false, restMs, progress };
+      if (this.done()) return { more: false, restMs, isPolling: true, progress };
       after ??= someOffer(database, part) ?? "";
       if (this.#options.lineage() === undefined) {
         return { more: false, progress: "waiting for a quorum" };

@@ -162,7 +162,7 @@ export class RecordSweep {
       await this.#judgeWritten(pass, signal);
     }
     if (!await this.#readOn(pass, signal)) await this.#endPass(pass);
-    return { more: false, progress: progress() };
+    return { more: false, restMs: this.#pass && everyMs, progress: progress() };
   }
 
   async #beginPass(signal: AbortSignal): Promise<Pass> {

@@ -1,9 +1,7 @@
 // The clock of the engines: time and waiting. Tests have their own clock.
-//
-// Timers of an idle process end together. Each wake-up costs it about 0.2 ms of processor time, and
-// the work of a timer much less.
 
 import { waitFor } from "../../../shared/peer/wait.ts";
+import { beatMs, idleBeatMs, IdleScheduler, toBeat } from "./idle_scheduler.ts";
 
 /** The time in milliseconds, and waiting. */
 export interface Clock {
@@ -51,25 +49,9 @@ export function nextTurn(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }
 
-const beatMs = 125;
-
-/**
- * The wait that takes about `ms` and ends at a multiple of beatMs, as those of other timers do.
- * Shorter waits stay as they are.
- */
-export function toBeat(ms: number): number {
-  const now = performance.now();
-  return ms < beatMs ? ms : Math.ceil(Math.round((now + ms) / beatMs) * beatMs - now);
-}
-
-/** Runs `action` about every `ms`. @returns a function that ends it */
+/** Runs `action` about every `ms`, even on an idle node. @returns a cancel function */
 export function every(ms: number, action: () => void): () => void {
-  const run = () => {
-    timer = setTimeout(run, toBeat(ms)); // before `action`, which may end it
-    action();
-  };
-  let timer = setTimeout(run, toBeat(ms));
-  return () => clearTimeout(timer);
+  return new IdleScheduler().every({ ms }, action);
 }
 
 /**
@@ -82,26 +64,25 @@ export interface AwakeClock {
   /** The milliseconds that it has left out. */
   lateMs(): number;
   /** Starts the timer whose delays it leaves out. @returns a function that ends it */
-  watch(): () => void;
+  watch(scheduler?: IdleScheduler): () => void;
 }
 
 /** Until watch() is called, it leaves nothing out. */
 export function createAwakeClock(): AwakeClock {
   let [late, dueAt] = [0, Infinity];
-  let timer: ReturnType<typeof setTimeout> | undefined;
   const lateAt = (now: number) => late + Math.max(0, now - dueAt);
-  const plan = () => {
-    const [now, waitMs] = [performance.now(), toBeat(beatMs)];
-    [late, dueAt] = [lateAt(now), now + waitMs];
-    timer = setTimeout(plan, waitMs);
-  };
   return {
     now: () => Math.min(performance.now(), dueAt) - late,
     lateMs: () => lateAt(performance.now()),
-    watch() {
+    watch(scheduler = new IdleScheduler()) {
+      const plan = () => {
+        const [now, waitMs] = [performance.now(), scheduler.isIdle ? idleBeatMs : toBeat(beatMs)];
+        [late, dueAt] = [lateAt(now), now + waitMs];
+      };
+      const cancel = scheduler.every({ ms: beatMs, idleMs: idleBeatMs }, plan);
       plan();
       return () => {
-        clearTimeout(timer);
+        cancel();
         [late, dueAt] = [lateAt(performance.now()), Infinity];
       };
     },

@@ -1,20 +1,22 @@
 // Background loops. Each has a row in the API and the dashboard with its progress and last error,
 // and can be paused. A loop is a `step` that does a limited piece of work. It runs again at once if
 // there is more, else after `everyMs` or when woken. A step that throws is logged, shown, and tried
-// again after a growing delay: no loop dies silently.
+// again after a growing delay: no loop dies silently. On an idle node, loops poll less often.
 // Idea: garage's worker table (src/util/background).
 
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { MaintenanceWindow } from "../../../shared/base/maintenance_window.ts";
 import type { WorkerSnapshot } from "../../../shared/cluster/membership/status.ts";
-import { toBeat } from "./clock.ts";
+import { idlePollMs, IdleScheduler } from "./idle_scheduler.ts";
 
 /** The result of one step. With `more`, the next step runs at once. */
 export interface StepReport {
   readonly more: boolean;
-  /** How long the loop can rest now, if that is longer than its interval. */
-  readonly restMs?: number;
+  /** When the next step is due, even on an idle node. The loop's interval is the minimum. */
+  readonly restMs?: number | undefined;
+  /** Set if `restMs` is no deadline, so that an idle node may rest longer. */
+  readonly isPolling?: boolean;
   /** The progress in plain words, with numbers: "120 of 3,000 blocks". */
   readonly progress: string;
 }
@@ -54,8 +56,10 @@ export class Workers {
   readonly #loops = new Map<string, Loop>();
   readonly #maintenance = new MaintenanceWindow();
   readonly #onFailed: WorkerFailed;
+  readonly #scheduler: IdleScheduler;
 
-  constructor(onFailed: WorkerFailed) {
+  constructor(onFailed: WorkerFailed, scheduler: IdleScheduler = new IdleScheduler()) {
+    this.#scheduler = scheduler;
     this.#onFailed = onFailed;
   }
 
@@ -72,7 +76,7 @@ export class Workers {
         signal,
         !this.#maintenance.isOpen({ now: performance.now(), wallMs: Date.now() }),
       );
-    const loop = new Loop({ ...options, step }, this.#onFailed);
+    const loop = new Loop({ ...options, step, scheduler: this.#scheduler }, this.#onFailed);
     this.#loops.set(options.name, loop);
     return { wake: () => loop.wake() };
   }
@@ -103,8 +107,10 @@ export class Workers {
   }
 }
 
+type LoopOptions = WorkerOptions & { readonly scheduler: IdleScheduler };
+
 class Loop {
-  readonly #options: WorkerOptions;
+  readonly #options: LoopOptions;
   readonly #onFailed: WorkerFailed;
   readonly #abort = new AbortController();
   readonly #ended: Promise<void>;
@@ -114,11 +120,12 @@ class Loop {
   #progress = "not run yet";
   #failures = 0;
   #failure: WorkerFailure | undefined;
-  #restMs = 0;
+  /** Undefined if the last step failed or was skipped. */
+  #report: StepReport | undefined;
   #lastErrorAt: number | null = null;
   #ring: () => void = () => undefined;
 
-  constructor(options: WorkerOptions, onFailed: WorkerFailed) {
+  constructor(options: LoopOptions, onFailed: WorkerFailed) {
     this.#options = options;
     this.#onFailed = onFailed;
     this.#ended = this.#run();
@@ -164,9 +171,10 @@ class Loop {
   async #run(): Promise<void> {
     const { signal } = this.#abort;
     while (!signal.aborted) {
-      this.#restMs = this.#options.everyMs;
+      this.#report = undefined;
       const more = this.#paused ? false : await this.#step(signal);
-      if (!more && !signal.aborted) await this.#rest();
+      if (more) this.#options.scheduler.noteActivity("routine");
+      else if (!signal.aborted) await this.#rest();
     }
   }
 
@@ -177,7 +185,7 @@ class Loop {
     try {
       const report = await this.#options.step(signal);
       this.#progress = report.progress;
-      this.#restMs = Math.max(this.#restMs, report.restMs ?? 0);
+      this.#report = report;
       this.#failures = 0;
       return report.more || this.#woken;
     } catch (error) {
@@ -195,12 +203,15 @@ class Loop {
   /** Waits for the interval, longer after failures, or until wake(). */
   async #rest(): Promise<void> {
     if (this.#woken && this.#failures === 0 && !this.#paused) return;
-    const backoff = { firstMs: this.#restMs, maxMs: errorDelayMsMax };
-    const delay = backoffMs(Math.min(this.#failures, 6), backoff);
+    const { everyMs, scheduler } = this.#options;
+    const restMs = this.#report?.restMs;
+    const isPolling = this.#report?.isPolling ?? (restMs === undefined && this.#failures === 0);
+    const backoff = { firstMs: Math.max(everyMs, restMs ?? 0), maxMs: errorDelayMsMax };
+    const ms = backoffMs(Math.min(this.#failures, 6), backoff);
     const { promise: rung, resolve } = Promise.withResolvers<void>();
-    const timer = setTimeout(resolve, toBeat(delay));
+    const cancel = scheduler.after({ ms, idleMs: isPolling ? idlePollMs : undefined }, resolve);
     this.#ring = resolve;
     await rung;
-    clearTimeout(timer);
+    cancel();
   }
 }

@@ -40,9 +40,11 @@ export type { SwimOutput } from "./swim_core.ts";
 
 /** Incarnations of one start of a node: more than it can need for refutations. */
 export const incarnationsPerBoot = 2 ** 20;
+/** Full exchanges repair lost gossip. A resting node has none, so they are this much rarer. */
+const restingExchangeSlowdown = 5;
 
 export type SwimInput =
-  /** The driver sends one every 50 to 250 ms. */
+  /** The driver sends one every 50 to 250 ms, except during a rest. */
   | { readonly kind: "tick" }
   | { readonly kind: "message"; readonly from: NodeId; readonly message: SwimMessage }
   /** The roster's members, with or without this node. */
@@ -81,6 +83,11 @@ export interface Belief {
 export interface Swim {
   /** Takes one input at `now` (ms). @returns outputs in order. @throws never */
   step(input: SwimInput, now: number): readonly SwimOutput[];
+  /**
+   * Begins or continues a rest, if the next probes are the only deadline. Ask after each step.
+   * @returns whether the next tick may come as late as one period after the rest began
+   */
+  rest(): boolean;
   /** All other members, in the order in which they became known. */
   beliefs(): readonly Belief[];
   /** Whether a member has sent a profile since its last start. Until then, the old one is shown. */
@@ -106,6 +113,7 @@ export function createSwim(options: SwimOptions): Swim {
     clock: 0,
     lastNow: undefined,
     tickedAt: undefined,
+    restUntil: undefined,
     pace: unknownPace,
     health: 0,
     nextSeq: options.prng.int(2 ** 31),
@@ -130,6 +138,11 @@ export function createSwim(options: SwimOptions): Swim {
   tellAlive(core);
   return {
     step: (input, now) => step(core, { input, now }),
+    rest() {
+      const hasJustProbed = core.due.neighbour - core.clock >= swimPeriodMs - swimStepMaxMs;
+      if (hasJustProbed && isCalm(core)) core.restUntil ??= (core.lastNow ?? 0) + swimPeriodMs;
+      return core.restUntil !== undefined;
+    },
     beliefs: () => [...core.members.values()].map(beliefOf),
     isIntroduced(id) {
       const { incarnation = 0, profile } = core.members.get(id) ?? {};
@@ -174,15 +187,28 @@ function step(
     default:
       input satisfies never;
   }
+  if (core.restUntil !== undefined && !isCalm(core)) core.restUntil = undefined;
   const outputs = core.outputs;
   core.outputs = [];
   return outputs;
 }
 
+/** Whether all members are alive, no reply is awaited, and there is nothing to gossip. */
+function isCalm({ members, probes, relays, rumours, profileRumours, pausedAt }: SwimCore): boolean {
+  return pausedAt === undefined && probes.size + relays.size === 0 &&
+    (members.size === 0 || rumours.size + profileRumours.size === 0) &&
+    members.values().every(({ state }) => state === "alive");
+}
+
 function advance(core: SwimCore, now: number): void {
-  const gap = core.lastNow === undefined ? 0 : Math.max(0, now - core.lastNow);
-  core.lastNow = core.lastNow === undefined ? now : Math.max(core.lastNow, now);
-  core.clock += Math.min(gap, swimStepMaxMs);
+  const { lastNow = now, restUntil = lastNow } = core;
+  // A planned rest is neither a pause nor a sign of a busy machine.
+  const restedMs = Math.max(0, Math.min(now, restUntil) - lastNow);
+  const gap = Math.max(0, now - lastNow) - restedMs;
+  core.lastNow = Math.max(lastNow, now);
+  core.clock += restedMs + Math.min(gap, swimStepMaxMs);
+  if (core.tickedAt !== undefined) core.tickedAt += restedMs;
+  core.due.exchange += restedMs * (1 - 1 / restingExchangeSlowdown);
   if (gap < pauseMs || core.gone) return;
   core.probes.clear();
   core.overdue.clear();
@@ -199,6 +225,9 @@ function advance(core: SwimCore, now: number): void {
 function onTick(core: SwimCore, now: number): void {
   core.pace = paceAfter(core.pace, { roundTripMs: now - (core.tickedAt ?? now), at: core.clock });
   core.tickedAt = now;
+  // Send both probes now, even if early, so that the next rest can last a whole period.
+  if (core.restUntil !== undefined) core.due.probe = core.due.neighbour = core.clock;
+  core.restUntil = undefined;
   runProbes(core);
   if (core.pausedAt === undefined) endSuspicions(core);
   runExchanges(core);

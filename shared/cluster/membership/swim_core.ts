@@ -2,10 +2,10 @@
 // that carries facts.
 //
 // There are two clocks. `now` is the caller's. `clock` follows it, but by at most swimStepMaxMs a
-// step. All deadlines use `clock`, so the time in which this node did not run never counts against
-// others. Even a node that is stopped most of the time accuses nobody. Source: Das, Gupta,
-// Motivala, SWIM, DSN 2002; Dadgar, Phillips, Currey, Lifeguard, 2018 (arXiv 1707.00788): buddy
-// system in send().
+// step, plus any planned rest. All deadlines use `clock`, so the time in which this node did not
+// run never counts against others. Even a node that is stopped most of the time accuses nobody.
+// Source: Das, Gupta, Motivala, SWIM, DSN 2002; Dadgar, Phillips, Currey, Lifeguard, 2018 (arXiv
+// 1707.00788): buddy system in send().
 
 import type { NodeId } from "../../base/ids.ts";
 import {
@@ -101,6 +101,8 @@ export interface SwimCore {
   lastNow: number | undefined;
   /** `now` of the last tick. */
   tickedAt: number | undefined;
+  /** While the driver sleeps between two probes, the latest `now` of its next tick. */
+  restUntil: number | undefined;
   /** The longest recent time between two ticks. Members may share this node's busy machine. */
   pace: Pace;
   /** Lifeguard's local health multiplier: 0 is healthy. */
@@ -208,6 +210,8 @@ export function send(
 
 /** Sends new facts to a few random members. @throws never */
 export function gossip(core: SwimCore): void {
+  // A member is never sent its own profile, so in a pool of two that rumour would never expire.
+  if (core.members.size === 1) core.members.forEach(({ id }) => core.profileRumours.delete(id));
   if (core.rumours.size + core.profileRumours.size === 0) return;
   const targets = core.prng.shuffle(membersIn(core, ["alive", "suspect"]));
   // A new roster changes every profile at once. Unlike news of a failure, profiles can wait.

@@ -34,7 +34,7 @@ import type {
   Value,
 } from "../../../../shared/cluster/consensus/value.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
-import { toBeat } from "../../../platform/work/clock.ts";
+import { idlePollMs, IdleScheduler } from "../../../platform/work/idle_scheduler.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import { withDailyTombstones } from "./daily_tombstones.ts";
 import { createRegisterTable, type RegisterTable } from "./register_rows.ts";
@@ -78,6 +78,7 @@ export interface ConsensusDriverOptions {
   readonly network: Pick<Network, "channel">;
   readonly opinions: ConsensusOpinions;
   readonly paths?: VoterPaths;
+  readonly scheduler?: IdleScheduler;
   /** Milliseconds that never go back (clock.ts): deadlines and pacing. */
   readonly now: () => number;
   /** Milliseconds since the epoch: stamps and the age of tombstones. */
@@ -157,13 +158,15 @@ export class ConsensusDriver {
   /** @throws {SkyringError} corrupt */
   constructor(options: ConsensusDriverOptions) {
     this.#options = options;
-    const { self, boot, database, network, seed } = options;
+    const { self, boot, database, network, seed, now, scheduler = new IdleScheduler() } = options;
     this.#inTouchSince = options.now();
     const tick = () => this.#tick();
     const isAwaited = () => this.#open.size > 0;
     const isMoving = () => this.#machine.status().settledEpoch !== this.roster()?.epoch;
     const isLarge = () => (this.roster()?.members.length ?? 0) >= largePoolMembers;
-    this.#timer = new TickTimer({ tick, isAwaited, isMoving, isLarge, now: options.now, later });
+    const later: Later = (ms, action) => scheduler.after({ ms, idleMs: idlePollMs }, action);
+    const onBusy = () => scheduler.noteActivity("routine");
+    this.#timer = new TickTimer({ tick, isAwaited, isMoving, isLarge, now, later, onBusy });
     const table = createRegisterTable(database);
     this.#table = table;
     this.#rows = withDailyTombstones(table.rows, database);
@@ -180,7 +183,7 @@ export class ConsensusDriver {
       database,
       table,
       release: (output) => this.#release(output),
-      later,
+      later: (ms, action) => scheduler.after({ ms }, action),
       noRoom: () => {
         if (this.#isBlocked()) this.#endOperations(); // else they would wait in vain
         options.onNoRoom?.();
@@ -492,8 +495,3 @@ export class ConsensusDriver {
     for (const resolve of this.#open.takeAll()) resolve({ kind: "unknown" });
   }
 }
-
-const later: Later = (ms, action) => {
-  const timer = setTimeout(action, toBeat(ms));
-  return () => clearTimeout(timer);
-};

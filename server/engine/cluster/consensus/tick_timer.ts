@@ -29,6 +29,8 @@ export interface TickTimerOptions {
   /** Milliseconds that never go back. */
   readonly now: () => number;
   readonly later: Later;
+  /** Called repeatedly while the machine may have deadlines, so that `later` must be punctual. */
+  readonly onBusy?: () => void;
 }
 
 /** Calls `tick` from start() to stop(). No method throws. */
@@ -48,6 +50,7 @@ export class TickTimer {
     const { tick, later } = this.#options;
     this.#cancel?.();
     this.#rests = this.#mayRest();
+    if (!this.#rests) this.#options.onBusy?.();
     this.#cancel = later(this.#rests ? restTickMs : tickMs, () => {
       this.start(); // before `tick`, which may stop the timer
       tick();
@@ -57,6 +60,7 @@ export class TickTimer {
   /** Notes that something goes on, so that the machine may soon need its clock. */
   stir(now: number = this.#options.now()): void {
     this.#stirredAt = now;
+    if (this.#rests) this.#options.onBusy?.();
     if (!this.#rests || this.#cancel === undefined || this.#mayRest()) return;
     this.#cancel();
     this.start();

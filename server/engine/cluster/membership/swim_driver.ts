@@ -10,6 +10,7 @@ import {
   controlMessageBytesMax,
   profileIntervalMs,
   swimGoodbyeMs,
+  swimPeriodMs,
   swimQueueMax,
   swimTickMs,
 } from "../../../../shared/base/limits.ts";
@@ -33,7 +34,7 @@ import {
   encodeProfile,
   encodeSwimMessage,
 } from "../../../../shared/cluster/membership/swim_codec.ts";
-import { every } from "../../../platform/work/clock.ts";
+import type { IdleScheduler } from "../../../platform/work/idle_scheduler.ts";
 import type { Log } from "../../../platform/work/log.ts";
 import type { Channel, ChannelLimits } from "../../../platform/net/network.ts";
 
@@ -45,18 +46,12 @@ export const swimChannelLimits: ChannelLimits = {
   roles: ["member"],
 };
 
-/** The clock and timer of the driver. Tests give their own. */
-export interface SwimClock {
-  /** Milliseconds that never go back. */
-  now(): number;
-  /** Runs `tick` again and again. @returns a function that ends this */
-  every(ms: number, tick: () => void): () => void;
-}
-
 export interface SwimDriverOptions extends SwimOptions {
   readonly channel: Channel;
   readonly log: Log;
-  readonly clock?: SwimClock;
+  /** Milliseconds that never go back. */
+  readonly now: () => number;
+  readonly scheduler: Pick<IdleScheduler, "every" | "isIdle" | "noteActivity">;
 }
 
 /** What changed. `paused` and `resumed` are about this node. */
@@ -78,7 +73,6 @@ export interface SeenMember extends Belief {
 /** SWIM of one node. Methods never throw unless they say so. */
 export class SwimDriver {
   readonly #options: SwimDriverOptions;
-  readonly #clock: SwimClock;
   readonly #swim: Swim;
   readonly #listeners = new Set<(event: LivenessEvent) => void>();
   readonly #answeredAt = new Map<NodeId, number>();
@@ -90,11 +84,11 @@ export class SwimDriver {
   #members = 0;
   #profileSentAt = -Infinity;
   #endTimer: (() => void) | undefined;
+  #isResting: boolean | undefined;
   #stopped = false;
 
   constructor(options: SwimDriverOptions) {
     this.#options = options;
-    this.#clock = options.clock ?? systemClock;
     this.#swim = createSwim(options);
     options.channel.handle((from, bytes) => this.#receive(from, bytes));
   }
@@ -104,8 +98,7 @@ export class SwimDriver {
   }
 
   start(): void {
-    if (this.#stopped || this.#endTimer !== undefined) return;
-    this.#endTimer = this.#clock.every(swimTickMs, () => this.#tick());
+    if (!this.#stopped) this.#adjustTimer();
   }
 
   /**
@@ -115,7 +108,7 @@ export class SwimDriver {
   async stop(options: { readonly clean: boolean }): Promise<void> {
     if (this.#stopped) return;
     const goodbyes = options.clean
-      ? this.#swim.step({ kind: "leave" }, this.#clock.now()).map((output) =>
+      ? this.#swim.step({ kind: "leave" }, this.#options.now()).map((output) =>
         this.#farewell(output)
       )
       : [];
@@ -146,6 +139,7 @@ export class SwimDriver {
   /** Sets this node's profile. Changes are sent at a limited rate, and counters less often. */
   setProfile(profile: Profile): void {
     if (JSON.stringify(profile) === JSON.stringify(this.#ownProfile)) return;
+    this.#options.scheduler.noteActivity();
     this.#ownProfile = profile;
     this.#change = urgentPartOf(profile) === this.#sentUrgentPart ? "counters" : "profile";
     this.#tellProfile();
@@ -167,7 +161,7 @@ export class SwimDriver {
 
   /** All other members. */
   others(): SeenMember[] {
-    const now = this.#clock.now();
+    const now = this.#options.now();
     return this.#swim.beliefs().map((belief) => ({
       ...belief,
       heardMsAgo: belief.heardAt === undefined ? undefined : Math.max(0, now - belief.heardAt),
@@ -183,7 +177,7 @@ export class SwimDriver {
 
   /** Milliseconds since a member itself last answered a probe of this node, and no helper. */
   answeredMsAgo(id: NodeId): number {
-    return this.#clock.now() - (this.#answeredAt.get(id) ?? -Infinity);
+    return this.#options.now() - (this.#answeredAt.get(id) ?? -Infinity);
   }
 
   /** Whether a member has sent a profile since its last start. */
@@ -211,10 +205,10 @@ export class SwimDriver {
     const [profile, kind] = [this.#ownProfile, this.#change];
     if (profile === undefined || kind === undefined) return;
     const intervalMs = kind === "profile" ? profileIntervalMs : counterIntervalMs(this.#members);
-    if (this.#clock.now() - this.#profileSentAt < intervalMs) return;
+    if (this.#options.now() - this.#profileSentAt < intervalMs) return;
     this.#change = undefined;
     this.#sentUrgentPart = urgentPartOf(profile);
-    this.#profileSentAt = this.#clock.now();
+    this.#profileSentAt = this.#options.now();
     try {
       this.#step({ kind, body: encodeProfile(profile) });
     } catch (thrown) {
@@ -238,7 +232,18 @@ export class SwimDriver {
 
   #step(input: SwimInput): void {
     if (this.#stopped) return;
-    for (const output of this.#swim.step(input, this.#clock.now())) this.#carryOut(output);
+    for (const output of this.#swim.step(input, this.#options.now())) this.#carryOut(output);
+    if (this.#endTimer !== undefined) this.#adjustTimer();
+  }
+
+  #adjustTimer(): void {
+    const { scheduler } = this.#options;
+    const mayRest = scheduler.isIdle && this.#swim.rest();
+    if (mayRest === this.#isResting) return;
+    this.#isResting = mayRest;
+    this.#endTimer?.();
+    const idleMs = mayRest ? swimPeriodMs : undefined;
+    this.#endTimer = scheduler.every({ ms: swimTickMs, idleMs }, () => this.#tick());
   }
 
   #carryOut(output: SwimOutput): void {
@@ -254,7 +259,7 @@ export class SwimDriver {
         this.#takeProfile(output.entry.id, output.entry.body);
         return;
       case "answered":
-        this.#answeredAt.set(output.id, this.#clock.now());
+        this.#answeredAt.set(output.id, this.#options.now());
         return;
       case "relayed":
         this.#emit(output);
@@ -283,8 +288,3 @@ export class SwimDriver {
     for (const listener of this.#listeners) listener(event);
   }
 }
-
-const systemClock: SwimClock = {
-  now: () => performance.now(),
-  every,
-};

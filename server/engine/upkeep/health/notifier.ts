@@ -71,7 +71,8 @@ export class Notifier {
     }
     this.#follow(url);
     const self = { id: netmap.self, isFailing: this.#failures >= failuresMax };
-    const moment = () => ({ now: monotonic(), problems: problems(), self, others: this.#others() });
+    const found = url === undefined ? [] : problems();
+    const moment = () => ({ now: monotonic(), problems: found, self, others: this.#others() });
     const [notice] = url === undefined ? [] : this.#notices.due(moment());
     if (url !== undefined && notice !== undefined && monotonic() >= this.#postFrom) {
       try {
@@ -90,7 +91,9 @@ export class Notifier {
     const posted = this.#notices.posted();
     if (this.#notices.postedKeys() !== before) await file.save({ posted }).catch(onFailed);
     const progress = `${counted(posted.length, "problem")} reported and not yet resolved`;
-    return { more: false, progress: url === undefined ? "no address is set" : progress };
+    // A notice becomes due some time after its problem begins or ends.
+    const restMs = found.length + posted.length > 0 ? everyMs : undefined;
+    return { more: false, restMs, progress: url === undefined ? "no address is set" : progress };
   }
 
   /** A new receiver has heard nothing yet, and has not failed. */

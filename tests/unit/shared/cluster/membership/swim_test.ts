@@ -3,7 +3,7 @@
 import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import type { NodeId } from "../../../../../shared/base/ids.ts";
 import { swimPiggybackBytesMax } from "../../../../../shared/base/limits.ts";
-import { World } from "./swim_world.ts";
+import { World, type WorldOptions } from "./swim_world.ts";
 
 const seeds = (count: number) => Array.from({ length: count }, (_, index) => index + 1);
 
@@ -34,9 +34,9 @@ function median(values: number[]): number {
 }
 
 /** Milliseconds until all see that a node was killed, one kill for each seed. */
-function detectionTimes(options: { nodes: number; kills: number; loss?: number }): number[] {
+function detectionTimes(options: Omit<WorldOptions, "seed"> & { kills: number }): number[] {
   return seeds(options.kills).map((seed) => {
-    const world = new World({ nodes: options.nodes, seed, loss: options.loss ?? 0 });
+    const world = new World({ ...options, seed });
     world.run(5_000 + world.prng.int(2_000));
     world.kill(at(world, 0));
     const time = world.runUntil(() => allSee(world, at(world, 0), "dead"), 60_000);
@@ -409,5 +409,41 @@ Deno.test("distant members get few messages and survive a sudden queue, but a de
     world.run(120_000);
     world.kill(home);
     ok(world.runUntil(() => allSee(world, home, "dead"), 20_000) !== undefined);
+  }
+});
+
+Deno.test("rest() leaves one tick per period in a calm pool of any size", () => {
+  for (const nodes of [1, 2, 3, 12]) {
+    const world = new World({ nodes, seed: 1, isIdle: true, profileBytes: 100 });
+    world.run(20_000);
+    const node = world.node(at(world, 0));
+    node.ticks = 0;
+    world.run(60_000);
+    strictEqual(node.ticks, 60, `${nodes} nodes`);
+    deepStrictEqual(world.sightings, []);
+  }
+});
+
+Deno.test("rest() does not delay the detection of a kill", () => {
+  for (const nodes of [2, 3, 12]) {
+    const [active, idle] = [false, true].map((isIdle) =>
+      detectionTimes({ nodes, kills: 30, isIdle })
+    );
+    console.log(`${nodes} nodes, median ms: active ${median(active)}, idle ${median(idle)}`);
+    ok(median(idle) <= 1.05 * median(active));
+    ok(Math.max(...idle) <= 1.05 * Math.max(...active));
+  }
+});
+
+Deno.test("rest() neither counts as a pause nor hides one", () => {
+  for (const [stoppedMs, isPause] of [[1_800, false], [3_000, true]] as const) {
+    for (const seed of seeds(10)) {
+      const world = new World({ nodes: 3, seed, isIdle: true });
+      world.run(10_000 + world.prng.int(1_000));
+      world.stop(at(world, 0));
+      world.run(stoppedMs);
+      world.step(at(world, 0), { kind: "tick" });
+      strictEqual(world.node(at(world, 0)).swim.paused(), isPause, `seed ${seed}`);
+    }
   }
 });

@@ -2,6 +2,7 @@
 // a stop (SIGSTOP), messages wait until the node runs again. The same seed gives the same history.
 
 import { asNodeId, type NodeId } from "../../../../../shared/base/ids.ts";
+import { swimPeriodMs } from "../../../../../shared/base/limits.ts";
 import { createPrng, type Prng } from "../../../../../shared/base/prng.ts";
 import type { SwimMessage } from "../../../../../shared/cluster/membership/swim_message.ts";
 import {
@@ -24,6 +25,7 @@ interface Node {
   waiting: { readonly from: NodeId; readonly message: SwimMessage }[];
   bytes: number;
   messages: number;
+  ticks: number;
 }
 
 interface Event {
@@ -44,6 +46,8 @@ export interface WorldOptions {
   readonly nodes: number;
   readonly seed: number;
   readonly loss?: number;
+  /** Whether nodes skip the ticks of a rest, as idle ones do. */
+  readonly isIdle?: boolean;
   readonly delayMs?: readonly [number, number];
   readonly profileBytes?: number;
   readonly timing?: SwimTiming;
@@ -152,6 +156,7 @@ export class World {
 
   step(id: NodeId, input: SwimInput): void {
     const node = this.node(id);
+    if (input.kind === "tick") node.ticks++;
     for (const output of node.swim.step(input, this.now + node.skew)) {
       if (output.kind === "changed") {
         this.sightings.push({ at: this.now, by: id, id: output.id, state: output.state });
@@ -169,13 +174,16 @@ export class World {
       prng: createPrng(this.prng.int(2 ** 32)),
     });
     const skew = this.prng.int(2 ** 40);
-    return { swim, boot, running: "yes", skew, waiting: [], bytes: 0, messages: 0 };
+    return { swim, boot, running: "yes", skew, waiting: [], bytes: 0, messages: 0, ticks: 0 };
   }
 
-  #tickLater(id: NodeId, delayMs: number): void {
+  #tickLater(id: NodeId, delayMs: number, skipped = 0): void {
     const node = this.node(id);
     this.after(delayMs, () => {
       if (node !== this.#nodes.get(id) || node.running === "dead") return;
+      if (this.#options.isIdle && (skipped + 1) * tickMs < swimPeriodMs && node.swim.rest()) {
+        return this.#tickLater(id, tickMs, skipped + 1);
+      }
       if (node.running === "yes") this.step(id, { kind: "tick" });
       this.#tickLater(id, tickMs);
     });

@@ -8,8 +8,8 @@ import type { Profile } from "../../../../../../shared/cluster/membership/profil
 import { createLog } from "../../../../../../server/platform/work/log.ts";
 import type { Channel, ChannelHandler } from "../../../../../../server/platform/net/network.ts";
 import {
-  type SwimClock,
   SwimDriver,
+  type SwimDriverOptions,
 } from "../../../../../../server/engine/cluster/membership/swim_driver.ts";
 
 interface Timer {
@@ -46,7 +46,8 @@ export class SwimHub {
       ...(left === undefined ? {} : { left }),
       prng: createPrng(index + 1),
       channel: this.channelOf(self),
-      clock: this.clock(),
+      now: () => this.now,
+      scheduler: this.#scheduler(),
       log: createLog({
         format: "text",
         level: "debug",
@@ -65,10 +66,11 @@ export class SwimHub {
     return driver;
   }
 
-  clock(): SwimClock {
+  #scheduler(): SwimDriverOptions["scheduler"] {
     return {
-      now: () => this.now,
-      every: (ms, tick) => {
+      isIdle: false,
+      noteActivity: () => undefined,
+      every: ({ ms }, tick) => {
         const timer = { ms, next: this.now + ms, tick };
         this.#timers.add(timer);
         return () => this.#timers.delete(timer);

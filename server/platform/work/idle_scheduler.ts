@@ -1,0 +1,100 @@
+// Timers for work that polls a node's state. While nothing happens, that state does not change, so
+// they run less often, and share one wake-up per second. Any activity restores their normal
+// intervals, and runs the overdue ones at once.
+//
+// Invariant: every timer runs within its idle interval, so activity that nobody reports only
+// delays work.
+
+/** Timers expire together, because a wake-up costs more CPU time than most of their work. */
+export const beatMs = 125;
+/** An idle node wakes up this often. Idle intervals are multiples of it. */
+export const idleBeatMs = 1_000;
+/** The idle interval of work that only reacts to changes. */
+export const idlePollMs = 10_000;
+/** How long a node stays active. A change has delayed effects, which routine work has not. */
+export const activeMs = { change: 30_000, routine: 3_000 } as const;
+
+/** A delay on an active node, and the longest delay on an idle one, by default the same. */
+export interface Delay {
+  readonly ms: number;
+  readonly idleMs?: number | undefined;
+}
+
+interface Timer {
+  readonly action: () => void;
+  timeout?: ReturnType<typeof setTimeout>;
+}
+
+/** The polling timers of one node. It counts as active until allowIdle() is called. */
+export class IdleScheduler {
+  readonly #sleeping = new Map<Timer, { readonly dueAt: number; readonly beats: number }>();
+  #activeUntil = Infinity;
+  #beats = 0;
+  #nextBeat: ReturnType<typeof setTimeout> | undefined;
+
+  get isIdle(): boolean {
+    return performance.now() >= this.#activeUntil;
+  }
+
+  /** Call it once all sources of activity are connected. */
+  allowIdle(): void {
+    this.#activeUntil = performance.now() + activeMs.change;
+  }
+
+  /** Keeps the node active for a while. It runs no action synchronously. */
+  noteActivity(kind: keyof typeof activeMs = "change"): void {
+    const now = performance.now();
+    this.#activeUntil = Math.max(this.#activeUntil, now + activeMs[kind]);
+    for (const [timer, { dueAt }] of this.#sleeping) {
+      this.#cancel(timer);
+      timer.timeout = setTimeout(timer.action, toBeat(Math.max(0, dueAt - now)));
+    }
+  }
+
+  /** Runs `action` once. On an idle node that may be before `ms`. @returns a cancel function */
+  after({ ms, idleMs = 0 }: Delay, action: () => void): () => void {
+    const timer: Timer = { action };
+    if (idleMs > 0 && idleMs >= ms && this.isIdle) {
+      this.#sleeping.set(timer, { dueAt: performance.now() + ms, beats: idleMs / idleBeatMs });
+      this.#nextBeat ??= setTimeout(() => this.#beat(), idleBeatMs);
+    } else timer.timeout = setTimeout(action, toBeat(ms));
+    return () => this.#cancel(timer);
+  }
+
+  /** Runs `action` repeatedly. @returns a cancel function */
+  every(delay: Delay, action: () => void): () => void {
+    const run = () => {
+      cancel = this.after(delay, run); // before `action`, which may cancel it
+      action();
+    };
+    let cancel = this.after(delay, run);
+    return () => cancel();
+  }
+
+  #cancel(timer: Timer): void {
+    clearTimeout(timer.timeout);
+    if (!this.#sleeping.delete(timer) || this.#sleeping.size > 0) return;
+    clearTimeout(this.#nextBeat);
+    this.#nextBeat = undefined;
+  }
+
+  #beat(): void {
+    this.#nextBeat = setTimeout(() => this.#beat(), idleBeatMs);
+    this.#beats++;
+    for (const [timer, { beats }] of [...this.#sleeping]) {
+      // An earlier action may have cancelled or rescheduled this timer.
+      if (this.#beats % beats !== 0 || !this.#sleeping.has(timer)) continue;
+      this.#cancel(timer);
+      timer.action();
+    }
+  }
+}
+
+/**
+ * The wait that takes about `ms` and ends at a multiple of beatMs, as those of other timers do.
+ * Shorter waits stay as they are.
+ */
+export function toBeat(ms: number): number {
+  const now = performance.now();
+  return ms < beatMs ? ms : Math.ceil(Math.round((now + ms) / beatMs) * beatMs - now);
+}
