@@ -58,9 +58,9 @@ export class CommitQueue {
   #sizes: DatabaseSizes;
   #failed: SkyringError | undefined;
   #stopping = false;
-  #onIdle: (() => void)[] = [];
+  readonly #drained: PromiseWithResolvers<void> = Promise.withResolvers();
   #idleTimer: ReturnType<typeof setTimeout> | undefined;
-  #onClosed: (() => void) | undefined;
+  readonly #closed: PromiseWithResolvers<void> = Promise.withResolvers();
 
   constructor(options: CommitQueueOptions) {
     this.#options = options;
@@ -98,18 +98,15 @@ export class CommitQueue {
   /** Accepts no more writes. Resolves when all queued ones have ended. Never throws. */
   drain(): Promise<void> {
     this.#stopping = true;
-    clearTimeout(this.#idleTimer);
-    if (this.#idle()) return Promise.resolve();
-    return new Promise((resolve) => this.#onIdle.push(resolve));
+    this.#tellIdle();
+    return this.#drained.promise;
   }
 
-  /** Closes the worker's database cleanly, unless it failed. Never throws. */
-  close(): Promise<void> {
-    if (this.#failed !== undefined) return Promise.resolve();
-    return new Promise((resolve) => {
-      this.#onClosed = resolve;
-      this.#ask(["stop"]);
-    });
+  /** Closes the database cleanly, unless it failed, and ends the thread. Never throws. */
+  async close(): Promise<void> {
+    if (this.#failed === undefined) this.#ask(["stop"]);
+    await this.#closed.promise;
+    this.#options.thread.terminate();
   }
 
   #idle(): boolean {
@@ -182,7 +179,7 @@ export class CommitQueue {
   #receive(answer: Answer): void {
     if (answer[0] === "committed") this.#settle(answer);
     else if (answer[0] === "failed") this.#fail({ kind: answer[1], message: answer[2] });
-    else this.#onClosed?.();
+    else this.#closed.resolve();
   }
 
   #settle([, database, wal, ...failures]: Extract<Answer, { 0: "committed" }>): void {
@@ -213,7 +210,7 @@ export class CommitQueue {
       each.reject(error);
     }
     this.#options.onFailed(error);
-    this.#onClosed?.();
+    this.#closed.resolve();
     this.#tellIdle();
   }
 
@@ -224,10 +221,9 @@ export class CommitQueue {
 
   #tellIdle(): void {
     if (!this.#idle()) return;
-    for (const resolve of this.#onIdle) resolve();
-    this.#onIdle = [];
-    if (!this.#options.suspendsWhenIdle || this.#stopping) return;
     clearTimeout(this.#idleTimer);
+    if (this.#stopping) return this.#drained.resolve();
+    if (!this.#options.suspendsWhenIdle) return;
     this.#idleTimer = setTimeout(() => this.#suspend(), suspendAfterMs);
   }
 

@@ -139,8 +139,6 @@ export async function openDatabase(options: DatabaseOptions): Promise<Database> 
   }
 }
 
-type Ready = Extract<Opened, { kind: "opened" }>;
-
 function openingOf(options: DatabaseOptions): Opening {
   const { path, migrations } = options;
   const { checkAll = false, checksLarge = "after a crash", isDerived = false } = options;
@@ -155,7 +153,7 @@ interface Parts {
   readonly checking: SharedArrayBuffer;
   readonly readAhead: ReadAhead;
   readonly options: DatabaseOptions;
-  readonly opened: Ready;
+  readonly opened: Extract<Opened, { kind: "opened" }>;
 }
 
 function assemble({ thread, checking, readAhead, options, opened }: Parts): Database {
@@ -206,7 +204,7 @@ function assemble({ thread, checking, readAhead, options, opened }: Parts): Data
     },
     stop() {
       ended.resolve("stopped");
-      return stopping ??= stopAll({ queue, reader, thread }).then(() => readAhead.close());
+      return stopping ??= stopAll(queue, reader).then(() => readAhead.close());
     },
   };
 }
@@ -228,14 +226,11 @@ async function checkAside(
   if (found !== null) throw errorOf(found, path);
 }
 
-async function stopAll(
-  parts: { queue: CommitQueue; reader: DatabaseReader; thread: WriterThread },
-): Promise<void> {
-  await parts.queue.drain();
+async function stopAll(queue: CommitQueue, reader: DatabaseReader): Promise<void> {
+  await queue.drain();
   // The reader closes first, because the last connection removes the log.
-  await parts.reader.close();
-  await parts.queue.close();
-  parts.thread.terminate();
+  await reader.close();
+  await queue.close();
 }
 
 async function* scan<Row>(

@@ -3,6 +3,7 @@
 // the thread that asks for it.
 
 import { closeSync, constants, openSync, writeSync } from "node:fs";
+import { threadMain } from "../work/thread.ts";
 import { pageBytes, wholePages } from "./direct_io.ts";
 
 /** Write `bytes`, which lie in shared memory, at `offset` of an existing file. */
@@ -12,14 +13,12 @@ export interface DirectWrite {
   readonly bytes: Uint8Array;
 }
 
-/** "ready" comes once, before any write. "unsupported": later writes would fail, too. */
+/** "ready" is the response to "ping". "unsupported": later writes would fail, too. */
 export type DirectAnswer = "ready" | "written" | "failed" | "unsupported";
 
-if (typeof WorkerGlobalScope !== "undefined" && self instanceof WorkerGlobalScope) {
-  const scope = self as DedicatedWorkerGlobalScope;
-  scope.onmessage = (event: MessageEvent<DirectWrite>) => scope.postMessage(write(event.data));
-  scope.postMessage("ready" satisfies DirectAnswer);
-}
+threadMain((scope) => {
+  scope.onmessage = ({ data }) => scope.postMessage(data === "ping" ? "ready" : write(data));
+});
 
 function write({ path, offset, bytes }: DirectWrite): DirectAnswer {
   const end = offset + bytes.length;

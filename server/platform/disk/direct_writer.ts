@@ -6,6 +6,7 @@
 // If the thread fails, the caller writes everything again, which exposes any disk error.
 
 import { assert } from "../../../shared/base/assert.ts";
+import { WorkerClient } from "../work/worker_client.ts";
 import { alignedMemory, hasDirectIo, pageBytes } from "./direct_io.ts";
 import type { DirectAnswer, DirectWrite } from "./direct_worker.ts";
 import { hasSpareHandles } from "./disk_errors.ts";
@@ -30,10 +31,9 @@ export class DirectWriter {
   readonly #bytesMax: number;
   readonly #staging: Uint8Array = new Uint8Array(stagingBytes + wordBytes);
   #state: "unused" | "starting" | "ready" | "over" = hasDirectIo ? "unused" : "over";
-  #worker: Worker | undefined;
+  #worker: WorkerClient<DirectWrite | "ping", DirectAnswer> | undefined;
   #buffer: Uint8Array = new Uint8Array(0);
   #idleTimer: ReturnType<typeof setTimeout> | undefined;
-  #answered: (answer: DirectAnswer) => void = () => undefined;
 
   /** @param bytesMax the most bytes of one append */
   constructor(bytesMax: number) {
@@ -51,12 +51,8 @@ export class DirectWriter {
     this.#state = buffer === undefined ? "over" : "starting";
     if (buffer === undefined) return false;
     this.#buffer = buffer;
-    this.#worker = new Worker(new URL("./direct_worker.ts", import.meta.url), { type: "module" });
-    this.#worker.onmessage = (event: MessageEvent<DirectAnswer>) => this.#hear(event.data);
-    this.#worker.onerror = (event) => {
-      event.preventDefault();
-      this.#hear("unsupported");
-    };
+    this.#worker = new WorkerClient(new URL("./direct_worker.ts", import.meta.url));
+    void this.#ask("ping");
     return false;
   }
 
@@ -84,8 +80,7 @@ export class DirectWriter {
     clearTimeout(this.#idleTimer);
     this.#state = state;
     this.#buffer = new Uint8Array(0);
-    this.#worker?.terminate();
-    this.#worker = undefined;
+    this.#worker?.stop();
   }
 
   /** V8 copies into shared memory byte by byte, unless both sides have the same word alignment. */
@@ -99,20 +94,13 @@ export class DirectWriter {
     }
   }
 
-  #ask(write: DirectWrite): Promise<DirectAnswer> {
-    return new Promise((resolve) => {
-      this.#answered = resolve;
-      if (this.#worker === undefined) resolve("unsupported");
-      else this.#worker.postMessage(write);
-    });
-  }
-
-  #hear(answer: DirectAnswer): void {
+  async #ask(request: DirectWrite | "ping"): Promise<DirectAnswer> {
+    const answer = await this.#worker?.request(request).catch(() => undefined) ?? "unsupported";
     if (answer === "ready" && this.#state === "starting") this.#state = "ready";
     if (answer === "unsupported") this.stop();
     if (this.#state === "ready") {
       this.#idleTimer = setTimeout(() => this.#release("unused"), idleMs);
     }
-    this.#answered(answer);
+    return answer;
   }
 }
