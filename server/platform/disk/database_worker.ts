@@ -91,7 +91,9 @@ class Writer {
     const damage = wasChecked ? findDamage(opened, checkAll) : undefined;
     if (damage !== undefined) throw new Refusal({ kind: "corrupt", message: damage });
     this.#checking = new Int32Array(message.checking);
-    if (!message.isResumed) {
+    // Rare writes each get a new thread, which would never reach the count for a checkpoint.
+    if (message.isResumed) this.#unchecked = uncheckedMax;
+    else {
       opened.exec("BEGIN IMMEDIATE");
       migrate(opened, message);
       this.#commitTransaction(opened);
