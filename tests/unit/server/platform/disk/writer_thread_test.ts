@@ -43,3 +43,18 @@ simulatedTest(
       await database.stop();
     }),
 );
+
+simulatedTest(
+  "a derived database checkpoints a long log even if each thread writes only once",
+  () =>
+    inFolder(async (folder) => {
+      const database = await open(`${folder}/db`);
+      for (let writes = 0; writes < 2; writes++) {
+        await waitFor(60_000);
+        await database.write([{ sql: "INSERT INTO item VALUES (zeroblob(7000000))", params: [] }]);
+      }
+      const { size } = await Deno.stat(`${folder}/db`);
+      await database.stop();
+      assert.ok(size > 14_000_000, `${size} bytes`);
+    }),
+);
