@@ -1,6 +1,6 @@
 // The last 20 fixes of release 0.7.0 to files, folders, links, undo and sync, newest first. Each
 // has the patches that bring its bug back into the current code. Four are omitted, because the
-// atomic rename replaced their code; see docs/internals/simulator.md.
+// atomic rename replaced their code; see undone_fixes_main.ts.
 
 import type { Patch } from "../sim/broken_copy.ts";
 

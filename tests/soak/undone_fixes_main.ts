@@ -7,6 +7,15 @@
 //   --seconds=N    CPU time for each fix (600)       --seed=N   the first seed
 //   --fix=COMMIT   only this fix; may be repeated
 
+// Seeds that fail only without their fix. Most were selected by subject or from the model's
+// rehearsal, counting from 600 or 60000. At most 62 seeds precede one: an estimated 4 to 6 CPU min.
+//
+//   current code   fc7917e6, 4d5a297d (600); b2a2d3fa, f44081b3, 090be222 (603);
+//                  b1bd1d8e, 7394750c, 32279934 (604); e55d6acc (608); d24b97d8 (612);
+//                  d546d03d (613); cd7907c8 (660); df97c53f (662); 4230a809 (60013)
+//   at 178fb5e4    92d20d56, 2957f668 (searched from 600); b4689db5 (618)
+//   at 9a2b325d    the three in sync (3, 9, 27)
+
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
 import { join } from "node:path";

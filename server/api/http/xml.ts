@@ -1,5 +1,13 @@
 // The little XML that S3 and WebDAV need: elements with text out, and small documents in. A
 // document with a DTD is refused, so there are no entities but the five of XML itself.
+//
+// These libraries load in under 10 ms and 0.5 MiB, but reject references to control characters,
+// such as `&#1;`, which Skyring accepts. Each has another obstacle (CPU time on a 2 GHz Xeon):
+//
+//   sax 1.6.1                 20,000 attributes on one element, in 190 kB, take 1.3 s
+//   @rgrove/parse-xml 5.0.0   builds the whole tree before any limit: 2.9 s and 217 MiB for 4 MB
+//   saxes 6.0.0               is fast and can enforce limits, but has had no release since 2021
+//
 // Source: XML 1.0; Namespaces in XML 1.0
 
 import { Buffer } from "node:buffer";

@@ -1,5 +1,8 @@
 // The two requests that the page of a crowd link makes at the file's address: `GET ?view=leaves`
 // and `POST ?view=crowd`. Both come after the checks that a download of the file would pass.
+//
+// The second is a long poll, and uses POST because a gateway sends all POSTs to one node. Each
+// message has the visitor's complete state, so it can be repeated, even at another node.
 
 import { crowdReportShape, type LeafList } from "../../../shared/api/crowd_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";

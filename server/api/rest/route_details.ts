@@ -24,7 +24,26 @@ export const routeDetails: Readonly<Record<Operation["at"], string>> = {
     add ?force=1. A code that needs more nodes than the pool has cannot be forced.`,
   "POST /api/trash": `Files that a newer link or public access would expose are skipped, and listed
     in "unconfirmed", unless you add ?confirm=1. "taken" lists them too, along with the files whose
-    names are in use.`,
+    names are in use.
+
+    Without ?wait=MS, a request handles one page. With it, the node may handle all pages as a job:
+    while the response has a "job", repeat the request with ?job=ID. Disconnecting before the first
+    response cancels the job. DELETE /api/trash uses pages and jobs in the same way.`,
+
+  "POST /api/moves": `A folder rename that takes over 15 seconds returns "isDone": false and a
+    "job". Repeat the request with ?job=ID until it is done. "stayed" lists the first few files that
+    could not be changed, with reasons. DELETE /api/folders works in the same way.
+
+    A rename that needs confirmation returns 409 and lists the reasons in "obstacles", as does POST
+    /api/undo. Repeat it with "confirm": true. To merge two folders, add "replace": true.`,
+
+  "GET /api/kv/*": `After a 503, add ?stale=1 to get the last value that the node knows.`,
+
+  "PUT /api/sets/:id/files/:index": `The member can have any size; ?count=N gives the number of
+    members in the set. A stored member cannot be replaced with different content.`,
+
+  "GET /api/sets/:id/files/:index": `With Accept: application/octet-stream, the response is the
+    member's raw bytes, and the proof is in the header Skyring-Proof.`,
   "POST /api/parts": `Only "name" is required. "partBytes" is a multiple of 1 MiB (default 16 MiB),
     and every part but the last must have that size. With "size", a file that would not fit is
     rejected immediately. Set "key" to a unique string to make this request safe to retry. Send
@@ -52,6 +71,9 @@ export const routeDetails: Readonly<Record<Operation["at"], string>> = {
     are in "items" too. To protect an upload, move or file deletion from a folder rename, send your
     cursor in the header Skyring-Unless-Renamed; after a 412, read the changes and retry. That check
     can miss a simultaneous rename.
+
+    While the prefix's own folder is being renamed, pages have "isRenaming": true and the header
+    Skyring-Stale: 1.
 
     Cursors survive restarts. The "reason" of a 410 is "scope" if the prefix or your permissions
     under it changed. It is "history" after 250,000 changes (fewer with long names), or if the node

@@ -2,6 +2,9 @@
 // start and signs itself. Other nodes get it over libp2p, which has checked the peer, and trust
 // nothing else.
 //
+// It writes the DER itself, and parses nothing. Loading `@peculiar/x509` would cost each node about
+// 0.2 s and 7 MiB, and `@peculiar/asn1-x509` alone 0.1 s and 3 MiB.
+//
 // Source: RFC 5280, section 4.1; RFC 5758, section 3.2; X.690 for the encoding.
 
 import { fromString } from "uint8arrays/from-string";

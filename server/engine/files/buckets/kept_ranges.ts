@@ -1,5 +1,6 @@
 // Completes a part of an upload with ranges of the version that it replaces, the base, so that a
-// client sends only what has changed. The result is stored like any other part.
+// client sends only what has changed. The result is stored like any other part. That costs CPU
+// time, but erasure codes and quotas need no special case, and lost blocks are noticed.
 //
 // Invariant: the base is the current version of the upload's own name, opened with the caller's
 // permissions. The CID in a request is only a condition, so knowing a hash gives access to nothing.
