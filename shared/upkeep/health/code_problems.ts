@@ -8,6 +8,7 @@ import type { CodeFacts } from "./facts.ts";
 import { shareOf } from "./layout.ts";
 import { type Problem, problem } from "./problem.ts";
 import type { Survey } from "./survey.ts";
+import { withZoneNames } from "../../cluster/membership/zone_names.ts";
 
 /** Folders in one sentence. */
 const namedMax = 3;
@@ -60,13 +61,14 @@ export function codeZoneProblems({ codes, members }: Survey): Problem[] {
       return { code, share: shareOf(lost) };
     }).sort((one, other) => other.share - one.share);
     if (worst === undefined || worst.share === 0) return [];
+    const place = withZoneNames(`zone ${zone}`, nodes);
     return [problem("zone_breaks_code", {
       nodes,
       message: `Erasure code ${formText(worst.code)}${usedIn(worst.code)} can lose ` +
-        `${counted(worst.code.replicas - 1, "shard")} per block, but zone ${zone} stores more ` +
+        `${counted(worst.code.replicas - 1, "shard")} per block, but ${place} stores more ` +
         `than that for ${percent(worst.share)} of the blocks. If that zone fails, the affected ` +
         "files are lost.",
-      action: `Add nodes outside of zone ${zone}, or choose another code with ` +
+      action: `Add nodes outside of ${place}, or choose another code with ` +
         `\`skyring policy\`. ${orAccept}`,
     })];
   });

@@ -9,6 +9,7 @@ import { shareOf } from "./layout.ts";
 import { type Problem, problem } from "./problem.ts";
 import { isFull } from "./room.ts";
 import { namesOf, shortSoFar, type Survey, verbFor } from "./survey.ts";
+import { withZoneNames } from "../../cluster/membership/zone_names.ts";
 
 /** Blocks that cannot be read, have too few copies, or move. */
 export function copyProblems(pool: Survey): Problem[] {
@@ -172,15 +173,16 @@ function singleZone({ members, layout, replicas }: Survey): Problem[] {
     ([zone, groups]) => {
       const nodes = members.filter((one) => one.zone === zone);
       const isAll = nodes.length === members.length;
+      const place = withZoneNames(`zone ${zone}`, nodes);
       return problem("single_zone", {
         nodes,
         message: isAll
           ? "All nodes are on one machine or in one zone: if it fails, all files are lost."
-          : `${capital(percent(shareOf(groups)))} of all blocks have every copy in zone ${zone}: ` +
+          : `${capital(percent(shareOf(groups)))} of all blocks have every copy in ${place}: ` +
             "if it fails, the affected files are lost.",
         action: isAll
           ? `Start a node on another machine. ${orAccept}`
-          : `Add space outside of zone ${zone}. ${orAccept}`,
+          : `Add space outside of ${place}. ${orAccept}`,
       });
     },
   );

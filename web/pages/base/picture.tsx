@@ -142,6 +142,18 @@ export function Section({ id, title, small, look = "block", children }: {
   );
 }
 
+/** Technical information, such as IDs, that stays collapsed until the visitor opens it. */
+export function Details(
+  { summary = "Details", children }: PropsWithChildren<{ summary?: string }>,
+) {
+  return (
+    <details class="details">
+      <summary>{summary}</summary>
+      {children}
+    </details>
+  );
+}
+
 /** A short titled section among others, with its main figure beside the title. */
 export function Fact(
   { title, value, children }: PropsWithChildren<{ title: string; value?: string }>,

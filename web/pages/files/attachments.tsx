@@ -9,7 +9,7 @@ import {
 import { filesHref } from "./file_list.tsx";
 import { audienceOf, sharingHref } from "./share_mark.tsx";
 import type { AttachedView } from "./files_view.ts";
-import { Notice, Section } from "../base/picture.tsx";
+import { Details, Notice, Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { capital, counted, listed, type People } from "../base/words.ts";
 
@@ -105,13 +105,7 @@ export function AttachedSection(
       </div>
     </Section>
   );
-  if (!isFolded || mayDetach && !isOwn) return section;
-  return (
-    <details class="details">
-      <summary>Details</summary>
-      {section}
-    </details>
-  );
+  return !isFolded || mayDetach && !isOwn ? section : <Details>{section}</Details>;
 }
 
 /** Attachments of several folders, one in each line. */

@@ -14,6 +14,7 @@ import { bytesHref, downloadHref, Folders } from "./file_list.tsx";
 import {
   Ago,
   Command,
+  Details,
   Fact,
   MaybeOld,
   MediaPreview,
@@ -68,10 +69,9 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
           <ShareBox {...view} nodes={view.nodes.size} isMember={isMember} />
           {isMember
             ? (
-              <details class="details">
-                <summary>Details</summary>
+              <Details>
                 <About view={view} />
-              </details>
+              </Details>
             )
             : <About view={view} />}
           {frame.canSeed && <KeepInTab name={file.name} />}
@@ -295,7 +295,7 @@ function About({ view }: { readonly view: FileView }) {
         <Term name="Stored">
           <Ago at={file.modifiedAt} now={view.now} />
           {file.by && ` by ${authorText(file.by, view.people)}`} through{" "}
-          {nodes.get(file.writer)?.name ?? file.writer}
+          {nodes.get(file.writer)?.name ?? "a former node"}
         </Term>
         <Term name="Root">
           <code>

@@ -219,7 +219,7 @@ function sidesOf(pieces: readonly PieceRow[]): ReadonlyMap<string, Side> {
 }
 
 function BlockTable({ view }: { readonly view: FileView }) {
-  const nameOf = (id: string) => view.nodes.get(id)?.name ?? `${id.slice(0, 8)}…`;
+  const nameOf = (id: string) => view.nodes.get(id)?.name ?? "an unknown node";
   return (
     <Table
       label="Blocks"

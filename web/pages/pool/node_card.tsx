@@ -21,6 +21,7 @@ import {
 import { Ago, Glyph, Picture } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import { counted, percent, roundTrip, sizeOf, whole } from "../base/words.ts";
+import { withZoneNames } from "../../../shared/cluster/membership/zone_names.ts";
 
 /** A node, and the pool that it belongs to. */
 export interface NodeView {
@@ -64,7 +65,7 @@ function differences({ node, view: { nodes, status } }: NodeView): string[] {
   const tabs = node.state === "alive" ? node.tabs?.count ?? 0 : 0;
   const isMeasured = node.state === "alive" && node.id !== status.id && node.roundTripMs !== null;
   return [
-    ...(isUsual ? [] : [`zone ${node.zone}`]),
+    ...(isUsual ? [] : [withZoneNames(`zone ${node.zone}`, nodes)]),
     ...(isMeasured ? [`round trip ${roundTrip(node.roundTripMs)}`] : []),
     ...(node.version === "" ? [] : [`version ${node.version}`]),
     ...(tabs === 0 ? [] : [`${counted(tabs, "tab")} connected`]),

@@ -13,7 +13,7 @@ import { IncidentList } from "./incident_list.tsx";
 import { Job } from "./jobs.tsx";
 import { barOf, Figures, Moves, type NodeView, OrderLinks, PhaseWords } from "./node_card.tsx";
 import { answers, isPaused, needsStart, nodeHref, signIn } from "./node_sign.ts";
-import { Ago, Fact, Glyph, Picture, Section, Term } from "../base/picture.tsx";
+import { Ago, Details, Fact, Glyph, Picture, Section, Term } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import { NodeSettings } from "./node_settings.tsx";
 import { StartHelp } from "./start_help.tsx";
@@ -29,6 +29,7 @@ import {
   whole,
   withTimes,
 } from "../base/words.ts";
+import { withZoneNames } from "../../../shared/cluster/membership/zone_names.ts";
 
 /** What the node itself has told. */
 interface LookedAt extends NodeView {
@@ -97,6 +98,7 @@ export function NodePart({ node, view, look }: LookedAt) {
 /** What it fetches, with whom it speaks, and its background work. */
 function Inside({ look, view }: { readonly look: NodeLook; readonly view: PoolView }) {
   const { wanted, connections, workers } = look;
+  const troubled = workers.filter(({ state }) => state === "failed" || state === "paused");
   const files = [...new Set(wanted.flatMap(({ file }) => file ?? []))];
   const nameOf = (id: string) => view.nodes.find((node) => node.id === id)?.name;
   const members = [...new Set(connections.flatMap(({ id }) => nameOf(id) ?? []))].sort();
@@ -125,16 +127,25 @@ function Inside({ look, view }: { readonly look: NodeLook; readonly view: PoolVi
         title="Background work"
         small={`connected to ${all.length === 0 ? "no other node" : listed(all)}`}
       >
-        <dl class="kv">
-          {workers.map(({ name, state, progress, lastError }) => (
-            <Term name={name} class={state === "failed" ? "is-risk tone" : ""}>
-              {state === "idle" ? "" : `${state}: `}
-              {lastError !== null && state === "failed" ? lastError : withTimes(progress)}
-            </Term>
-          ))}
-        </dl>
+        {troubled.length > 0 && <Workers workers={troubled} />}
+        <Details summary={`Show ${counted(workers.length, "worker")}`}>
+          <Workers workers={workers} />
+        </Details>
       </Section>
     </>
+  );
+}
+
+function Workers({ workers }: Pick<NodeLook, "workers">) {
+  return (
+    <dl class="kv">
+      {workers.map(({ name, state, progress, lastError }) => (
+        <Term name={name} class={state === "failed" ? "is-risk tone" : ""}>
+          {state === "idle" ? "" : `${state}: `}
+          {lastError !== null && state === "failed" ? lastError : withTimes(progress)}
+        </Term>
+      ))}
+    </dl>
   );
 }
 
@@ -205,7 +216,7 @@ function About({ node, view }: NodeView) {
   return (
     <Fact title="About">
       <dl class="kv">
-        <Term name="Zone">{node.zone}</Term>
+        <Term name="Zone">{withZoneNames(node.zone, view.nodes)}</Term>
         <Term name="Version">{node.version === "" ? "unknown" : node.version}</Term>
         <Term name="Ring">
           {percent(node.share)} of all copies are assigned to it (<a
@@ -239,10 +250,15 @@ function About({ node, view }: NodeView) {
             ? "unknown"
             : <a href={dashboard}>{dashboard}</a>}
         </Term>
-        <Term name="Identity">
-          <code>{node.id}</code>
-        </Term>
       </dl>
+      <Details>
+        <dl class="kv">
+          <Term name="Node ID">
+            <code>{node.id}</code>
+          </Term>
+          <Term name="Zone ID">{node.zone}</Term>
+        </dl>
+      </Details>
       {isHere && (
         <p>
           <a href="/ui/peers">Its connections</a> and <a href="/ui/workers">its background work</a>

@@ -76,8 +76,9 @@ function Row({ peer, pool }: { readonly peer: PeerRow; readonly pool: PoolView }
     <tr>
       <td>
         {peer.role === "tab" && <Glyph sign="tab" tone="tab" />}{" "}
-        {name ?? <code title={peer.id}>…{peer.id.slice(-10)}</code>}{" "}
-        <span class="quiet">{peer.role}</span>
+        <span title={peer.id}>
+          {name ?? (peer.role === "tab" ? "Browser peer" : "Peer outside the pool")}
+        </span>
       </td>
       <td class="soft wayof">
         {peer.direction === "inbound" ? "it connected over" : "this node connected over"}{" "}
@@ -102,7 +103,7 @@ function Row({ peer, pool }: { readonly peer: PeerRow; readonly pool: PoolView }
   );
 }
 
-/** The address without its peer id: `/ip4/127.0.0.1/tcp/7001`. */
+/** The address without peer IDs: `/ip4/127.0.0.1/tcp/7001`. */
 function wayOf(address: string): string {
-  return address.replace(/\/p2p\/[^/]+$/, "");
+  return address.replace(/\/p2p\/[^/]+/g, "");
 }

@@ -22,6 +22,7 @@ import {
 } from "../../../shared/words/policy_words.ts";
 import { Table } from "../base/table.tsx";
 import { capital } from "../base/words.ts";
+import { withZoneNames, type ZonedNode } from "../../../shared/cluster/membership/zone_names.ts";
 
 /** The policies, and the jobs that convert for them. */
 export interface PoliciesView {
@@ -39,11 +40,13 @@ export interface PoliciesPageView extends PoliciesView {
   readonly choices: readonly Outlook[];
   /** Undefined before this node has joined a pool. */
   readonly voters: VotersState | undefined;
+  readonly nodes: readonly ZonedNode[];
 }
 
 /** A change that waits for the operator. Without a form, the policy is unset. */
 export interface PlanView {
   readonly plan: PolicyPlan;
+  readonly nodes: readonly ZonedNode[];
   readonly form: Form | undefined;
 }
 
@@ -59,7 +62,7 @@ function planHref(folder: string, form: Form | undefined): string {
 
 /** The whole page. */
 export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
-  const { folder, choices, voters } = view;
+  const { folder, choices, voters, nodes } = view;
   return (
     <Page view={frame} title="Storage policies" page="policies">
       <Live part="/ui/part/policies">
@@ -103,7 +106,7 @@ export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
               </td>
               <td class="num">{formatSize(one.room)}</td>
               <td>{failWords(one)}</td>
-              <td>{zoneWords(one)}</td>
+              <td>{withZoneNames(zoneWords(one), nodes)}</td>
             </tr>
           ))}
         </Table>
@@ -113,7 +116,7 @@ export function PoliciesPage({ view, frame }: PageProps<PoliciesPageView>) {
           CPU time, and repairs more traffic, than with copies.
         </p>
       </Section>
-      {voters && <VotersSection state={voters} />}
+      {voters && <VotersSection state={voters} nodes={nodes} />}
     </Page>
   );
 }
@@ -178,8 +181,9 @@ function Row({ policy }: { readonly policy: Policy }) {
 }
 
 /** The plan of a change, with the button that makes it. */
-export function PlanPage({ view: { plan, form }, frame }: PageProps<PlanView>) {
+export function PlanPage({ view: { plan, form, nodes }, frame }: PageProps<PlanView>) {
   const { folder, after, warnings, notes } = plan;
+  const named = (text: string): string => withZoneNames(text, nodes);
   const isRisky = warnings.length > 0;
   return (
     <Page view={frame} title="Storage policy" page="policies">
@@ -190,13 +194,13 @@ export function PlanPage({ view: { plan, form }, frame }: PageProps<PlanView>) {
       />
       {warnings.map((text) => (
         <TextNotice sign="dead" tone="risk">
-          <b>{text}.</b>
+          <b>{named(text)}.</b>
         </TextNotice>
       ))}
       {notes.map((text) => <TextNotice sign="fetching" tone="wanted">{text}.</TextNotice>)}
       <div class="block-s">
         <Table label="The plan" columns={[["Fact", "sr"], "Now", "Afterwards"]}>
-          {planRows(plan).map(([label = "", now, then]) => (
+          {planRows(plan).map((row) => row.map(named)).map(([label = "", now, then]) => (
             <tr>
               <td class="soft">{capital(label)}</td>
               <td>{now}</td>

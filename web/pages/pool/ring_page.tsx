@@ -159,7 +159,7 @@ function pictureOf({ pool, ring: shape, lookup, path, selected }: RingPageView):
 function Lookup({ view }: { readonly view: RingPageView }) {
   const { lookup, pool } = view;
   const nameOf = (id: string) =>
-    pool.nodes.find((node) => node.id === id)?.name ?? `${id.slice(0, 8)}…`;
+    pool.nodes.find((node) => node.id === id)?.name ?? "an unknown node";
   return (
     <section class="fact">
       <search>
@@ -273,7 +273,7 @@ function Council({ pool }: { readonly pool: PoolView }) {
         {members.map((node, index) => (
           <li>
             <Glyph sign={node === undefined ? "dead" : signIn(node, pool)} />
-            {node?.name ?? `${council[index]?.slice(0, 8)}…`}
+            {node?.name ?? "an unknown node"}
           </li>
         ))}
       </ul>

@@ -1,27 +1,31 @@
 // How many nodes vote on each name: a section of the policies' page, and the plan of a change.
 
-import type { VotersPlan, VotersState } from "../../../shared/upkeep/policies/writing.ts";
+import type { VotersPlan, VotersState, Writing } from "../../../shared/upkeep/policies/writing.ts";
 import type { VoterCount } from "../../../shared/cluster/ring/roster.ts";
 import { votersRemarks, writingRows } from "../../../shared/words/policy_words.ts";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import { Section, TextNotice } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { capital } from "../base/words.ts";
+import { withZoneNames, type ZonedNode } from "../../../shared/cluster/membership/zone_names.ts";
 
 /** A change that waits for the operator. */
 export interface VotersPlanView {
   readonly count: VoterCount;
   readonly plan: VotersPlan;
+  readonly nodes: readonly ZonedNode[];
 }
 
 /** The voters as they are, with the changes that the pool can have. */
-export function VotersSection({ state }: { readonly state: VotersState }) {
+export function VotersSection(
+  { state, nodes }: { readonly state: VotersState; readonly nodes: readonly ZonedNode[] },
+) {
   const { count, whyNotFive, writing } = state;
   const offersThree = count === 5 || (writing.voters === 3 && writing.zonesNeeded.length > 0);
   return (
     <Section id="voters" title="Voters" small="the failures that writes tolerate">
       <Table label="Voters" columns={[["Fact", "sr"], ["Now", "sr"]]}>
-        {writingRows([writing]).map(([label = "", now]) => (
+        {namedRows([writing], nodes).map(([label = "", now]) => (
           <tr>
             <td class="soft">{capital(label)}</td>
             <td>{now}</td>
@@ -43,8 +47,12 @@ export function VotersSection({ state }: { readonly state: VotersState }) {
   );
 }
 
+function namedRows(states: readonly Writing[], nodes: readonly ZonedNode[]): string[][] {
+  return writingRows(states).map((row) => row.map((text) => withZoneNames(text, nodes)));
+}
+
 /** The plan of a change, with the button that makes it. */
-export function VotersPlanPage({ view: { count, plan }, frame }: PageProps<VotersPlanView>) {
+export function VotersPlanPage({ view: { count, plan, nodes }, frame }: PageProps<VotersPlanView>) {
   const voters = `${count === 5 ? "five" : "three"} voters`;
   return (
     <Page view={frame} title="Voters" page="policies">
@@ -56,7 +64,7 @@ export function VotersPlanPage({ view: { count, plan }, frame }: PageProps<Voter
       {plan.notes.map((text) => <TextNotice sign="fetching" tone="wanted">{text}.</TextNotice>)}
       <div class="block-s">
         <Table label="The plan" columns={[["Fact", "sr"], "Now", "Afterwards"]}>
-          {writingRows([plan.before, plan.after]).map(([label = "", now, then]) => (
+          {namedRows([plan.before, plan.after], nodes).map(([label = "", now, then]) => (
             <tr>
               <td class="soft">{capital(label)}</td>
               <td>{now}</td>

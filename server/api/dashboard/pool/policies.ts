@@ -20,7 +20,7 @@ const commonForms = ["2", "3", "2+1", "2+2", "3+2", "4+2", "6+3", "8+3"];
 
 /** Adds the pages. */
 export function routePolicyPages(app: App, ui: Ui): void {
-  const { policies, voters, nodeActions, now } = ui.services;
+  const { policies, voters, nodeActions, nodes, now } = ui.services;
   const read = (): PoliciesView => {
     const { items, usual } = policies.known();
     const ids = new Set(items.map(({ conversion }) => conversion?.job));
@@ -32,7 +32,8 @@ export function routePolicyPages(app: App, ui: Ui): void {
   app.get("/ui/policies", ({ req }) => {
     const choices = policies.outlooks(commonForms.map(parseForm));
     const state = choices.length === 0 ? undefined : voters.state();
-    const view = { ...read(), choices, voters: state, folder: req.query("folder") ?? "" };
+    const folder = req.query("folder") ?? "";
+    const view = { ...read(), choices, voters: state, folder, nodes: nodes() };
     return page(ui, req.raw, (frame) => PoliciesPage({ view, frame }));
   });
   app.get("/ui/part/policies", ({ req }) => part(req.raw, PoliciesPart({ view: read() })));
@@ -40,7 +41,7 @@ export function routePolicyPages(app: App, ui: Ui): void {
     const { folder, form } = changeIn(new URL(raw.url).searchParams);
     const order = { form, dryRun: true, force: false, signal: raw.signal };
     const { plan } = await policies.change(folder, order);
-    return page(ui, raw, (frame) => PlanPage({ view: { plan, form }, frame }));
+    return page(ui, raw, (frame) => PlanPage({ view: { plan, form, nodes: nodes() }, frame }));
   });
   app.post("/ui/policies", async ({ req: { raw } }) => {
     const fields = await readForm(raw);
@@ -52,7 +53,8 @@ export function routePolicyPages(app: App, ui: Ui): void {
   app.get("/ui/voters/plan", async ({ req: { raw } }) => {
     const count = countIn(new URL(raw.url).searchParams);
     const plan = await voters.change(count, { dryRun: true, signal: raw.signal });
-    return page(ui, raw, (frame) => VotersPlanPage({ view: { count, plan }, frame }));
+    const view = { count, plan, nodes: nodes() };
+    return page(ui, raw, (frame) => VotersPlanPage({ view, frame }));
   });
   app.post("/ui/voters", async ({ req: { raw } }) => {
     await voters.change(countIn(await readForm(raw)), { dryRun: false, signal: raw.signal });

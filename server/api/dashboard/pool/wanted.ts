@@ -49,7 +49,7 @@ function createReader({ services, views }: Ui): (request: Request) => Promise<Wa
       ...block,
       slot: views.ring.lookup(block.cid)?.slot ?? null,
       from: (holders[index] ?? []).filter((id) => id !== node.id)
-        .map((id) => members.get(id)?.name ?? `${id.slice(0, 8)}…`),
+        .map((id) => members.get(id)?.name ?? "an unknown node"),
     }));
     return { node, rows };
   };
