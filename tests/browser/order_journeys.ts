@@ -29,8 +29,8 @@ export async function orders(browser: Browser, base: string): Promise<void> {
     };
     await until("the new size", async () => await capacity() === 3 * 2 ** 30);
     await page.goto(`${base}/ui/nodes`);
-    await page.getByRole("link", { name: "Stop… n1" }).click();
-    await page.getByRole("link", { name: "Leave the pool" }).click();
+    await page.getByRole("link", { name: "Stop or remove… n1" }).click();
+    await page.getByRole("link", { name: "is being retired" }).click();
     await seen(page, "the preview", ".plan", /At risk until then/);
     assert.equal(await page.locator(".order .cmd").count(), 0, "the page has the button");
     assert.equal(await page.locator(".then .ring-mini").count(), 2);
@@ -48,8 +48,8 @@ export async function orders(browser: Browser, base: string): Promise<void> {
 export async function leave(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, errors }) => {
     await page.goto(`${base}/ui/nodes`);
-    await page.getByRole("link", { name: "Stop… n1" }).click();
-    await page.getByRole("link", { name: "Leave the pool" }).click();
+    await page.getByRole("link", { name: "Stop or remove… n1" }).click();
+    await page.getByRole("link", { name: "is being retired" }).click();
     await seen(page, "the preview", ".plan", /2 nodes, 2 of 3 copies/);
     assert.deepEqual(await faults(page), []);
     await page.getByRole("button", { name: "Leave the pool" }).click();
@@ -74,7 +74,8 @@ export async function leave(browser: Browser, base: string): Promise<void> {
 export async function stopAndForget(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page }) => {
     await page.goto(`${base}/ui/nodes`);
-    await page.getByRole("link", { name: "Stop… n2" }).click();
+    await page.getByRole("link", { name: "Stop or remove… n2" }).click();
+    await page.getByRole("link", { name: "It will be back" }).click();
     await seen(page, "the preview", ".plan", /Copies to recreate/);
     await shoot(page, "journey-stop");
     await page.getByRole("button", { name: "Stop it" }).click();
@@ -86,7 +87,8 @@ export async function stopAndForget(browser: Browser, base: string): Promise<voi
     await seen(page, "the page of n2", "h1", /^n2 (is not responding|is stopped)\.$/);
     await seen(page, "how to start it", ".starts", /deno task node/);
     assert.deepEqual(await faults(page), [], "the page of a silent node");
-    await page.getByRole("link", { name: "Forget… n2" }).click();
+    await page.getByRole("link", { name: "Stop or remove… n2" }).click();
+    await page.getByRole("link", { name: "It is broken or lost" }).click();
     await seen(page, "what it would cost", "main .notice", /No block is lost/);
     assert.equal(await page.locator(".order .cmd").count(), 0, "the page has the button");
     await shoot(page, "journey-forget");

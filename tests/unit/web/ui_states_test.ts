@@ -94,9 +94,9 @@ Deno.test("the page of a node has what the node itself tells, and works for a si
   const alive = await page("node-1");
   assert.match(alive, /node-1 is still missing 2 of 3 blocks\..*Next blocks to fetch.*a\.txt/s);
   assert.match(alive, /connected to node-2.*running: 1 wanted/s);
-  assert.match(alive, /Resize….*Stop…/s);
+  assert.match(alive, /Resize….*Stop or remove…/s);
   const dead = await page("node-2");
-  assert.match(dead, /node-2 is not responding\..*Forget…/s);
+  assert.match(dead, /node-2 is not responding\..*Stop or remove…/s);
   assert.doesNotMatch(dead, /Next blocks to fetch/);
   assert.match(dead, /Start it again.*deno task node.*systemctl.*docker restart/s);
   assert.doesNotMatch(alive, /Start it again/);

@@ -7,7 +7,7 @@ import type { MovePlan } from "../../../shared/upkeep/admin/job.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { PageProps } from "../base/frame.tsx";
 import { processOf } from "./node_sign.ts";
-import { NowAndThen, OrderFrame, orderHref, type OrderWords, Plan } from "./order.tsx";
+import { NowAndThen, OrderFrame, type OrderWords, Plan } from "./order.tsx";
 import { Glyph, Section, TextNotice } from "../base/picture.tsx";
 import type { ClusterProcess, PoolView } from "../base/pool_view.ts";
 import { capital } from "../base/words.ts";
@@ -44,7 +44,7 @@ export function clusterHref(order: ClusterOrder, name: string): string {
 
 /** What the link to that page says. @throws never */
 export function orderLabel(order: ClusterOrder): string {
-  return `${capital(order)}…`;
+  return order === "remove" ? "Remove process…" : `${capital(order)}…`;
 }
 
 /** A link to that page. */
@@ -152,8 +152,8 @@ export function ClusterOrderPage({ view, frame }: PageProps<ClusterOrderView>) {
       words={said}
       about={order === "add" ? "the cluster" : name}
       refusal={pool.cluster?.refusal ?? null}
-      ways={order === "stop" && node !== null
-        ? { now: clusterHref(order, name), good: orderHref(node.id, "leave"), is: "now" }
+      question={order === "stop" && node !== null
+        ? { node, stopHref: clusterHref(order, name), chosen: order }
         : null}
     >
       {order === "add" && <OneMore pool={pool} />}

@@ -7,7 +7,7 @@ import { keySample } from "../../charts/key.ts";
 import { spark } from "../../charts/spark.ts";
 import { formatRate } from "../../../shared/base/units.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
-import { clusterHref, type ClusterOrder, orderLabel, ordersByState } from "./cluster.tsx";
+import { clusterHref, orderLabel, ordersByState } from "./cluster.tsx";
 import { takesChanges } from "./health.ts";
 import {
   isAwaited,
@@ -22,6 +22,7 @@ import { Ago, Glyph, Picture } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import { counted, percent, roundTrip, sizeOf, whole } from "../base/words.ts";
 import { withZoneNames } from "../../../shared/cluster/membership/zone_names.ts";
+import { orderHref } from "./order.tsx";
 
 /** A node, and the pool that it belongs to. */
 export interface NodeView {
@@ -81,10 +82,7 @@ interface OrderLink {
 /** The orders that people need most, and all others that the node takes now. */
 function ordersFor({ node, view }: NodeView): readonly [OrderLink[], OrderLink[]] {
   const [first, rest]: [OrderLink[], OrderLink[]] = [[], []];
-  const order = (label: string, name: string): OrderLink => ({
-    label,
-    href: `/ui/node?${new URLSearchParams({ node: node.id, order: name })}`,
-  });
+  const dialogue = { label: "Stop or remove…", href: `/ui/node?node=${node.id}` };
   const process = processOf(node, view);
   const isGone = node.state === "dead" || node.state === "left";
   const ofProcess = process === undefined ? [] : ordersByState[process.state].map((name) => ({
@@ -92,20 +90,16 @@ function ordersFor({ node, view }: NodeView): readonly [OrderLink[], OrderLink[]
     label: orderLabel(name),
     href: clusterHref(name, process.name),
   }));
-  const takes = (names: readonly ClusterOrder[]) =>
-    ofProcess.filter(({ name }) => names.includes(name));
-  first.push(...takes(["resume", "start"]));
-  if (isGone) first.push(order("Forget…", "forget"));
+  first.push(...ofProcess.filter(({ name }) => name === "resume" || name === "start"));
+  if (isGone) first.push(dialogue);
   else if (first.length === 0 && node.phase.phase !== "leaving") {
-    // A cluster has its own stop, which also tells the supervisor not to start the node again.
-    const [stop] = takes(["stop"]);
-    first.push(order("Resize…", "resize"));
+    first.push({ label: "Resize…", href: orderHref(node.id, "resize") });
     first.push({ label: "Restart…", href: `/ui/node/restart?node=${node.id}` });
-    first.push(stop ?? order("Stop…", "stop"));
+    first.push(dialogue);
   }
   if (!isGone) rest.push({ label: "Log", href: `/ui/node/log?node=${node.id}` });
-  const hrefs = first.map(({ href }) => href);
-  rest.push(...ofProcess.filter(({ href }) => !hrefs.includes(href)));
+  const offered = ["resume", "start", ...!isGone && first.includes(dialogue) ? ["stop"] : []];
+  rest.push(...ofProcess.filter(({ name }) => !offered.includes(name)));
   return [first, rest];
 }
 

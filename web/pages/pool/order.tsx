@@ -1,7 +1,7 @@
 // The page of an order to a node, before it runs: what will move, what is at risk, and the pool
 // before and after. A refusal says what is missing and what to do.
 
-import type { Child } from "hono/jsx";
+import type { Child, PropsWithChildren } from "hono/jsx";
 import type { Losses } from "../../../shared/api/job_answers.ts";
 import { ring } from "../../charts/ring.ts";
 import type { RingArc } from "../../charts/ring_layout.ts";
@@ -10,10 +10,11 @@ import type { MovePlan } from "../../../shared/upkeep/admin/job.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { Checkbox, Hidden } from "../base/fields.tsx";
 import { Crumbs, type FrameView, Head, Page, type PageProps } from "../base/frame.tsx";
-import { Picture, Refusal, Term, TextNotice } from "../base/picture.tsx";
+import { Picture, Refusal, Section, Term, TextNotice } from "../base/picture.tsx";
 import type { RingSummary } from "../base/pool_view.ts";
 import { SizeForm } from "./size_form.tsx";
 import { agreeing, counted, listed, percent } from "../base/words.ts";
+import { isGone } from "../../../shared/cluster/membership/status.ts";
 
 export type OrderKind = "leave" | "stop" | "resize" | "forget";
 
@@ -60,11 +61,9 @@ export interface OrderWords {
   readonly deed: string;
 }
 
-/** A node stops for now, or leaves for good, and each way has a page with its own plan. */
-export interface Ways {
-  readonly now: string;
-  readonly good: string;
-  readonly is: "now" | "good";
+/** The dialogue that asks what happened to a machine. Each answer leads to one operation. */
+interface MachineQuestion extends Pick<OrderView, "node" | "stopHref"> {
+  readonly chosen?: OrderKind;
 }
 
 interface OrderFrameProps {
@@ -75,7 +74,7 @@ interface OrderFrameProps {
   readonly refusal: string | null;
   /** What to do after a refusal. */
   readonly advice?: string;
-  readonly ways?: Ways | null;
+  readonly question?: MachineQuestion | null;
   /** What decides the plan. It stays while the plan follows. */
   readonly form?: Child;
   readonly children?: Child;
@@ -88,8 +87,24 @@ export function orderHref(node: string, order: OrderKind): string {
 
 /** The common page of all orders: title, explanation and refusal. */
 export function OrderFrame(
-  { frame, words, about, refusal, advice, ways, form, children }: OrderFrameProps,
+  { frame, words, about, refusal, advice, question, form, children }: OrderFrameProps,
 ) {
+  const plan = (
+    <div id="plan" aria-live={form === undefined ? "off" : "polite"}>
+      <Refusal text={refusal} advice={advice} />
+      {children}
+    </div>
+  );
+  if (question) {
+    return (
+      <MachinePage view={question} frame={frame}>
+        <Section id="answer" title={words.title} look="block-s">
+          <p class="block-end">{words.says}</p>
+          {plan}
+        </Section>
+      </MachinePage>
+    );
+  }
   return (
     <Page view={frame} title={words.title} page="nodes" look="order">
       <Head
@@ -97,22 +112,47 @@ export function OrderFrame(
         title={words.title}
         says={words.says}
       />
-      {ways && (
-        <nav class="nav ways" aria-label="Stop or leave">
-          <ul>
-            {([["now", "Stop"], ["good", "Leave the pool"]] as const).map(([way, label]) => (
-              <li>
-                <a href={ways[way]} aria-current={ways.is === way ? "page" : undefined}>{label}</a>
-              </li>
-            ))}
-          </ul>
-        </nav>
-      )}
       {form}
-      <div id="plan" aria-live={form === undefined ? "off" : "polite"}>
-        <Refusal text={refusal} advice={advice} />
-        {children}
-      </div>
+      {plan}
+    </Page>
+  );
+}
+
+const answers = [
+  ["stop", "It will be back", "Stop the node, for example for maintenance."],
+  ["leave", "It works, but is being retired", "The node hands over its blocks and leaves."],
+  ["forget", "It is broken or lost", "Forget the node, and recreate its copies."],
+] as const;
+const whyUnavailable = {
+  stop: "The node is already offline. It rejoins when you start it.",
+  leave: "Start the node first, so that it can hand over its blocks.",
+  forget: "Available once the node is shown as offline.",
+} as const;
+
+/** The dialogue for stop, leave and forget. `children` is the plan of the chosen answer. */
+export function MachinePage(
+  { view, frame, children }: PropsWithChildren<PageProps<MachineQuestion>>,
+) {
+  const { node, stopHref, chosen } = view;
+  const title = `What happened to ${node.name}'s machine?`;
+  return (
+    <Page view={frame} title={title} page="nodes" look="order">
+      <Head above={<Crumbs href="/ui/nodes" group="Nodes" here={node.name} />} title={title} />
+      <nav class="answers" aria-label="Answers">
+        {answers.map(([kind, answer, effect]) => {
+          const isAvailable = kind === chosen || (kind === "forget") === isGone(node.state);
+          const href = kind === "stop" ? stopHref : orderHref(node.id, kind);
+          return (
+            <a
+              href={isAvailable ? href : undefined}
+              aria-current={kind === chosen ? "page" : undefined}
+            >
+              <b>{answer}</b> {isAvailable ? effect : whyUnavailable[kind]}
+            </a>
+          );
+        })}
+      </nav>
+      {children}
     </Page>
   );
 }
@@ -127,13 +167,7 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
       words={said}
       refusal={refusal}
       about={node.name}
-      ways={kind === "leave" || kind === "stop"
-        ? {
-          now: view.stopHref,
-          good: orderHref(node.id, "leave"),
-          is: kind === "stop" ? "now" : "good",
-        }
-        : null}
+      question={kind === "resize" ? null : { node, stopHref: view.stopHref, chosen: kind }}
       {...(kind === "resize" ? { form: <SizeForm {...view} /> } : {})}
       advice={kind === "resize"
         ? "Choose another size, or add a node."

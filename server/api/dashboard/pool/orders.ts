@@ -9,9 +9,10 @@ import { isOnlyRelay } from "../../../../shared/upkeep/health/link_problems.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { clusterHref } from "../../../../web/pages/pool/cluster.tsx";
 import { processOf } from "../../../../web/pages/pool/node_sign.ts";
-import type { ClusterProcess } from "../../../../web/pages/base/pool_view.ts";
+import type { PoolView } from "../../../../web/pages/base/pool_view.ts";
 import { JobsPart, type JobsView } from "../../../../web/pages/pool/jobs.tsx";
 import {
+  MachinePage,
   orderHref,
   type OrderKind,
   OrderPage,
@@ -40,13 +41,16 @@ export function routeOrders(app: App, ui: Ui): void {
     page(ui, req.raw, async (frame) => {
       const query = new URL(req.url).searchParams;
       const kind = kinds.find((each) => each === query.get("order"));
-      if (kind === undefined) throw new SkyringError("bad_setting", "Cannot show that action");
+      if (kind === undefined && query.has("order")) {
+        throw new SkyringError("bad_setting", "Cannot show that action");
+      }
       const size = query.get("size") ?? "";
       const node = nodeOf(ui, query.get("node") ?? "");
-      const process = processOf(node, ui.views.pool(req.raw));
+      const stopHref = stopHrefOf(node, ui.views.pool(req.raw));
+      if (kind === undefined) return MachinePage({ view: { node, stopHref }, frame });
       // A request for the plan alone keeps the slider, or the running check.
       const isPlanOnly = req.header("hx-target")?.endsWith("plan") === true;
-      const asked = { actions, kind, node, size, process, isPlanOnly };
+      const asked = { actions, kind, node, size, stopHref, isPlanOnly };
       return OrderPage({ view: await preview(ui, asked), frame });
     }));
   for (const kind of kinds) {
@@ -60,7 +64,9 @@ export function routeOrders(app: App, ui: Ui): void {
       } catch (error) {
         const refusal = refusalText(error);
         const frame = { ...ui.views.frame(req.raw), here: "/ui/nodes" };
-        const view = await preview(ui, { actions, kind, node: nodeOf(ui, id), size });
+        const node = nodeOf(ui, id);
+        const stopHref = stopHrefOf(node, ui.views.pool(req.raw));
+        const view = await preview(ui, { actions, kind, node, size, stopHref });
         const html = OrderPage({ view: { ...view, refusal }, frame });
         return uiResponse(String(await html), { request: req.raw, status: 409 });
       }
@@ -78,6 +84,12 @@ export function routeOrders(app: App, ui: Ui): void {
     await actions.cancel((await readForm(req.raw)).get("id") ?? "");
     return seeOther("/ui/jobs");
   });
+}
+
+/** A cluster has its own stop, which also tells the supervisor not to restart the node. */
+function stopHrefOf(node: NodeSnapshot, pool: PoolView): string {
+  const process = processOf(node, pool);
+  return process === undefined ? orderHref(node.id, "stop") : clusterHref("stop", process.name);
 }
 
 function nodeOf(ui: Ui, id: string): NodeSnapshot {
@@ -101,22 +113,19 @@ interface Asked {
   readonly kind: OrderKind;
   readonly node: NodeSnapshot;
   readonly size: string;
-  /** Its process, when the page came through a cluster's gateway. */
-  readonly process?: ClusterProcess | undefined;
+  readonly stopHref: string;
   readonly isPlanOnly?: boolean;
 }
 
 /** The plan of an order, or the reason why it cannot be planned. */
 async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
-  const { actions, kind, node, size, process, isPlanOnly = false } = asked;
+  const { actions, kind, node, size, stopHref, isPlanOnly = false } = asked;
   const base: OrderView = {
     kind,
     node,
     ring: ui.views.pool().ring,
     replicas: replicasDefault,
-    stopHref: process === undefined
-      ? orderHref(node.id, "stop")
-      : clusterHref("stop", process.name),
+    stopHref,
     cutsOthers: (kind === "stop" || kind === "leave") &&
       isOnlyRelay(ui.services.health.report(), node.id),
     after: null,

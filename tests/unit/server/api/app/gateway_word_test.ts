@@ -57,7 +57,9 @@ Deno.test("pages through a cluster's gateway have its orders, others have none",
   };
   const plain = await (await ask("/ui/nodes")).text();
   assert.ok(!plain.includes("/ui/cluster"));
-  assert.match(plain, /order=stop/);
+  const [dialogue = ""] = /\/ui\/node\?node=[^"&]+(?=")/.exec(plain) ?? [];
+  assert.match(await (await ask(dialogue)).text(), /\/ui\/node\?[^"]*order=stop/);
+  assert.match(await (await ask(dialogue, { headers })).text(), /\/ui\/cluster\?order=stop/);
   // A card has the orders that people need most, and the node's page has all.
   const pages = ["/ui/nodes", "/ui/nodes/node-1"].map((path) => ask(path, { headers }));
   const html = (await Promise.all(pages.map(async (page) => (await page).text()))).join("");
