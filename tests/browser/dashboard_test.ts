@@ -222,7 +222,7 @@ async function withoutScript(browser: Browser, base: string): Promise<void> {
     }
     await page.goto(`${base}/ui/file?name=notes%2Fhello.md`);
     await page.getByRole("link", { name: "Copies…" }).click();
-    await page.getByLabel("Copies of each block").fill("2");
+    await page.getByLabel("Copies or erasure code").fill("2");
     await page.getByRole("button", { name: "Change" }).click();
     const info = await (await fetch(`${base}/api/files/notes/hello.md?view=info`)).json();
     assert.equal(info.replicas.wanted, 2);

@@ -110,7 +110,7 @@ async function accept(team: Team): Promise<void> {
     if (name === "anna") await look(team, page, "invitation");
     await page.getByLabel("New password").fill(password);
     await page.getByLabel("Repeat the password").fill(password);
-    await page.getByLabel("Your name").fill(`${name.toUpperCase()} Meier`);
+    await page.getByLabel("Display name").fill(`${name.toUpperCase()} Meier`);
     await press(page, "Save and log in");
     await seen(page, "their own folder", "h1", /^My files$/);
     await page.getByRole("link", { name: /^Shared with me/ }).click();
@@ -163,7 +163,7 @@ async function cooperate(team: Team): Promise<void> {
   await press(anna, /^Create$/);
   await follow(anna, "Share…");
   await anna.getByLabel("Person or group").first().selectOption("user:ben");
-  await anna.getByLabel("They may").selectOption("write");
+  await anna.getByLabel("Permission").selectOption("write");
   await press(anna, /^Share$/);
   await look(team, anna, "sharing");
   await anna.getByRole("link", { name: "My files" }).first().click();

@@ -50,7 +50,7 @@ function NewKeyBox({ made }: { readonly made: NonNullable<AccessView["made"]> })
       <h2 id="made">New key: {rights}</h2>
       <p>Copy the secret now. It will not be shown again.</p>
       <CopyField label="Endpoint" value={endpoint} />
-      <CopyField label="Access key" value={id} />
+      <CopyField label="Access key ID" value={id} />
       <CopyField label="Secret" value={secret} />
       <p>In a terminal, set the key and then run your S3 client:</p>
       {linesToPaste(made).map((line) => <Command text={line} />)}
@@ -69,7 +69,7 @@ function MakeForm() {
         autocapitalize="none"
         grows
       />
-      <SelectField label="Rights" name="rights">
+      <SelectField label="Permission" name="rights">
         <KeyLevels />
         <option value="admin">admin: also settings</option>
       </SelectField>

@@ -46,10 +46,10 @@ export function AccountPage({ view, frame }: PageProps<AccountView>) {
       <Outcome {...view} />
       {made !== null && <NewUserKeyBox made={made} name={name} />}
       <form method="post" action="/ui/account/name" class="tools">
-        <DisplayNameField label="Your name, as others see it" value={user.displayName} />
+        <DisplayNameField label="Display name" value={user.displayName} />
         <button type="submit" class="btn">Save name</button>
       </form>
-      <Section id="keys" title="Access keys" small="For sync, the network drive and S3 programs.">
+      <Section id="keys" title="User keys" small="For sync, the network drive and S3 programs.">
         <KeyTable
           keys={keys.map((key) => shownUserKey(key, name))}
           now={now}
@@ -59,7 +59,7 @@ export function AccountPage({ view, frame }: PageProps<AccountView>) {
       </Section>
       <Section
         id="logins"
-        title="Logins"
+        title="Sessions"
         small={failedLoginsText(user) ?? "A session lasts at most a week."}
       >
         <LoginTable {...view} name={name} action="/ui/account/logout" />

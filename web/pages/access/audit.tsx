@@ -99,7 +99,7 @@ export function AuditPage({ view: { items, next }, frame }: PageProps<AuditView>
       )}
       {next !== null && (
         <div class="tools block-s">
-          <a class="btn" href={`/ui/audit?${new URLSearchParams({ cursor: next })}`}>Next</a>
+          <a class="btn" href={`/ui/audit?${new URLSearchParams({ cursor: next })}`}>Next page</a>
         </div>
       )}
     </Page>

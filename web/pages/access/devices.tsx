@@ -37,20 +37,20 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
         ? (
           <form method="post" action="/ui/devices" class="tools">
             <InputField
-              label="Name of the device, such as Laptop"
+              label="Label, such as Laptop"
               name="label"
               required
               maxlength={64}
               autocomplete="off"
             />
-            <button type="submit" class="btn btn-main">Create its key</button>
+            <button type="submit" class="btn btn-main">Create key</button>
           </form>
         )
         : (
           <section class="share is-held" aria-labelledby="made">
             <h2 id="made" class="said">The key for {made.label}</h2>
-            <p>Copy it now. It will not be shown again.</p>
-            <CopyField label="Key" value={made.secret} />
+            <p>Copy the secret now. It will not be shown again.</p>
+            <CopyField label="Secret" value={made.secret} />
           </section>
         )}
       <p class="block-s">
@@ -95,7 +95,7 @@ function Drive({ url, name }: Pick<DevicesView, "url" | "name">) {
           <CopyField label="On Windows and macOS, enter this address" value={drive} />
         </li>
         <li>
-          Log in as <b>{name}</b>, with the key as the password.
+          Log in as <b>{name}</b>, with the key's secret as the password.
         </li>
       </ol>
     </Section>
@@ -120,7 +120,7 @@ function Phone({ url, name, isLocal, ca }: DevicesView) {
             <li>
               To upload new photos automatically, use an app that supports WebDAV. Give it the
               address <code>{url}dav/{name}/</code>, the user{" "}
-              <b>{name}</b>, and the key as the password.
+              <b>{name}</b>, and the key's secret as the password.
               {ca && " On Android, the app must accept user-installed CAs; most do not."}
             </li>
           </ol>

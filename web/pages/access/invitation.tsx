@@ -39,7 +39,7 @@ export function InvitationPage({ name, displayName, refusal, trust }: {
       {trust && <UnencryptedWarning {...trust} />}
       <p class="soft">You will log in with the name {name} and this password.</p>
       <form method="post">
-        <DisplayNameField label="Your name, as others see it (optional)" value={displayName} />
+        <DisplayNameField label="Display name (optional)" value={displayName} />
         <NewPassword name={name} />
         <button type="submit" class="btn btn-main">Save and log in</button>
       </form>

@@ -33,9 +33,9 @@ export function KeyTable({ keys, now, action, showsOwner = false }: {
   if (keys.length === 0) return <p class="soft">There are no keys.</p>;
   return (
     <Table
-      label="Access keys"
+      label="Keys"
       look="table-stack table-pairs"
-      columns={["Label", "Rights", "Last used", "Expires", ["Key", "hide-s"], ["Revoke", "sr"]]}
+      columns={["Label", "Permission", "Last used", "Expires", ["Key", "hide-s"], ["Revoke", "sr"]]}
     >
       {keys.map(({ id, label, rights, usedAt, expires, user, madeBy, madeWith, isFixed }) => (
         <tr>

@@ -96,7 +96,7 @@ export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
       {items.length > 0 && <LinkTable view={view} user={frame.user?.name} />}
       {next !== null && (
         <div class="tools block-s">
-          <a class="btn" href={`/ui/links?${new URLSearchParams({ cursor: next })}`}>Next</a>
+          <a class="btn" href={`/ui/links?${new URLSearchParams({ cursor: next })}`}>Next page</a>
         </div>
       )}
       {!isAsked && <NewLink view={view} />}

@@ -110,7 +110,7 @@ function TokenForm({ next, hasFocus }: { readonly next: string; readonly hasFocu
       <form method="post" action="/login">
         {next !== "/" && <input type="hidden" name="next" value={next} />}
         <InputField
-          label="Token"
+          label="Admin token"
           type="password"
           name="token"
           autocomplete="current-password"

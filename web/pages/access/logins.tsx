@@ -16,11 +16,11 @@ export function LoginTable({ logins, now, name, action, ownIds = [] }: {
   /** Those of the browser that shows the page. */
   readonly ownIds?: readonly string[];
 }) {
-  if (logins.length === 0) return <p class="soft">There are no logins.</p>;
+  if (logins.length === 0) return <p class="soft">There are no sessions.</p>;
   return (
     <>
       <Table
-        label="Logins"
+        label="Sessions"
         look="table-stack table-pairs"
         columns={["Browser", "Address", "Logged in", ["Log out", "sr"]]}
       >

@@ -86,7 +86,7 @@ export function PersonPage({ view, frame }: PageProps<PersonView>) {
         <Rights grants={[...user.grants, ...inherited]} action="/ui/person/rights" name={name} />
       </Section>
       <Settings view={view} />
-      <Section id="keys" title="Access keys" small={`${name} can create keys on the Account page.`}>
+      <Section id="keys" title="User keys" small={`${name} can create keys on the Account page.`}>
         <KeyTable
           keys={keys.map((key) => shownUserKey(key, name))}
           now={now}
@@ -94,7 +94,7 @@ export function PersonPage({ view, frame }: PageProps<PersonView>) {
         />
       </Section>
       <SecondFactorControls user={user} />
-      <Section id="logins" title="Logins" small={failedLoginsText(user)}>
+      <Section id="logins" title="Sessions" small={failedLoginsText(user)}>
         <LoginTable logins={view.logins} now={now} name={name} action="/ui/person/logout" />
       </Section>
       {view.sso && <SsoLink user={user} label={view.sso.label} now={now} />}

@@ -30,7 +30,7 @@ export function Rights({ grants, action, name }: {
   return (
     <>
       {grants.length > 0 && (
-        <Table label="Rights" columns={["Folder", "Right", ["Change", "sr"]]}>
+        <Table label="Permissions" columns={["Folder", "Permission", ["Change", "sr"]]}>
           {grants.map(({ folder, access, group }) => (
             <tr>
               <td class="said">
@@ -72,7 +72,7 @@ export function Rights({ grants, action, name }: {
 /** The choice between reading and writing. */
 export function AccessField() {
   return (
-    <SelectField label="Right" name="access">
+    <SelectField label="Permission" name="access">
       <option value="write">{accessWords.write}</option>
       <option value="read">{accessWords.read}</option>
     </SelectField>

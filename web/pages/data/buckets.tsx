@@ -101,7 +101,7 @@ export function BucketPage(
         <input type="hidden" name="name" value={name} />
         <div class="fields">
           <Text
-            label="Quota, such as 50GiB"
+            label="Quota, such as 50 GB"
             field="quota"
             value={quota === null ? "" : exactSize(quota)}
           />

@@ -193,9 +193,9 @@ export function Pager({ from, to, total, hrefOf }:
   const before = hrefOf(Math.max(0, from - pageRows));
   return (
     <>
-      {from > 0 && <a class="btn" rel="prev" href={before}>Previous</a>}
+      {from > 0 && <a class="btn" rel="prev" href={before}>Previous page</a>}
       <span>{whole(from + 1)} to {whole(to)} of {whole(total)}</span>
-      {to < total && <a class="btn" rel="next" href={hrefOf(to)}>Next</a>}
+      {to < total && <a class="btn" rel="next" href={hrefOf(to)}>Next page</a>}
     </>
   );
 }

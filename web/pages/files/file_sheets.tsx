@@ -46,7 +46,7 @@ export function FileSheets({ file, nodes, home }: FileView) {
           deed="Change"
         >
           <InputField
-            label="Copies of each block, or a code such as 4+2"
+            label="Copies or erasure code, such as 3 or 4+2"
             name="replicas"
             pattern="[1-9]|[2-8]\+[1-4]"
             title="1 to 9 copies, or a code from 2+1 to 8+4"

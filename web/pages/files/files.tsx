@@ -236,7 +236,7 @@ function Picked({ view }: { readonly view: FilesView }) {
       <button type="submit" class="btn" formaction="/ui/files/copy">Copy…</button>
       <span class="field-line">
         <button type="submit" class="btn" formaction="/ui/files/share">Share for</button>
-        <LinkDays label="Link lifetime" />
+        <LinkDays label="Valid for" />
       </span>
       <button type="submit" class="btn" formaction="/ui/files/archive">Download as ZIP</button>
       {mayChange && (
@@ -300,7 +300,7 @@ function Places({ view }: { readonly view: FilesView }) {
     return (
       <>
         {cursor !== null && <a class="btn" href={href(null)}>First results</a>}
-        {next !== null && <a class="btn" rel="next" href={href(next)}>Next</a>}
+        {next !== null && <a class="btn" rel="next" href={href(next)}>Next page</a>}
       </>
     );
   }

@@ -129,7 +129,7 @@ export function SharedListPage({ title, links, expiresAt, download, ...place }: 
         {links.length > 0 && (viewer === null ? <Rows links={links} /> : <Tiles links={links} />)}
         {place.next !== null && (
           <div class="tools block-s" data-pages>
-            <a class="btn" rel="next" href={place.next}>Next</a>
+            <a class="btn" rel="next" href={place.next}>Next page</a>
           </div>
         )}
       </main>

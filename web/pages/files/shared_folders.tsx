@@ -45,7 +45,7 @@ export function SharedPage({ view, frame }: PageProps<SharedView>) {
             <Table
               label="Shared folders"
               look="table-stack table-shared"
-              columns={["Name", "From", "You may", ["Size", "num"], ["Changed", "num"], "By"]}
+              columns={["Name", "From", "Permission", ["Size", "num"], ["Changed", "num"], "By"]}
             >
               {folders.map(({ prefix, owner, access, bytes, isPartial, changedAt, by }) => (
                 <tr>

@@ -101,7 +101,7 @@ function NewRight({ view }: { readonly view: SharingView }) {
             {groups.map((name) => <option value={`group:${name}`}>Group {name}</option>)}
           </select>
         </label>
-        <SelectField label="They may" name="access">
+        <SelectField label="Permission" name="access">
           {accessLevels.map((level) => <option value={level}>{accessWords[level]}</option>)}
         </SelectField>
         <button type="submit" class="btn btn-main">Share</button>
@@ -128,7 +128,7 @@ function Past({ view: { folder, past } }: { readonly view: SharingView }) {
       </p>
       {!isEmpty && (
         <details>
-          <summary>Purge them first…</summary>
+          <summary>Delete them first…</summary>
           <form method="post" action="/ui/sharing/purge" class="tools">
             <input type="hidden" name="name" value={folder} />
             <button type="submit" class="btn btn-risk">Delete them permanently</button>

@@ -68,8 +68,8 @@ export function NodesPart({ view }: { readonly view: PoolView }) {
           <Legend
             items={[
               [{ key: "held" }, "held"],
-              [{ key: "wanted" }, "still to be fetched"],
-              [{ key: "surplus" }, "no longer needed here"],
+              [{ key: "wanted" }, "still missing"],
+              [{ key: "surplus" }, "not needed"],
             ]}
           />
         </div>

@@ -44,7 +44,7 @@ export function SizeForm({ node, size, bytes, steps }: SizeFormProps) {
         </label>
         <span class="soft">now {present}, of which {formatSize(node.used)} are used</span>
         <noscript>
-          <button type="submit" class="btn">Preview the change</button>
+          <button type="submit" class="btn">Show the plan</button>
         </noscript>
       </div>
       {steps.length > 1 && (

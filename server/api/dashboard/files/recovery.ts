@@ -177,9 +177,9 @@ async function causeOf(
   const more = user === undefined
     ? undefined
     : isOwn
-    ? { href: "/ui/account", text: "Your other keys and logins…" }
+    ? { href: "/ui/account", text: "Your other keys and sessions…" }
     : isAdmin
-    ? { href: `/ui/person?name=${by}`, text: `All keys and logins of ${by}…` }
+    ? { href: `/ui/person?name=${by}`, text: `All keys and sessions of ${by}…` }
     : owned && { href: `${sharingHref(owned.folder)}#reach`, text: `Revoke access for ${by}…` };
   if (!isAdmin && !isOwn) return { keys: [], isRevoked, more };
   const known = [...keys, ...user?.stored.revokedKeys ?? []];

@@ -79,7 +79,7 @@ export function routeOrders(app: App, ui: Ui): void {
     });
   }
   const jobs = (): JobsView => ({ ...ui.views.pool(), jobs: actions.jobs().toReversed() });
-  routeLivePart(app, ui, { path: "jobs", title: "Activity", read: jobs, Part: JobsPart });
+  routeLivePart(app, ui, { path: "jobs", title: "Jobs", read: jobs, Part: JobsPart });
   app.post("/ui/jobs/cancel", async ({ req }) => {
     await actions.cancel((await readForm(req.raw)).get("id") ?? "");
     return seeOther("/ui/jobs");
