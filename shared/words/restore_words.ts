@@ -2,7 +2,7 @@
 
 import type { UndoPlan } from "../api/undo_answers.ts";
 import { listed } from "../base/words.ts";
-import { sessionIdOf } from "../jobs/undo/authors.ts";
+import { operationAuthor, sessionIdOf } from "../jobs/undo/authors.ts";
 
 /** Such as "anna (key SKYABCDEFGHIJKLMN)". */
 export function authorWords(
@@ -11,7 +11,7 @@ export function authorWords(
 ): string {
   const names = keyIds.map((id) => deviceWords(id, devices));
   return keyIds.length === 0
-    ? by
+    ? deviceWords(by, devices)
     : `${by} (${keyIds.length > 1 ? "keys" : "key"} ${listed(names)})`;
 }
 
@@ -59,6 +59,7 @@ export function deviceWords(authors: string, devices: DeviceNames): string {
   return listed(
     authors.split(",").map((id) => {
       if (devices.has(id)) return `“${devices.get(id)}”`;
+      if (id.startsWith(operationAuthor(""))) return "that job";
       return sessionIdOf(id) === undefined ? id : "a browser session";
     }),
   );

@@ -9,6 +9,15 @@ import { faults, follow, seen } from "./journey.ts";
 
 export async function orders(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, errors }) => {
+    await page.goto(`${base}/ui/nodes/n1`);
+    await page.getByText(/Show \d+ workers/).click();
+    await page.route("**/ui/part/nodes/n1", async (route) => {
+      const html = await (await fetch(route.request().url())).text();
+      await route.fulfill({ contentType: "text/html", body: html.replace("<h1>", "<h1>Polled: ") });
+    });
+    await seen(page, "a poll", "h1", /^Polled/);
+    assert.equal(await page.locator("details[open]").count(), 1, "a poll keeps details open");
+    await page.unrouteAll({ behavior: "wait" });
     await page.goto(`${base}/ui/nodes`);
     await follow(page.getByRole("link", { name: "Resize… n1" }));
     assert.ok(await page.getByRole("button", { name: "Resize", exact: true }).isDisabled());

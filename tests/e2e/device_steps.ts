@@ -61,7 +61,7 @@ export async function logInWithSecondFactor(visit: Visit): Promise<void> {
   assert.match(enabled, /Save your recovery codes/);
   await mustRun(visit.host, "rm jar");
   const prompt = await browse("/login", { name: "anna", password });
-  assert.doesNotMatch(await browse("/ui/devices"), /Create its key/);
+  assert.doesNotMatch(await browse("/ui/devices"), /Create key/);
   // A TOTP code works only once, and the setup used the current one. Log in with the code for the
   // next 30 seconds, which the server already accepts.
   const code = app.generate({ timestamp: Date.now() + 30_000 });

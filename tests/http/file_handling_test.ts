@@ -201,7 +201,7 @@ Deno.test("the trash has folders, pages and a search, and acts only on the selec
       wordsIn((await anna(`GET /ui/trash?${query}`)).text, /<tbody.*<dialog|<tbody.*<\/main/s);
     const prefix = "prefix=team/offers/";
     assert.match(await shown(prefix), /^project 102 files, 102 B .* bob .* older\.bak 1 B .* anna/);
-    assert.match(await shown(`${prefix}project/&from=100`), /Previous 101 to 102 of 102/);
+    assert.match(await shown(`${prefix}project/&from=100`), /Previous page 101 to 102 of 102/);
     assert.match(await shown("q=PROJECT+101"), /^101 in team\/offers\/project 1 B [^B]*$/);
     assert.match(await send(bob, "trash-selection/delete", prefix), /No file is selected/);
     const picks = "pick=team/offers/older&pick=team/offers/project/1";

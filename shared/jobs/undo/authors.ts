@@ -15,6 +15,11 @@ export function keyAuthor(keyId: string): string {
   return `key ${keyId}`.slice(0, authorLengthMax);
 }
 
+/** An author for display. The ID of an access key means nothing to most readers. */
+export function authorName(by: string): string {
+  return by.startsWith(keyAuthor("")) ? "a program" : by;
+}
+
 /** Identifies a user's key or browser session. Session IDs alone are not unique among users. */
 export function credentialOf(
   { name, keyId, sessionId }: Pick<Caller, "name" | "keyId" | "sessionId">,

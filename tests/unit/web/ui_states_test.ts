@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { FilesPart } from "../../../web/pages/files/files.tsx";
 import type { FilesView } from "../../../web/pages/files/files_view.ts";
 import { createFixture, type Fixture, node, now, status } from "../../http/app_fixture.ts";
+import { createFakeActions } from "../../http/fake_actions.ts";
 
 async function put(fixture: Fixture): Promise<void> {
   const answer = await fixture.ask("/api/files/a.txt", { method: "PUT", body: "x" });
@@ -103,6 +104,53 @@ Deno.test("the page of a node has what the node itself tells, and works for a si
   const none = await ask("/ui/nodes/node-3");
   assert.equal(none.status, 404);
   assert.match(await none.text(), /may have left the pool/);
+});
+
+Deno.test("one dialogue leads to stop, leave or forget, as the node's state allows", async () => {
+  const { ask, services } = createFixture();
+  const page = async (query: string) => await (await ask(`/ui/node?${query}`)).text();
+  const offers: string[][] = [];
+  for (const { id } of services.nodes()) {
+    const question = await page(`node=${id}`);
+    assert.doesNotMatch(question, /action="\/ui\/node/, "nothing is chosen yet");
+    const kinds = question.match(/(?<=order=)\w+/g) ?? [];
+    offers.push([...kinds]);
+    for (const kind of kinds) {
+      const chosen = `<h1>What happened.*=${kind}" aria-current="page".*action="/ui/node/${kind}"`;
+      assert.match(await page(`node=${id}&order=${kind}`), RegExp(chosen, "s"));
+    }
+  }
+  assert.deepEqual(offers, [["stop", "leave"], ["forget"]]);
+  assert.match(await page(`node=${node.id}&order=wipe`), /Cannot show that action/);
+});
+
+Deno.test("a node's page collapses IDs and workers, but shows a worker that failed", async () => {
+  const workers = ["idle", "failed"].map((state) => ({
+    name: `${state} worker`,
+    state,
+    progress: "",
+    lastError: null,
+  }));
+  const look = () => Promise.resolve({ wanted: [], connections: [], workers });
+  const nodes =
+    () => [{ ...node, zone: "3fa91c07be52" }, { ...node, id: "b", name: "b", zone: "cellar" }];
+  const { ask } = createFixture({}, { nodes, nodeActions: { ...createFakeActions(), look } });
+  const [list, html] = [
+    await (await ask("/ui/nodes")).text(),
+    await (await ask("/ui/nodes/node-1")).text(),
+  ];
+  assert.match(list, /zone cellar.*node-1&#39;s machine/s);
+  assert.match(html, /3fa91c07be52.*idle worker/s);
+  const shown = html.replace(/<details.*?<\/details>/gs, "");
+  assert.match(shown, /node-1&#39;s machine.*failed worker/s);
+  assert.doesNotMatch(list + shown, /3fa91c07be52|idle worker/);
+});
+
+Deno.test("the navigation lists internals under Advanced", async () => {
+  const html = await (await createFixture().ask("/ui/workers")).text();
+  const [, menu = ""] = /aria-current="true">Advanced<.*?"More pages"(.*?)<\/nav>/s.exec(html) ??
+    [];
+  assert.deepEqual(menu.match(/(?<=\/ui\/)\w+/g), ["ring", "peers", "workers", "sets", "keys"]);
 });
 
 Deno.test("a node that answers but is joining is not ready yet", async () => {

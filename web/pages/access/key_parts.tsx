@@ -3,8 +3,8 @@
 import type { KeyRow } from "../../../shared/api/people_answers.ts";
 import { grantsOfUserKey } from "../../../shared/access/people/key_grants.ts";
 import { keyRightsText } from "../../../shared/words/key_words.ts";
-import { InputField, SelectField } from "../base/fields.tsx";
-import { Ago, Until } from "../base/picture.tsx";
+import { SelectField, TextField } from "../base/fields.tsx";
+import { Ago, Details, Until } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { changesHref } from "../base/words.ts";
 
@@ -35,7 +35,10 @@ export function KeyTable({ keys, now, action, showsOwner = false }: {
     <Table
       label="Keys"
       look="table-stack table-pairs"
-      columns={["Label", "Permission", "Last used", "Expires", ["Key", "hide-s"], ["Revoke", "sr"]]}
+      columns={["Label", "Permission", "Last used", "Expires", ["Key ID", "hide-s"], [
+        "Revoke",
+        "sr",
+      ]]}
     >
       {keys.map(({ id, label, rights, usedAt, expires, user, madeBy, madeWith, isFixed }) => (
         <tr>
@@ -44,8 +47,9 @@ export function KeyTable({ keys, now, action, showsOwner = false }: {
             {showsOwner && user !== undefined && <span class="soft">{` · key of ${user}`}</span>}
             {madeBy !== undefined && (madeWith !== undefined || madeBy !== user) && (
               <span class="soft">
-                {" · revoked together with " +
-                  `${keys.find((one) => one.id === madeWith)?.label || madeWith || madeBy}`}
+                {" · revoked together with " + (keys.find((one) =>
+                  one.id === madeWith
+                )?.label || (madeWith === undefined ? madeBy : `a key of ${madeBy}`))}
               </span>
             )}
           </td>
@@ -66,8 +70,10 @@ export function KeyTable({ keys, now, action, showsOwner = false }: {
               ? <Until at={expires} now={now} />
               : "expired"}
           </td>
-          <td class="hide-s clip" title={id}>
-            <code>{id}</code>
+          <td class="hide-s">
+            <Details>
+              <code class="said">{id}</code>
+            </Details>
           </td>
           <td class="num">
             {!isFixed && (
@@ -93,7 +99,7 @@ export function KeyLevels() {
       <option value="write">read and write</option>
       <option value="append-only">append-only: never replace or delete</option>
       <option value="read">read only</option>
-      <option value="none">only the grants under “Also allow”</option>
+      <option value="none">only the grants under “Details”</option>
     </>
   );
 }
@@ -102,19 +108,19 @@ export function KeyLevels() {
 export function KeyFields() {
   return (
     <>
-      <InputField
-        label="Also allow (actions:prefix)"
-        name="allow"
-        placeholder="delete:backups/restic/locks/"
-        autocomplete="off"
-        autocapitalize="none"
-      />
       <SelectField label="Expires" name="days">
         <option value="0">never</option>
         <option value="30">in 30 days</option>
         <option value="365">in a year</option>
       </SelectField>
       <button type="submit" class="btn btn-main">Create key</button>
+      <Details>
+        <TextField
+          label="Also allow (actions:prefix)"
+          name="allow"
+          placeholder="delete:backups/restic/locks/"
+        />
+      </Details>
     </>
   );
 }

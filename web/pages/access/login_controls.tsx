@@ -117,7 +117,7 @@ export function AccountSheets({ user: { name, role } }: { readonly user: UserRow
 export function RevokeKeysField() {
   return (
     <Checkbox name="revokeKeys">
-      Revoke all access keys; devices must be connected again
+      Revoke all keys; devices must be connected again
     </Checkbox>
   );
 }

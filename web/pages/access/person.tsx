@@ -182,7 +182,7 @@ function Removal({ view: { user, others, attached, madeKeys } }: { readonly view
       id="remove"
       action="/ui/person/remove"
       title={`Remove ${name}?`}
-      says="Their login, access keys and links stop working at once."
+      says="Their sessions, keys and links stop working at once."
       given={{ name }}
       deed={`Remove ${name}`}
       risky

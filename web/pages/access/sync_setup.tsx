@@ -71,7 +71,7 @@ export function SyncSteps({ url, packagePath, userAgent }: SyncView) {
             {label === "Windows" && <WindowsCaveat />}
           </li>
           <li>
-            Log in, and paste this device's key when asked:
+            Log in, and paste the key's secret when asked:
             <Command text={`${program} login ${quote(origin)}`} />
           </li>
           <li>

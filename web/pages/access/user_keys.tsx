@@ -4,7 +4,7 @@ import type { KeyRow } from "../../../shared/api/people_answers.ts";
 import { linesToPaste, placeToShow } from "../../../shared/words/access_lines.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import { grantsOfUserKey } from "../../../shared/access/people/key_grants.ts";
-import { Command, CopyField } from "../base/picture.tsx";
+import { Command, CopyField, Details } from "../base/picture.tsx";
 import { cliCommand } from "../base/words.ts";
 
 /** A key that was created just now. */
@@ -31,14 +31,23 @@ export function NewUserKeyBox(
         <b>Network drive (WebDAV):</b> log in as {name}, with the secret as the password.
       </p>
       <CopyField label="Address of the drive" value={`${endpoint}/dav/`} />
-      <p>
-        <b>S3 programs</b> also need the key ID. {!isBucketName(name) &&
-          `They cannot access ${name}/, because bucket names need at least 3 characters. `}
-        Set the key first, then run a program:
-      </p>
-      <CopyField label="Access key ID" value={id} />
-      {linesToPaste({ endpoint, id, secret, bucket: placeToShow(grantsOfUserKey(made)) ?? name })
-        .map((line) => <Command text={line} />)}
+      <Details summary="Details for S3 programs">
+        <div class="stack">
+          <p>
+            <b>S3 programs</b> also need the key ID. {!isBucketName(name) &&
+              `They cannot access ${name}/, because bucket names need at least 3 characters. `}
+            Set the key first, then run a program:
+          </p>
+          <CopyField label="Access key ID" value={id} />
+          {linesToPaste({
+            endpoint,
+            id,
+            secret,
+            bucket: placeToShow(grantsOfUserKey(made)) ?? name,
+          })
+            .map((line) => <Command text={line} />)}
+        </div>
+      </Details>
     </section>
   );
 }

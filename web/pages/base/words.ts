@@ -14,6 +14,7 @@ export {
   whole,
 } from "../../../shared/base/words.ts";
 import { shellCommand } from "../../../shared/base/shell.ts";
+import { authorName } from "../../../shared/jobs/undo/authors.ts";
 
 // Locale formatting costs 0.1 ms per time, and a page has hundreds of them.
 const months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(" ");
@@ -74,7 +75,7 @@ export type People = ReadonlyMap<string, string>;
 
 /** Who has stored or deleted a file, for people. The admin token leaves no name. */
 export function authorText(by: string | undefined, people: People): string {
-  return by === undefined ? "" : people.get(by) ?? (by.startsWith("key ") ? "a program" : by);
+  return by === undefined ? "" : people.get(by) ?? authorName(by);
 }
 
 /** The notice that is shown with every result that comes from an incomplete file index. */

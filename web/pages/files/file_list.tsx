@@ -21,6 +21,7 @@ import { Picture, When } from "../base/picture.tsx";
 import type { FileRow } from "../base/pool_view.ts";
 import { type Column, Table } from "../base/table.tsx";
 import { authorText, baseOf, counted, fileHref, whole } from "../base/words.ts";
+import { authorName } from "../../../shared/jobs/undo/authors.ts";
 
 /** The id of the form to which the boxes of all rows belong. */
 export const pickForm = "picked";
@@ -320,7 +321,9 @@ function Facts({ size, at, by, view }: {
     <>
       <td class="num size-cell">{size}</td>
       <td class="num date-cell">{at > 0 && <When at={at} now={view.now} />}</td>
-      <td class="clip by-cell" title={by}>{authorText(by, view.people)}</td>
+      <td class="clip by-cell" title={by && view.home !== undefined ? authorName(by) : by}>
+        {authorText(by, view.people)}
+      </td>
     </>
   );
 }

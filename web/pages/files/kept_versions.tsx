@@ -9,6 +9,8 @@ import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { Table } from "../base/table.tsx";
 import { exactTime } from "../base/words.ts";
 import type { FileView } from "../base/file_view.ts";
+import { authorName } from "../../../shared/jobs/undo/authors.ts";
+import { Details } from "../base/picture.tsx";
 
 /** The page shows the newest so many. */
 export const keptRowsMax = 50;
@@ -111,11 +113,13 @@ function Row({ version, now, mayRestore }: {
     <tr>
       <td>
         {cid === null ? time : <a href={href}>{time}</a>}
-        {version.by && ` by ${version.by}`}
+        {version.by && ` by ${authorName(version.by)}`}
         {locks.length > 0 && <div class="soft">Locked: {locks.join(", ")}</div>}
       </td>
       <td class="hide-s">
-        <code>{id}</code>
+        <Details>
+          <code>{id}</code>
+        </Details>
       </td>
       <td class="num">{cid === null ? "deleted" : formatSize(size)}</td>
       <td class="num">

@@ -5,25 +5,26 @@ import type { Child } from "hono/jsx";
 import type { JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
 import type { UndoPlan } from "../../../shared/api/undo_answers.ts";
 import { listed } from "../../../shared/base/words.ts";
-import { sessionIdOf } from "../../../shared/jobs/undo/authors.ts";
-import {
-  type Hold,
-  holdWords,
-  isAlarm,
-  isUrgent,
-  verdictWords,
-} from "../../../shared/jobs/undo/hold.ts";
+import { authorName, sessionIdOf } from "../../../shared/jobs/undo/authors.ts";
+import { type Hold, isAlarm, isUrgent, verdictWords } from "../../../shared/jobs/undo/hold.ts";
 import {
   type Period,
   type RecoveryPlan,
   restoredFiles,
 } from "../../../shared/api/recovery_plan.ts";
-import type { DeviceNames } from "../../../shared/words/restore_words.ts";
+import { type DeviceNames, deviceWords } from "../../../shared/words/restore_words.ts";
 import { Checkbox, Hidden } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
-import { Notice, Section } from "../base/picture.tsx";
+import { Details, Notice, Section } from "../base/picture.tsx";
 import { capital, changesHref, counted, exactTime, whole } from "../base/words.ts";
-import { ChangeFields, pastHref, recoveryHref, type ShownHold, TimeField } from "./times.tsx";
+import {
+  ChangeFields,
+  holdText,
+  pastHref,
+  recoveryHref,
+  type ShownHold,
+  TimeField,
+} from "./times.tsx";
 import { AuthorGroups, JobProgress, PlanGroups } from "./undo.tsx";
 
 /** What the visitor can do about the author of a change. */
@@ -70,7 +71,8 @@ const [periodsShownMax, namesShownMax] = [12, 1_000];
 /** The whole page. */
 export function RecoveryPage({ view, frame }: PageProps<RecoveryView>) {
   const { plan, holds, others, job, cause: { label } } = view;
-  const who = (plan.by ?? plan.author) + (label ? ` (${label})` : "");
+  const author = plan.by ? authorName(plan.by) : deviceWords(plan.author, view.devices);
+  const who = author + (label ? ` (${label})` : "");
   const title = holds.some(isAlarm) ? `Recover from the changes by ${who}.` : `Changes by ${who}.`;
   const steps = job !== undefined
     ? [Result, Release, StopCause, Start, Restore]
@@ -80,7 +82,7 @@ export function RecoveryPage({ view, frame }: PageProps<RecoveryView>) {
   return (
     <Page view={frame} title="Recovery" page="files" look="undo">
       <Head title={title} />
-      <ul class="marks">{holds.map((hold) => <li>{holdWords(hold)}.{verdictWords(hold)}</li>)}</ul>
+      <ul class="marks">{holds.map((hold) => <li>{holdText(hold)}.{verdictWords(hold)}</li>)}</ul>
       {steps.map((Step, index) => (
         <Step view={view} step={job || isCalm(view) ? "" : `${index + 1}. `} />
       ))}
@@ -88,7 +90,7 @@ export function RecoveryPage({ view, frame }: PageProps<RecoveryView>) {
         <Section id="others" title="Related changes">
           {others.map((other) => (
             <p>
-              <a href={recoveryHref(other)}>{holdWords(other)}.</a>
+              <a href={recoveryHref(other)}>{holdText(other)}.</a>
               {verdictWords(other)}
             </p>
           ))}
@@ -118,7 +120,7 @@ function PlanFields({ plan: { author, at } }: Pick<RecoveryView, "plan">) {
 
 function StopCause({ view: { cause: { keys, isRevoked, more }, plan }, step }: StepProps) {
   const used = keys.map(({ id, label }) =>
-    sessionIdOf(id) ? `a session of ${label}` : `the key ${label ? `"${label}" (${id})` : id}`
+    sessionIdOf(id) ? `a session of ${label}` : `the key ${label ? `"${label}"` : id}`
   );
   return (
     <Section id="cause" title={`${step}Stop the cause`}>
@@ -146,6 +148,9 @@ function StopCause({ view: { cause: { keys, isRevoked, more }, plan }, step }: S
         ))}
         {more && <a class="btn" href={more.href}>{more.text}</a>}
       </form>
+      <Details>
+        Recorded as <code class="said">{plan.author}</code>
+      </Details>
     </Section>
   );
 }

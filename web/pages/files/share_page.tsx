@@ -9,7 +9,7 @@ import { LonePage } from "../base/lone_page.tsx";
 import { CrowdBox, CrowdButtons } from "./crowd_box.tsx";
 import { iconOf } from "../../../shared/files/file_kind.ts";
 import { Icon, PhotoGrid, Tile } from "./photo_grid.tsx";
-import { MediaPreview } from "../base/picture.tsx";
+import { Details, MediaPreview } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { counted, exactTime, plainDownloadAdvice } from "../base/words.ts";
 
@@ -79,10 +79,12 @@ export function SharePage(
         {isPlainHttp && <p class="caption">{plainDownloadAdvice}</p>}
         {crowdScript && <CrowdBox name={name} cid={cid} size={size} />}
         <MediaPreview kind={view.preview} name={name} source={view.bytes} preload={preload} />
-        <p class="caption">
-          Each block is verified against its hash before it is sent. The file's CID is{" "}
-          <code class="hash">{cid}</code>
-        </p>
+        <Details>
+          <p class="caption">
+            Each block is verified against its hash before it is sent. The file's CID is{" "}
+            <code class="hash">{cid}</code>
+          </p>
+        </Details>
       </main>
       {crowdScript && <script>{raw(crowdScript)}</script>}
     </LonePage>

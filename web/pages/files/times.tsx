@@ -13,6 +13,7 @@ import type { MassChange } from "../../../shared/jobs/undo/mass_change.ts";
 import { Hidden } from "../base/fields.tsx";
 import { Ago, Notice } from "../base/picture.tsx";
 import { counted, exactTime, whole } from "../base/words.ts";
+import { authorName } from "../../../shared/jobs/undo/authors.ts";
 
 /** What the control shows. Times in ms since the epoch. */
 export interface TimesView {
@@ -162,12 +163,17 @@ function TimeLine({ view: { prefix, now, at, from, marks } }: { readonly view: T
 }
 
 function markWords(mark: TimesView["marks"][number], prefix: string): string {
-  const by = mark.by === null ? "" : ` by ${mark.by}`;
+  const by = mark.by === null ? "" : ` by ${authorName(mark.by)}`;
   return mark.isRoutine
     ? `an undo or a lifecycle rule changed ${counted(mark.files, "file")}`
     : prefix === ""
     ? `${whole(mark.files)} files were changed${by}`
     : changeWords(mark, prefix) + by;
+}
+
+/** Describes a mass change without the ID of the access key that made it. */
+export function holdText(hold: Hold): string {
+  return holdWords({ ...hold, by: hold.by && authorName(hold.by) });
 }
 
 /** The address of the page of a mass change. */
@@ -193,7 +199,7 @@ export function HoldNotices(
         hold && (
           <Notice sign="dead" tone="risk">
             <p data-hold={hold.folder}>
-              <b>{holdWords(hold)}.</b>
+              <b>{holdText(hold)}.</b>
               {verdictWords(hold)}
               {others.length > 0 &&
                 ` Also affected: ${listed(others.map(({ folder }) => folder))}.`}
@@ -209,10 +215,10 @@ export function HoldNotices(
         <form class="hold-line" method="post" action="/ui/undo/dismiss" data-hold={hold.folder}>
           <ChangeFields hold={hold} />
           <input type="hidden" name="prefix" value={prefix} />
-          <a href={recoveryHref(hold)} title={holdWords(hold)}>
+          <a href={recoveryHref(hold)} title={holdText(hold)}>
             {hold.undoneAt !== null && "Undone: "}
             {changeWords(hold, hold.folder)}
-            {hold.by && ` by ${hold.by}`}
+            {hold.by && ` by ${authorName(hold.by)}`}
           </a>
           <button type="submit" class="btn btn-bare">Dismiss</button>
         </form>

@@ -270,7 +270,7 @@ function Council({ pool }: { readonly pool: PoolView }) {
       value={`${council.length} of ${pool.nodes.length}, a majority is ${majority}`}
     >
       <ul class="council">
-        {members.map((node, index) => (
+        {members.map((node) => (
           <li>
             <Glyph sign={node === undefined ? "dead" : signIn(node, pool)} />
             {node?.name ?? "an unknown node"}

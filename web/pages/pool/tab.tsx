@@ -119,7 +119,7 @@ function Side({ names }: { readonly names: readonly string[] }) {
             class="input"
             id="tab-key"
             maxlength={1024}
-            placeholder="A file's name, or a CID"
+            placeholder="A file's name"
             autocomplete="off"
           />
           <button class="btn" type="submit" id="tab-look-up" disabled>Look up</button>

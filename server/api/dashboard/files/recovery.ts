@@ -2,6 +2,7 @@
 // and release the holds on earlier versions. The forms work without JavaScript.
 
 import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
+import type { UndoPlan } from "../../../../shared/api/undo_answers.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { owns } from "../../../../shared/access/people/rights.ts";
 import { keyAuthor, sessionIdOf } from "../../../../shared/jobs/undo/authors.ts";
@@ -135,7 +136,7 @@ export async function recoveryPage(
     holds: own.toSorted((one, other) => other.files - one.files).map((hold) =>
       shownHold(caller, hold)
     ),
-    devices: await deviceNames(services),
+    devices: await deviceNames(services, plan.folders),
     cause: await causeOf(services, { ...incident, by: plan.by }),
     isAdmin: caller.role === "admin",
     seesAll: caller.role === "admin" || plan.by === caller.name && !caller.isLimited,
@@ -146,12 +147,28 @@ export async function recoveryPage(
   return await page(ui, request, (frame) => RecoveryPage({ view, frame }));
 }
 
-/** Names the keys that the caller may see: all users' keys for an admin, or else their own. */
-export async function deviceNames({ caller, accounts }: Services): Promise<DeviceNames> {
+/**
+ * Names the keys in `plans`. An admin sees the labels of all users' keys. A member sees their own
+ * labels, and a number for any other key.
+ */
+export async function deviceNames(
+  { caller, accounts }: Services,
+  plans: readonly UndoPlan[],
+): Promise<DeviceNames> {
   const keys = [...(await accounts.directory()).users.values()]
     .filter(({ name }) => caller.role === "admin" || name === caller.name && !caller.isLimited)
     .flatMap(({ stored }) => [...stored.keys, ...stored.revokedKeys ?? []]);
-  return new Map(keys.flatMap(({ id, label }) => label ? [[id, label] as const] : []));
+  const names = new Map(keys.flatMap(({ id, label }) => label ? [[id, label] as const] : []));
+  if (caller.role === "admin") return names;
+  const ids = plans.flatMap(({ authors = [] }) => authors)
+    .flatMap(({ by, keyIds }) =>
+      by.startsWith(keyAuthor("")) ? [by.replace(keyAuthor(""), "")] : keyIds
+    )
+    .filter((id) => !names.has(id) && sessionIdOf(id) === undefined);
+  for (const [index, id] of [...new Set(ids)].sort().entries()) {
+    for (const author of [id, keyAuthor(id)]) names.set(author, `device ${index + 1}`);
+  }
+  return names;
 }
 
 async function causeOf(

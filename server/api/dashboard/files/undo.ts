@@ -61,7 +61,8 @@ export function routeUndoPages(app: App, ui: Ui): void {
     if (incident !== undefined) return await recoveryPage(ui, req.raw, incident);
     // The link of a notice may be older than the release of its hold.
     if (query.has("change")) return seeOther(filesHref({ prefix: folderOf(query.get("folder")) }));
-    const view = { ...await undoView(services, req.raw), devices: await deviceNames(services) };
+    const shown = await undoView(services, req.raw);
+    const view = { ...shown, devices: await deviceNames(services, [shown.plan]) };
     return await page(ui, req.raw, (frame) => UndoPage({ view, frame }));
   });
   members.post("/ui/undo", async ({ req }) => {

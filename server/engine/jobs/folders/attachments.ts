@@ -60,9 +60,10 @@ export async function attachmentsOf(
   const selected = new Map(
     [...links.above(folder), ...selectLinks(links)].map((link) => [link.id, link]),
   );
+  const accessKeys = await keysNear(keyPortsFor(ports), { folder, subtrees });
   const all: Attachment[] = [
     ...ofPeople(directory, { folder, now: now() }),
-    ...ofAccessKeys(await keysNear(keyPortsFor(ports), { folder, subtrees }), folder),
+    ...ofAccessKeys(accessKeys, { asked: folder, showsIds: ports.caller.role === "admin" }),
     ...[...selected.values()].sort((one, other) => one.id < other.id ? -1 : 1),
     ...settingAttachments(settings?.value ?? {}, bucket)
       .map((item) => item.id === "public" ? { ...item, showsSince: publicAt } : item),
@@ -140,10 +141,15 @@ function placesOf(
     });
 }
 
-function ofAccessKeys(keys: readonly MadeKey[], asked: string): Attachment[] {
+/** Only admins can do anything with the ID of an access key. */
+function ofAccessKeys(
+  keys: readonly MadeKey[],
+  { asked, showsIds }: { readonly asked: string; readonly showsIds: boolean },
+): Attachment[] {
   return keys.flatMap(({ id, ...rights }) => {
     const kind = rightsOf(id) === undefined ? "stored-key" : "derived-key";
-    const places = placesOf(grantsOfKey(rights), { holder: `access key ${id}`, asked });
+    const holder = showsIds ? `access key ${id}` : "an access key";
+    const places = placesOf(grantsOfKey(rights), { holder, asked });
     return places.map((place): Attachment => ({ kind, id, ...place }));
   });
 }

@@ -14,6 +14,7 @@ import { authorOf } from "../../access/people/guarded_pool.ts";
 import { folderAbove } from "./move_leftovers.ts";
 import type { CheckPorts } from "./operation_kind.ts";
 import { entryOf } from "../../files/file_records.ts";
+import { authorName } from "../../../../shared/jobs/undo/authors.ts";
 
 /** A moved file or folder. */
 export interface Destination extends Pair {
@@ -56,7 +57,7 @@ export async function assertNoLaterWork(
       // Name only existing files in the error. A deleted file may belong to a previous folder with
       // the same path, which the caller may have no permission to read.
       if (entry.current && may(caller, "list", name) && obstacles.length < namesShownMax) {
-        obstacles.push(`${name} (${work.by ?? "an admin"}) moves to ${origin}`);
+        obstacles.push(`${name} (${authorName(work.by ?? "an admin")}) moves to ${origin}`);
       }
     }
   }

@@ -239,7 +239,7 @@ async function startRestore(
     : `undo the changes of ${author.slice(0, shownAuthorMax)} in ${shown} since ${utcText(at)}`;
   const start = () =>
     options.jobs.start(jobKind, {
-      what,
+      what: jobTitle(what, { caller, author }),
       caller,
       params: { order: JSON.stringify(order) },
     });
@@ -249,6 +249,15 @@ async function startRestore(
   );
   const deed = { action: "recovery.start", subject: folder, detail: what };
   return await (isRecovery ? withAudit(options.portsOf(caller), deed, start) : start());
+}
+
+/** Omits the author from a member's job, since it is often a key ID. The audit log keeps it. */
+function jobTitle(
+  what: string,
+  { caller, author }: { readonly caller: Caller; readonly author: string | undefined },
+): string {
+  if (caller.role === "admin" || author === undefined) return what;
+  return what.replace(`changes of ${author.slice(0, shownAuthorMax)}`, "selected changes");
 }
 
 async function startRecovery(
@@ -265,7 +274,8 @@ async function startRecovery(
     utcText(asked.at)
   }`;
   const deed = { action: "recovery.start", subject: shownNames(folders), detail: what };
-  const request = { what, caller, params: { orders: JSON.stringify(orders) } };
+  const params = { orders: JSON.stringify(orders) };
+  const request = { what: jobTitle(what, { caller, author: asked.by }), caller, params };
   return await withAudit(
     options.portsOf(caller),
     deed,
