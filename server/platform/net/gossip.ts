@@ -2,10 +2,14 @@
 // the mesh has formed, so receivers also compare their state by pull. Each group has its own
 // topics, and only members take part.
 
-import { gossipMessageBytesMax } from "../../../shared/base/limits.ts";
+import { gossipMeshPeersMax, gossipMessageBytesMax } from "../../../shared/base/limits.ts";
 import { asNodeId, type NodeId } from "../../../shared/base/ids.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { SkyringLibp2p } from "./libp2p_node.ts";
+
+const slowHeartbeatMs = 10_000;
+/** Heartbeats at the normal rate before it drops, so that a starting pool forms its mesh. */
+const settleHeartbeats = 30;
 
 export interface GossipTopics {
   /** Sends a message to the topic's subscribers. @throws {SkyringError} too_large */
@@ -27,6 +31,7 @@ export function createGossip(
   return {
     attach(node) {
       pubsub = node.services.gossip;
+      paceHeartbeat(pubsub);
       node.addEventListener("stop", () => pubsub = undefined);
       for (const name of listeners.keys()) pubsub.subscribe(name);
       pubsub.addEventListener("gossipsub:message", ({ detail: { msg } }) => {
@@ -54,4 +59,18 @@ export function createGossip(
       if (known === undefined) pubsub?.subscribe(name);
     },
   };
+}
+
+/**
+ * Slows gossipsub's heartbeat while the pool is so small that nodes notify each other directly. The
+ * library has no method for this, but reads its options again after each heartbeat.
+ */
+export function paceHeartbeat(pubsub: SkyringLibp2p["services"]["gossip"]): void {
+  const options: { heartbeatInterval: number } = Reflect.get(pubsub, "opts");
+  const normalMs = options.heartbeatInterval;
+  let unneeded = 0;
+  pubsub.addEventListener("gossipsub:heartbeat", () => {
+    unneeded = pubsub.getPeers().length > gossipMeshPeersMax ? 0 : unneeded + 1;
+    options.heartbeatInterval = unneeded < settleHeartbeats ? normalMs : slowHeartbeatMs;
+  });
 }

@@ -254,7 +254,8 @@ const gossipService = gossipsub({
   maxTopicBytesPerPeer: 64 * 1024,
   tagMeshPeers: false,
   // Only admitted members get here. By default, many nodes on one address count as an attack.
-  scoreParams: { IPColocationFactorWeight: 0 },
+  // Without penalties no score needs to decay, so that timer only frees old records.
+  scoreParams: { IPColocationFactorWeight: 0, behaviourPenaltyWeight: 0, decayInterval: 30_000 },
 });
 
 const dhtService = kadDHT({
