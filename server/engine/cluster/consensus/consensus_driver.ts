@@ -37,6 +37,7 @@ import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import { idlePollMs, IdleScheduler } from "../../../platform/work/idle_scheduler.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import { withDailyTombstones } from "./daily_tombstones.ts";
+import { DeferredVotes } from "./deferred_votes.ts";
 import { createRegisterTable, type RegisterTable } from "./register_rows.ts";
 import { loadConsensus } from "./roster_table.ts";
 import type { Network } from "../../../platform/net/network.ts";
@@ -149,6 +150,10 @@ export class ConsensusDriver {
   readonly #loadingOperations = new Set<(outcome: Outcome) => void>();
   /** Handover requests that are waiting for a disk read. A retry has the same key. */
   readonly #slotReads = new Map<string, ConsensusMessage>();
+  readonly #deferred: DeferredVotes = new DeferredVotes({
+    isServed: (key) => this.answers(ringPlacement.slotOf(key)),
+    isStalled: () => this.status().awaited.size > 0,
+  });
   #nextId = 1;
   #loadingMessages = 0;
   #stepping = false;
@@ -436,7 +441,10 @@ export class ConsensusDriver {
         const outputs = this.#machine.step(next, now);
         if (!isRoutine(next, outputs)) this.#timer.stir(now);
         if (this.#loadingOperations.size > 0 && !this.roster()) this.#abandonLoadingOperations();
-        this.#outbox.put(outputs);
+        this.#outbox.put(
+          next.kind === "message" ? this.#deferred.defer(next, outputs, now) : outputs,
+        );
+        if (next.kind === "installed" || next.kind === "tick") this.#resumeDeferred(now);
         if (next.kind !== "message" || next.from === this.#options.self) continue;
         const voted = acceptedChange(next, outputs);
         if (voted) {
@@ -448,6 +456,12 @@ export class ConsensusDriver {
     } finally {
       this.#stepping = false;
     }
+  }
+
+  #resumeDeferred(now: number): void {
+    const due = this.#deferred.takeDue(now);
+    for (const request of due.requests) if (this.#takes(request.message)) this.#input(request);
+    if (due.replies.length > 0) this.#outbox.put(due.replies);
   }
 
   #release(output: Released): void {

@@ -15,6 +15,7 @@ import {
 import {
   ConsensusDriver,
 } from "../../../../../../server/engine/cluster/consensus/consensus_driver.ts";
+import { decodeRecordMessages } from "../../../../../../shared/cluster/consensus/record_message.ts";
 import { registerKey } from "../../../../../../shared/cluster/consensus/register_key.ts";
 import { Workers } from "../../../../../../server/platform/work/workers.ts";
 import type {
@@ -36,6 +37,8 @@ export interface TestNode {
 
 export interface TestCluster {
   readonly nodes: ReadonlyMap<NodeId, TestNode>;
+  /** Counts the register messages between nodes from now on, by kind. */
+  countMessages(): Readonly<Record<string, number>>;
   /** Starts a node, or restarts it with its old folder. */
   start(name: string, beginning?: "found" | "join"): Promise<TestNode>;
   /** Cuts these nodes off from all others. Without nodes, the network is whole again. */
@@ -56,6 +59,7 @@ export function createTestCluster(folder: string): TestCluster {
   const apart = new Set<NodeId>();
   const overdue = new Set<NodeId>();
   const decided = new Set<string>();
+  const counters: Record<string, number>[] = [];
   const salt = "00112233445566778899aabbccddeeff";
 
   async function start(name: string, beginning: "found" | "join" = "join"): Promise<TestNode> {
@@ -71,7 +75,7 @@ export function createTestCluster(folder: string): TestCluster {
       boot,
       database,
       seed: boot * 1_000 + name.length,
-      network: networkOf(id, { nodes, handlers, apart }),
+      network: networkOf(id, { nodes, handlers, apart, counters }),
       opinions: {
         alive: () => [...nodes.keys()],
         overdue: () => [...overdue],
@@ -158,6 +162,11 @@ export function createTestCluster(folder: string): TestCluster {
   return {
     nodes,
     start,
+    countMessages() {
+      const counts = {};
+      counters.push(counts);
+      return counts;
+    },
     giveUp: (id) => void overdue.add(id),
     cut(names) {
       apart.clear();
@@ -176,6 +185,7 @@ function networkOf(
     readonly nodes: ReadonlyMap<NodeId, TestNode>;
     readonly handlers: Handlers;
     readonly apart: ReadonlySet<NodeId>;
+    readonly counters: readonly Record<string, number>[];
   },
 ): Pick<Network, "channel"> {
   return {
@@ -187,6 +197,12 @@ function networkOf(
         request: () => Promise.reject(new Error("consensus only sends notices")),
         notify(to, message) {
           const copy = message.slice();
+          for (const counts of name === "record" ? world.counters : []) {
+            const decoded = decodeRecordMessages(copy);
+            for (const { body: { kind } } of decoded.ok ? decoded.messages : []) {
+              counts[kind] = (counts[kind] ?? 0) + 1;
+            }
+          }
           queueMicrotask(() => {
             if (world.apart.has(self) !== world.apart.has(to)) return;
             if (world.nodes.has(self)) void byNode.get(to)?.(self, copy);

@@ -115,6 +115,31 @@ simulatedTest(
 );
 
 simulatedTest(
+  "a new name needs one request per voter, even if its slot is in handover",
+  () =>
+    withCluster(async (cluster) => {
+      const first = await cluster.start("A", "found");
+      await cluster.start("B");
+      await whole(cluster, 2);
+      const third = await cluster.start("C");
+      first.driver.wake();
+      await new Promise<void>((resolve) =>
+        third.driver.onRoster(({ members }) => members.length === 3 && resolve())
+      );
+      const names = Array.from({ length: 10 }, (_, index) => `name${index}`);
+      assert.ok(names.every((name) => !third.driver.answers(slotOfKey(key(name)))));
+      const counts = cluster.countMessages();
+      const outcomes = await Promise.all(names.map((name) => put(first, name, name)));
+      assert.deepEqual(outcomes.map(text), names);
+      const { create: creates, prepare = 0, accept = 0 } = counts;
+      assert.deepEqual({ creates, prepare, accept }, { creates: 20, prepare: 0, accept: 0 });
+      await whole(cluster, 3);
+      await cluster.drop(first);
+      for (const name of names) assert.equal(text(await get(third, name)), name);
+    }),
+);
+
+simulatedTest(
   "consensus driver reads and writes through any of five nodes that joined",
   async () => {
     await withCluster(async (cluster) => {
