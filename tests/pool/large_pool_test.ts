@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { encodeCursor } from "../../server/api/http/requests.ts";
 import { hasCode } from "../../shared/base/errors.ts";
-import { MiB } from "../../shared/base/limits.ts";
+import { MiB, nameBytesMax } from "../../shared/base/limits.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { readByName, readInAllWays, storeCoded } from "../e2e/coded_steps.ts";
 import { assertSameBytes, bytesOf } from "../e2e/content.ts";
@@ -113,7 +113,10 @@ async function gossip(pool: LocalPool): Promise<void> {
     }
   };
   await tellLoops("pause");
-  for (const node of pool.nodes) await clientAt(node).files.put(`news/${node.name}`, "new");
+  // Short messages are sent directly, so only a long name is gossiped by itself.
+  for (const node of pool.nodes) {
+    await clientAt(node).files.put(`news/${node.name}`.padEnd(nameBytesMax, "x"), "new");
+  }
   // A later page of a list asks no other node.
   const ownCatalog = `/api/files?copies=0&prefix=news/&cursor=${encodeCursor("news/")}`;
   for (const node of pool.nodes) {

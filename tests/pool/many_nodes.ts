@@ -51,7 +51,10 @@ export async function putSmallFiles(pool: LocalPool, count: number): Promise<voi
   }
 }
 
-/** Counts the bytes that nodes send each other during some work. */
+/**
+ * Counts the bytes that nodes send each other during some work. Gossip counts once per receiver,
+ * which is a lower bound: real gossipsub delivers several copies.
+ */
 export async function bytesDuring(
   pool: LocalPool,
   world: World,

@@ -34,7 +34,8 @@ Deno.test({
       const listed = async (at: number, query: string) =>
         (await pool.node(at).json(`/api/files?copies=0&${query}`)).items.length;
 
-      for (const at of pool.nodes.keys()) await put(at, `news/${at}`);
+      // Long names are gossiped, and short ones are sent directly.
+      for (const at of pool.nodes.keys()) await put(at, `news/${at}`.padEnd(at % 2 * 1_000, "x"));
       // A later page of a list asks no other node.
       const ownCatalog = `prefix=news/&cursor=${encodeCursor("news/")}`;
       for (const at of pool.nodes.keys()) {

@@ -3,7 +3,8 @@
 //
 // In a large pool, gossipsub carries them: this node sends to a few members, and those pass them
 // on. In a small pool it would send to each member anyway, and also sign. So there, and for members
-// that do not listen to the topic, news are plain notices.
+// that do not listen to the topic, news are plain notices. So is a short message in a large pool:
+// gossip spares the sender's connection, but delivers each message several times, with a signature.
 //
 // While many files are stored, their news wait longer. Keys and the pool's own records never do.
 //
@@ -14,6 +15,7 @@ import {
   catalogPageEntriesMax,
   gossipMeshPeersMax,
   gossipMessageBytesMax,
+  KiB,
 } from "../../../shared/base/limits.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { encodeCatalogRequest, withinPage } from "../../../shared/names/catalog_message.ts";
@@ -40,6 +42,8 @@ export interface CatalogNewsOptions {
 const delayMs = 60;
 /** Every member checks the signature of each gossip message, so more entries share one. */
 const gossipDelayMs = 250;
+/** A message is sent directly if its copies for all subscribers total at most this many bytes. */
+const directBytesMax = 8 * KiB;
 /** If so many files came within the usual delay, more will follow: they get this much more time. */
 const bulk = { files: 16, delayMs: 500 } as const;
 /** Entries that wait to be sent, or to be written. The next comparison finds further ones. */
@@ -90,12 +94,16 @@ export class CatalogNews {
     let waiting: readonly CatalogEntry[] = this.#waiting;
     this.#waiting = [];
     while (lineage !== undefined && waiting.length > 0) {
-      const bytesMax = this.#hearers().size > 0 ? gossipMessageBytesMax : Infinity;
+      const hearers = this.#hearers();
+      const bytesMax = hearers.size > 0 ? gossipMessageBytesMax : Infinity;
       const { message, count } = firstPage(waiting, { lineage, bytesMax });
       waiting = waiting.slice(count);
-      const hearers = message.length > gossipMessageBytesMax ? new Set() : this.#hearers();
-      if (hearers.size > 0) gossip.publish(message);
-      for (const peer of peers()) if (!hearers.has(peer)) channel.notify(peer, message);
+      const isGossiped = message.length <= bytesMax &&
+        message.length * hearers.size > directBytesMax;
+      if (isGossiped) gossip.publish(message);
+      for (const peer of peers()) {
+        if (!isGossiped || !hearers.has(peer)) channel.notify(peer, message);
+      }
     }
   }
 

@@ -51,21 +51,23 @@ Deno.test("announce() brings a change to the others; a node that got no news com
   await Promise.all([a.stop(), b.stop(), deaf.stop()]);
 });
 
-Deno.test("announce() uses gossip in a large pool, and notices for nodes that do not listen", async () => {
+Deno.test("announce() gossips only long news in a large pool, and only to subscribers", async () => {
   const wire = new Wire();
   const [a, b, old] = await Promise.all([
     openNode("a", { wire, peers: ["b", "old"], start: false }),
     openNode("b", { wire, peers: [] }),
     openNode("old", { wire, peers: [], deaf: true }),
   ]);
-  const notifiedOf = async (name: string) => {
-    a.sync.announce([entry(name, 1)]);
+  const notifiedOf = async (name: string, more = 9) => {
+    const others = Array.from({ length: more }, (_, at) => entry(`${name} ${at}`, 1));
+    a.sync.announce([entry(name, 1), ...others]);
     await until(() => [b, old].every(({ catalog }) => catalog.get({ kind: "file", name })));
     return wire.notified.splice(0);
   };
   assert.deepEqual(await notifiedOf("small pool"), ["b", "old"]);
   for (let more = 0; more < 6; more++) wire.hearers.set(asNodeId(`n${more}`), () => undefined);
   assert.deepEqual(await notifiedOf("large pool"), ["old"]);
+  assert.deepEqual(await notifiedOf("one name", 0), ["b", "old"]);
   a.sync.stop();
   assert.deepEqual(await notifiedOf("after the stop"), ["b", "old"]);
   await Promise.all([a.stop(), b.stop(), old.stop()]);
