@@ -86,6 +86,8 @@ export class CopyCounter {
   /** When the facts or the result last changed, and the rest for as long as the facts stay. */
   #changedAt = 0;
   #restMs = 0;
+  /** The members that were repairing when the last count began, and that count's duration. */
+  #previous = { repairing: "", tookMs: 0 };
 
   constructor(options: CopyCounterOptions) {
     this.#options = options;
@@ -117,10 +119,12 @@ export class CopyCounter {
     }
     if (!this.#isDue()) return { more: false, progress: this.#progress() };
     const [basis, seen, startedAt] = [this.#basis(), this.#facts(), clock.now()];
+    const repairing = this.#repairing();
     this.#finding = [];
     const count = await (this.#isCalm() ? this.#countCalm(basis) : this.#countAll(basis, signal));
     this.#owedMs = this.#owed() + clock.now() - startedAt;
     this.#countedAt = clock.now();
+    this.#previous = { repairing, tookMs: this.#countedAt - startedAt };
     if (count === undefined || this.#basis() !== basis) return waiting("every node responds");
     const isSame = seen === this.#seen && JSON.stringify(count) === JSON.stringify(this.#count);
     if (!isSame) this.#changedAt = this.#countedAt;
@@ -137,18 +141,30 @@ export class CopyCounter {
 
   #isDue(): boolean {
     if (this.#count?.basis !== this.#basis()) return true;
-    // Recount as soon as repair ends, so that health stops warning. That count queries no peers.
-    if (this.#count.short > 0 && this.#isCalm()) this.#owedMs = 0;
-    const mayCount = this.#owed() <= aheadMs;
     const facts = this.#facts();
-    if (this.#count.short > 0) {
-      const hasRested = Math.abs(this.#options.clock.now() - this.#countedAt) >= this.#restMs;
-      return mayCount && (hasRested || this.#seen !== facts);
-    }
+    if (this.#count.short > 0) return this.#isDueWhileShort(facts);
     const isMoving = facts !== this.#last;
     this.#last = facts;
     if (isMoving && this.#options.clock.now() - this.#countedAt < movingMs) return false;
-    return mayCount && this.#seen !== facts;
+    return this.#owed() <= aheadMs && this.#seen !== facts;
+  }
+
+  #isDueWhileShort(facts: string): boolean {
+    const [repairing, previous] = [this.#repairing(), this.#previous];
+    // Recount as soon as repair ends, even if a member is offline, so that health is current.
+    if (this.#isCalm() || repairing === "" && previous.repairing !== "") this.#owedMs = 0;
+    const restedMs = Math.abs(this.#options.clock.now() - this.#countedAt);
+    // Counting competes with a running repair, whose backlog already shows the progress.
+    const isSameRepair = repairing !== "" && repairing === previous.repairing;
+    if (isSameRepair && restedMs < Math.min(movingMs, partOf.calm * previous.tookMs)) return false;
+    return this.#owed() <= aheadMs && (restedMs >= this.#restMs || this.#seen !== facts);
+  }
+
+  /** The IDs of the online members that may still lack blocks, as one string. */
+  #repairing(): string {
+    const { roster, lacksNothing } = this.#options;
+    return (roster()?.members ?? []).map(({ id }) => id)
+      .filter((id) => this.#answers(id) && !lacksNothing(id)).join();
   }
 
   #owed(): number {

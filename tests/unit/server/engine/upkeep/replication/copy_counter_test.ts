@@ -197,3 +197,42 @@ Deno.test("CopyCounter recounts as soon as a repair ends, however slow the last 
     await upkeep.runAll("repair", "copies");
     assert.equal(service.copies()?.short, 0);
   }));
+
+Deno.test("CopyCounter recounts as soon as a repair ends, even if a member is offline", () =>
+  inVirtualTime(async (clock) => {
+    const upkeep = createUpkeepPool(clock, 5);
+    await upkeep.push("a", content(8 << 20));
+    upkeep.setMembers([0, 1, 2, 3]);
+    await upkeep.runAll("references");
+    upkeep.at(3).node.manner = "dead";
+    const counting = Promise.all([0, 1, 2].map((at) => upkeep.at(at).run("copies")));
+    upkeep.jump(50_000);
+    await counting;
+    const before = countsOf(upkeep, 2)?.blocks;
+    assert.deepEqual(before, truth(upkeep));
+    await upkeep.runAll("repair", "copies");
+    assert.notDeepEqual(truth(upkeep), before);
+    assert.deepEqual(countsOf(upkeep, 2)?.blocks, truth(upkeep));
+  }));
+
+Deno.test("CopyCounter counts rarely while a repair is running", () =>
+  inVirtualTime(async (clock) => {
+    const upkeep = createUpkeepPool(clock, 4);
+    await upkeep.push("a", content(4 << 20));
+    upkeep.setMembers([0, 1, 2]);
+    await upkeep.runAll("references");
+    let counts = 0;
+    const { tallies } = ReferenceRows.prototype;
+    using _ = { [Symbol.dispose]: () => void (ReferenceRows.prototype.tallies = tallies) };
+    ReferenceRows.prototype.tallies = function (after, limit) {
+      if (after === undefined) counts++;
+      return tallies.call(this, after, limit);
+    };
+    for (let second = 0; second < 15; second++) {
+      const counting = upkeep.at(0).run("copies");
+      upkeep.jump(500);
+      await counting;
+      upkeep.jump(500);
+    }
+    assert.equal(counts, 2);
+  }));
