@@ -16,7 +16,9 @@ const repeats = 120;
 const intervalMs = 25;
 /** A kind's span of time, which ends with a pause for deferred work. */
 const spanMs = 10_000;
-const restMs = 60_000;
+const minuteMs = 60_000;
+/** The threads that the start and the first uploads needed have ended by then. */
+const settleMs = 3 * minuteMs;
 
 const file = (number: number) => `/api/files/cost/${number}`;
 const requests: Record<string, (node: LocalNode, number: number) => Promise<void>> = {
@@ -60,8 +62,8 @@ async function measurePool(world: World, counter: CallCounter): Promise<CostTabl
     );
     return { modules: mapValues(modules, Math.round), counts };
   };
-  await waitFor(restMs - world.now);
-  const rest = await count(restMs, pool.nodes.length);
+  await waitFor(settleMs - world.now);
+  const rest = await count(minuteMs, pool.nodes.length);
   const threads = Math.max(...pool.nodes.map(({ machine }) => machine.processes.size));
   const table: CostTable = {
     "a node at rest, per minute": {
