@@ -24,6 +24,7 @@ const nodes = 3;
 const clients = 32;
 const smallBytes = 4_096;
 const readsPerFile = 4;
+const startRuns = 3;
 const commandRuns = 3;
 /** Long enough for the batches of references and of the file index that follow a write. */
 const deferredWorkMs = 6_000;
@@ -77,8 +78,14 @@ async function startSide(
     return fleet;
   };
   await (await startFleet()).stop(); // fills Deno's code cache
-  const fleet = await startFleet();
-  const readySeconds = fleet.cpuSeconds();
+  let fleet = await startFleet();
+  const starts = [fleet.cpuSeconds()];
+  while (starts.length < startRuns) {
+    await fleet.stop();
+    fleet = await startFleet();
+    starts.push(fleet.cpuSeconds());
+  }
+  const readySeconds = quantile(starts, 0.5);
   while (fleet.nodes.length < nodes) await fleet.add();
   await fleet.untilReady(nodes);
   const { url } = fleet.nodes[0];
