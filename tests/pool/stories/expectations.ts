@@ -186,11 +186,20 @@ async function bookmarksFollow(step: Aftermath, lines: string[]): Promise<string
       const answer = await new Visitor(stage, { who, url, lines }).api("GET", page);
       const shown = answer.headers.get("location") ?? (mayRead && answer.ok ? answer.text : "");
       if (shown.includes(`=${encodeURIComponent(to)}`) === mayRead) continue;
+      if (!mayRead && leadsToEarlierFolder(model, { who, from, location: shown })) continue;
       return `${page} ${mayRead ? "does not lead" : "leads"} ${who.title} to ${to}: ${
         wordsOf(answer)
       }`;
     }
   }
+}
+
+/** Whether a redirect leads to a folder that the user may read, and that was once called `from`. */
+function leadsToEarlierFolder(model: Model, { who, from, location }): boolean {
+  const query = new URLSearchParams(location.split("?")[1]);
+  const target = query.get("prefix") ?? query.get("name") ?? "";
+  return may(model, who, "read", target) &&
+    model.points.some(({ renames }) => renames.reduce(follow, from) === target);
 }
 
 /** A user without access to a top-level folder runs `ls TOP/@TIME` for the end of this step. */
