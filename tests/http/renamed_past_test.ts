@@ -364,3 +364,20 @@ Deno.test("a move says so if it shows a folder's trash to more people", () =>
       "the folder's trash, which more people can now read (team/offers/other/)",
     ]);
   }));
+
+Deno.test("a past view tells a subfolder from the folder that later took its name", () =>
+  withOffice(async ({ bob }) => {
+    await put(bob, { "bob/work/draft/a": "a", "bob/other/b": "b" });
+    const first = await moment();
+    await move(bob, "bob/work/draft/", "bob/work/old/");
+    const second = await moment();
+    await move(bob, "bob/work/old/", "bob/work/final/");
+    await move(bob, "bob/other/", "bob/work/old/");
+    await move(bob, "bob/work/", "bob/aside/");
+    await move(bob, "bob/aside/", "bob/work/old/");
+    const folder = "bob/work/old/";
+    assert.deepEqual(await names(bob, `files?prefix=${folder}&at=${first}`), [`${folder}draft/a`]);
+    assert.deepEqual(await names(bob, `files?prefix=${folder}&at=${second}`), [`${folder}old/a`]);
+    await restore(bob, { folder, at: first });
+    assert.deepEqual(await names(bob, "files?prefix=bob/"), [`${folder}draft/a`, `${folder}old/b`]);
+  }));

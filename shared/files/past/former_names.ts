@@ -5,7 +5,7 @@
 // So this index follows the folders that have records forwards, where each has only one path. A
 // backward search cannot stop at a name without records, because an earlier name may have some.
 
-import { foldersOf, type Lineage, type RenameStep } from "../lineage.ts";
+import { foldersOf, Lineage, type RenameStep } from "../lineage.ts";
 
 /** A prefix under an earlier name, and what it is called now. */
 export interface FormerPrefix {
@@ -64,6 +64,31 @@ export class FormerNames {
   /** The names at a given time that have become `name`. */
   at(name: string, time: number): readonly string[] {
     return this.of(name).filter((former) => this.#lineage.currentName(former, time) === name);
+  }
+
+  /**
+   * The renames that decide what has become `name`: those that led to it, and those that carried
+   * away an earlier folder that would otherwise be mistaken for it. A rename counts by what its
+   * source was at that time, because a subfolder can have had one of the same names.
+   */
+  renamesDeciding(name: string): Lineage {
+    const path = new Lineage(new Set(this.#stepsTo(name).map(({ move }) => move)));
+    const deciding = new Set(path.moves);
+    const places = this.of(name)
+      .flatMap((former) => foldersOf(former).map((folder) => ({ folder, former })));
+    const byFolder = Map.groupBy(places, ({ folder }) => folder);
+    for (const move of this.#lineage.moves.filter((move) => !deciding.has(move))) {
+      const vacatesPath = byFolder.get(move.from)
+        ?.some(({ former }) => path.currentName(former, move.movedAt) === name);
+      if (vacatesPath) deciding.add(move);
+    }
+    // If a subfolder left with part of the path and came back, its return must be followed too.
+    const visited = new Set<string>();
+    for (const { from, movedAt } of path.moves) {
+      if (!from.startsWith(name) || this.#lineage.currentName(from, movedAt) !== from) continue;
+      for (const { move } of this.#lineage.stepsOf(from, movedAt, visited)) deciding.add(move);
+    }
+    return new Lineage(deciding);
   }
 
   /** Returns `prefix`, and each former prefix whose files were moved below `prefix` by renames. */

@@ -108,8 +108,9 @@ async function outerMoves(
   const sideways = lineage.filter(({ from, to }) =>
     !(from.startsWith(to) && from.startsWith(folder))
   );
-  const names = new FormerNames(sideways, subfolders).of(folder);
-  const outer = new Lineage(names.length === 1 ? [] : sideways.above(names));
+  const formerNames = new FormerNames(sideways, subfolders);
+  const names = formerNames.of(folder);
+  const outer = names.length === 1 ? new Lineage([]) : formerNames.renamesDeciding(folder);
   if (outer.currentName(folder, at) === folder) return outer;
   const origins = names.filter((former) => outer.currentName(former, at) === folder);
   return (await foldersWithFiles(ports, origins, at)).length > 0 ? outer : new Lineage([]);
