@@ -64,7 +64,10 @@ export interface WriteOptions extends CallOptions, FileAttributes, RenameConditi
 export interface LinkOptions extends WriteOptions {
   /** The old name of a file that is renamed: its earlier versions get the new name, too. */
   readonly formerly?: string | undefined;
-  /** Also removes the name `formerly`. On nodes since 0.8.0, the rename is then atomic. */
+  /**
+   * Also removes the name `formerly`, which otherwise remains as a copy with a new file ID. On
+   * nodes since 0.8.0, the rename is then atomic.
+   */
   readonly move?: boolean | undefined;
   /** The name of a file with this content. Its copies or shards serve the new name too. */
   readonly like?: string | undefined;

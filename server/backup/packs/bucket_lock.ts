@@ -18,6 +18,7 @@ import type { BackupKey } from "./backup_key.ts";
 import type { LockWish, ObjectStore, StoredObject, StoreLock } from "./object_store.ts";
 import { randomBytes } from "../../platform/work/random.ts";
 
+// These times are part of the backup format: all releases that share a bucket must agree on them.
 const renewMs = 5 * 60_000;
 const heldMs = 20 * 60_000;
 const staleMs = 30 * 60_000;

@@ -1,6 +1,7 @@
 // The grant in a link: `<subject>.<id>.<mac>`. The subject is a CID, `file`, `folder` or `upload`.
 // The id is the initial expiry, in seconds in base 36, a hyphen and a random part. The MAC covers
-// the name too, so nobody can show the content under another name. All nodes share the key.
+// the name too, so nobody can show the content under another name. All nodes share the key, so
+// each can reject a forged URL without reading a record.
 //
 // Links of 0.1.0 have the expiry alone in the place of the id. Its nodes read the expiry up to the
 // hyphen, so they serve the plain links of later releases, too.

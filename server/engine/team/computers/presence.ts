@@ -1,6 +1,7 @@
 // The heartbeats and progress of syncing computers. They stay in the memory of the node that
 // received them, because storing them would keep every node's disk awake. Other nodes ask for them
-// only while someone is looking at a page.
+// only while someone is looking at a page. After a node restarts, an offline computer's last
+// contact therefore falls back to about the time of its last synced change.
 
 import * as v from "valibot";
 import { utf8Of } from "../../../../shared/base/bytes.ts";
