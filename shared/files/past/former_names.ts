@@ -74,13 +74,20 @@ export class FormerNames {
   renamesDeciding(name: string): Lineage {
     const path = new Lineage(new Set(this.#stepsTo(name).map(({ move }) => move)));
     const deciding = new Set(path.moves);
-    const places = this.of(name)
-      .flatMap((former) => foldersOf(former).map((folder) => ({ folder, former })));
-    const byFolder = Map.groupBy(places, ({ folder }) => folder);
-    for (const move of this.#lineage.moves.filter((move) => !deciding.has(move))) {
-      const vacatesPath = byFolder.get(move.from)
-        ?.some(({ former }) => path.currentName(former, move.movedAt) === name);
-      if (vacatesPath) deciding.add(move);
+    const namesByFolder = new Map<string, Set<string>>();
+    for (const former of this.of(name)) {
+      for (const folder of foldersOf(former)) {
+        namesByFolder.set(folder, (namesByFolder.get(folder) ?? new Set<string>()).add(former));
+      }
+    }
+    for (const move of this.#lineage.moves) {
+      const names = namesByFolder.get(move.from) ?? new Set<string>();
+      for (const former of names) {
+        if (deciding.has(move)) break;
+        if (path.currentName(former, move.movedAt) === name) deciding.add(move);
+        // The path does not use this name again, so later renames need not check it.
+        else if (path.nextMove(former, move.movedAt) === undefined) names.delete(former);
+      }
     }
     // If a subfolder left with part of the path and came back, its return must be followed too.
     const visited = new Set<string>();
