@@ -381,3 +381,25 @@ Deno.test("a past view tells a subfolder from the folder that later took its nam
     await restore(bob, { folder, at: first });
     assert.deepEqual(await names(bob, "files?prefix=bob/"), [`${folder}draft/a`, `${folder}old/b`]);
   }));
+
+Deno.test("access to a folder's new name does not reach the kept versions under its old one", () =>
+  withOffice(async ({ bob, carl, order }) => {
+    await put(bob, { "bob/a/open": "open" });
+    await order("PATCH /api/buckets/bob", { versioning: "Enabled" });
+    await put(bob, { "bob/a/sub/secret": "secret", "bob/a/single": "secret too" });
+    const at = await moment();
+    await put(bob, { "bob/a/sub/secret": "newer" });
+    await move(bob, "bob/a/sub/", "bob/private/");
+    await move(bob, "bob/a/single", "bob/private/single");
+    await move(bob, "bob/a/", "bob/c/");
+    await share(bob, "bob/c/", "carl");
+    assert.deepEqual(await names(carl, `files?prefix=bob/c/&at=${at}`), ["bob/c/open"]);
+    assert.doesNotMatch(
+      (await carl(`GET /api/files?prefix=bob/c/&at=${at}`)).text,
+      /secret|single/,
+    );
+    assert.equal((await carl(`GET /api/files/bob/c/single?at=${at}`)).status, 404);
+    assert.equal(await textOf(bob, `bob/private/secret?at=${at}`), "secret");
+    await restore(carl, { folder: "bob/c/", at, confirm: true });
+    assert.deepEqual(await names(carl, "files?prefix=bob/c/"), ["bob/c/open"]);
+  }));

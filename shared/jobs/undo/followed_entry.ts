@@ -59,7 +59,8 @@ export function followedEntry(name: string, following: Following): FileEntry {
     timeline.unshift({ ...present, from, other: undefined });
   }
   if (timeline.length === 0) return { ...noEntry, expiring: visible };
-  const others = parts.slice(1).map(({ entry }) => entry);
+  // Kept versions never move, so they are visible only to the readers of the name that has them.
+  const others = parts.slice(1).filter(({ former }) => mayRead(former)).map(({ entry }) => entry);
   const contents = new Set(timeline.map(({ content }) => content));
   const brought = parts.slice(1).flatMap((part) => versionsLeftBehind(part, following))
     .filter(({ cid }) => contents.has(shortCid(cid)));
