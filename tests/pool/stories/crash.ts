@@ -46,8 +46,10 @@ export class Crash {
         if (!crash.#isCrashing) void crash.#crashDuring(isTracked ? undefined : change);
         return await new Promise(() => {});
       }
+      // A storage policy converts files in the background, which is not part of the operation.
+      const isConversion = rest[1]?.keepsTime && new Error().stack?.includes("/converter.ts");
       // How often a job saves its progress depends on the speed of the machine.
-      const counts = isFile && !crash.signal.aborted &&
+      const counts = isFile && !isConversion && !crash.signal.aborted &&
         !(key.name.startsWith(jobFolder) && crash.written.includes(key.name));
       // It counts before it ends, so that a crash can separate two writes of the same page.
       if (counts) crash.written.push(key.name);
