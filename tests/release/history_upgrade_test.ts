@@ -49,7 +49,12 @@ Deno.test({
     ["git"],
     "an upgrade keeps the past of a rename story, and finishes interrupted renames",
   ),
-  fn: () => checkUpgradedStory({ seed: 1, renames: 10 }),
+  fn() {
+    // work/c/ was work/b/, and contained a/x. 0.7.0 omits that file, because the folder itself was
+    // later called work/b/a/.
+    const omitted = { folder: "work/c/", name: "work/c/a/x", pauses: [0, 1] };
+    return checkUpgradedStory({ seed: 1, renames: 10, omitted });
+  },
 });
 
 /**

@@ -15,12 +15,16 @@ import { lastRelease, presentProgram, programOf } from "./releases.ts";
 interface Story {
   readonly seed: number;
   readonly renames: number;
+  /** A file that the last release wrongly omits from a folder's past, at these pauses. */
+  readonly omitted?: { readonly folder: string; readonly name: string; readonly pauses: number[] };
 }
 
 /** The paths to request as each user, and the URLs of links. */
 interface Survey {
   readonly paths: readonly string[];
   readonly links: readonly string[];
+  /** For some paths, a name that the listing must gain with the upgrade. */
+  readonly gains?: ReadonlyMap<string, string>;
 }
 
 /** Where the rename of `team/PHASE/old/` stalls: a name, and the number of its write. */
@@ -86,6 +90,12 @@ export async function withOldPool(
         const [got, wanted] = [after, expected].map((one) =>
           JSON.parse(JSON.stringify(one, fields))
         );
+        const gained = survey.gains?.get(request.split(" ")[1]);
+        if (gained !== undefined && wanted.body?.items?.length > 0) {
+          const index = got.body.items.findIndex(({ name }) => name === gained);
+          assert.notEqual(index, -1, `${request} lacks ${gained}`);
+          got.body.items.splice(index, 1);
+        }
         assert.deepEqual({ request, ...got }, { request, ...wanted });
       }
     });
@@ -125,7 +135,11 @@ async function fillPool(people: People, story: Story): Promise<Survey> {
     ];
   });
   const versions = [...files].map((name) => `/api/files/${name}?view=versions`);
-  return { links, paths: [...paths, ...versions, "/api/holds"] };
+  const { folder, name, pauses = [] } = story.omitted ?? {};
+  const gains = new Map(
+    pauses.map((pause) => [`/api/files?prefix=${folder}&at=${times[pause]}`, name]),
+  );
+  return { links, gains, paths: [...paths, ...versions, "/api/holds"] };
 }
 
 /** Kills the node during renames. @returns a check that they end like an uninterrupted one */
