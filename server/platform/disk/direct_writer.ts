@@ -95,6 +95,7 @@ export class DirectWriter {
   }
 
   async #ask(request: DirectWrite | "ping"): Promise<DirectAnswer> {
+    // If the thread fails, direct I/O is turned off, and the caller writes through the page cache.
     const answer = await this.#worker?.request(request).catch(() => undefined) ?? "unsupported";
     if (answer === "ready" && this.#state === "starting") this.#state = "ready";
     if (answer === "unsupported") this.stop();

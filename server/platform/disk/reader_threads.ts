@@ -29,7 +29,7 @@ interface Job {
 export class ReaderThreads {
   readonly #path: string;
   readonly #queue: Job[] = [];
-  /** Longest idle first. Queries go to the last one, so that the others can expire. */
+  /** Idle threads, least recently used first. Queries reuse the last, so the others expire. */
   readonly #idle: { readonly worker: Reader; readonly since: number }[] = [];
   readonly #busy = new Map<Reader, Promise<void>>();
   #growTimer: ReturnType<typeof setTimeout> | undefined;

@@ -13,9 +13,9 @@ import { idlePollMs, IdleScheduler } from "./idle_scheduler.ts";
 /** The result of one step. With `more`, the next step runs at once. */
 export interface StepReport {
   readonly more: boolean;
-  /** When the next step is due, even on an idle node. The loop's interval is the minimum. */
+  /** The delay until the next step, also on an idle node. It is at least the loop's interval. */
   readonly restMs?: number | undefined;
-  /** Set if `restMs` is no deadline, so that an idle node may rest longer. */
+  /** Set if `restMs` is not a deadline, so that an idle node may rest longer. */
   readonly isPolling?: boolean;
   /** The progress in plain words, with numbers: "120 of 3,000 blocks". */
   readonly progress: string;

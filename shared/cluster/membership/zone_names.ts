@@ -1,6 +1,6 @@
 // Readable names for default zones. A node without --zone uses a hash that identifies its machine.
 
-/** A node, as far as it is needed to name its zone. */
+/** The fields of a node from which its zone's display name is derived. */
 export type ZonedNode = Readonly<{ name: string; zone: string }>;
 
 /** Replaces each default zone in a text: "zone 3fa91c07be52" becomes "attic's machine". */

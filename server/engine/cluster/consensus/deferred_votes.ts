@@ -3,7 +3,7 @@
 // would cost the proposer three more, since its first retry arrives before the slot is on disk.
 //
 // The consensus machine sees only a lost reply and a duplicate request, which it must tolerate.
-// Expiry needs no timer of its own: a node with arriving slots is never idle, so it keeps ticking.
+// Deferred requests expire on consensus ticks, which never slow down during a handover.
 
 import type {
   ConsensusInput,

@@ -141,7 +141,7 @@ function placesOf(
     });
 }
 
-/** Only admins can do anything with the ID of an access key. */
+/** Hides access key IDs from members, since only admins can manage those keys. */
 function ofAccessKeys(
   keys: readonly MadeKey[],
   { asked, showsIds }: { readonly asked: string; readonly showsIds: boolean },
