@@ -24,6 +24,8 @@ export interface SmallBlockPorts {
 const batchMax = { blocks: 32, bytes: 256 * KiB } as const;
 /** These leave half of a peer's pending requests, and of the store's write queue, to users. */
 const runningBatchesMax = { perSource: 4, total: 12 } as const;
+/** One query for positions travels while the source answers another. */
+const runningQueriesMax = 2;
 
 /**
  * Repairs the small blocks among `jobs`, if there are enough for a batch.
@@ -62,15 +64,17 @@ async function sortByPosition(
   jobs: readonly RepairJob[],
   { locate, source, shouldContinue }: SmallBlockPorts & { readonly source: NodeId },
 ): Promise<readonly RepairJob[]> {
-  const positions: number[] = [];
-  for (let from = 0; from < jobs.length; from += haveCidsMax) {
-    const cids = jobs.slice(from, from + haveCidsMax).map(({ block }) => block.cid);
-    const page = shouldContinue() ? await locate(source, cids) : undefined;
-    if (page === undefined) return jobs;
-    positions.push(...page);
-  }
-  return jobs.map((job, index) => ({ job, position: positions[index] ?? 0 }))
-    .sort((one, other) => one.position - other.position).map(({ job }) => job);
+  const pages = Map.groupBy(jobs, (_, index) => Math.floor(index / haveCidsMax));
+  const located: { readonly job: RepairJob; readonly position: number }[] = [];
+  let hasFailed = false;
+  await forEachConcurrent(pages.values(), runningQueriesMax, async (page) => {
+    const cids = page.map(({ block }) => block.cid);
+    const positions = !hasFailed && shouldContinue() ? await locate(source, cids) : undefined;
+    if (positions === undefined) hasFailed = true;
+    else located.push(...page.map((job, index) => ({ job, position: positions[index] ?? 0 })));
+  });
+  if (hasFailed) return jobs;
+  return located.sort((one, other) => one.position - other.position).map(({ job }) => job);
 }
 
 /** Yields the jobs that are still in `remaining`, and removes them from it. */

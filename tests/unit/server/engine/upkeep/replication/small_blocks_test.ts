@@ -57,7 +57,7 @@ Deno.test("fetchSmallBlocks() fetches nothing once it must stop", async () => {
 
 Deno.test("fetchSmallBlocks() stops querying a slow source once all blocks are taken", async () => {
   let queries = 0;
-  const { remaining } = await run(jobsOf(3_000, ["slow", "a"]), {
+  const { remaining } = await run(jobsOf(5_000, ["slow", "a"]), {
     async locate(source, cids) {
       if (source !== "slow") return undefined;
       queries++;
@@ -66,5 +66,5 @@ Deno.test("fetchSmallBlocks() stops querying a slow source once all blocks are t
       return cids.map(() => 0);
     },
   });
-  assert.deepEqual([queries, remaining], [1, []]);
+  assert.deepEqual([queries, remaining], [2, []]);
 });
