@@ -52,13 +52,14 @@ export async function manyNodes(
         });
       }
       await pause(calmMs + counterIntervalMs(size));
-      const rest = await trafficDuring(fleet, () => timed("idling", () => pause(windowMs)));
+      const rest = await idleTraffic(fleet, () => timed("idling", () => pause(windowMs)));
       idle.push({ of: `${size}:`, value: 60 * rest.bytes / rest.ms / size });
       report.compare("idle node (target: x 4)", "kB/min", idle);
       if (size <= 12) {
         const busy = await trafficDuring(fleet, () => putSmallFiles(entries()));
         const bytes = busy.bytes - rest.bytes * busy.ms / rest.ms;
         put.push({ of: `${size}:`, value: bytes / 1_000 / (windowMs / putEveryMs) });
+        report.add("traffic during the PUTs, idle traffic included", busy.bytes / 1_000, "kB");
         report.compare("PUT of 4 kB (target: x 3)", "kB", put);
       }
       report.add("TCP connections per node", (await peerSockets(fleet)).size / size, "");
@@ -127,6 +128,19 @@ async function putSmallFiles(entries: readonly ReturnType<typeof entryOf>[]): Pr
     if (!response?.ok) throw new Error(`Cannot store a small file: ${text}`);
   }));
   await pause(putEveryMs);
+}
+
+/** Repeats the measurement until two in a row agree, since work from the joins may continue. */
+async function idleTraffic(fleet: Fleet, idle: () => Promise<unknown>) {
+  let last = await trafficDuring(fleet, idle);
+  for (let attempt = 0; attempt < attemptsMax; attempt++) {
+    const next = await trafficDuring(fleet, idle);
+    if (Math.abs(next.bytes - last.bytes) <= last.bytes / 4) {
+      return { bytes: last.bytes + next.bytes, ms: last.ms + next.ms };
+    }
+    last = next;
+  }
+  throw new Error("Cannot measure the idle traffic: it does not settle");
 }
 
 /** Counts TCP payload. It misses a connection that closes meanwhile, as only idle ones do. */
