@@ -16,7 +16,6 @@ import {
   httpLingerMs,
   KiB,
 } from "../../../shared/base/limits.ts";
-import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { bodyChunks, type Chunks } from "./body_chunks.ts";
@@ -158,8 +157,7 @@ async function responseTo(exchange: Exchange, listener: Listener): Promise<Respo
 function rawRequest(exchange: Exchange, listener: Listener): RawRequest {
   const { method = "GET", url: target = "" } = exchange.incoming;
   const headers = headersAsSent(exchange.incoming);
-  const chunks = bodyOf(exchange, listener);
-  const [body, signal] = [chunks && streamOf(chunks), signalOf(exchange)];
+  const [body, signal] = [bodyOf(exchange, listener), signalOf(exchange)];
   return { method, target, headers, body, signal, isEncrypted: exchange.connection.encrypted };
 }
 

@@ -9,7 +9,7 @@ export interface RawRequest {
   /** Path and query, undecoded. */
   readonly target: string;
   readonly headers: readonly (readonly [name: string, value: string])[];
-  readonly body: ReadableStream<Uint8Array> | null;
+  readonly body: AsyncIterable<Uint8Array> | null;
   readonly signal: AbortSignal;
   /** Whether it came to this process over TLS. */
   readonly isEncrypted?: boolean;

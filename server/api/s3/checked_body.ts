@@ -33,7 +33,7 @@ interface BodyOptions {
 
 /** Prepares the body of a request. @throws {S3Error} when it can already be refused */
 export function checkedBody(
-  request: WireRequest & { readonly body: ReadableStream<Uint8Array> | null },
+  request: WireRequest & { readonly body: AsyncIterable<Uint8Array> | null },
   { claim, seal, held, threads, algorithm }: BodyOptions,
 ): CheckedBody {
   const payload = claim?.payload ?? headerOf(request, "x-amz-content-sha256") ?? "";

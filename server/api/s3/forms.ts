@@ -48,7 +48,10 @@ export async function answerForm(
   },
 ): Promise<Response> {
   const type = headerOf(request, "content-type") ?? "";
-  const parts = formParts({ body: request.body, headers: new Headers({ "content-type": type }) });
+  const parts = formParts({
+    body: request.body && streamOf(request.body),
+    headers: new Headers({ "content-type": type }),
+  });
   try {
     const { fields, file } = await fieldsIn(parts, request);
     const isSigned = [...fields.keys()].some((name) => signatureField.test(name));

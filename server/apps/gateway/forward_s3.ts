@@ -2,6 +2,7 @@
 // they pass as they came, and the node decides who may do what. Downloads that break are not taken
 // up here: these clients do it themselves.
 
+import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import { requestKeyHeader } from "../../api/http/requests.ts";
 import type { RawRequest, S3Handler } from "../../api/http/raw_request.ts";
 import {
@@ -45,7 +46,7 @@ export function createS3Forward(options: ForwardOptions, hosts: S3Hosts): S3Hand
       }
       const length = headers["content-length"];
       const source = {
-        body: request.body as Request["body"],
+        body: (request.body && streamOf(request.body)) as Request["body"],
         headers: plainHeaders({ "content-length": length }),
       };
       const safe = ["GET", "HEAD", "OPTIONS"].includes(method);
