@@ -1,7 +1,7 @@
 // Lists of files. They come from this node's catalog, after it has the changes of the other nodes.
 
 import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
-import { hiddenFrom, isSecretName } from "../../../shared/names/own_names.ts";
+import { hiddenFrom, isOwnName, isSecretName } from "../../../shared/names/own_names.ts";
 import type { Catalog } from "../names/catalog.ts";
 import { freshPage } from "../names/fresh_page.ts";
 import { findNames, listedNames, namesInTurn } from "../names/name_search.ts";
@@ -17,6 +17,7 @@ import type { PoolPorts } from "./pool_ports.ts";
 type ListQuery = Parameters<Pool["list"]>[0];
 
 const noCopies = { least: 0, zones: 0 };
+const decodedRecordsMax = 256;
 
 /** The lists of a pool. @throws as Pool */
 export function createFileLists(
@@ -39,11 +40,7 @@ export function createFileLists(
       return { items: knownFiles(ports, names), stale };
     },
 
-    async peek(name) {
-      await ports.assertReadable();
-      await ports.catalog.preload([fileKey(name)]);
-      return knownFiles(ports, [name])[0];
-    },
+    peek: createPeek(ports),
 
     async entries(query) {
       await ports.assertReadable();
@@ -52,6 +49,24 @@ export function createFileLists(
       const read = () => ports.catalog.whenCached(() => entriesOf(ports, query));
       return await freshPage(ports, scope, read);
     },
+  };
+}
+
+/** Each request peeks at several internal records, so they stay decoded until one changes. */
+function createPeek(ports: PoolPorts): Pool["peek"] {
+  const decoded = new Map<string, KnownFile | undefined>();
+  let revision = -1;
+  return async (name) => {
+    const { catalog } = ports;
+    await ports.assertReadable();
+    if (revision === catalog.ownRevision && decoded.has(name)) return decoded.get(name);
+    await catalog.preload([fileKey(name)]);
+    const [file] = knownFiles(ports, [name]);
+    if (!isOwnName(name)) return file;
+    if (revision !== catalog.ownRevision || decoded.size >= decodedRecordsMax) decoded.clear();
+    revision = catalog.ownRevision;
+    decoded.set(name, file);
+    return file;
   };
 }
 

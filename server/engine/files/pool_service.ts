@@ -23,6 +23,7 @@ import { createIndexedReads } from "./indexed_reads.ts";
 import { createTrashViews } from "./trash_views.ts";
 import { createPastFiles } from "./past_files.ts";
 import { fetchBlock, type OpenDag, openDag } from "../blocks/pull.ts";
+import { pieceBytes } from "../blocks/store/block_sums.ts";
 import { storeBlocks } from "../blocks/store_blocks.ts";
 import { createFileWrites } from "./file_writes.ts";
 import { type FilePorts, Histories } from "./history_changes.ts";
@@ -187,14 +188,14 @@ async function readVersion(
 /** The bytes of a file, opened when they are needed. */
 function contentOf(
   ports: PoolPorts,
-  { file: { cid, replicas, need = 1 }, startedAt, dag }: {
+  { file: { cid, size, replicas, need = 1 }, startedAt, dag }: {
     readonly file: FileRecord;
     readonly startedAt: number;
     readonly dag?: OpenDag;
   },
 ): Pick<OpenFile, "load" | "read"> {
   const opened = async (signal?: AbortSignal) =>
-    dag ??= await openDag(ports, cid, { replicas, need, signal, bySums: true });
+    dag ??= await openDag(ports, cid, { replicas, need, signal, bySums: size >= pieceBytes });
   return {
     load: async (signal) => void await opened(signal),
     async *read(range, signal) {

@@ -106,6 +106,7 @@ export class Catalog extends CatalogRows implements CatalogView {
   /** Ranges of a saved summary that audit() has not compared yet. */
   #unaudited = 0;
   #ownFiles = 0;
+  #ownRevision = 0;
   #cleared = 0;
   #era = 0;
   #journal = new CatalogJournal();
@@ -286,6 +287,11 @@ export class Catalog extends CatalogRows implements CatalogView {
     return this.count("file") - this.#ownFiles;
   }
 
+  /** Increases whenever an internal record changes. */
+  get ownRevision(): number {
+    return this.#ownRevision;
+  }
+
   fingerprint(range: TreeRange) {
     return this.#summary.tree.at(range);
   }
@@ -363,6 +369,7 @@ export class Catalog extends CatalogRows implements CatalogView {
       this.#summary = new CatalogSummary();
       this.#journal = new CatalogJournal();
       this.#ownFiles = 0;
+      this.#ownRevision++;
       this.index.rebuild();
     });
   }
@@ -402,6 +409,7 @@ export class Catalog extends CatalogRows implements CatalogView {
     const files = changes.filter(({ entry }) => entry.key.kind === "file");
     for (const { entry, before } of files) {
       if (!isOwnName(entry.key.name)) continue;
+      this.#ownRevision++;
       this.#ownFiles += Number(!entry.value.deleted) - Number(before?.value.deleted === false);
     }
     this.index.record(files.map(({ entry, mark }) => indexedRecord(entry, mark)));

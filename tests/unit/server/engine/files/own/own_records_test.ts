@@ -170,3 +170,21 @@ Deno.test("public access is dated after fetched changes, even before they are co
     await change({ blocked: undefined });
     assert.ok((await currentSettings(own, "site")).accessChangedAt > stamp[0]);
   }));
+
+Deno.test("a peeked record is decoded once, and follows changes, deletion and a reset", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const own = new OwnRecords(createPool({ ...ports, isOwn: true }), ports);
+    const kind = { folder: ownFolders.records, shape: v.object({ count: v.number() }) };
+    const peek = async () => (await own.peek(kind, "a"))?.value.count;
+    for (const end of [() => own.remove(kind, "a"), () => ports.catalog.clear()]) {
+      assert.equal(await peek(), undefined);
+      for (const count of [1, 2]) {
+        await own.change(kind, { id: "a", edit: () => ({ count }) });
+        assert.equal(await peek(), count);
+      }
+      const name = `${kind.folder}a`;
+      assert.equal(await own.files.peek(name), await own.files.peek(name));
+      await end();
+      assert.equal(await peek(), undefined);
+    }
+  }));
