@@ -15,7 +15,7 @@ import { folderMode } from "../../engine/files/folder_marks.ts";
 import { guarded } from "../../engine/jobs/bulk/work.ts";
 import { etagOf, isNotModified } from "../http/conditions.ts";
 import { requestDigests } from "../http/digests.ts";
-import { contentHeaders } from "../http/media_types.ts";
+import { contentHeaders } from "../../../shared/files/media_types.ts";
 import { callerOf, contentLength, refuseServiceWorker } from "../http/requests.ts";
 import { chunksOf, urlOf } from "../http/plain_request.ts";
 import { datesOf, sendFile } from "../rest/file_pull.ts";

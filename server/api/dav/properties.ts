@@ -3,7 +3,7 @@
 // Source: RFC 4918, 15
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { typeOfName } from "../http/media_types.ts";
+import { typeOfName } from "../../../shared/files/media_types.ts";
 import { element, text, type XmlName, xmlOf } from "../http/xml.ts";
 import { isDateProperty } from "./client_dates.ts";
 import { statusText } from "./dav_answers.ts";

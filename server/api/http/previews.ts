@@ -4,7 +4,7 @@ import { joined } from "../../../shared/base/bytes.ts";
 import { endingOf, iconOf, isShownPicture } from "../../../shared/files/file_kind.ts";
 import type { PreviewKind } from "../../../web/pages/base/file_view.ts";
 import type { OpenFile } from "../../engine/files/pool.ts";
-import { isPlayedType, typeOfName } from "./media_types.ts";
+import { isPlayedType, typeOfName } from "../../../shared/files/media_types.ts";
 import { decodeStored, type StoredText } from "./stored_text.ts";
 
 /** The longest text that is shown whole, or edited. */

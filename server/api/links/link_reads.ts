@@ -17,7 +17,7 @@ import {
   openLinkedFile,
 } from "../../engine/access/links/linked_folder.ts";
 import { lastPart, type PickedFile } from "../../engine/access/links/picked_files.ts";
-import { contentHeaders } from "../http/media_types.ts";
+import { contentHeaders } from "../../../shared/files/media_types.ts";
 import { previewKind } from "../http/previews.ts";
 import { encodeCursor, pageLimitMax, pageOf, queryInteger } from "../http/requests.ts";
 import { hasTokenSession } from "../app/login.ts";

@@ -9,7 +9,7 @@ import { type App, pageQuery, route } from "../app/routes.ts";
 import { lasting } from "../http/caching.ts";
 import { etagOf, isNotModified } from "../http/conditions.ts";
 import { knownDigest } from "../http/digests.ts";
-import { dispositionOf } from "../http/media_types.ts";
+import { dispositionOf } from "../../../shared/files/media_types.ts";
 import { encodeCursor, pageOf, parseCid, refuseServiceWorker } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";

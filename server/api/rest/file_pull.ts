@@ -20,10 +20,10 @@ import {
   type VersionDates,
 } from "../http/conditions.ts";
 import { knownDigest } from "../http/digests.ts";
-import { contentHeaders } from "../http/media_types.ts";
+import { contentHeaders } from "../../../shared/files/media_types.ts";
 import { urlOf } from "../http/plain_request.ts";
 import { problemResponse } from "../http/problems.ts";
-import { chooseRange } from "../http/ranges.ts";
+import { chooseRange } from "../../../shared/files/byte_ranges.ts";
 import { parseCid, refuseServiceWorker } from "../http/requests.ts";
 import { bytesResponse, piecesResponse } from "../http/responses.ts";
 

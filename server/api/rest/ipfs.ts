@@ -14,7 +14,7 @@ import { lasting } from "../http/caching.ts";
 import { sendFile, type SentFile } from "./file_pull.ts";
 import { carType, sendCar } from "./ipfs_car.ts";
 import { indexOf, itemsOf, nodeAt, resolvePath } from "./ipfs_path.ts";
-import { contentHeaders, dispositionOf } from "../http/media_types.ts";
+import { contentHeaders, dispositionOf } from "../../../shared/files/media_types.ts";
 import { problemResponse } from "../http/problems.ts";
 import { decodeSegments, parseCid, refuseServiceWorker } from "../http/requests.ts";
 import { bytesResponse, textResponse } from "../http/responses.ts";

@@ -8,7 +8,7 @@ import { encodeCarHeader, encodeCarSection } from "../../../shared/blocks/car.ts
 import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import { exportBlocks, type ExportOptions } from "../../engine/blocks/dag_export.ts";
 import { isNotModified } from "../http/conditions.ts";
-import { dispositionOf } from "../http/media_types.ts";
+import { dispositionOf } from "../../../shared/files/media_types.ts";
 import type { ResolvedPath } from "./ipfs_path.ts";
 
 export const carType = "application/vnd.ipld.car";

@@ -8,7 +8,7 @@ import { keyAnswer, keyListAnswer } from "../../../shared/api/key_answers.ts";
 import { isOn, type Shaped, text } from "../../../shared/api/fields.ts";
 import type { KeyInfo, Keys } from "../../engine/files/keys/keys.ts";
 import { etagOf, isNotModified, keyCondition, keyValidators } from "../http/conditions.ts";
-import { contentHeaders } from "../http/media_types.ts";
+import { contentHeaders } from "../../../shared/files/media_types.ts";
 import { callerOf, encodeCursor, pageOf, prefixIn, readJson, readSmall } from "../http/requests.ts";
 import { refuseServiceWorker } from "../http/requests.ts";
 import { bytesResponse, type JsonResponse, jsonResponse } from "../http/responses.ts";

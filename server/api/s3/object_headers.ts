@@ -7,7 +7,7 @@ import { writtenAtOf } from "../../engine/files/file_info.ts";
 import type { FileInfo } from "../../engine/files/pool.ts";
 import { expiryOf } from "../../../shared/files/buckets/lifecycle.ts";
 import { tagsOf } from "../../../shared/files/buckets/tags.ts";
-import { contentHeaders } from "../http/media_types.ts";
+import { contentHeaders } from "../../../shared/files/media_types.ts";
 import { S3Error } from "./s3_error.ts";
 import type { UncheckedRequest } from "./s3_request.ts";
 import { asHeaderBytes, trimmed, type WireRequest } from "./signature.ts";

@@ -3,7 +3,7 @@
 import { counted } from "../../../shared/base/words.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import type { FileInfo, OpenFile } from "../../engine/files/pool.ts";
-import { chooseRange } from "../http/ranges.ts";
+import { chooseRange } from "../../../shared/files/byte_ranges.ts";
 import { piecesResponse } from "../http/responses.ts";
 import { sectionResponse, staleHeader } from "../rest/file_pull.ts";
 import { objectHeaders } from "./object_headers.ts";

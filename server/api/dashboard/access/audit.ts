@@ -3,7 +3,7 @@
 import { streamOf } from "../../../../shared/peer/byte_stream.ts";
 import { AuditPage } from "../../../../web/pages/access/audit.tsx";
 import { auditPage } from "../../../engine/access/people/audit.ts";
-import { dispositionOf } from "../../http/media_types.ts";
+import { dispositionOf } from "../../../../shared/files/media_types.ts";
 import { encodeCursor, pageLimitMax, pageOf } from "../../http/requests.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";

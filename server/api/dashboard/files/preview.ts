@@ -8,7 +8,7 @@
 import { bytesResponse } from "../../http/responses.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { sendFile, staleHeader } from "../../rest/file_pull.ts";
-import { dispositionOf } from "../../http/media_types.ts";
+import { dispositionOf } from "../../../../shared/files/media_types.ts";
 import { mayBeText, previewKind, readStart } from "../../http/previews.ts";
 import { decodeStored } from "../../http/stored_text.ts";
 import { nameFromPath, refuseServiceWorker } from "../../http/requests.ts";

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { fc } from "../../../../property.ts";
+import { fc } from "../../../property.ts";
 import {
   contentHeaders,
   dispositionOf,
   isActiveType,
   typeOfName,
-} from "../../../../../server/api/http/media_types.ts";
+} from "../../../../shared/files/media_types.ts";
 
 Deno.test("dispositionOf() is one safe header for any name, and keeps the name", () => {
   fc.assert(fc.property(fc.string({ unit: "binary" }), (name) => {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { fc } from "../../../../property.ts";
-import { chooseRange } from "../../../../../server/api/http/ranges.ts";
-import { seeded } from "../../../../hostile_input.ts";
+import { fc } from "../../../property.ts";
+import { chooseRange } from "../../../../shared/files/byte_ranges.ts";
+import { seeded } from "../../../hostile_input.ts";
 
 fc.configureGlobal(seeded(500));
 
