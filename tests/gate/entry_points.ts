@@ -30,4 +30,6 @@ export const entryPoints: ReadonlySet<string> = new Set<string>([
   "web/tab/check.ts",
   "web/tab/send.ts",
   "web/crowd/crowd.ts",
+  "web/offline/offline.ts",
+  "web/offline/service_worker.ts",
 ]);

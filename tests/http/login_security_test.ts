@@ -300,6 +300,8 @@ Deno.test("an idle session expires, even while its page keeps polling", () =>
     pass(40 * minuteMs);
     assert.ok(await works(active));
     assert.equal((await polling("GET /ui/part/recent")).status, 200);
+    const background = { headers: { "skyring-background": "1" } };
+    assert.equal((await polling("GET /api/changes", background)).status, 200);
     pass(40 * minuteMs);
     const { id } = (await anna("GET /api/users/anna/logins")).json.items.at(-1);
     const session = { owner: (await anna("GET /api/me")).json.id, id, isActivity: false };

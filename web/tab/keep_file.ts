@@ -1,10 +1,10 @@
-// The job "keep this file". It looks up the name, walks the file's DAG, takes the missing blocks,
+// The job "seed this file". It looks up the name, walks the file's DAG, takes the missing blocks,
 // and checks again from time to time, because the name may get new content.
 
 import { messageOf } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { counted } from "../../shared/base/words.ts";
-import { DagWalk } from "../../shared/blocks/dag_reader.ts";
+import { partsOf } from "./file_parts.ts";
 import { type FileEntry, type FileList, toTake } from "./file_list.ts";
 import type { NodeApi } from "./node_api.ts";
 import type { TabStore } from "./tab_store.ts";
@@ -86,23 +86,20 @@ async function walk(
 ): Promise<ToTake[]> {
   const { store, taker } = ports;
   const found = new Set<Cid>([file.cid]);
-  const steps = new DagWalk({ root: file.cid, size: file.size, start: 0, end: file.size });
-  for (let step = steps.next(); step.kind !== "end"; step = steps.next()) {
-    if (step.kind === "refused") throw new Error(`Cannot read file: ${step.code}`);
-    if (step.kind === "leaf") found.add(step.cid);
-    if (step.kind !== "inner") continue;
-    found.add(step.cid);
-    store.keep([step.cid]);
-    const taken = await taker.take(toTake(step.cid), { signal, anyWay: true });
-    const bytes = taken === "held" ? await store.get(step.cid) : undefined;
+  const parts = partsOf(file, async (cid) => {
+    found.add(cid);
+    store.keep([cid]);
+    const taken = await taker.take(toTake(cid), { signal, anyWay: true });
+    const bytes = taken === "held" ? await store.get(cid) : undefined;
     if (bytes === undefined) {
       const why = taken === "full"
         ? "this tab has reached its storage limit"
         : "a block was not found";
       throw new Error(`Cannot read file: ${why}`);
     }
-    steps.supply(step.cid, bytes);
-  }
+    return bytes;
+  });
+  for await (const part of parts) if (part.kind === "leaf") found.add(part.cid);
   return [...found].map(toTake);
 }
 

@@ -1,7 +1,7 @@
 // The storage of a tab: an IndexedDB database, or memory where the browser offers none (private
 // modes). Both have the same interface.
 
-import { clear, createStore, delMany, get, keys, setMany, update, type UseStore } from "idb-keyval";
+import { clear, createStore, delMany, get, keys, promisifyRequest, update } from "idb-keyval";
 
 /** Values by text key. When a change resolves, it is committed. */
 export interface KeyValues {
@@ -10,6 +10,10 @@ export interface KeyValues {
   setMany(entries: readonly (readonly [string, unknown])[]): Promise<void>;
   delMany(keys: readonly string[]): Promise<void>;
   keys(): Promise<string[]>;
+  /** The values of all keys that have this prefix. */
+  startingWith(prefix: string): Promise<unknown[]>;
+  /** Whether all of these keys exist. It reads no values. */
+  hasAll(keys: readonly string[]): Promise<boolean>;
   /** Changes one value. No tab can write between the read and the write. */
   update(key: string, change: (old: unknown) => unknown): Promise<void>;
   clear(): Promise<void>;
@@ -19,8 +23,7 @@ export interface KeyValues {
 /** IndexedDB under this name, or memory when it cannot be used. Never rejects. */
 export async function openKeyValues(name: string): Promise<KeyValues> {
   try {
-    const store = createStore(name, "values");
-    const values = databaseValues(store);
+    const values = databaseValues(name);
     // A test write, because some private modes fail only then.
     await values.setMany([["probe", 1]]);
     await values.delMany(["probe"]);
@@ -30,13 +33,32 @@ export async function openKeyValues(name: string): Promise<KeyValues> {
   }
 }
 
-function databaseValues(store: UseStore): KeyValues {
+/** IndexedDB under this name. It opens on first use, and can be read even if it is full. */
+export function databaseValues(name: string): KeyValues {
+  const store = createStore(name, "values");
   return {
     kept: "indexeddb",
     get: (key) => get<unknown>(key, store),
-    setMany: (entries) => setMany(entries.map(([key, value]) => [key, value]), store),
+    setMany: (entries) =>
+      store("readwrite", (table) =>
+        new Promise<void>((resolve, reject) => {
+          for (const [key, value] of entries) table.put(value, key);
+          table.transaction.oncomplete = () => resolve();
+          // The library's setMany() can reject before the transaction's error is set.
+          table.transaction.onabort = () => reject(table.transaction.error);
+        })),
     delMany: (some) => delMany([...some], store),
     keys: () => keys<string>(store),
+    startingWith: (prefix) =>
+      store(
+        "readonly",
+        (table) => promisifyRequest(table.getAll(IDBKeyRange.bound(prefix, `${prefix}\uffff`))),
+      ),
+    hasAll: (some) =>
+      store("readonly", async (table) => {
+        const found = await Promise.all(some.map((key) => promisifyRequest(table.getKey(key))));
+        return !found.includes(undefined);
+      }),
     update: (key, change) => update<unknown>(key, change, store),
     clear: () => clear(store),
   };
@@ -58,6 +80,9 @@ export function memoryValues(): KeyValues {
       return done;
     },
     keys: () => Promise.resolve([...values.keys()]),
+    startingWith: (prefix) =>
+      Promise.resolve([...values].flatMap(([key, value]) => key.startsWith(prefix) ? [value] : [])),
+    hasAll: (some) => Promise.resolve(some.every((key) => values.has(key))),
     update(key, change) {
       values.set(key, change(values.get(key)));
       return done;

@@ -155,7 +155,7 @@ function show(state: TabState, mine: boolean): void {
   say(
     "tab-forget-words",
     `This deletes ${counted(state.blocks, "block")} (${formatSize(state.bytes)}) and this tab's ` +
-      "identity and settings. The pool keeps its own copies.",
+      "identity and settings. The pool keeps its own copies, and your offline files stay.",
   );
   byId("tab-start").hidden = state.mode === "running";
   byId("tab-start").textContent = state.mode === "paused"

@@ -34,6 +34,7 @@ import { openTabStore, type TabStore } from "./tab_store.ts";
 import { tellBlocks } from "./tell_blocks.ts";
 import { Taker } from "./taker.ts";
 import { knownQuota } from "./storage_quota.ts";
+import { withOfflineBlocks } from "./offline_seeding.ts";
 
 export interface TabOptions {
   /** Identity, settings and file records; `blocks` has the blocks. */
@@ -209,7 +210,7 @@ export class Tab {
     if (this.#run !== undefined) return;
     this.#since = Date.now();
     const over = new AbortController();
-    const network = this.#makeNetwork();
+    const network = this.#makeNetwork(over.signal);
     const peer = peerIdFromPrivateKey(this.#key).toString();
     const run: Run = {
       over,
@@ -349,11 +350,11 @@ export class Tab {
     });
   }
 
-  #makeNetwork(): GroupNetwork {
+  #makeNetwork(signal: AbortSignal): GroupNetwork {
     return new GroupNetwork({
       privateKey: this.#key,
       bootId: this.#bootId,
-      store: this.#store,
+      store: withOfflineBlocks(this.#store, signal),
       startHash: this.#ports.hash.start,
       loadCipher: this.#options.loadCipher,
       onGiven: (bytes) => this.#meter.given.total += bytes,

@@ -18,6 +18,7 @@ import { problemResponse } from "../http/problems.ts";
 import { type LoginDesk, loginPage, wantsLogin } from "./login.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { addressOf } from "./gateway_word.ts";
+import { backgroundHeader } from "../../../shared/access/people/session_rules.ts";
 
 /** Who asks. */
 export interface Authentication {
@@ -114,7 +115,8 @@ async function authenticated(
   },
 ): Promise<Authentication> {
   const { method, url } = question;
-  const isActivity = method !== "GET" || !pollingPath.test(url.pathname);
+  const isActivity = method !== "GET" ||
+    !(pollingPath.test(url.pathname) || question.headers.has(backgroundHeader));
   const identify = async (): Promise<Caller | undefined> => {
     if ("sessions" in claim) return await accounts.identify({ ...claim, isActivity });
     if ("key" in claim && heartbeatPaths.test(url.pathname)) {

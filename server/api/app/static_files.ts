@@ -9,6 +9,7 @@ import find from "../../../web/static/find.js" with { type: "text" };
 import icon from "../../../web/static/icon.svg" with { type: "text" };
 import list from "../../../web/static/list.js" with { type: "text" };
 import live from "../../../web/static/live.js" with { type: "text" };
+import offlineLoader from "../../../web/static/offline_loader.js" with { type: "text" };
 import photos from "../../../web/static/photos.js" with { type: "text" };
 import rowMenu from "../../../web/static/row_menu.js" with { type: "text" };
 import seed from "../../../web/static/seed.js" with { type: "text" };
@@ -20,7 +21,7 @@ import upload from "../../../web/static/upload.js" with { type: "text" };
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { type App, openTo } from "./routes.ts";
 import { compressed } from "./page_answer.ts";
-import { senderScript } from "./tab_bundle.ts";
+import { offlineAddress, senderScript } from "./tab_bundle.ts";
 import { isNotModified } from "../http/conditions.ts";
 
 interface Asset {
@@ -43,7 +44,7 @@ const assets: ReadonlyMap<string, Asset> = new Map([
     "files.js",
     asset(
       [fileField, find, list, rowMenu, senderScript(), upload, photos, seed, slider, times, visit]
-        .join("\n"),
+        .concat(offlineLoader).join("\n"),
       script,
     ),
   ],
@@ -63,6 +64,7 @@ export const timesScript: string = times;
 export const assetAddresses = {
   style: addressOf("style.css"),
   scripts: ["htmx.js", "live.js", "files.js"].map(addressOf),
+  offline: offlineAddress(),
 } as const;
 
 /** Adds the route. @throws never */

@@ -15,7 +15,7 @@ export const bundlePath: string = fileURLToPath(
 );
 /**
  * The scripts of page and worker, the cipher that the worker loads later, decryption, the check of
- * proofs, uploads, and the page of a crowd link.
+ * proofs, uploads, the page of a crowd link, and offline files with their service worker.
  */
 export const bundleNames = [
   "page.js",
@@ -25,15 +25,24 @@ export const bundleNames = [
   "check.js",
   "send.js",
   "crowd.js",
+  "offline.js",
+  "service_worker.js",
 ] as const;
 export type BundleName = typeof bundleNames[number];
 
+const folders: Readonly<Partial<Record<BundleName, string>>> = {
+  "crowd.js": "crowd",
+  "offline.js": "offline",
+  "service_worker.js": "offline",
+};
+
 /** The source of a script, from the root of the checkout. */
 export function bundleEntryOf(name: BundleName): string {
-  return `web/${name === "crowd.js" ? "crowd" : "tab"}/${name.replace(/\.js$/, ".ts")}`;
+  return `web/${folders[name] ?? "tab"}/${name.replace(/\.js$/, ".ts")}`;
 }
 
 export const decryptPath = "/static/decrypt.js";
+export const offlinePath = "/static/offline.js";
 
 /** The file: a mark of its sources, and each script in brotli and base64. */
 export interface BundleFile {
@@ -94,6 +103,12 @@ function scriptOf(packed: string): TabScript {
 export function decryptAddress(): string | null {
   const hash = readTabBundle()?.get("decrypt.js")?.hash;
   return hash === undefined ? null : `${decryptPath}?v=${hash}`;
+}
+
+/** The address of the script for offline files; undefined if it has not been built. */
+export function offlineAddress(): string | undefined {
+  const hash = readTabBundle()?.get("offline.js")?.hash;
+  return hash && `${offlinePath}?v=${hash}`;
 }
 
 /** Whether this node has the page. @throws never */

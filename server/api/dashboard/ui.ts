@@ -49,6 +49,7 @@ import { routeVersionPages } from "./files/versions.ts";
 import { createViews } from "./views/pool_views.ts";
 import { routeAddMachine } from "./pool/add_machine.ts";
 import { routeNodeUpkeep } from "./pool/node_upkeep.ts";
+import { routeOfflineWorker } from "./files/offline_worker.ts";
 
 /**
  * Adds all routes of the dashboard.
@@ -103,6 +104,7 @@ export function routeUi(
   routeCluster(pages, ui);
   app.route("/", pages);
   routeStatic(app);
+  routeOfflineWorker(app);
   routeDocs(app, ui);
   routeRingPicture(app, ui);
   routePreview(app, services);

@@ -263,6 +263,7 @@ function isOpen(question: AccessQuestion, config: HttpConfig): boolean {
   if (path.startsWith("/s/parts/") && ["PATCH", "DELETE"].includes(method)) return true;
   if (path.startsWith("/s/")) return ["GET", "HEAD", "OPTIONS", "PUT", "POST"].includes(method);
   if (path === ssoPath || path === ssoCallbackPath) return method === "GET";
+  if (path === "/ui/offline/worker.js") return !changes(method);
   if (path === "/login" || path === "/logout") return true;
   if (path === "/" && method === "GET" && question.url.searchParams.has("token")) return true;
   return !changes(method) && isPublicPath(path, config);

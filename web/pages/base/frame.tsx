@@ -63,7 +63,11 @@ export interface FrameView {
   /** The address of this page; a form returns to it. */
   readonly here: string;
   /** Addresses of scripts and style, with the hash of their content. */
-  readonly assets: { readonly style: string; readonly scripts: readonly string[] };
+  readonly assets: {
+    readonly style: string;
+    readonly scripts: readonly string[];
+    readonly offline?: string | undefined;
+  };
 }
 
 export interface FrameProps {
@@ -148,7 +152,7 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
             </script>
           ))}
         </head>
-        <body>
+        <body data-offline-script={view.assets.offline}>
           <a class="skip" href="#main">Skip to content</a>
           <Top view={view} page={page} />
           <Group view={view} page={page} />
@@ -267,10 +271,20 @@ function CutNotice({ name }: { readonly name: string }) {
         <p>
           <b>{name} is not responding.</b> This page is <span data-cut-age>a few seconds</span>
           {"  "}old. Retrying every 2 s.
+          <OfflineFilesButton />
         </p>
         <button class="btn" type="button" data-try>Try now</button>
       </div>
     </div>
+  );
+}
+
+/** Opens the list of offline files. It is visible only in a browser that keeps some. */
+export function OfflineFilesButton() {
+  return (
+    <span class="links offline-link">
+      <button type="button" data-offline="">Offline files</button>
+    </span>
   );
 }
 

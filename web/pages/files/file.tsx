@@ -74,7 +74,7 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
               </Details>
             )
             : <About view={view} />}
-          {frame.canSeed && <KeepInTab name={file.name} />}
+          {frame.assets.offline && <KeepInTab name={file.name} canSeed={frame.canSeed} />}
           {view.decryptScript !== null && (
             <DecryptBox name={file.name} script={view.decryptScript} />
           )}
@@ -95,12 +95,17 @@ function isShownFirst({ file, preview, copiesKnown }: FileView): boolean {
   return preview !== "none" && isRead && file.blocks <= fewBlocks;
 }
 
-function KeepInTab({ name }: { readonly name: string }) {
+function KeepInTab({ name, canSeed }: { readonly name: string; readonly canSeed: boolean }) {
   return (
     <Fact title="In this browser">
-      <p>A tab can store all its blocks, and upload them to nodes.</p>
-      <p>
-        <a class="btn" href={`/ui/tab?keep=${encodeURIComponent(name)}`}>Seed it from this tab</a>
+      <p>A copy in this browser stays available when the pool is unreachable.</p>
+      <p class="acts">
+        <button class="btn needs-script" type="button" data-offline={name}>
+          Keep in this browser
+        </button>
+        {canSeed && (
+          <a class="btn" href={`/ui/tab?keep=${encodeURIComponent(name)}`}>Seed it from this tab</a>
+        )}
       </p>
     </Fact>
   );

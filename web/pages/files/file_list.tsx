@@ -22,6 +22,7 @@ import type { FileRow } from "../base/pool_view.ts";
 import { type Column, Table } from "../base/table.tsx";
 import { authorText, baseOf, counted, fileHref, whole } from "../base/words.ts";
 import { authorName } from "../../../shared/jobs/undo/authors.ts";
+import { OfflineFilesButton } from "../base/frame.tsx";
 
 /** The id of the form to which the boxes of all rows belong. */
 export const pickForm = "picked";
@@ -167,6 +168,7 @@ export function ListTools(
         Select all
       </label>
       {children}
+      <OfflineFilesButton />
       {level !== null && (
         <nav class={`choice ${isGrid ? "" : "only-s"}`} aria-label="Sort by">
           {levelOrders.map((each) => (

@@ -36,6 +36,11 @@ export function RowMenuPage({ view, frame }: PageProps<RowMenuView>) {
         <a href={isFolder ? filesHref({ prefix: name }, "/ui/past") : `${fileHref(name)}#versions`}>
           Versions
         </a>
+        {frame.assets.offline && (
+          <button type="button" class="needs-script" data-offline={name}>
+            Keep in this browser
+          </button>
+        )}
         {mayChange && (
           <button type="submit" class="is-risk tone" formaction="/ui/files/delete">Delete</button>
         )}

@@ -22,6 +22,7 @@ import {
   bundleNames,
   canSeed,
   decryptPath,
+  offlinePath,
   readTabBundle,
   type TabScript,
 } from "../../app/tab_bundle.ts";
@@ -36,6 +37,7 @@ const paths: Readonly<Partial<Record<BundleName, string>>> = {
   "cipher.js": "/static/tab-cipher.js",
   "decrypt.js": decryptPath,
   "check.js": "/static/check.js",
+  "offline.js": offlinePath,
 };
 /** Names in the list of suggestions; the user can type others. */
 const namesMax = 200;
@@ -59,7 +61,8 @@ export function routeTabPage(app: App, ui: Ui): void {
   for (const name of bundleNames) {
     const path = paths[name];
     if (path === undefined) continue;
-    openTo(app, "seeder").get(path, ({ req }) => {
+    const isForFiles = path === offlinePath || path === decryptPath;
+    openTo(app, isForFiles ? "member" : "seeder").get(path, ({ req }) => {
       const lasting = req.query("v") === scriptOf(name).hash;
       return scriptResponse(scriptOf(name), { request: req.raw, lasting });
     });

@@ -11,6 +11,7 @@ import * as v from "valibot";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { AccessKey } from "./derived_keys.ts";
 import { randomBytes, randomText } from "../../../platform/work/random.ts";
+import { expiryOfSession } from "../../../../shared/access/people/session_rules.ts";
 
 /** What the sessions of a user depend on. */
 export interface SessionOwner {
@@ -62,11 +63,6 @@ export function nameIn(credential: string): string {
 /** What tells a session from the others of its user. It is no secret. */
 export function sessionIdIn(session: string): string {
   return session.split("~")[1] ?? "";
-}
-
-/** When the session with this id expires, in ms. */
-export function expiryOfSession(id: string): number {
-  return parseInt(id, 36) * 1_000;
 }
 
 /** A session that lasts until a time in ms. */

@@ -3,7 +3,6 @@
 
 import * as v from "valibot";
 import {
-  expiryOfSession,
   sessionIdIn,
   sessionKeyMark,
   sessionMs,
@@ -13,6 +12,7 @@ import {
 import { isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
+import { expiryOfSession } from "../../../../shared/access/people/session_rules.ts";
 
 const shape = v.object({
   open: v.array(v.object({

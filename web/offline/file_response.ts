@@ -1,0 +1,45 @@
+// Serves an offline file to the browser, with the same headers and ranges as a node would.
+
+import { chooseRange } from "../../shared/files/byte_ranges.ts";
+import { contentHeaders } from "../../shared/files/media_types.ts";
+import { streamOf } from "../../shared/peer/byte_stream.ts";
+import type { OfflineFile, OfflineState, OfflineStore } from "../tab/offline_store.ts";
+
+/** Only the service worker serves this path. */
+export const filePath = "/ui/offline/file";
+
+/** The URL of a file. It names the version, so that a player never mixes ranges of two. */
+export function fileUrl({ name, stored }: OfflineFile, { secret }: OfflineState): string {
+  return `${filePath}?${new URLSearchParams({ name, cid: stored?.cid ?? "", secret })}`;
+}
+
+/** Responds to a request for fileUrl(). */
+export async function fileResponse(request: Request, store: OfflineStore): Promise<Response> {
+  const { name = "", cid, secret, download } = Object.fromEntries(
+    new URL(request.url).searchParams,
+  );
+  const state = await store.state();
+  const isAllowed = state !== undefined && !state.isLocked && state.secret === secret;
+  const stored = isAllowed ? (await store.file(name))?.stored : undefined;
+  // WebKit keeps the partial file of a failed download, so check all blocks before sending any.
+  if (stored === undefined || stored.cid !== cid || !await store.hasBlocks(stored.blocks.keys())) {
+    const text = "Cannot open the file: this version is no longer stored in this browser";
+    return new Response(text, { status: 404 });
+  }
+  const { size } = stored;
+  const range = chooseRange(request.headers.get("range"), size);
+  if (range.kind === "unsatisfiable") {
+    return new Response(null, { status: 416, headers: { "content-range": `bytes */${size}` } });
+  }
+  const { start, end } = range.kind === "part" ? range : { start: 0, end: size };
+  return new Response(streamOf(store.read({ ...stored, start, end })), {
+    status: range.kind === "part" ? 206 : 200,
+    headers: {
+      ...contentHeaders(name, { download: download !== undefined }),
+      "accept-ranges": "bytes",
+      "cache-control": "no-store",
+      "content-length": String(end - start),
+      ...range.kind === "part" && { "content-range": `bytes ${start}-${end - 1}/${size}` },
+    },
+  });
+}

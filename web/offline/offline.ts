@@ -1,0 +1,146 @@
+// The script for offline files. web/static/offline_loader.js loads it into dashboard pages, where
+// the list is a dialog. In the service worker's page, the list is the whole content.
+
+import { messageOf } from "../../shared/base/errors.ts";
+import { toHex } from "../../shared/base/hash.ts";
+import { isPlayedType, typeOfName } from "../../shared/files/media_types.ts";
+import { OfflineStore } from "../tab/offline_store.ts";
+import { isMarked } from "./listing.ts";
+import { listMarkup, panelMarkup } from "./panel.ts";
+import { checkSession } from "./session.ts";
+import { joinTabs } from "./tabs.ts";
+
+/** Tells the loader that this browser keeps files. */
+const flagKey = "skyring-offline";
+/** Progress is reported for every block, but the list is read at most this often. */
+const renderMs = 2_000;
+
+const store = new OfflineStore();
+const workers = navigator.serviceWorker as ServiceWorkerContainer | undefined;
+const panel = document.querySelector<HTMLElement>("main.offline") ?? createDialog();
+const dialog = panel instanceof HTMLDialogElement ? panel : undefined;
+panel.innerHTML = panelMarkup(
+  dialog
+    ? `<button class="btn" type="button" data-close autofocus>Close</button>`
+    : `<a class="btn" href="/">Open the dashboard</a>`,
+);
+const [filter, player] = [find<HTMLInputElement>("input"), find<HTMLVideoElement>("video")];
+let shown = { markup: "", at: 0 };
+
+const takeOver = joinTabs(store, {
+  onEmpty: uninstall,
+  onReport(report) {
+    if (report.t === "status") find("[role=status]").textContent = report.text;
+    if (report.t === "changed" || Date.now() - shown.at > renderMs) render().catch(showError);
+  },
+});
+filter.addEventListener("input", () => render().catch(showError));
+panel.addEventListener("click", (event) => handleClick(event).catch(showError));
+dialog?.addEventListener("close", () => player.pause());
+// A new worker means that the pool is reachable, and that this copy of the page is outdated.
+if (!dialog) workers?.addEventListener("controllerchange", () => location.reload());
+if (localStorage.getItem(flagKey) !== null) void install();
+void takeOver();
+Object.assign(globalThis, { skyringOffline: { open, removeAll: () => takeOver(uninstall) } });
+
+function createDialog(): HTMLDialogElement {
+  const created = Object.assign(document.createElement("dialog"), { className: "sheet offline" });
+  created.setAttribute("aria-labelledby", "offline-title");
+  return created;
+}
+
+function find<Found extends HTMLElement>(selector: string): Found {
+  return panel.querySelector(selector) as Found;
+}
+
+function showError(error: unknown): void {
+  find("[role=alert]").textContent = messageOf(error);
+}
+
+async function render(): Promise<void> {
+  if (dialog && !(dialog.open && dialog.isConnected)) return;
+  shown.at = Date.now();
+  const [state, files] = await Promise.all([store.state(), store.files()]);
+  const markup = listMarkup(state, { files, filter: filter.value.normalize("NFC") });
+  // Replacing unchanged rows would move the focus.
+  if (markup !== shown.markup) find("[data-list]").innerHTML = markup;
+  shown = { markup, at: Date.now() };
+}
+
+/** Shows the list. Unless `name` is empty, it also starts to keep that file or folder. */
+function open(name: string): void {
+  dialog?.close();
+  document.body.append(panel);
+  dialog?.showModal();
+  showError("");
+  if (name === "") render().catch(showError);
+  else {takeOver(() => keep(name)).catch((error) =>
+      showError(`Cannot keep ${name}. ${messageOf(error)}.`)
+    );}
+}
+
+async function keep(name: string): Promise<void> {
+  const owner = await checkSession(store);
+  const secret = toHex(crypto.getRandomValues(new Uint8Array(16)));
+  await store.change(({ marks }) =>
+    isMarked(name, marks) ? {} : {
+      marks: [{ name }, ...marks.filter((mark) => !isMarked(mark.name, [{ name }]))],
+      cursor: undefined,
+      refusedBytes: undefined,
+    }, { owner, secret, marks: [] });
+  void navigator.storage?.persist?.().catch(() => false);
+  await install();
+}
+
+async function stopKeeping(name: string): Promise<void> {
+  const marks = (await store.state())?.marks.filter((mark) => mark.name !== name) ?? [];
+  if (marks.length === 0) return await uninstall();
+  // Free the space first, because a full browser refuses even a small write.
+  await store.remove((await store.files()).filter((file) => !isMarked(file.name, marks)));
+  await store.sweep();
+  await store.change(() => ({ marks, cursor: undefined, refusedBytes: undefined }));
+}
+
+async function install(): Promise<void> {
+  localStorage.setItem(flagKey, "yes");
+  document.documentElement.toggleAttribute("data-keeps-files", true);
+  const worker = await workers?.register("/ui/offline/worker.js", { scope: "/" }).catch(() => null);
+  find("[data-no-worker]").hidden = Boolean(worker ?? workers?.controller);
+}
+
+async function uninstall(): Promise<void> {
+  await store.clear();
+  localStorage.removeItem(flagKey);
+  document.documentElement.removeAttribute("data-keeps-files");
+  await (await workers?.getRegistration())?.unregister();
+}
+
+async function handleClick(event: MouseEvent): Promise<void> {
+  const { target } = event;
+  if (!(target instanceof HTMLElement) || !target.matches("a, button")) return;
+  showError("");
+  const { remove, retry } = target.dataset;
+  if (remove !== undefined) await takeOver(() => stopKeeping(remove));
+  if (retry !== undefined) await takeOver(() => store.change(() => ({ refusedBytes: undefined })));
+  const name = target.closest("li")?.dataset["name"];
+  if (name === undefined || !(target instanceof HTMLAnchorElement)) return;
+  if (!workers?.controller) {
+    event.preventDefault();
+    await saveAsBlob(name);
+  } else if (target.target === "_blank" && isPlayedType(typeOfName(name))) {
+    event.preventDefault();
+    Object.assign(player, { src: target.href, hidden: false }).scrollIntoView({ block: "nearest" });
+  }
+}
+
+async function saveAsBlob(name: string): Promise<void> {
+  const stored = (await store.file(name))?.stored;
+  if (stored === undefined) throw new Error(`Cannot save ${name}: it is no longer in this browser`);
+  // The browser can move blobs to its disk, unlike arrays.
+  const parts: Blob[] = [];
+  for await (const bytes of store.read(stored)) parts.push(new Blob([bytes as BlobPart]));
+  // A blob URL has the dashboard's origin, so its type must never let a script run.
+  const href = URL.createObjectURL(new Blob(parts, { type: "application/octet-stream" }));
+  Object.assign(document.createElement("a"), { href, download: name.split("/").at(-1) }).click();
+  setTimeout(() => URL.revokeObjectURL(href), 60_000);
+}
