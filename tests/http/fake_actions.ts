@@ -89,6 +89,10 @@ export function createFakeActions(): FakeActions {
       const given = await Promise.resolve(order("stop", node, options));
       return given.kind === "plan" ? given : { kind: "done" };
     },
+    kill: async (node, options) => {
+      const given = await Promise.resolve(order("kill", node, options));
+      return given.kind === "plan" ? given : { kind: "done" };
+    },
     resize: async (node, bytes, options) =>
       await Promise.resolve(order(`resize ${bytes}`, node, options)),
     forget: async (node, options) => {

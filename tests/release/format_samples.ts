@@ -140,6 +140,7 @@ const controlRequests = [
   ...["jobs", "cancel"].map((kind) => ({ kind, id })),
   { kind: "told", job },
   ...["time", "look", "collect", "release", "settings", "stamp"].map((kind) => ({ kind })),
+  { kind: "stop", dryRun: false, kill: true },
 ];
 // deno-fmt-ignore
 const plan = {

@@ -147,7 +147,7 @@ function audited(
     const words = [detail, options.force && "by force"].filter(Boolean).join(", ");
     return withAudit(services, { action: `node.${verb}`, subject, detail: words, refusals }, order);
   };
-  const plain = (verb: "leave" | "stop") => (node: string, options: OrderOptions) =>
+  const plain = (verb: "leave" | "stop" | "kill") => (node: string, options: OrderOptions) =>
     ordered({ verb, node, options }, () => actions[verb](node, options));
   return {
     invite: () => withAudit(services, { action: "node.invite", subject: "" }, invite),
@@ -177,6 +177,7 @@ function audited(
       ...actions,
       leave: plain("leave"),
       stop: plain("stop"),
+      kill: plain("kill"),
       forget: (node, options) =>
         ordered({ verb: "forget", node, options }, () => actions.forget(node, options)),
       resize: (node, bytes, options) =>

@@ -22,6 +22,11 @@ import type { Services } from "../app/services.ts";
 import { listOf } from "./nodes.ts";
 
 const orderQuery = { "dry-run": isOn, force: isOn };
+const endings = [
+  ["leave", "Copies all blocks to other nodes, then takes the node out of the pool"],
+  ["stop", "Stops the node without removing it from the pool"],
+  ["kill", "Ends the node as if it had crashed, as a failure drill"],
+] as const;
 
 /** The space that a node shall offer. */
 const capacityBody = v.strictObject({
@@ -30,20 +35,15 @@ const capacityBody = v.strictObject({
 
 /** Adds the routes. */
 export function routeNodeActions(app: App, { nodeActions: actions }: Services): void {
-  route(app, "POST /api/nodes/:id/leave", {
-    summary: "Copies all blocks to other nodes, then takes the node out of the pool",
-    query: orderQuery,
-    gives: orderedAnswer,
-    statuses: [200, 202],
-    handle: async ({ req }) => answerOf(await actions.leave(nodeOf(req.url), optionsOf(req.url))),
-  });
-  route(app, "POST /api/nodes/:id/stop", {
-    summary: "Stops the node without removing it from the pool",
-    query: orderQuery,
-    gives: orderedAnswer,
-    statuses: [200, 202],
-    handle: async ({ req }) => answerOf(await actions.stop(nodeOf(req.url), optionsOf(req.url))),
-  });
+  for (const [verb, summary] of endings) {
+    route(app, `POST /api/nodes/:id/${verb}`, {
+      summary,
+      query: orderQuery,
+      gives: orderedAnswer,
+      statuses: [200, 202],
+      handle: async ({ req }) => answerOf(await actions[verb](nodeOf(req.url), optionsOf(req.url))),
+    });
+  }
   route(app, "POST /api/nodes/:id/forget", {
     summary: "Removes an offline node from the pool",
     query: orderQuery,

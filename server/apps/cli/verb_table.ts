@@ -31,7 +31,7 @@ import {
   statusVerb,
   workersVerb,
 } from "./verbs/node_verbs.ts";
-import { forgetVerb, leaveVerb, resizeVerb, stopVerb } from "./verbs/operate_verbs.ts";
+import { forgetVerb, killVerb, leaveVerb, resizeVerb, stopVerb } from "./verbs/operate_verbs.ts";
 import { policyVerb } from "./verbs/policy_verb.ts";
 import { votersVerb } from "./verbs/voters_verb.ts";
 import { pullVerb } from "./verbs/pull_verb.ts";
@@ -69,6 +69,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   healVerb,
   leaveVerb,
   stopVerb,
+  killVerb,
   forgetVerb,
   resizeVerb,
   policyVerb,

@@ -83,8 +83,6 @@ async function answerForm(
   refused(undefined);
   try {
     const node = await carryOut(started(running), { order, name });
-    // The overview shows how the pool heals.
-    if (order === "kill") return seeOther("/");
     return seeOther(`/ui/nodes?${new URLSearchParams({ told: order, node })}`);
   } catch (error) {
     if (!isRefusal(error)) throw error;

@@ -25,6 +25,7 @@ export function guardedOrders({ own, invite, nodeActions }: Services): Orders {
         return await nodeActions.collect(options);
       },
       leave: async (node, options) => nodeActions.leave(node, await checked("leave", options)),
+      kill: async (node, options) => nodeActions.kill(node, await checked("kill", options)),
       forget: async (node, options) => nodeActions.forget(node, await checked("forget", options)),
       resize: async (node, bytes, options) =>
         nodeActions.resize(node, bytes, await checked("resize", options)),

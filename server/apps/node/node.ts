@@ -54,7 +54,7 @@ import { inviteOf, makeApp, makeLine, makeS3Face, type NodeFacesOptions } from "
 import { makeNetwork, type NodeNetworkOptions } from "./node_network.ts";
 import { makeHealth } from "./node_health.ts";
 import { assertWritable, copied, faultOf, giveUp } from "./node_refusals.ts";
-import type { RunningNode } from "./node_process.ts";
+import type { NodeExit, RunningNode } from "./node_process.ts";
 import { makeTokens } from "./node_tokens.ts";
 import { createNodeView } from "./node_view.ts";
 import { auditRoster } from "./node_accounts.ts";
@@ -94,7 +94,7 @@ export async function startNode(
   given: NodeOptions,
 ): Promise<RunningNode & { readonly features: Features }> {
   const options = withSavedSettings(given);
-  const exit = Promise.withResolvers<number | "again">();
+  const exit = Promise.withResolvers<NodeExit>();
   const fail = (error: unknown) => {
     options.log.error("node_failed", { error: withDiskAdvice(error, options.seat.lock.folder) });
     exit.resolve(1);
@@ -123,7 +123,8 @@ export async function startNode(
     disownDatabase(options.seat.lock.folder).then(() => exit.resolve("again"), fail);
   };
   const restart = () => exit.resolve("again");
-  const parts = await makeParts(options, { disk, fail, end, again, restart }).catch(
+  const kill = () => exit.resolve("killed");
+  const parts = await makeParts(options, { disk, fail, end, kill, again, restart }).catch(
     async (error) => {
       await disk.stop();
       throw error;
@@ -191,6 +192,7 @@ async function makeParts(
     readonly disk: NodeDisk;
     readonly fail: (error: unknown) => void;
     readonly end: () => void;
+    readonly kill: () => void;
     readonly again: () => void;
     readonly restart: () => void;
   },
@@ -240,7 +242,7 @@ async function makeParts(
   const health = makeHealth({ ...shared, engines, view });
   const faces = { ...shared, engines, view, health, ...await makeVisitorParts(shared, engines) };
   const offered = () => engines.offers.done();
-  const control = makeControl({ ...faces, nodes: view.nodes, offered, end: given.end });
+  const control = makeControl({ ...faces, ...given, nodes: view.nodes, offered });
   const fetch = async (request: Request): Promise<Response> => await front.app.fetch(request);
   const admin = makeAdmin({ ...faces, control, fetch, restart: given.restart });
   const front = makeApp({ ...faces, ...admin, control, http: () => reach.http });

@@ -23,7 +23,11 @@ import { createLocalActions, type LocalActions } from "../../engine/upkeep/admin
 import { type Lookup, lookup } from "../../engine/files/lookup.ts";
 import { syncWithSurvivors } from "../../engine/names/fresh_catalog.ts";
 import { lossesOf, type LossesPorts } from "../../engine/upkeep/replication/losses.ts";
-import { createNodeActions, type NodeActions } from "../../engine/upkeep/admin/node_actions.ts";
+import {
+  createNodeActions,
+  type NodeActions,
+  type NodeActionsOptions,
+} from "../../engine/upkeep/admin/node_actions.ts";
 import { fetchBlock } from "../../engine/blocks/pull.ts";
 import { poolSpaceOf } from "../../../shared/files/version_ages.ts";
 import { nodesOfForm } from "../../../shared/upkeep/policies/form.ts";
@@ -52,6 +56,8 @@ export interface NodeControlOptions extends CommonParts {
   readonly offered: () => boolean;
   /** Stops the node, which then exits with 0. Must not throw. */
   readonly end: () => void;
+  /** Exits without shutting down or notifying the other nodes. */
+  readonly kill: () => void;
 }
 
 export interface NodeControl {
@@ -119,7 +125,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     name: seat.name,
     leave: ports.leave,
     resize: ports.resize,
-    stop: () => void setTimeout(options.end, answerFirstMs),
+    stop: (how) => void setTimeout(options[how], answerFirstMs),
   });
   const collect = registerMaintenance(options, { jobs, control });
   const changed = (job: JobSnapshot) => {
@@ -141,9 +147,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     obey: (order) => local.obey(order),
     peers: () => reachable(options),
     losses: (query) => lossesOf(lossPorts(options, query.signal), query),
-    nameOf: (id) => options.network.netmap.nameOf(id),
-    roomChange: options.health.roomChange,
-    isOnlyRelay: (id) => isOnlyRelay(options.health.report(), id),
+    ...memberFacts(options),
   });
   const policies = makePolicies({ ...options, jobs, actions, collect });
   const clock = makeClock(options, control);
@@ -168,6 +172,20 @@ export function makeControl(options: NodeControlOptions): NodeControl {
       options.network.report.add(startGrowth(ports.resize, options.workers));
     },
     stop: async () => void await Promise.all([jobs.stop(), bulkJobs.stop()]),
+  };
+}
+
+function memberFacts(
+  { health, network: { self, host, netmap } }: NodeControlOptions,
+): Pick<NodeActionsOptions, "nameOf" | "roomChange" | "isOnlyRelay" | "voting"> {
+  return {
+    nameOf: netmap.nameOf,
+    roomChange: health.roomChange,
+    isOnlyRelay: (id) => isOnlyRelay(health.report(), id),
+    // A killed node loses its connections several seconds before it is declared dead.
+    voting: () =>
+      [self, ...netmap.aliveOthers().filter((id) => host.connected().includes(id))]
+        .filter((id) => !netmap.profileOf(id)?.report?.cannotVote),
   };
 }
 

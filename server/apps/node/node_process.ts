@@ -1,10 +1,12 @@
 // One node as a process: settings, seat, signals, what it prints, and its exit code. What a node
 // is made of is node.ts; this file only starts it, tells people how to reach it, and stops it.
 //
-// Exit codes: 0 told to stop or leave, 1 failed, 2 refused to start. A supervised node (its
+// Exit codes: 0 stop, leave or kill, 1 failed, 2 refused to start. A supervised node (its
 // standard input is a pipe of the supervisor) also stops when that pipe ends, so that no node
 // outlives a supervisor that was killed.
 
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { type ErrorCode, hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { type Config, settingsHelp } from "../launch/config.ts";
 import type { ServedCertificate } from "../../api/http/served_certificate.ts";
@@ -23,16 +25,20 @@ import { onStopSignals } from "../../platform/work/system.ts";
 import { isSupervised, supervisorGone } from "../launch/supervisor.ts";
 import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
 import { RecentLog } from "../../platform/work/recent_log.ts";
+import { removeIfThere } from "../../platform/disk/durable_file.ts";
+
+/**
+ * An exit code, or a request to the process. "again": stop the node and start it once more.
+ * "killed": exit without stopping it.
+ */
+export type NodeExit = number | "again" | "killed";
 
 /** A node that runs. */
 export interface RunningNode extends NodeFace {
   readonly bootId: string;
   readonly certificate?: ServedCertificate | undefined;
-  /**
-   * Resolves with the exit code once the node ended by itself: 0 left or told to stop. "again": it
-   * is to be stopped and started once more in the same process.
-   */
-  readonly exited: Promise<number | "again">;
+  /** Resolves once the node has ended by itself; with 0 if it left or was told to stop. */
+  readonly exited: Promise<NodeExit>;
   /** Stops cleanly; `exited` then resolves with 0. */
   stop(): Promise<void>;
 }
@@ -107,6 +113,10 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
   const note = () => noteUsedFolder(config).catch((error) => log.debug("not_noted", { error }));
   try {
     if (config.stayDown && await hasDeparted(seat.lock.folder)) return await stayDown(seat, log);
+    if (existsSync(killMarkOf(seat))) {
+      await removeIfThere(killMarkOf(seat));
+      if (config.stayDown) return await stayDown(seat, log);
+    }
     // These orders were given for the folder as it was then, not for a start months later.
     const later = { ...config, renew: false, newPool: false };
     for (let settings = config;; settings = later) {
@@ -119,6 +129,7 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
       const told = untilTold(node, log);
       const endNews = announce(node, { seat, config, log });
       const code = await told.finally(endNews);
+      if (code === "killed") return await exitAbruptly(seat, config, log);
       await note();
       if (code === 0 && config.stayDown) return await stayDown(seat, log);
       if (code !== "again") return code === "told" ? 0 : code;
@@ -127,6 +138,24 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
   } finally {
     await seat.lock.release();
   }
+}
+
+/**
+ * Leaves the data folder and the connections as a crash would. Exit code 0 keeps service managers
+ * from restarting the node. A container restarts regardless, so a file tells that start to idle.
+ */
+async function exitAbruptly(seat: Seat, config: Config, log: Log): Promise<never> {
+  log.warn("node_killed", { help: "an admin ran a failure drill: start this node again as usual" });
+  try {
+    if (config.stayDown) await Deno.writeTextFile(killMarkOf(seat), "");
+  } catch (error) {
+    log.warn("not_noted", { error });
+  }
+  return Deno.exit(0);
+}
+
+function killMarkOf({ lock }: Seat): string {
+  return join(lock.folder, "killed");
 }
 
 /** Waits for a signal instead of ending, since a restart policy would undo `stop` and `leave`. */
@@ -146,7 +175,7 @@ async function stayDown({ lock: { folder } }: Seat, log: Log): Promise<0> {
 }
 
 /** Ends when the node does, or when a signal or the supervisor's end asks it to. */
-async function untilTold(node: RunningNode, log: Log): Promise<number | "again" | "told"> {
+async function untilTold(node: RunningNode, log: Log): Promise<NodeExit | "told"> {
   const supervised = isSupervised();
   const told = Promise.withResolvers<string>();
   let toldAt: number | undefined;
@@ -163,7 +192,7 @@ async function untilTold(node: RunningNode, log: Log): Promise<number | "again" 
   const unlisten = onStopSignals((signal) => supervised && signal === "SIGINT" || tell(signal));
   void supervisorGone().then(() => tell("supervisor_gone"));
   const ended = await Promise.race([node.exited, told.promise]);
-  const byItself = typeof ended === "number" || ended === "again";
+  const byItself = typeof ended === "number" || ended === "again" || ended === "killed";
   if (byItself) {
     log.info("node_ended", { code: ended });
   } else {

@@ -86,7 +86,8 @@ export type NodeSetting = v.InferOutput<typeof setting>;
 const flag = v.boolean();
 const request = v.variant("kind", [
   v.strictObject({ kind: v.literal("leave"), dryRun: flag, force: flag }),
-  v.strictObject({ kind: v.literal("stop"), dryRun: flag }),
+  /** With `kill`, the node exits without shutting down. Nodes of 0.7.0 reject that field. */
+  v.strictObject({ kind: v.literal("stop"), dryRun: flag, kill: v.exactOptional(v.literal(true)) }),
   v.strictObject({ kind: v.literal("resize"), bytes: whole, dryRun: flag, force: flag }),
   /** Jobs of the asked node; of one id when given. */
   v.strictObject({ kind: v.literal("jobs"), id: v.nullable(jobId) }),

@@ -64,6 +64,7 @@ const deeds: Readonly<Record<string, string>> = {
   "node.leave": "started the removal of the node",
   "node.restart": "restarted",
   "node.setting": "changed a setting of the node",
+  "node.kill": "killed the node",
   "node.stop": "stopped the node",
   "node.forget": "forgot the node",
   "node.resize": "resized the node",

@@ -12,7 +12,7 @@ import { Glyph, Section, TextNotice } from "../base/picture.tsx";
 import type { ClusterProcess, PoolView } from "../base/pool_view.ts";
 import { capital } from "../base/words.ts";
 
-export const clusterOrders = ["add", "start", "stop", "kill", "pause", "resume", "remove"] as const;
+export const clusterOrders = ["add", "start", "stop", "pause", "resume", "remove"] as const;
 export type ClusterOrder = (typeof clusterOrders)[number];
 
 export interface ClusterOrderView {
@@ -81,7 +81,6 @@ const toldSigns: Readonly<Record<ClusterOrder, Sign>> = {
   resume: "joining",
   pause: "paused",
   stop: "stopped",
-  kill: "dead",
   remove: "leaving",
 };
 
@@ -95,10 +94,6 @@ const toldWords: Readonly<Record<ClusterOrder, readonly [string, string]>> = {
     "from the pool.",
   ],
   stop: ["was stopped", "It stays a member, and starts again only when you start it."],
-  kill: [
-    "was killed",
-    "If it stays offline, the others remove it from the pool and recreate its copies.",
-  ],
   remove: ["was removed", "Its data folder is kept."],
 };
 
@@ -218,14 +213,6 @@ const words: Readonly<Record<ClusterOrder, (name: string) => Words>> = {
     says: `${name} stops immediately, and the cluster does not restart it. It remains a member. ` +
       "The other nodes recreate its copies after several days (--away), or when you forget it.",
     deed: "Stop it",
-    risky: true,
-  }),
-  kill: (name) => ({
-    title: `Kill ${name}?`,
-    says: `${name} is killed as if by a power cut (SIGKILL), and stays down. Watch the ring: the ` +
-      "other nodes detect the failure, remove it after the grace period and recreate its " +
-      "copies. Then start it again.",
-    deed: "Kill it",
     risky: true,
   }),
   remove: (name) => ({

@@ -1,12 +1,13 @@
-// The last hour: a ribbon with a column for each minute, and the ring of a past one. For a cluster
-// on this machine, there is also the order that puts it to the test.
+// The last hour: a ribbon with a column for each minute, and the ring of a past one. It also links
+// to the failure drill.
 
 import { ribbon } from "../../charts/ribbon.ts";
 import { ring } from "../../charts/ring.ts";
-import { answers, processOf } from "./node_sign.ts";
+import { answers } from "./node_sign.ts";
 import { Picture } from "../base/picture.tsx";
 import type { CopiesView, PoolView, RingSummary } from "../base/pool_view.ts";
 import { counted } from "../base/words.ts";
+import { orderHref } from "./order.tsx";
 
 /** The last column of the ribbon, which is the present minute. */
 export const lastMinute = 59;
@@ -78,7 +79,7 @@ export function LastHour({ view, ago }: { readonly view: PoolView; readonly ago:
         {victim !== null && (
           <a
             class="btn"
-            href={`/ui/cluster?${new URLSearchParams({ order: "kill", node: victim })}`}
+            href={orderHref(victim, "kill")}
           >
             Kill a node…
           </a>
@@ -88,11 +89,9 @@ export function LastHour({ view, ago }: { readonly view: PoolView; readonly ago:
   );
 }
 
-/** A process that the pool can lose now: another one than this, while all nodes answer. */
+/** A node that the pool can lose now: another one than this, while all nodes answer. */
 function victimOf(view: PoolView): string | null {
   const { nodes, status } = view;
   if (nodes.length < 4 || !nodes.every((node) => answers(node, view))) return null;
-  const process = nodes.filter(({ id }) => id !== status.id)
-    .map((node) => processOf(node, view)).findLast((each) => each?.state === "running");
-  return process?.name ?? null;
+  return nodes.findLast(({ id }) => id !== status.id)?.id ?? null;
 }

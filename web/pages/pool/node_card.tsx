@@ -95,7 +95,7 @@ function ordersFor({ node, view }: NodeView): readonly [OrderLink[], OrderLink[]
   else if (first.length === 0 && node.phase.phase !== "leaving") {
     first.push({ label: "Resize…", href: orderHref(node.id, "resize") });
     first.push({ label: "Restart…", href: `/ui/node/restart?node=${node.id}` });
-    first.push(dialogue);
+    first.push(dialogue, { label: "Kill…", href: orderHref(node.id, "kill") });
   }
   if (!isGone) rest.push({ label: "Log", href: `/ui/node/log?node=${node.id}` });
   const offered = ["resume", "start", ...!isGone && first.includes(dialogue) ? ["stop"] : []];

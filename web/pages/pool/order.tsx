@@ -16,7 +16,7 @@ import { SizeForm } from "./size_form.tsx";
 import { agreeing, counted, listed, percent } from "../base/words.ts";
 import { isGone } from "../../../shared/cluster/membership/status.ts";
 
-export type OrderKind = "leave" | "stop" | "resize" | "forget";
+export type OrderKind = "leave" | "stop" | "kill" | "resize" | "forget";
 
 export interface OrderView {
   readonly kind: OrderKind;
@@ -167,7 +167,9 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
       words={said}
       refusal={refusal}
       about={node.name}
-      question={kind === "resize" ? null : { node, stopHref: view.stopHref, chosen: kind }}
+      question={kind === "resize" || kind === "kill"
+        ? null
+        : { node, stopHref: view.stopHref, chosen: kind }}
       {...(kind === "resize" ? { form: <SizeForm {...view} /> } : {})}
       advice={kind === "resize"
         ? "Choose another size, or add a node."
@@ -179,6 +181,11 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
         <TextNotice sign="dead" tone="risk">
           <b>{node.name} is the only relay between other nodes.</b>{" "}
           Without it they cannot reach each other, and saving may fail.
+        </TextNotice>
+      )}
+      {kind === "kill" && node.id === frame.node.id && (
+        <TextNotice sign="suspect" tone="wanted">
+          <b>{node.name} serves this page.</b> Watch the repair through another node or a gateway.
         </TextNotice>
       )}
       {view.plan !== null && <Plan view={view} plan={view.plan} />}
@@ -216,6 +223,13 @@ const words: Readonly<Record<OrderKind, (name: string) => OrderWords>> = {
       "machine.",
     deed: "Stop it",
   }),
+  kill: (name) => ({
+    title: `Kill ${name}?`,
+    says: `In this failure drill, ${name} exits as if it had crashed, and stays down. The other ` +
+      "nodes detect that, and recreate its copies after the grace period. Afterwards, start its " +
+      "command, service or container again on its machine. In a cluster, press Start.",
+    deed: "Kill it",
+  }),
   resize: (name) => ({
     title: `Resize ${name}?`,
     says: "With more space, the node gets more blocks; with less, some move to other nodes.",
@@ -237,7 +251,8 @@ export function Plan(
     readonly plan: MovePlan;
   },
 ) {
-  const { kind, node, ring: shape } = view;
+  const { node, ring: shape } = view;
+  const kind = view.kind === "kill" ? "stop" : view.kind;
   const due = Math.min(view.replicas, plan.remaining);
   const shards = plan.remaining < (plan.codeShards ?? 0)
     ? `, ${plan.remaining} of ${plan.codeShards} shards`
@@ -446,11 +461,12 @@ function Deed({ view, words }: { readonly view: OrderView; readonly words: Order
   const risky = (plan !== null && (plan.below > 0 || plan.neededBytes > plan.freeBytes)) ||
     (view.mayBeLost?.blocksLost ?? 0) + (view.mayBeLost?.filesUnknown ?? 0) > 0 ||
     view.mayBeLost?.complete === false;
+  const needsForce = kind === "kill" ? view.refusal !== null : risky && kind !== "stop";
   const isPossible = view.canForce && (kind !== "resize" || plan !== null);
   return (
     <form method="post" action={`/ui/node/${kind}`} class="deed">
       <Hidden node={node.id} size={size} />
-      {isPossible && (risky && kind !== "stop" || view.cutsOthers) && (
+      {isPossible && (needsForce || view.cutsOthers) && (
         <Checkbox name="force" value="1">
           <span>
             Continue anyway:{" "}

@@ -13,18 +13,26 @@ import { processOf } from "../../../../web/pages/pool/node_sign.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { page, type Ui } from "../base/page_routes.ts";
+import { orderHref } from "../../../../web/pages/pool/order.tsx";
+import { seeOther } from "../../app/page_answer.ts";
 
 /** Orders after which the node does not answer. */
-const parting: ReadonlySet<string> = new Set(["stop", "kill", "pause", "remove"]);
+const parting: ReadonlySet<string> = new Set(["stop", "pause", "remove"]);
 
 /** Adds the route. @throws never */
 export function routeCluster(app: App, ui: Ui): void {
-  app.get("/ui/cluster", ({ req }) =>
-    page(ui, req.raw, async (frame) => {
-      const query = new URL(req.url).searchParams;
-      const view = await viewOf(ui, req.raw, query);
-      return ClusterOrderPage({ view, frame });
-    }));
+  app.get("/ui/cluster", ({ req }) => {
+    const query = new URL(req.url).searchParams;
+    if (query.get("order") === "kill") {
+      const node = ui.services.nodes().find(({ name }) => name === query.get("node"));
+      return seeOther(orderHref(node?.id ?? "", "kill"));
+    }
+    return page(
+      ui,
+      req.raw,
+      async (frame) => ClusterOrderPage({ view: await viewOf(ui, req.raw, query), frame }),
+    );
+  });
 }
 
 async function viewOf(ui: Ui, request: Request, query: URLSearchParams): Promise<ClusterOrderView> {

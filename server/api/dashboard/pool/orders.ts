@@ -30,7 +30,7 @@ import { page, refusalText, routeLivePart, type Ui } from "../base/page_routes.t
 import { bytesOf, placementOf, possibleSizes } from "./sizes.ts";
 import { netmapRow } from "../../../../shared/cluster/membership/netmap.ts";
 
-const kinds = ["leave", "stop", "resize", "forget"] as const;
+const kinds = ["leave", "stop", "kill", "resize", "forget"] as const;
 /** How long a page waits for the job of `forget` before it shows the job's progress instead. */
 const forgetWaitMs = { preview: 2_000, order: 10_000 } as const;
 
@@ -158,6 +158,9 @@ async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
       : await actions[kind](node.id, dry);
     if (ordered.kind !== "plan") return view;
     const { plan } = ordered;
+    if (kind === "kill") {
+      return { ...view, plan, refusal: plan.refusal ? `${plan.refusal}.` : null };
+    }
     const after = sharesAfter(nodes, { kind, id: node.id, bytes });
     return { ...view, plan, after, bytes, ...kind === "stop" ? {} : verdictOn(plan, bytes) };
   } catch (error) {
@@ -209,5 +212,6 @@ async function carryOut(
   const ordered = kind === "resize"
     ? await actions.resize(id, bytesOf(size, nodeOf(ui, id)), given)
     : await actions[kind](id, given);
+  if (kind === "kill") return "/"; // The overview shows the repair.
   return ordered.kind === "job" ? "/ui/jobs" : "/ui/nodes";
 }

@@ -43,6 +43,22 @@ export const stopVerb: Verb = {
   run: (command) => order(command, { method: "POST", verb: "stop" }),
 };
 
+/** The verb `kill`. */
+export const killVerb: Verb = {
+  ...stopVerb,
+  usage: "kill [--dry-run] [--force] NODE",
+  help: "ends a node as if it had crashed, as a failure drill",
+  examples: ["kill --dry-run node-3"],
+  async run(command) {
+    await order(command, { method: "POST", verb: "kill" });
+    if (command.args.flags.has("dry-run")) return;
+    command.terminal.remark(
+      "Watch the repair with `skyring health`. Then start the node again " +
+        "on its machine, or with `skyring cluster start` in a cluster.",
+    );
+  },
+};
+
 /** The verb `resize`. */
 export const resizeVerb: Verb = {
   group: "Nodes",
@@ -149,7 +165,11 @@ function withPlan(error: unknown): unknown {
   const { lost, keptBytes, action } = plan.output;
   const isTooSmall = action === "capacity" && problem?.["needed"] === keptBytes;
   const fewer = plan.output.codeNeed === undefined ? "copies" : "shards";
-  const advice = lost > 0 || isTooSmall ? "" : `; --force continues with fewer ${fewer}`;
+  const advice = action === "stop"
+    ? "; --force continues anyway"
+    : lost > 0 || isTooSmall
+    ? ""
+    : `; --force continues with fewer ${fewer}`;
   return new CliFailure(exitCodes.notEnough, `${message}${advice}`, { problem });
 }
 

@@ -17,7 +17,7 @@ export interface LocalActionsOptions {
   readonly leave: LeavePorts;
   readonly resize: ResizePorts;
   /** Ends the node with code 0 after the answer was sent. */
-  readonly stop: () => void;
+  readonly stop: (how: "end" | "kill") => void;
 }
 
 /** What this node can be ordered to do. */
@@ -81,7 +81,7 @@ export function createLocalActions(options: LocalActionsOptions): LocalActions {
           const plan = await planMoves(leave, { action: "stop", members, signal });
           return { kind: "plan", plan };
         }
-        options.stop();
+        options.stop(order.kill ? "kill" : "end");
         return { kind: "done" };
       }
       case "resize": {

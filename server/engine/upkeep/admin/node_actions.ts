@@ -1,7 +1,7 @@
 // Carries out an operator's orders about any node of the group. It finds the node, and runs the
 // order here or over the control channel.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { asNodeId, endsAs, idEnding, type NodeId } from "../../../../shared/base/ids.ts";
 import {
   type JobSnapshot,
@@ -21,6 +21,8 @@ import { type ForgetPorts, type ForgetRequest, type Forgotten, registerForget } 
 import type { Jobs } from "./jobs.ts";
 import { type KnownJobPorts, type KnownJobs, knownJobs } from "./known_jobs.ts";
 import { assertOrder } from "./local_actions.ts";
+import { killRisks } from "../../../../shared/upkeep/admin/kill_risks.ts";
+import { assert } from "../../../../shared/base/assert.ts";
 
 /** The result of an order: a plan, a started job, or done. */
 export type Ordered =
@@ -39,6 +41,8 @@ export interface OrderOptions {
 export interface NodeActions extends KnownJobs {
   leave(node: string, options: OrderOptions): Promise<Ordered>;
   stop(node: string, options: OrderOptions): Promise<Ordered>;
+  /** Stops a node as if it had crashed. Needs `force` if reads or writes would then fail. */
+  kill(node: string, options: OrderOptions): Promise<Ordered>;
   resize(node: string, bytes: number, options: OrderOptions): Promise<Ordered>;
   forget(node: string, options: Omit<ForgetRequest, "id">): Promise<Forgotten>;
   cancel(id: string): Promise<JobSnapshot>;
@@ -65,6 +69,8 @@ export interface NodeActionsOptions extends KnownJobPorts, ForgetPorts {
   readonly obey: (order: Order) => Promise<ControlReply>;
   /** Whether some members reach each other only through this one. */
   readonly isOnlyRelay: (id: NodeId) => boolean;
+  /** The members that this node reaches and that can vote, including itself. */
+  readonly voting: () => readonly NodeId[];
   /** What it does to the pool's room if a member offers so much; 0 if it leaves. */
   readonly roomChange: (id: NodeId, capacity: number) => RoomChange;
 }
@@ -94,6 +100,7 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
       order(resolveToEnd(options, node, { dryRun, force }), { kind: "leave", dryRun, force }),
     stop: (node, given) =>
       order(resolveToEnd(options, node, given), { kind: "stop", dryRun: given.dryRun }),
+    kill: (node, given) => kill({ ...options, order }, resolve(options, node), given),
     resize: (node, bytes, { dryRun, force }) =>
       order(resolve(options, node), { kind: "resize", bytes, dryRun, force }),
     forget: async (node, given) => await forget({ ...given, id: resolvePast(options, node) }),
@@ -128,6 +135,31 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
       jobs.unfinished("heal")[0]?.snapshot ?? await jobs.start("heal", { what: "read all blocks" }),
     collect: ({ force = false } = {}) => startCollect(jobs, force),
   };
+}
+
+async function kill(
+  options: NodeActionsOptions & { order(to: NodeId, given: Order): Promise<Ordered> },
+  id: NodeId,
+  { dryRun, force }: OrderOptions,
+): Promise<Ordered> {
+  const { order, consensus, voting, isOnlyRelay, nameOf } = options;
+  const cannot = `Cannot kill ${nameOf(id)}`;
+  if (isGone(options.nodes().find((row) => row.id === id)?.state)) {
+    throw new SkyringError("conflict", `${cannot}: it is already offline`);
+  }
+  if (dryRun || !force) {
+    const planned = await order(id, { kind: "stop", dryRun: true });
+    assert(planned.kind === "plan", "a dry run returns a plan");
+    const facts = { roster: consensus.roster(), voting: voting(), isOnlyRelay: isOnlyRelay(id) };
+    const risks = killRisks(planned.plan, facts);
+    const refusal = risks.length > 0 && `${cannot} safely: ${risks.join(", and ")}`;
+    if (dryRun) return { kind: "plan", plan: { ...planned.plan, ...refusal && { refusal } } };
+    if (refusal) throw new SkyringError("conflict", refusal, { data: { ...planned.plan } });
+  }
+  return await order(id, { kind: "stop", dryRun, kill: true }).catch((cause) => {
+    if (!hasCode(cause, "bad_message")) throw cause;
+    throw new SkyringError("conflict", `${cannot}: upgrade it to 0.8.0 first`, { cause });
+  });
 }
 
 function refusalOf(...planned: Parameters<typeof assertOrder>): Pick<MovePlan, "refusal"> {

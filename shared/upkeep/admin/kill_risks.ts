@@ -1,0 +1,31 @@
+// Decides whether a pool can lose a node in a failure drill without an outage.
+
+import type { NodeId } from "../../base/ids.ts";
+import { counted } from "../../base/words.ts";
+import { majority } from "../../cluster/consensus/roster_change.ts";
+import { allSlots, decidersOf } from "../../cluster/ring/placement.ts";
+import type { Roster } from "../../cluster/ring/roster.ts";
+import type { MovePlan } from "./job.ts";
+
+interface KillFacts {
+  readonly roster: Roster | undefined;
+  /** The members that can vote now. */
+  readonly voting: readonly NodeId[];
+  readonly isOnlyRelay: boolean;
+}
+
+/** Describes what would fail without the node of a stop plan. Empty if the drill is safe. */
+export function killRisks(
+  { node, lost }: MovePlan,
+  { roster, voting, isOnlyRelay }: KillFacts,
+): string[] {
+  const losesQuorum = (voters: readonly NodeId[]): boolean =>
+    voters.filter((id) => id !== node && voting.includes(id)).length < majority(voters.length);
+  const stopsWrites = roster === undefined || losesQuorum(roster.council) ||
+    allSlots().some((slot) => losesQuorum(decidersOf(roster, slot)));
+  return [
+    ...stopsWrites ? ["writes would fail for lack of a quorum"] : [],
+    ...lost > 0 ? [`${counted(lost, "block")} would have no readable copy`] : [],
+    ...isOnlyRelay ? ["some nodes would lose their only relay"] : [],
+  ];
+}
