@@ -26,6 +26,9 @@ export const votersFeature = "voters";
  */
 export const liveLinksFeature = "live-links";
 
+/** The feature of settings that apply to all nodes. An older node would ignore them. */
+export const poolSettingsFeature = "pool-settings";
+
 /**
  * Abilities that a node without them would damage or ignore, such as rights that it does not check.
  * A pool switches one on when a user first needs it (server/engine/cluster/membership/features.ts).
@@ -44,6 +47,7 @@ export const knownFeatures: readonly string[] = [
   "crowds",
   liveLinksFeature,
   "login-rules",
+  poolSettingsFeature,
 ];
 
 /** Compares major and minor numbers. False if either text is not a version. */

@@ -4,7 +4,7 @@
 import { ssoFeature } from "../access/people/sso.ts";
 import { grantsFeature } from "../access/people/key_grants.ts";
 import * as v from "valibot";
-import { erasureFeature, liveLinksFeature } from "../base/version.ts";
+import { erasureFeature, liveLinksFeature, poolSettingsFeature } from "../base/version.ts";
 import { hasVersions, type RecordKey, type Value } from "../cluster/consensus/value.ts";
 import { decodeCurrent, decodeEntry } from "./file_entry.ts";
 import type { FileLabels } from "./file_record.ts";
@@ -15,6 +15,7 @@ import {
   linkFolder,
   loginPolicyFolder,
   policyFolder,
+  settingsFolder,
   ssoFolder,
   valueHeader,
 } from "../names/own_names.ts";
@@ -108,6 +109,7 @@ export function featuresOfOwnRecord(
       ? [loginRulesFeature]
       : [],
     ...name.startsWith(policyFolder) ? [erasureFeature] : [],
+    ...name.startsWith(settingsFolder) ? [poolSettingsFeature] : [],
     ...link !== undefined && !v.is(plainLink, link) ? ["links"] : [],
     ...v.is(liveLink, link) ? [liveLinksFeature] : [],
   ];

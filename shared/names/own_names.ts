@@ -38,6 +38,9 @@ export const httpsFolder = `${ownFolders.secret}https/` as const;
 /** The internal folder that stores the pool's repair bandwidth limit. */
 export const repairFolder = `${ownFolders.records}repair/` as const;
 
+/** The folder of the settings that apply to all nodes. */
+export const settingsFolder = `${ownFolders.records}pool-settings/` as const;
+
 /** The folder of the records of links. */
 export const linkFolder = `${ownFolders.records}links/` as const;
 

@@ -8,6 +8,7 @@ import {
   ownFolders,
   policyFolder,
   repairFolder,
+  settingsFolder,
   sharingFolder,
   ssoFolder,
 } from "./own_names.ts";
@@ -34,6 +35,7 @@ export function subjectOfRecord(name: string, json: string | undefined): string 
   if (name.startsWith(loginPolicyFolder)) return "the login policy";
   if (name.startsWith(notifyFolder)) return "the notification address";
   if (name.startsWith(repairFolder)) return "the repair limit";
+  if (name.startsWith(settingsFolder)) return "the pool settings";
   // A removed user or group keeps a record, so that nothing of it comes back.
   if (value["user"] === null || value["group"] === null) return null;
   const [folder, noun] = nouns.find(([one]) => name.startsWith(one)) ?? [];

@@ -244,6 +244,7 @@ export const unmeasured: Readonly<Record<string, RegExp>> = {
   "accepts only the admin token, and reads two records by name": /^POST \/api\/certificates$/,
   "the fixture fakes the management of nodes":
     /\/(nodes?|voters|workers|heal|collect|maintenance|cluster|tab|token|invites?|health|jobs?)\b/,
+  "the fixture fakes the pool's settings": /\/api\/settings\b|\/settings\/storage$/,
   "the fixture fakes this store": /\/(policies|sets?|kv|backup)\b|\/ui\/key\b/,
   "it changes every user, and would revoke the sessions of this test": /^DELETE \/api\/logins$/,
   "it reads no records": /\/(static|package|ipns|theme)\b/,

@@ -18,6 +18,7 @@ import {
   unmeasured,
 } from "./route_samples.ts";
 import { RowCounter } from "./row_counter.ts";
+import { fixedRetention } from "../fixed_retention.ts";
 
 /**
  * The size of the smaller pool. It must fill a page of every listing, or the larger pool's fuller
@@ -195,7 +196,7 @@ async function measurePool(age: Age) {
       await pass.run(me);
       for (const [label, result] of pass.results) results.set(label, result);
     }
-  }, { keepVersionsMs: 30 * dayMs });
+  }, { retention: fixedRetention(30 * dayMs) });
   return { results, routes };
 }
 

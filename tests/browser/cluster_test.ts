@@ -62,7 +62,11 @@ async function journey(
     await page.getByRole("button", { name: "Resume it" }).click();
     await until("the card again", async () => !/Paused|Offline/.test(await card.innerText()));
 
-    await page.goto(`${base}/ui/cluster?order=kill&node=node-3`);
+    await until("a safe drill", async () => {
+      await page.goto(`${base}/ui/cluster?order=kill&node=node-3`);
+      return await page.locator(".plan").count() === 1 &&
+        await page.getByLabel("Continue anyway").count() === 0;
+    });
     await page.getByRole("button", { name: "Kill it" }).click();
     await page.locator(".health").getByRole("button", { name: "Start node-3" }).click();
     await seen(page, "the start", "main .notice", /node-3 was started/);

@@ -326,7 +326,12 @@ function tokenServices({ token }: Partial<HttpConfig>): Pick<Services, "prove" |
 }
 
 /** Stubs for the services that need a real node, which this fixture does not run. */
-const absentServices: Pick<Services, "callNode" | "thumbnails" | "fingers"> = {
+const absentServices: Pick<Services, "callNode" | "thumbnails" | "fingers" | "poolSettings"> = {
+  poolSettings: {
+    list: () =>
+      Promise.resolve([{ name: "away", value: "7d", source: "node" as const, differing: [] }]),
+    change: () => Promise.resolve(),
+  },
   callNode: () => Promise.reject(new SkyringError("not_found", "Cannot find that node")),
   thumbnails: { of: () => Promise.resolve(undefined) },
   fingers: () => Promise.resolve(null),

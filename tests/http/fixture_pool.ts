@@ -35,14 +35,13 @@ export interface FixturePool extends Pool {
 /** An empty pool of one node, whose files want three copies. Times come from `now`. */
 export function createFixturePool(
   now: () => number = () => 1_000_000,
-  changes: Partial<Pick<PoolPorts, "nodeName" | "replicas" | "freshCatalog" | "keepVersionsMs">> =
-    {},
+  changes: Partial<Pick<PoolPorts, "nodeName" | "replicas" | "freshCatalog" | "retention">> = {},
 ): FixturePool {
   let stampMs: number | undefined;
   const ports = {
     ...createPoolPorts(now, () => stampMs),
     nodeName: "node-1",
-    replicas: 3,
+    replicas: () => 3,
     ...changes,
   };
   const { catalog, store } = ports;

@@ -26,6 +26,8 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["PUT /api/policies", "/api/policies?dry-run=1", { need: 2, replicas: 2 }],
   ["PUT /api/policies/{folder}", "/api/policies/media", { need: 2, replicas: 2 }],
   ["PUT /api/repair/limit", "/api/repair/limit", { bytesPerSecond: 625_000 }],
+  ["GET /api/settings", "/api/settings"],
+  ["PUT /api/settings/{name}", "/api/settings/away", { value: "9d" }],
   ["GET /api/repair/limit", "/api/repair/limit"],
   ["PUT /api/voters", "/api/voters", { count: 5 }],
   ["GET /api/voters", "/api/voters"],

@@ -26,7 +26,7 @@ export function withRealFixture(
   services: Partial<Services> = {},
 ): Promise<void> {
   const clock: Pick<RealFixture, "time" | "refusal"> = { time: now };
-  const pool = createFixturePool(() => clock.time, { nodeName: "a", replicas: 1 });
+  const pool = createFixturePool(() => clock.time, { nodeName: "a", replicas: () => 1 });
   const links: Services["links"] = {
     useFeature: () => clock.refusal ? Promise.reject(clock.refusal) : Promise.resolve(),
     files: createLinkedFiles(pool.ports),

@@ -54,7 +54,7 @@ export async function withS3Server(
   use: (server: S3Server) => Promise<void>,
   changes?: Parameters<typeof createFixturePool>[1],
 ): Promise<void> {
-  const pool = createFixturePool(Date.now, { replicas: 1, ...changes });
+  const pool = createFixturePool(Date.now, { replicas: () => 1, ...changes });
   const files = pool.ports;
   const poolKey = new Uint8Array(32).fill(1);
   const state: S3Server["state"] = { isInStep: true, poolKeys: [poolKey], holders: [] };

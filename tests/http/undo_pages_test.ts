@@ -5,6 +5,7 @@ import { until } from "../e2e/until.ts";
 import { submit } from "./html_forms.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
 import { type Ask, asking, withTeam } from "./team.ts";
+import { fixedRetention } from "../fixed_retention.ts";
 
 /** A time after all earlier changes, and before all later ones. */
 async function moment(): Promise<number> {
@@ -217,4 +218,4 @@ Deno.test("a busy folder's timeline says that it is partial, and links to the re
     const complete = await admin(`GET ${href.replaceAll("&amp;", "&")}`);
     assert.match(complete.text, /class="mark mark-change"/);
     assert.doesNotMatch(complete.text, /Only the last/);
-  }, { keepVersionsMs: 30 * 86_400_000 }));
+  }, { retention: fixedRetention(30 * 86_400_000) }));

@@ -113,6 +113,7 @@ in this order of precedence:
 given with \`--config\` | \`{ "keep-versions": "90d" }\` |
 
 A flag without a value, such as \`--public\`, is a switch. A node reads its settings when it starts.
+[Pool settings](operating.md#pool-settings) can override them.
 
 | type | format |
 | --- | --- |

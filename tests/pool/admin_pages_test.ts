@@ -70,7 +70,7 @@ async function savedSettings(pool: LocalPool): Promise<void> {
   await restart(["--away=8d", "--control=self"]);
   assert.match(await page("settings"), /2d<\/b> is in effect, from the dashboard/);
   assert.match(await page("settings"), /8d<\/b> is in effect, from the command line/);
-  assert.match((await admin("GET /ui/node/settings")).text, /n1<\/a> uses 2d/);
+  assert.match((await admin("GET /ui/settings")).text, /n1 uses 8d/);
   assert.match(await save("keep", ""), /--control self/);
   assert.match((await post(admin, "/ui/node/restart", { node: "all" })).text, /--control self/);
   await Deno.writeTextFile(`${other.folder}/settings.json`, '{"away": "soon"}');

@@ -45,6 +45,7 @@ import type { FileIndex } from "../../engine/names/index/file_index.ts";
 import type { PoolCertificates } from "../../engine/access/https/pool_certificates.ts";
 import type { CallNode } from "../../../shared/upkeep/admin/node_calls.ts";
 import type { Presence } from "../../engine/team/computers/presence.ts";
+import type { PoolSettings } from "../../engine/upkeep/admin/setting_changes.ts";
 
 /** One page of a list whose cursor is the last item's own key. */
 export interface Page<Item> {
@@ -101,6 +102,7 @@ export interface Services {
   /** It applies the rights of the caller. */
   readonly pool: Pool;
   readonly buckets: Buckets;
+  readonly poolSettings: PoolSettings;
   readonly undoFor: UndoFor;
   /** Moves, copies and deletes many files. Each operation has the permissions of its caller. */
   readonly operations: Pick<Operations, "undoOf" | "run" | "start" | "follow">;

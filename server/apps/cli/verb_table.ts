@@ -41,6 +41,7 @@ import { syncVerb } from "./verbs/sync_verb.ts";
 import { tokenVerb } from "./verbs/token_verb.ts";
 import { restoreVerb, trashVerb, versionsVerb } from "./verbs/version_verbs.ts";
 import { holdsVerb } from "./verbs/undo_verbs.ts";
+import { settingsVerb } from "./verbs/settings_verb.ts";
 
 /** All verbs by their names and aliases, in the order of the help text. */
 export const verbs: Readonly<Record<string, Verb>> = byName([
@@ -74,6 +75,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   resizeVerb,
   policyVerb,
   votersVerb,
+  settingsVerb,
   certificateVerb,
   jobsVerb,
   collectVerb,

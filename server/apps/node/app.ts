@@ -56,6 +56,7 @@ import { routeCallers } from "../../api/app/callers.ts";
 import { appForAll, type Routes } from "./caller_apps.ts";
 import { routeChanges } from "../../api/rest/changes.ts";
 import { routeCertificates } from "../../api/rest/certificates.ts";
+import { routeSettings } from "../../api/rest/settings.ts";
 
 /** The whole app over services; call `app.fetch(request, connection)`. @throws never */
 export function createApp(services: Services): App {
@@ -96,6 +97,7 @@ function routesOver(services: Services): ReturnType<Routes> {
   routeBuckets(app, services);
   routePolicies(app, services);
   routeRepair(app, services);
+  routeSettings(app, services);
   routeVoters(app, services);
   routeToken(app, services);
   routeOwnRecords(app, services);

@@ -8,10 +8,13 @@ import type { NodeDisk } from "./node_disk.ts";
 import type { NodeNetwork } from "./node_network.ts";
 import type { Timings } from "./node_timings.ts";
 import type { Seat } from "./seat.ts";
+import type { LiveSettings } from "../../engine/upkeep/admin/live_settings.ts";
 
 /** What all of them need. */
 export interface CommonParts {
   readonly config: Config;
+  /** Read the pool-wide settings here, not in `config`. */
+  readonly live: LiveSettings;
   readonly seat: Seat;
   readonly log: Log;
   readonly disk: NodeDisk;

@@ -63,10 +63,16 @@ import { makeAdmin } from "./node_admin.ts";
 import { SavedSettings } from "./saved_settings.ts";
 import { RecentLog } from "../../platform/work/recent_log.ts";
 import type { NodeBackups } from "../../backup/scheduled/node_backups.ts";
+import { makeLiveSettings } from "./node_settings.ts";
+import { carryOverSettings } from "../../engine/upkeep/admin/setting_changes.ts";
+import { poolSettingsFeature } from "../../../shared/base/version.ts";
 
 type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks" | "transports">;
 
-type StartOptions = NodeOptions & { readonly log: RecentLog; readonly settings: SavedSettings };
+type StartOptions = NodeOptions & Pick<CommonParts, "live"> & {
+  readonly log: RecentLog;
+  readonly settings: SavedSettings;
+};
 
 /** All parts, made and not started. */
 interface NodeParts extends Omit<NodeFacesOptions, "http"> {
@@ -165,7 +171,8 @@ function withSavedSettings(given: NodeOptions): StartOptions {
     ? given.log
     : new RecentLog(() => given.log, given.config.logLevel);
   const settings = new SavedSettings(given.config, { folder: given.seat.lock.folder, log });
-  return { ...given, log, settings, config: settings.config() };
+  const config = settings.config();
+  return { ...given, log, settings, config, live: makeLiveSettings(config) };
 }
 
 /**
@@ -354,7 +361,10 @@ async function startLoops(parts: NodeParts): Promise<void> {
   engines.recovery.start(workers);
   engines.repair.start();
   engines.sets.start();
-  offers.start();
+  offers.start(async () => {
+    if (!network.features.isOn(poolSettingsFeature)) return;
+    await carryOverSettings({ live: parts.live, own: engines.own }, network.self);
+  });
   parts.health.start();
   startHistory({
     history: parts.history,

@@ -4,7 +4,6 @@ import type { CallNode } from "../../../shared/upkeep/admin/node_calls.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { routeCalls } from "../../engine/upkeep/admin/call_router.ts";
 import { runRestart } from "../../engine/upkeep/admin/restart_job.ts";
-import { assertNoLock } from "../../engine/files/buckets/lock_guard.ts";
 import { poolNotifyUrl } from "../../engine/upkeep/health/notify_address.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import type { RecentLog } from "../../platform/work/recent_log.ts";
@@ -12,6 +11,8 @@ import { BackupSetup } from "../../backup/scheduled/backup_setup.ts";
 import { NodeBackups } from "../../backup/scheduled/node_backups.ts";
 import type { NodeFacesOptions } from "./node_faces.ts";
 import type { SavedSettings } from "./saved_settings.ts";
+import { assertLocksAllow } from "./node_settings.ts";
+import { poolFlags } from "../../../shared/upkeep/admin/pool_settings.ts";
 
 interface AdminParts extends Omit<NodeFacesOptions, "http" | "callNode"> {
   readonly log: RecentLog;
@@ -23,17 +24,12 @@ interface AdminParts extends Omit<NodeFacesOptions, "http" | "callNode"> {
 
 /** The delay before a restart, so that the node can still send its reply and the next page. */
 const restartDelayMs = 1_000;
-/**
- * The settings that the dashboard refuses to change while object lock is in use, because extreme
- * values could make the pool drop copies of locked versions.
- */
-const lockSensitive = ["replicas", "grace", "away", "keep"];
 
 /** Creates the call router and the backup scheduler. The caller starts and stops the scheduler. */
 export function makeAdmin(
   parts: AdminParts,
 ): { readonly callNode: CallNode; readonly backups: NodeBackups } {
-  const { config, seat, log, settings, tokens, view, control, engines } = parts;
+  const { config, seat, log, settings, tokens, view, control, live } = parts;
   const { bootId } = parts.disk.identity;
   const backups = makeBackups(parts);
   const setup = new BackupSetup(backups);
@@ -52,12 +48,11 @@ export function makeAdmin(
     handlers: {
       "login.redeem": ({ code }) => parts.codes.take(code, [tokens.own, ...tokens.others]),
       "log.read": (filter) => log.read(filter),
-      "settings.read": () => settings.list(),
+      "settings.read": () => settings.list(live),
+      "settings.own": () => Object.fromEntries(poolFlags.map((flag) => [flag, live.own(flag)])),
       async "settings.save"(change) {
-        if (lockSensitive.includes(change.flag) && !config.allowDespiteLock) {
-          await assertNoLock(engines.own, `change ${change.flag}`);
-        }
-        await settings.save(change);
+        await assertLocksAllow(parts, change.flag);
+        await settings.save(change, live);
       },
       "restart.state": () => ({
         bootId,

@@ -32,6 +32,7 @@ import { unlessStalled } from "../../platform/net/timing_driver.ts";
 import { type IndexFile, indexFileName } from "../../engine/names/index/file_index.ts";
 import { cutoffsOf } from "../../engine/files/past_files.ts";
 import { openSweepFile } from "../../engine/names/sweep_file.ts";
+import { poolSettingsFeature } from "../../../shared/base/version.ts";
 
 const catalogChannel = {
   messageBytesMax: recordMessageBytesMax,
@@ -65,7 +66,7 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   const summaryFile = new SummaryFile({ folder: options.seat.lock.folder, ...options.disk.runs });
   const indexFile: IndexFile = {
     path: `${options.seat.lock.folder}/${indexFileName}`,
-    cutoffs: () => cutoffsOf({ now: clock.now, keepVersionsMs: options.config.keepVersionsMs }),
+    cutoffs: () => cutoffsOf({ now: clock.now, retention: options.live.retention }),
     onError: (error) => log.warn("file_index_failed", { error }),
   };
   // The brake must count before it takes the lower number of names for the usual one.
@@ -234,12 +235,18 @@ function makeRecords(
   });
 }
 
-/** Lets consensus read the catalog. */
+/** Lets consensus and the pool-wide settings read the catalog. */
 function serveCatalog(
-  { network, disk: { database } }: EngineParts,
+  { network, live, disk: { database } }: EngineParts,
   { sync, catalog }: { readonly sync: CatalogSync; readonly catalog: Catalog },
 ) {
   const { netmap, consensus } = network;
+  live.follow({
+    catalog,
+    roster: () => consensus.roster(),
+    now: network.clock.now,
+    verifiedAt: () => network.features.isOn(poolSettingsFeature) ? sync.verifiedAt : Infinity,
+  });
   consensus.useCatalog(createCatalogWitness({
     database,
     catalog,

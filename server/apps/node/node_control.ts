@@ -293,7 +293,7 @@ function limitVersions(
   options: NodeControlOptions,
   { actions, collect }: { readonly actions: NodeActions; readonly collect: Collect },
 ): void {
-  const { config, engines, workers, nodes } = options;
+  const { live, engines, workers, nodes } = options;
   const { holds } = engines.files;
   const idle = { more: false, progress: "another node is responsible" };
   const step = async (signal: AbortSignal) =>
@@ -305,7 +305,7 @@ function limitVersions(
     pool: engines.wholePool,
     workers,
     clock: systemClock,
-    share: config.versionsShare,
+    share: () => live.get("versions-share"),
     isConverting: () =>
       actions.jobs().some((job) =>
         takesRoom(job, Date.now()) && options.network.netmap.isUsable(asNodeId(job.node))
@@ -313,7 +313,9 @@ function limitVersions(
     // Until its catalog has synced, a restarted node may not know of a hold.
     isOnDuty: () => isOnDuty(options.network) && engines.sync.synced,
     space: () => {
-      const holders = nodesOfForm(engines.policies.policyFor("") ?? config);
+      const holders = nodesOfForm(
+        engines.policies.policyFor("") ?? { replicas: live.get("replicas") },
+      );
       // An offline member counts with its last figures: versions that are given up never return.
       return poolSpaceOf(nodes(), holders);
     },
@@ -361,7 +363,7 @@ function portsOf(
   const leave: LeavePorts = {
     ...shared,
     offered: options.offered,
-    replicas: config.replicas,
+    replicas: () => options.live.get("replicas"),
     nameOf: (id) => rowOf(id)?.name ?? id,
     markDeparted: () => markDeparted(folder, self),
   };
@@ -419,20 +421,19 @@ function lossPorts(options: NodeControlOptions, signal: AbortSignal): LossesPort
     catalog,
     alive: netmap.alive,
     nameOf: netmap.nameOf,
-    keepVersionsMs: options.config.keepVersionsMs,
+    retention: options.live.retention,
     loadInner: (cid) => fetchBlock(ports, cid, { signal }),
     syncCatalog: () => syncWithSurvivors({ ...options.engines, netmap }, signal),
   };
 }
 
 function lookupPorts(options: NodeControlOptions) {
-  const { engines, config, network: { netmap } } = options;
+  const { engines, live, network: { netmap } } = options;
   const { store, exchange, catalog, repair } = engines;
   const ports = { store, exchange, catalog, ring: netmap, clock: systemClock };
-  const { replicas } = config;
   return {
     ...ports,
-    replicas,
+    replicas: live.get("replicas"),
     replicasOf: (cid: Cid) => repair.replicasOf(cid),
     hasRoster: () => netmap.roster() !== undefined,
     votersOf(slot: Slot) {

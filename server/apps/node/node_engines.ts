@@ -113,7 +113,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     ...ports,
     ...named,
     activity,
-    replicas: config.replicas,
+    replicas: () => options.live.get("replicas"),
     policyReplicas: () => policies.policyFor("")?.replicas,
     async assertReadable() {
       await assertRoster(network.netmap, joinsUntil);
@@ -128,17 +128,17 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
         netmap: network.netmap,
       }),
   };
-  const { lockMsMax, keepVersionsMs } = config;
+  const [{ lockMsMax }, { retention }] = [config, options.live];
   const files = {
     ...service,
     policies,
     holds: makeHolds(options, { ...named, ports, engines: () => ({ own, accounts }) }),
     buckets: createBucketRules({ ...named, own: () => own, useFeature, lockMsMax }),
     ...linkHooksOf(() => own),
-    renames: new KnownRenames({ ...named, own: () => own, now: network.clock.now, keepVersionsMs }),
+    renames: new KnownRenames({ ...named, own: () => own, now: network.clock.now, retention }),
     nodeName: options.seat.name,
     sleptMs: network.sleptMs,
-    keepVersionsMs,
+    retention,
     now: network.clock.now,
     timings: options.timings,
   };
@@ -229,14 +229,14 @@ function makeLinks(
 }
 
 function makeHolds(
-  { config, network: { netmap, clock, accessKeys: poolKeys } }: EngineParts,
+  { live, network: { netmap, clock, accessKeys: poolKeys } }: EngineParts,
   { ports, catalog, engines }: Pick<HoldsPorts, "catalog"> & Pick<NodeBlocks, "ports"> & {
     readonly engines: () => Pick<NodeEngines, "own" | "accounts">;
   },
 ): Holds {
   const capacity = () => {
     const members = netmap.roster()?.members ?? [];
-    const copies = Math.max(1, Math.min(config.replicas, members.length));
+    const copies = Math.max(1, Math.min(live.get("replicas"), members.length));
     return members.reduce((sum, member) => sum + member.capacity, 0) / copies;
   };
   return new Holds({
@@ -274,7 +274,7 @@ async function makeRepair(
     brake: options.disk.brake,
     records: () => contentKinds.reduce((sum, kind) => sum + catalog.count(kind), 0),
     keepMs: config.keepMs,
-    keepVersionsMs: config.keepVersionsMs,
+    retention: options.live.retention,
     bytesPerSecond: config.repairRate ?? Infinity,
     poolBytesPerSecond: followRepairLimit(catalog),
     monotonic: () => performance.now(),

@@ -45,6 +45,7 @@ import { Operations } from "../../engine/jobs/folders/operations.ts";
 import { unlocksWith } from "../../api/dav/locks.ts";
 import { servicesOf } from "../../api/app/caller_services.ts";
 import type { PoolCertificates } from "../../engine/access/https/pool_certificates.ts";
+import { makePoolSettings } from "./node_settings.ts";
 
 export interface NodeFacesOptions extends CommonParts, NodeTokens {
   readonly engines: NodeEngines;
@@ -87,7 +88,8 @@ export function makeApp(
     portsOf,
     findJob: actions.job,
   });
-  const services: Services = { ...makeServices(options), operations, undoFor };
+  const poolSettings = makePoolSettings(options, options.callNode);
+  const services: Services = { ...makeServices(options), operations, undoFor, poolSettings };
   const app = createApp(
     config.allowDespiteLock ? services : { ...services, ...guardedOrders(services) },
   );
@@ -111,7 +113,9 @@ function sweepCommands({ workers, network, engines }: NodeFacesOptions, services
   workers.start({ name: "commands", everyMs: commandSweepMs, step });
 }
 
-function makeServices(options: NodeFacesOptions): Omit<Services, "operations" | "undoFor"> {
+function makeServices(
+  options: NodeFacesOptions,
+): Omit<Services, "operations" | "undoFor" | "poolSettings"> {
   const { config, seat, log, disk, network, engines, workers, view, events } = options;
   return {
     caller: tokenHolder,

@@ -50,7 +50,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     sleptMs: network.sleptMs,
     now: Date.now,
     name: seat.name,
-    replicas: config.replicas,
+    replicas: () => parts.live.get("replicas"),
     policies: engines.policies.table,
     file: network.healthFile,
     history: () => network.consensus.history(),

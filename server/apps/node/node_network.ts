@@ -45,6 +45,8 @@ import { isLoopback } from "../../platform/net/loopback.ts";
 import { type HealthFile, openHealthFile } from "../../engine/upkeep/health/health_file.ts";
 import { voterPathsOf } from "../../engine/cluster/membership/voter_paths.ts";
 import { isPrimaryNode, managedHttpsOf } from "../launch/https_setup.ts";
+import type { LiveSettings } from "../../engine/upkeep/admin/live_settings.ts";
+import { automatic } from "../../../shared/upkeep/admin/pool_settings.ts";
 
 const startingAnswer = (resource: string) =>
   errorAnswer(asS3Error(starting), { resource, requestId: "" });
@@ -56,6 +58,8 @@ const sockets = { createHost, createHttpServer };
 
 export interface NodeNetworkOptions {
   readonly config: Config;
+  /** Read the pool-wide settings here, not in `config`. */
+  readonly live: LiveSettings;
   readonly seat: Seat;
   readonly log: Log;
   readonly disk: NodeDisk;
@@ -100,7 +104,7 @@ export interface NodeNetwork {
 
 /** Makes the network of a node. @throws {SkyringError} bad_setting */
 export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetwork> {
-  const { disk: { identity, database, awake }, log, prng, fail, scheduler } = options;
+  const { disk: { identity, database, awake }, log, prng, fail, scheduler, live } = options;
   const self = identity.id;
   const { http, serve } = makeHttp(options);
   const host = await makeHost(options, { http, origins: () => netmap });
@@ -128,8 +132,8 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     opinions: opinionsOf({
       netmap,
       self,
-      graceMs: options.config.graceMs,
-      awayMs: options.config.awayMs,
+      graceMs: () => live.get("grace") === automatic ? undefined : live.get("grace"),
+      awayMs: () => live.get("away"),
       connected: () => host.connected(),
       now: awake.now,
     }),

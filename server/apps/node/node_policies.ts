@@ -62,7 +62,7 @@ export function makePolicies(parts: PolicyParts): Policies & { start(): void } {
       collect: parts.collect,
       clock: systemClock,
     }),
-    replicas: parts.config.replicas,
+    replicas: () => parts.live.get("replicas"),
     clock: systemClock,
     now: Date.now,
     fresh: () => engines.freshCatalog(),

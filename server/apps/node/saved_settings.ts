@@ -13,6 +13,13 @@ import { type Config, isPinned, readValue } from "../launch/config.ts";
 import { pathPlaces } from "../../platform/program/program.ts";
 import { settingTable } from "../launch/setting_table.ts";
 import { settingsIn } from "../launch/settings_file.ts";
+import {
+  candidatesOf,
+  formatSetting,
+  lossOf,
+  poolFlags,
+} from "../../../shared/upkeep/admin/pool_settings.ts";
+import type { LiveSettings } from "../../engine/upkeep/admin/live_settings.ts";
 
 /**
  * The settings that the dashboard can change. It excludes addresses, discovery, credentials and
@@ -59,7 +66,7 @@ export class SavedSettings {
     return this.#configWith(this.#active);
   }
 
-  list(): CallOutput<"settings.read"> {
+  list(live?: LiveSettings): CallOutput<"settings.read"> {
     const { settings } = this.config();
     return editable.flatMap((key) =>
       settings.filter(({ flag }) => flag === settingTable[key].flag).map((setting) => ({
@@ -69,6 +76,7 @@ export class SavedSettings {
         isFixed: isPinned(setting),
         needsRestart: key !== "logLevel",
         isPending: this.#saved[setting.flag] !== this.#active[setting.flag],
+        ...live && poolOverride(live, setting.flag),
       }))
     );
   }
@@ -77,8 +85,11 @@ export class SavedSettings {
    * Saves a setting, or resets it if `value` is empty.
    * @throws {SkyringError} bad_setting, forbidden; conflict if it needs confirmation
    */
-  async save({ flag, value, isConfirmed }: CallInput<"settings.save">): Promise<void> {
-    const setting = this.list().find((one) => one.flag === flag);
+  async save(
+    { flag, value, isConfirmed }: CallInput<"settings.save">,
+    live?: LiveSettings,
+  ): Promise<void> {
+    const setting = this.list(live).find((one) => one.flag === flag);
     if (setting === undefined || setting.isFixed) {
       const why = setting ? `it is set by ${setting.origin}` : "set it on the node's machine";
       throw new SkyringError("forbidden", `Cannot change ${flag} here: ${why}`);
@@ -116,11 +127,18 @@ export class SavedSettings {
 
 /** Describes the data that a change of settings would purge, if any. */
 function describeLoss(before: Config, after: Config): string | undefined {
-  const purged = "earlier versions and files in the trash are permanently deleted";
-  if (after.keepVersionsMs < before.keepVersionsMs) {
-    return `${purged} once they are older than the new limit, even during a hold`;
-  }
-  return after.versionsShare < before.versionsShare
-    ? `${purged} until they fit in the new limit`
-    : undefined;
+  if (after.keepVersionsMs < before.keepVersionsMs) return lossOf["keep-versions"];
+  return after.versionsShare < before.versionsShare ? lossOf["versions-share"] : undefined;
+}
+
+/** The fields of a setting that differ while the pool's value replaces the node's. */
+function poolOverride(
+  live: LiveSettings,
+  name: string,
+): Partial<CallOutput<"settings.read">[number]> {
+  const flag = poolFlags.find((one) => one === name);
+  if (flag === undefined) return {};
+  const [{ value, source }] = candidatesOf(flag, { ...live.stored(), own: live.own(flag) });
+  if (source === "node") return {};
+  return { value: formatSetting(flag, value), origin: "the pool's settings", isFixed: true };
 }

@@ -70,7 +70,7 @@ export async function formFor(
     source: (cid && contentIn(known, cid)) ?? write.like,
     policy,
     replaced: known.current,
-    usualReplicas: ports.replicas,
+    usualReplicas: ports.replicas(),
   });
   if (wanted.need > 1) await prepare(ports, wanted, write);
   return { ...wanted, fieldsOf: (stored) => storedForm(wanted, { ...stored, policy }) };
@@ -135,7 +135,12 @@ export async function changeForm(
   const sleptMs = ports.sleptMs();
   const { file } = fileOf(name, (await ports.histories.renames.read(name)).value);
   const policy = ports.policies.policyFor(name);
-  const wanted = allowedForm(name, { asked, source: file, policy, usualReplicas: ports.replicas });
+  const wanted = allowedForm(name, {
+    asked,
+    source: file,
+    policy,
+    usualReplicas: ports.replicas(),
+  });
   const to = formForSize(wanted, file.size);
   if (wanted.need > 1) await prepare(ports, wanted, asked);
   if (to.need !== (file.need ?? 1)) {

@@ -132,7 +132,7 @@ async function readEntry(ports: FilePorts, name: string): Promise<FileEntry> {
   return read === undefined || read.stale ? noEntry : decodeEntry(read.last);
 }
 
-function changeTime({ now: clock, keepVersionsMs }: FilePorts): ChangeTime {
+function changeTime({ now: clock, retention }: FilePorts): ChangeTime {
   const now = clock();
-  return { now, since: now - keepVersionsMs };
+  return { now, since: retention.purgeCutoff(now) };
 }

@@ -459,7 +459,7 @@ async function decideName(
     by,
   };
   // A part that is sent again needs no earlier version, and no quota would count it.
-  const since = options.partOf === undefined ? now - ports.keepVersionsMs : Infinity;
+  const since = options.partOf === undefined ? ports.retention.purgeCutoff(now) : Infinity;
   const put = { file, inherits, restoresLabels, isImported: imported !== undefined, now, since };
   const edit: EntryEdit = (entry, open) => {
     recheck?.();

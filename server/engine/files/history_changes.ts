@@ -207,7 +207,7 @@ export class Histories {
 
   async #store(versions: readonly Version[]): Promise<VersionPage> {
     const ports = this.#ports;
-    const facts = factsOfPage(versions, ports.replicas);
+    const facts = factsOfPage(versions, ports.replicas());
     const { replicas } = facts;
     const bytes = encodeList(versions);
     const stream = ReadableStream.from([bytes]);

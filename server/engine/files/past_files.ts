@@ -1,5 +1,5 @@
 // Files as they were: earlier versions of a name, and the trash, which has all deleted files. Their
-// blocks stay for `keepVersionsMs`. Pool.restore() gives one its name again.
+// blocks stay for the retention period. Pool.restore() gives one its name again.
 
 import { tombstoneAgeMs } from "../../../shared/base/limits.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
@@ -123,9 +123,10 @@ async function readTombstones(
 
 /** The retention cutoffs: versions replaced or deleted before these times have expired. */
 export function cutoffsOf(
-  { now, keepVersionsMs }: Pick<PoolPorts, "now" | "keepVersionsMs">,
+  { now, retention }: Pick<PoolPorts, "now" | "retention">,
 ): Cutoffs {
-  return { live: now() - keepVersionsMs, trash: now() - Math.min(keepVersionsMs, tombstoneAgeMs) };
+  const live = retention.cutoff(now());
+  return { live, trash: Math.max(live, now() - tombstoneAgeMs) };
 }
 
 /** A tombstone as the trash shows it; undefined if its file was moved or purged, or has expired. */
@@ -156,11 +157,11 @@ function shown(
 }
 
 function keptUntil(
-  { keepVersionsMs }: PoolPorts,
+  { retention }: PoolPorts,
   version: ExpiringVersion,
   isDeleted: boolean,
 ): number {
-  const until = retainedFrom(version) + keepVersionsMs;
+  const until = retention.keptUntil(retainedFrom(version));
   const deletedAt = version.linkedUntil && endTimeOf(version) || version.replacedAt;
   return isDeleted ? Math.min(until, deletedAt + tombstoneAgeMs) : until;
 }

@@ -56,7 +56,7 @@ export type HeaderEdit = (
 /** What files, keys and sets ask of their node before a change. */
 export interface ChangePorts {
   /** The number of copies of a block, unless the caller says otherwise. */
-  readonly replicas: number;
+  readonly replicas: () => number;
   /** The copies that the pool's policy gives to new sets and keys instead, if it has one. */
   readonly policyReplicas?: () => number | undefined;
   /** Waits a moment for the first roster. Throws not_ready without one. */

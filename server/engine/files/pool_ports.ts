@@ -12,6 +12,7 @@ import type { Records } from "../names/records.ts";
 import type { Activity } from "./activity.ts";
 import type { BucketRules } from "./new_versions.ts";
 import type { ChangePorts } from "./pool.ts";
+import type { VersionRetention } from "../../../shared/files/version_retention.ts";
 
 /** The engines, rules and settings on which all parts of a pool run. */
 export interface PoolPorts extends PullPorts, ChangePorts {
@@ -30,7 +31,7 @@ export interface PoolPorts extends PullPorts, ChangePorts {
   /** True for the pool that stores internal records. It can access all names. */
   readonly isOwn?: boolean;
   /** How long replaced and deleted files are kept. */
-  readonly keepVersionsMs: number;
+  readonly retention: VersionRetention;
   /** In ms since the epoch. */
   readonly now: () => number;
   /** How long this process has slept since its start. */

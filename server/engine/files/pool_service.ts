@@ -81,7 +81,7 @@ export function createPool(given: PoolPorts): Pool {
       }
     },
 
-    async storeBlocks(blocks, { replicas = ports.replicas, need, contentLength, signal }) {
+    async storeBlocks(blocks, { replicas = ports.replicas(), need, contentLength, signal }) {
       await ports.assertReadable();
       ports.assertWritable();
       ports.assertRoom(contentLength);
@@ -98,7 +98,7 @@ export function createPool(given: PoolPorts): Pool {
       const startedAt = performance.now();
       await ports.assertReadable();
       const dag = await openDag(ports, cid, { signal, bySums });
-      const known = { cid, size: dag.size, blocks: 0, chunkBytes: 0, replicas: ports.replicas };
+      const known = { cid, size: dag.size, blocks: 0, chunkBytes: 0, replicas: ports.replicas() };
       const file: FileRecord = { ...known, writer: "" };
       const copies = ownersUsable(ports, file);
       const info = infoOf("", { file, value: undefined, stale: false, copies });

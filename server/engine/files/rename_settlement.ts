@@ -141,12 +141,12 @@ export class RenameSettlement {
 
   /** Removes a file from its old name after the commit. `target` is the new name's entry. */
   async clear(name: string, mark: RenameMark, target: FileEntry): Promise<void> {
-    const { catalog, relocateLinks, now: clock, keepVersionsMs } = this.#ports;
+    const { catalog, relocateLinks, now: clock, retention } = this.#ports;
     const { to, by, keyId, operation } = mark;
     const fileId = target.current?.fileId;
     if (fileId) await relocateLinks?.(catalog, { fileId, name: to, from: name });
     const now = clock();
-    const clearing = { name, mark, target, now, since: now - keepVersionsMs };
+    const clearing = { name, mark, target, now, since: retention.purgeCutoff(now) };
     let takesVersions = false;
     const change: HistoryChange = {
       edit(source, open) {

@@ -40,7 +40,7 @@ export interface VersionLimitOptions {
   /** Whether files lie in the pool in two forms for now. */
   readonly isConverting: () => boolean;
   /** The share of the pool's capacity, from 0 to 1. */
-  readonly share: number;
+  readonly share: () => number;
   /** Removes unused blocks on all nodes. Rejects when a member does not answer. */
   readonly collect: (signal: AbortSignal) => Promise<unknown>;
 }
@@ -93,7 +93,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
       return { more: false, progress: "waiting until unused blocks are deleted" };
     }
     // Versions take no more space than all blocks do, which spares most starts the scan.
-    const mayExceed = Math.min(bytesMax, now.used) > share * now.capacity;
+    const mayExceed = Math.min(bytesMax, now.used) > share() * now.capacity;
     const isDue = mayExceed && !isDiskResting && clock.now() - scannedAt >= scanMs;
     if (bytesMax === 0 || !isFull && !isDue) return { more: false, progress: progress() };
     // Most first scans find little, so they go slowly. Nothing is given up on their old figures.
@@ -110,7 +110,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
       return { more: true, progress: progress() };
     }
     scannedAt = clock.now();
-    const allowed = allowedBytes({ ...now, used }, { past, share });
+    const allowed = allowedBytes({ ...now, used }, { past, share: share() });
     if (past <= allowed) return { more: false, progress: progress() };
     const waited = waitsSince;
     waitsSince = clock.now();

@@ -94,6 +94,7 @@ export class CatalogSync {
   /** Entries from gossip that wait for their commit. */
   #heard = 0;
   #synced = false;
+  #verifiedAt = 0;
   /** When this node was last the pool's only member. Emptying the catalog resets it. */
   #aloneAt = -Infinity;
   #lastMark = "";
@@ -176,6 +177,13 @@ export class CatalogSync {
     if (this.synced) return true;
     const { now, recovery } = this.#options;
     return Math.abs(now() - this.#aloneAt) < firstJoinMs && (recovery?.hasAttempted ?? true);
+  }
+
+  /** When the last complete comparison with a quorum in reach began; 0 if there was none. */
+  get verifiedAt(): number {
+    const { alone, now, catalog } = this.#options;
+    if (!this.synced || catalog.rebuilding) return 0;
+    return alone() ? now() : this.#verifiedAt;
   }
 
   /** Compares soon, since peers came or the lineage changed. */
@@ -360,6 +368,7 @@ export class CatalogSync {
       }
       if (took === undefined) continue;
       this.#synced = true;
+      if (this.#options.inTouch()) this.#verifiedAt = beganAt;
       if (took === 0) this.#equalAt.set(peer, now());
       const noteMs = `${catalog.mark}` === this.#lastMark ? comparedNoteMs : busyNoteMs;
       this.#lastMark = `${catalog.mark}`;

@@ -36,6 +36,7 @@ import type { Catalog } from "./catalog.ts";
 import type { Operate } from "./records.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import { isRefusal } from "../../../shared/base/errors.ts";
 
 export interface OffersOptions {
   readonly database: Database;
@@ -118,17 +119,24 @@ export class Offers {
     return hasEnded ? await this.#operate(key, change, deadlineAt) : outcome;
   }
 
-  /** Begins to bring over everything, page by page. */
-  start(): void {
+  /** Brings over everything, page by page. `prepare` must first succeed, once per pool. */
+  start(prepare?: () => Promise<void>): void {
     const { database, workers, part } = this.#options;
     let after: string | undefined;
     let offered = 0;
+    let preparedFor: Lineage | undefined;
     const step = async (signal: AbortSignal): Promise<StepReport> => {
       const progress = `${counted(offered, "metadata record")} copied from a merged pool`;
       if (this.done()) return { more: false, restMs, isPolling: true, progress };
       after ??= someOffer(database, part) ?? "";
-      if (this.#options.lineage() === undefined) {
-        return { more: false, progress: "waiting for a quorum" };
+      const lineage = this.#options.lineage();
+      if (lineage === undefined) return { more: false, progress: "waiting for a quorum" };
+      try {
+        if (prepare && preparedFor !== lineage) await orAborted(prepare(), signal);
+        preparedFor = lineage;
+      } catch (error) {
+        if (!isRefusal(error)) throw error;
+        return { more: false, progress: error.message };
       }
       const page = readOffers(database, { after, limit: offersAtOnce });
       after = page.at(-1)?.key ?? "";

@@ -46,6 +46,12 @@ export const nodeCalls = {
       isPending: flag,
     })),
   },
+  /** The node's own values of the pool-wide settings, by flag. */
+  "settings.own": {
+    isRead: true,
+    input: nothing,
+    output: v.record(text, v.object({ value: number, isPinned: flag })),
+  },
   "settings.save": {
     input: v.object({ flag: text, value: v.pipe(text, v.maxLength(128)), isConfirmed: flag }),
     output: nothing,

@@ -143,7 +143,7 @@ function fewCopies(pool: Survey): Problem[] {
     ? `${
       pool.hasShards
         ? "Choose more copies with `skyring policy`"
-        : "Start the nodes with a higher --replicas"
+        : "Run `skyring settings set replicas 3`"
     }. ${orAccept}`
     : `Add ${more} (see \`skyring invite\`). ${orAccept}`;
   const elder = elderWords(pool);

@@ -44,6 +44,7 @@ export const subjects: readonly Subject[] = [{
     "leave a rename unfinished": 1,
     "change a file's mode": 1,
     "set a quota": 0.5,
+    "change a pool setting": 0.3,
     "restore from the trash": 0.5,
   },
 }, {

@@ -109,7 +109,37 @@ const setVoters: Step = {
   },
 };
 
-export const poolSteps = [...backupSteps, setVoters, stopNode, startNode, wait];
+/** None of these values may change what the model expects of files, versions or the trash. */
+const changeSetting: Step = {
+  name: "change a pool setting",
+  weight: 1,
+  plan(model, dice) {
+    const admin = pickAdmin(model, dice);
+    if (admin === undefined || model.stoppedNode !== undefined) return;
+    const change = dice.oneOf("setting", [
+      "keep-versions 30d",
+      "versions-share 60",
+      "keep-versions 1s",
+    ]);
+    const [flag = "", value = ""] = change.split(" ");
+    return {
+      ...admin,
+      says: `sets ${change} without confirming a loss`,
+      names: [],
+      outcome: allOf(admin.outcome, value !== "1s"),
+      logs: { action: "pool.setting", subject: flag, detail: () => value },
+      perform: (visitor) =>
+        admin.way === "cli"
+          ? visitor.cli("settings", "set", flag, value)
+          : admin.way === "api"
+          ? visitor.json("PUT", `/api/settings/${flag}`, { value })
+          : visitor.form("/ui/settings/storage", { flag, value }),
+      apply() {},
+    };
+  },
+};
+
+export const poolSteps = [...backupSteps, changeSetting, setVoters, stopNode, startNode, wait];
 
 /** A node has missed all that happened meanwhile. Ended credentials try it before it catches up. */
 async function startAgain(

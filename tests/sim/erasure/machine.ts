@@ -39,6 +39,7 @@ import type { Engines, Machine, SimNetmap } from "./process.ts";
 import { netmapOf, recordsOf } from "./views.ts";
 import type { Socket } from "./wire.ts";
 import type { World } from "./world.ts";
+import { fixedRetention } from "../../fixed_retention.ts";
 
 /** No run loses a database, so the collector never has to wait for names. */
 const idleBrake: Brake = {
@@ -128,7 +129,7 @@ async function enginesOf(world: World, parts: Parts): Promise<Engines> {
     if (!killed.aborted) await catalog.merge([...world.registers.values()]);
     return true;
   };
-  const common = { ...blocks, catalog, activity, keepVersionsMs: 0 };
+  const common = { ...blocks, catalog, activity, retention: fixedRetention(0) };
   const repair = repairOf({ ...parts, common, workers, state, catchUp });
   const useFeature = () => Promise.resolve();
   const policies = knownPolicies({ catalog, useFeature });
@@ -138,9 +139,14 @@ async function enginesOf(world: World, parts: Parts): Promise<Engines> {
     records: recordsOf(world, { self, catalog, killed }),
     buckets: createBucketRules({ catalog, own: () => own, useFeature, lockMsMax: 0 }),
     holds: { since: () => undefined, check: () => Promise.resolve(undefined), isAny: () => false },
-    renames: new KnownRenames({ catalog, own: () => own, now: Date.now, keepVersionsMs: 0 }),
+    renames: new KnownRenames({
+      catalog,
+      own: () => own,
+      now: Date.now,
+      retention: fixedRetention(0),
+    }),
     nodeName: self,
-    replicas: 3,
+    replicas: () => 3,
     now: Date.now,
     timings: createTimings(),
     freshCatalog: catchUp,
@@ -192,7 +198,7 @@ function repairOf(
       readonly common: Engines["blocks"] & {
         readonly catalog: Catalog;
         readonly activity: Activity;
-        readonly keepVersionsMs: number;
+        readonly retention: ReturnType<typeof fixedRetention>;
       };
     },
 ): RepairService {

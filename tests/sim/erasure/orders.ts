@@ -78,7 +78,7 @@ function movePorts(world: World, { machine, engines }: Parts) {
     possible: () => roomBytes,
     keep: () => Promise.resolve(),
     offered: () => true,
-    replicas: 3,
+    replicas: () => 3,
     nameOf: (id: string) => id,
     markDeparted: () => {
       world.note("left", self);
@@ -117,7 +117,7 @@ function conversionPorts(world: World, { engines, jobs }: Parts & { readonly job
     clock,
     store: new PolicyStore(own),
     batches: new Batches({ roomFor: () => roomBytes, collect, clock }),
-    replicas: 3,
+    replicas: () => 3,
     now: Date.now,
     fresh: engines.catchUp,
     cancel: (id: string) => void jobs.cancel(id).catch((error) => world.failed("cancel", error)),

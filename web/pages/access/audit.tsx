@@ -42,6 +42,7 @@ const deeds: Readonly<Record<string, string>> = {
   "sharing.on": "allowed members to share",
   "sharing.off": "disabled sharing by members",
   "folder.detach": "removed the access and settings of",
+  "pool.setting": "changed the pool setting",
   "repair.limit": "set the repair limit to",
   "notify.set": "set the notification address to",
   "notify.remove": "removed the notification address",

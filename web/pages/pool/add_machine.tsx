@@ -206,9 +206,9 @@ export function Arrivals(
         <>
           <h2>{node.name} has joined the pool.</h2>
           <p>
-            It does not inherit settings such as the retention of deleted files, so{" "}
-            <a href={`/ui/node/settings?node=${node.id}`}>compare its settings</a>{" "}
-            with the other nodes.
+            It uses{" "}
+            <a href="/ui/settings#storage">the pool's settings</a>, but does not inherit the flags
+            of other nodes.
           </p>
           <NodeCard node={node} view={view} />
         </>

@@ -16,7 +16,11 @@ export function NodeSettings(
   const given = settings?.filter(({ origin }) => origin !== null) ?? [];
   const others = settings?.filter(({ origin }) => origin === null) ?? [];
   return (
-    <Section id="settings" title="Settings" small="as of its last start">
+    <Section
+      id="settings"
+      title="Settings"
+      small="as of its last start; the pool's settings may override them"
+    >
       {settings !== null && (
         <p class="block-end">
           <a class="btn" href={`/ui/node/settings?node=${id}`}>Edit settings…</a>
@@ -66,7 +70,6 @@ export function NodeSettings(
 interface EditView extends FormOutcome {
   readonly node: { readonly id: string; readonly name: string };
   readonly settings: CallOutput<"settings.read">;
-  readonly others: readonly (EditView["node"] & Pick<EditView, "settings">)[];
   /** A submitted setting that awaits the admin's confirmation, because it would purge data. */
   readonly unconfirmed: Record<"flag" | "value", string> | undefined;
 }
@@ -84,13 +87,11 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
       />
       <Outcome {...view} />
       {unconfirmed && (
-        <form method="post" action="/ui/node/settings" class="acts block-end">
-          <Hidden node={id} confirmed="1" {...unconfirmed} />
-          <button type="submit" class="btn btn-risk">
-            {unconfirmed.value === "" ? "Reset it" : `Lower it to ${unconfirmed.value}`}
-          </button>
-          <a class="btn" href={`/ui/node/settings?node=${id}`}>Cancel</a>
-        </form>
+        <ConfirmLowering
+          action="/ui/node/settings"
+          back={`/ui/node/settings?node=${id}`}
+          fields={{ node: id, ...unconfirmed }}
+        />
       )}
       {pending.length > 0 && (
         <Notice sign="suspect" tone="wanted">
@@ -98,6 +99,10 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
           <a class="btn" href={`/ui/node/restart?node=${id}`}>Restart…</a>
         </Notice>
       )}
+      <p>
+        Set retention, copies and timeouts{" "}
+        <a href="/ui/settings#storage">once for the pool</a>, so that all nodes agree.
+      </p>
       {settings.map(({ flag, help, allowed, value, origin, saved, isFixed, needsRestart }) => (
         <form method="post" action="/ui/node/settings" class="setting" id={flag}>
           <Hidden node={id} flag={flag} />
@@ -115,7 +120,6 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
                 ? "A change needs a restart."
                 : "A change applies at once."}
             </p>
-            <Differences others={view.others} flag={flag} value={value} />
           </div>
           {isFixed ? <code>{flag}</code> : (
             <>
@@ -128,27 +132,23 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
         </form>
       ))}
       <p class="caption">
-        All nodes should have the same retention, number of copies and timeouts. To change the
-        capacity, <a href={`/ui/node?node=${id}&order=resize`}>resize the node</a>.
+        To change the capacity, <a href={`/ui/node?node=${id}&order=resize`}>resize the node</a>.
       </p>
     </Page>
   );
 }
 
-/** Lists the other nodes on which a setting has a different value, with a link to each. */
-function Differences(
-  { others, flag, value }: Pick<EditView, "others"> & { flag: string; value: string | null },
+/** Asks to confirm a lower value. The refusal above it says what would be lost. */
+export function ConfirmLowering(
+  { action, back, fields }: { action: string; back: string; fields: Record<string, string> },
 ) {
   return (
-    <>
-      {others.flatMap(({ id, name, settings }) =>
-        settings.filter((one) => one.flag === flag && one.value !== value).map((one) => (
-          <p class="caption said">
-            <b>Differs:</b> <a href={`/ui/node/settings?node=${id}#${flag}`}>{name}</a> uses{" "}
-            {one.value ?? "the default"}.
-          </p>
-        ))
-      )}
-    </>
+    <form method="post" action={action} class="acts block-end">
+      <Hidden confirmed="1" {...fields} />
+      <button type="submit" class="btn btn-risk">
+        {fields["value"] === "" ? "Reset it" : `Lower it to ${fields["value"]}`}
+      </button>
+      <a class="btn" href={back}>Cancel</a>
+    </form>
   );
 }

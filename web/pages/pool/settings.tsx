@@ -6,8 +6,14 @@ import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { CopyField, Section } from "../base/picture.tsx";
 import { listed } from "../base/words.ts";
+import type { PoolSetting } from "../../../shared/api/setting_answers.ts";
+import { describeSource, settingHelp } from "../../../shared/words/setting_words.ts";
+import { ConfirmLowering } from "./node_settings.tsx";
 
 interface SettingsView {
+  readonly settings: readonly PoolSetting[];
+  /** A submitted value that awaits confirmation. */
+  readonly toConfirm: Record<"flag" | "value", string> | undefined;
   /** The hosts of the pool's address, and of this node's --notify. The rest may be a secret. */
   readonly notify: { readonly pool: string | undefined; readonly own: string | undefined };
   /** The pool's repair limit and this node's --repair-rate, in bytes per second. */
@@ -38,7 +44,15 @@ export function SettingsPage({ view, frame }: PageProps<SettingsView>) {
         {...outcome}
         told={unconfirmed === null ? outcome.told : changedWords(unconfirmed)}
       />
+      {view.toConfirm && (
+        <ConfirmLowering
+          action="/ui/settings/storage"
+          back="/ui/settings"
+          fields={view.toConfirm}
+        />
+      )}
       <Notifications {...view.notify} node={frame.node.name} />
+      <Storage settings={view.settings} />
       <RepairLimit {...view.repair} node={frame.node.name} />
       <Section id="token" title="Admin token">
         <p class="block-end">
@@ -92,6 +106,36 @@ function Notifications({ pool, own, node }: SettingsView["notify"] & { readonly 
           )}
         </form>
       )}
+    </Section>
+  );
+}
+
+function Storage({ settings }: Pick<SettingsView, "settings">) {
+  return (
+    <Section id="storage" title="Retention, copies and timeouts">
+      <p>
+        A change applies to all nodes at once. With an empty field, each node uses its own setting.
+        To change the copies of existing files, set a <a href="/ui/policies">storage policy</a>.
+      </p>
+      {settings.map((one) => (
+        <form method="post" action="/ui/settings/storage" class="setting">
+          <input type="hidden" name="flag" value={one.name} />
+          <div>
+            <p>{settingHelp[one.name]}</p>
+            <p class="caption said">
+              <b>{one.value}</b>: {describeSource(one)}.
+            </p>
+          </div>
+          <InputField
+            label={one.name}
+            name="value"
+            value={one.source === "node" ? "" : one.value}
+          />
+          <button type="submit" class="btn">
+            Set<span class="sr">: {one.name}</span>
+          </button>
+        </form>
+      ))}
     </Section>
   );
 }

@@ -12,7 +12,7 @@ import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { wordsOf } from "../../rest/file_views.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
-import { refusalText, routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
+import { refusalText, routeLive, type Ui } from "../base/page_routes.ts";
 
 /** Adds the routes for a node's log, settings and restart. */
 export function routeNodeUpkeep(app: App, ui: Ui): void {
@@ -27,15 +27,10 @@ export function routeNodeUpkeep(app: App, ui: Ui): void {
     async render({ frame, outcome, fields, error }) {
       const node = nodeIn(services, fields);
       const settings = await callNode(node.id, "settings.read", {});
-      const others = await Promise.all(
-        services.nodes().filter(({ id }) => id !== node.id).map(async ({ id, name }) => (
-          { id, name, settings: await unlessRefused(callNode(id, "settings.read", {})) ?? [] }
-        )),
-      );
       const unconfirmed = error?.data["needs"] === "confirmation"
         ? changeIn({ fields })
         : undefined;
-      return EditSettingsPage({ frame, view: { ...outcome, node, settings, others, unconfirmed } });
+      return EditSettingsPage({ frame, view: { ...outcome, node, settings, unconfirmed } });
     },
   }).form("/ui/node/settings", async (asked) => {
     const { id, name } = nodeIn(services, asked.fields);
@@ -67,7 +62,8 @@ export function routeNodeUpkeep(app: App, ui: Ui): void {
   });
 }
 
-function changeIn(form: Pick<Asked, "fields">): Record<"flag" | "value", string> {
+/** The setting and the value that a form has sent. */
+export function changeIn(form: Pick<Asked, "fields">): Record<"flag" | "value", string> {
   return { flag: fieldOf(form, "flag"), value: fieldOf(form, "value") };
 }
 

@@ -15,11 +15,14 @@ import { changeRepairLimit } from "../../rest/repair.ts";
 import { checkedToken, tokenFormPath } from "../../rest/token.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
+import { changeSetting } from "../../rest/settings.ts";
+import { changeIn } from "./node_upkeep.ts";
 
 const path = "/ui/settings";
 const done = {
   saved: "The address was saved. Send a test message to check that it works.",
   removed: "The address was removed.",
+  set: "The setting was saved for all nodes.",
   limited: "The repair limit was saved.",
   unlimited: "The repair limit was removed.",
   tested: "The test message was delivered.",
@@ -33,11 +36,18 @@ export function routeSettingsPage(app: App, ui: Ui): void {
     ui,
     path,
     done,
-    async render({ frame, outcome, secret }) {
+    async render({ frame, outcome, secret, fields, error }) {
       const notify = { pool: hostOf(await poolNotifyUrl(own)), own: hostOf(notifyUrl) };
       const { newToken = null, unconfirmed = null } = secret ?? {};
       const repair = { pool: await readRepairLimit(own), own: services.repairRate };
-      return SettingsPage({ view: { notify, repair, newToken, unconfirmed, outcome }, frame });
+      const storage = {
+        settings: await services.poolSettings.list(),
+        toConfirm: error?.data["needs"] === "confirmation" ? changeIn({ fields }) : undefined,
+      };
+      return SettingsPage({
+        view: { ...storage, notify, repair, newToken, unconfirmed, outcome },
+        frame,
+      });
     },
   });
   page.form(`${path}/notify`, async (asked) => {
@@ -64,6 +74,15 @@ export function routeSettingsPage(app: App, ui: Ui): void {
       });
     }
     return `${path}?done=tested`;
+  });
+  page.form(`${path}/storage`, async (asked) => {
+    const { flag, value } = changeIn(asked);
+    await changeSetting(services, {
+      flag,
+      value: value || null,
+      force: asked.fields.has("confirmed"),
+    });
+    return `${path}?done=set`;
   });
   page.form(`${path}/repair`, async (asked) => {
     const limit = parseLimit(fieldOf(asked, "rate"));

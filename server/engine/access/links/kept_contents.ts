@@ -100,7 +100,7 @@ export function createFindContents(ports: ContentPorts): FindContents {
 }
 
 async function keeps(
-  { catalog, kept, keepVersionsMs, now }: ContentPorts,
+  { catalog, kept, retention, now }: ContentPorts,
   { name, cid, versions, since, mayRead }: SoughtContent,
 ): Promise<boolean> {
   const value = (await catalog.whenCached(() => catalog.getAny(fileKey(name))))?.value;
@@ -112,7 +112,7 @@ async function keeps(
     version.cid === cid && (isLinkedFile || value.stamp[0] >= since);
   const history = historyOf(entry);
   if (history.some((item) => item.kind === "file" && counts(item))) return true;
-  const earlier = entry.expiring.filter((one) => retainedFrom(one) + keepVersionsMs > now());
+  const earlier = entry.expiring.filter((one) => retention.keptUntil(retainedFrom(one)) > now());
   if (earlier.some(counts)) return true;
   if (!history.some(({ kind }) => kind === "page")) return false;
   for await (const page of versionPages(kept, { prefix: name, isExact: true })) {

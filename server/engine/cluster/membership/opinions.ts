@@ -19,9 +19,9 @@ export interface OpinionPorts {
   readonly self: NodeId;
   readonly connected: () => readonly NodeId[];
   /** How long a dead member is waited for. undefined: longer if it may be a machine that boots. */
-  readonly graceMs: number | undefined;
+  readonly graceMs: () => number | undefined;
   /** How long a member that said goodbye may be away. */
-  readonly awayMs: number;
+  readonly awayMs: () => number;
   /** Milliseconds that never go back. */
   readonly now: () => number;
 }
@@ -53,7 +53,7 @@ export function othersVote(
 
 /** The opinions of one node. Consensus must call overdue() at every tick. @throws never */
 export function opinionsOf(ports: OpinionPorts): ConsensusDriverOptions["opinions"] {
-  const { netmap, self, awayMs, now } = ports;
+  const { netmap, self, now } = ports;
   let apartAt = -Infinity;
   return {
     alive() {
@@ -67,12 +67,13 @@ export function opinionsOf(ports: OpinionPorts): ConsensusDriverOptions["opinion
       const judgingMs = Math.min(inTouchMs, now() - apartAt);
       const members = netmap.roster()?.members ?? [];
       const zones = new Set(members.map(({ zone }) => zone)).size;
-      const graceMs = ports.graceMs ?? graceMsOf[zones <= 1 ? "process" : "machine"];
+      const graceMs = ports.graceMs() ?? graceMsOf[zones <= 1 ? "process" : "machine"];
       if (judgingMs <= graceMs) return [];
+      const awayMs = ports.awayMs();
       const overdue = members.map(({ id }) => id).filter((id) =>
         (netmap.deadFor(id) ?? 0) > graceMs || (netmap.awayFor(id) ?? 0) > awayMs
       );
-      if (ports.graceMs !== undefined || zones < decidersUsual) return overdue;
+      if (ports.graceMs() !== undefined || zones < decidersUsual) return overdue;
       // In a pool of two the elder decides alone, and repair has no place for a third copy. So a
       // third member stays as long as a stopped one: when it is back, any two machines can write.
       const thirds = overdue.filter((id) => (netmap.deadFor(id) ?? Infinity) <= awayMs)

@@ -184,7 +184,7 @@ async function store(
   ports: KeysPorts,
   { bytes, type, signal }: KeyPut,
 ): Promise<Omit<Written, "stamp">> {
-  const replicas = ports.policyReplicas?.() ?? ports.replicas;
+  const replicas = ports.policyReplicas?.() ?? ports.replicas();
   const size = bytes.length;
   const deciders = ports.members() < decidersUsual ? 1 : decidersUsual;
   if (size <= registerContentBytesMax && replicas <= deciders) {

@@ -23,6 +23,7 @@ import {
   isSecretName,
   jobFolder,
   ownFolders,
+  settingsFolder,
   valueHeader,
 } from "../../../../shared/names/own_names.ts";
 import type { FileInfo } from "../pool.ts";
@@ -106,7 +107,10 @@ export async function addRecord(
   ports: Pick<BackupPorts, "own">,
   record: OpenedRecord,
 ): Promise<RestoredRecord> {
-  const { name } = record;
+  // Under another name, restored settings cannot lower the pool's (pool_settings.ts).
+  const isNewSettings = record.name.startsWith(settingsFolder) &&
+    await ports.own.files.peek(record.name) === undefined;
+  const name = isNewSettings ? `${record.name}-restored` : record.name;
   await ports.own.prepareFor(name, record.headers);
   const subject = subjectOfRecord(name, record.headers[valueHeader]);
   const content = new Blob([Buffer.from(record.content, "base64")]);

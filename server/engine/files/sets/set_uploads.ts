@@ -114,7 +114,7 @@ export class SetUploads {
   /** The set, which is created if it does not exist. */
   async #begin(id: string, count: number): Promise<SetRecord> {
     const { registers, policyReplicas } = this.#ports;
-    const replicas = policyReplicas?.() ?? this.#ports.replicas;
+    const replicas = policyReplicas?.() ?? this.#ports.replicas();
     const { record, stale } = await registers.read(id, { count, replicas });
     if (stale) {
       const text =

@@ -89,7 +89,7 @@ const [earlierBytesMax, authorsMax, copiedMax] = [20_000, 20, 3_000];
 /** Where a forgotten rename leads. Otherwise the next folder of that name would get its past. */
 const nowhere = `${renameRecords.folder}forgotten/`;
 
-interface KnownRenamesPorts extends Pick<PoolPorts, "catalog" | "now" | "keepVersionsMs"> {
+interface KnownRenamesPorts extends Pick<PoolPorts, "catalog" | "now" | "retention"> {
   /** A function, since the store of own records is made from a pool that has these ports. */
   readonly own: () => OwnRecords;
 }
@@ -136,7 +136,7 @@ export class KnownRenames implements RenameRules {
 
   /** The time before which renames can be ignored, since no version or tombstone is that old. */
   #horizon(): number {
-    return this.#ports.now() - Math.max(this.#ports.keepVersionsMs, tombstoneAgeMs);
+    return this.#ports.now() - Math.max(this.#ports.retention.periodMs(), tombstoneAgeMs);
   }
 
   async noteTrashMoved({ from, movedAt }: FolderMove): Promise<void> {

@@ -83,7 +83,7 @@ export class PastFolder {
     const recordsOf = (current: string) =>
       formerNames.of(current).map((name) => ({ name, entry: recordOf(name) }));
     const now = ports.now();
-    const [expiredUntil, forgottenUntil] = [now - ports.keepVersionsMs, now - tombstoneAgeMs];
+    const [expiredUntil, forgottenUntil] = [ports.retention.cutoff(now), now - tombstoneAgeMs];
     this.#look = { folder, at, author, expiredUntil, forgottenUntil, lineage, entryOf, recordsOf };
   }
 

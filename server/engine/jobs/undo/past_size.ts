@@ -29,7 +29,7 @@ export async function countPast(
 ): Promise<PastSize> {
   // This brings the catalog up to date, and the trash of a renamed folder here.
   await ports.pool.deleted({ prefix: folder, limit: 1, fresh: true });
-  const [lineage, since] = [await ports.renames.lineage(), ports.now() - ports.keepVersionsMs];
+  const [lineage, since] = [await ports.renames.lineage(), ports.retention.cutoff(ports.now())];
   const mayRead = (name: string) => name.startsWith(folder);
   // Retained versions stay under a folder's former names, and its past shows them.
   const prefixes = await ports.renames.originsOf(folder);

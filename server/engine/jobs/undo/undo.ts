@@ -179,7 +179,7 @@ export function createUndo(options: UndoOptions): UndoFor {
     trackFolder: (folder) => trackFolder(options, caller, folder),
     recentRenames: () => recentRenames(options, caller),
     async marks(folder, signal, backTo = Infinity) {
-      const from = now() - Math.min(options.keepVersionsMs, tombstoneAgeMs);
+      const from = Math.max(options.retention.cutoff(now()), now() - tombstoneAgeMs);
       const prefixes = listable(caller, folder);
       return { from, ...await marks.find({ caller, prefixes, from, backTo, signal }) };
     },

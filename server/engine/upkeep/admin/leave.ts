@@ -24,7 +24,7 @@ export interface LeavePorts extends MovePlanPorts {
   readonly referencesKnown: () => boolean;
   readonly nameOf: (id: string) => string;
   /** The copies that files normally have. */
-  readonly replicas: number;
+  readonly replicas: () => number;
   /** While true, this node confirms no copy to others, so they keep theirs until it has left. */
   readonly setHandingOff: (on: boolean) => void;
   /** Marks the data folder durably. At its next start it becomes a new node. */
@@ -58,7 +58,7 @@ export async function planLeave(
 export async function runLeave(ports: LeavePorts, run: JobRun): Promise<void> {
   const force = run.params["force"] === true;
   const { signal, report } = run;
-  const { replicas } = ports;
+  const replicas = ports.replicas();
   try {
     if (run.mark !== proposedMark) {
       // The roster may lose the mark meanwhile, by a restart or an expulsion.

@@ -61,7 +61,7 @@ export interface PoolHealthPorts {
   readonly file: HealthFile;
   readonly workers: Pick<Workers, "start" | "snapshot" | "failures">;
   readonly name: string;
-  readonly replicas: number;
+  readonly replicas: () => number;
   readonly policies: () => PolicyTable;
   /** Whether a member does not answer this node, whatever others hear. */
   readonly isCut: (id: NodeId) => boolean;
@@ -180,7 +180,7 @@ export class HealthWatch implements PoolHealth {
 
   #facts(): PoolFacts {
     const { netmap, history, file, policies } = this.#ports;
-    const { replicas } = policies().get("") ?? this.#ports;
+    const replicas = policies().get("")?.replicas ?? this.#ports.replicas();
     const roster = netmap.roster();
     const members = netmap.snapshot().map((row) => {
       const { ready, report } = netmap.profileOf(asNodeId(row.id)) ?? {};

@@ -30,10 +30,10 @@ export class Converter {
 
   /** What the contents of a name are judged by now. */
   ruleFor(name: string): ConversionRule {
-    const { policies, keepVersionsMs, ring } = this.#ports;
+    const { policies, retention, ring } = this.#ports;
     const now = this.#ports.now();
     const members = ring.placement().members.length;
-    return { policy: policies.policyFor(name), now, keptSince: now - keepVersionsMs, members };
+    return { policy: policies.policyFor(name), now, keptSince: retention.cutoff(now), members };
   }
 
   /** What is to convert under a name, by default as the catalog and the policies are now. */

@@ -41,8 +41,8 @@ export interface PolicyPorts extends Pick<WorkPorts, "catalog" | "converter" | "
   readonly self: string;
   readonly policies: Pick<KnownPolicies, "table">;
   readonly store: Pick<PolicyStore, "get" | "set" | "changeIf">;
-  /** The node's --replicas. */
-  readonly replicas: number;
+  /** The `replicas` setting. */
+  readonly replicas: () => number;
   /** undefined before this node has joined. */
   readonly pool: () =>
     | PlannedPool & { readonly freeBytes: number; readonly full?: readonly string[] }
@@ -97,13 +97,13 @@ const retryMs = 600_000;
 
 /** The orders of one node. */
 export function createPolicies(ports: PolicyPorts): Policies {
-  const usual = { need: 1, replicas: ports.replicas };
+  const usual = (): Form => ({ need: 1, replicas: ports.replicas() });
   const known = (): PolicyList => {
     const [table, pool] = [ports.policies.table(), ports.pool()];
     const items = [...table.values()].sort((one, other) => one.folder < other.folder ? -1 : 1);
     // An admin who has set a policy has seen the plan, and needs no suggestion.
-    const suggestion = pool && table.size === 0 ? suggestionFor(pool, usual) : undefined;
-    return { items, usual, suggestion };
+    const suggestion = pool && table.size === 0 ? suggestionFor(pool, usual()) : undefined;
+    return { items, usual: usual(), suggestion };
   };
   return {
     known,
@@ -113,7 +113,7 @@ export function createPolicies(ports: PolicyPorts): Policies {
       const pool = ports.pool();
       if (pool === undefined) return [];
       return forms.filter((form) =>
-        isSameForm(form, usual) || nodesOfForm(form) <= pool.members.length
+        isSameForm(form, usual()) || nodesOfForm(form) <= pool.members.length
       )
         .map((form) => outlookOf(pool, form));
     },
@@ -129,11 +129,11 @@ export function createPolicies(ports: PolicyPorts): Policies {
           `Cannot unset the policy of ${placeOf(folder)}: it has none`,
         );
       }
-      const wanted = { ...form ?? usual, folder, isUnset: form === undefined };
+      const wanted = { ...form ?? usual(), folder, isUnset: form === undefined };
       const isSame = old !== undefined && isSameForm(old, wanted) && old.isUnset === wanted.isUnset;
       const setAt = isSame ? old.setAt : Math.max(ports.now(), (old?.setAt ?? 0) + 1);
       const policy = { ...wanted, setAt, conversion: null };
-      const plan = await planFor(ports, { policy, usual, signal });
+      const plan = await planFor(ports, { policy, usual: usual(), signal });
       if (dryRun) return { plan };
       if (plan.warnings.length > 0 && !force) throw needsForce(plan);
       const running = isSame ? await jobOf(ports, old) : undefined;

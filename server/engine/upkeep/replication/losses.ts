@@ -24,6 +24,7 @@ import type { Catalog } from "../../names/catalog.ts";
 import { type FoundHolders, type HoldersPorts, searchHolders } from "../../blocks/holders.ts";
 import { batchesOf, blocksOf } from "../../blocks/dag_blocks.ts";
 import { scanCatalog, type ScanPorts } from "../../names/catalog_scan.ts";
+import type { VersionRetention } from "../../../../shared/files/version_retention.ts";
 
 export interface LossesPorts extends HoldersPorts {
   readonly alive: () => readonly NodeId[];
@@ -32,7 +33,7 @@ export interface LossesPorts extends HoldersPorts {
   /** Fetches the records that this node lacks. Returns false if some may still be missing. */
   readonly syncCatalog: () => Promise<boolean>;
   readonly loadInner: (cid: Cid) => Promise<Uint8Array>;
-  readonly keepVersionsMs: number;
+  readonly retention: VersionRetention;
 }
 
 /** The nodes whose loss is checked, and how the check is controlled. */
@@ -200,11 +201,11 @@ function lostRegisters(
 }
 
 async function* neededBlocks(
-  { loadInner, clock, keepVersionsMs }: LossesPorts,
+  { loadInner, clock, retention }: LossesPorts,
   entries: AsyncIterable<CatalogEntry> | Iterable<CatalogEntry>,
 ): AsyncGenerator<NeededBlock> {
   for await (const entry of entries) {
-    const expiring = pastContentsOf(entry, clock.now() - keepVersionsMs);
+    const expiring = pastContentsOf(entry, retention.cutoff(clock.now()));
     for (const content of [...contentsOf(entry), ...expiring]) {
       const { cid: root, size, need = 1 } = content;
       const owner = { key: entry.key, isExpiring: expiring.includes(content) };

@@ -58,6 +58,7 @@ import {
   withVersions,
 } from "./saved_record.ts";
 import { withRenameTargets } from "./renamed_records.ts";
+import type { VersionRetention } from "../../../../shared/files/version_retention.ts";
 
 export interface PoolRecordsPorts extends PullPorts {
   readonly catalog: Pick<Catalog, "page" | "rebuilding" | "getAny" | "preload">;
@@ -66,7 +67,7 @@ export interface PoolRecordsPorts extends PullPorts {
   readonly offers: Pick<Offers, "operate">;
   readonly activity: Pick<Activity, "countPush" | "imports">;
   readonly pool: Pick<Pool, "copy">;
-  readonly keepVersionsMs: number;
+  readonly retention: VersionRetention;
   readonly assertReadable: () => Promise<void>;
   readonly assertWritable: () => void;
   readonly useFeature: (name: string, signal: AbortSignal) => Promise<void>;
@@ -126,7 +127,7 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
         return keys.flatMap((key) => catalog.getAny(key) ?? []);
       };
       const entries = await withRenameTargets(page, { startedAt: renamedSince, read });
-      const since = ports.clock.now() - ports.keepVersionsMs;
+      const since = ports.retention.cutoff(ports.clock.now());
       const items = entries.filter(({ key }) => !isPoolRecord(key))
         .map((entry) => withVersions(entry, (version) => retainedFrom(version) > since));
       const lacking = [...items.entries()].filter(([, item]) => item && lacksContent(item));

@@ -18,12 +18,13 @@ import { blocksOf, type DagBlock } from "../../../blocks/dag_blocks.ts";
 import { getVerified } from "../../../blocks/store/verified_store.ts";
 import type { CatalogChange } from "../../../names/catalog.ts";
 import { storedBlock } from "./stored_forms.ts";
+import type { VersionRetention } from "../../../../../shared/files/version_retention.ts";
 
 export interface WalkPorts {
   readonly store: BlockStore;
   readonly clock: Clock;
-  /** How long replaced and deleted files stay, in milliseconds. */
-  readonly keepVersionsMs: number;
+  /** How long replaced and deleted files stay. */
+  readonly retention: VersionRetention;
   /** Fetches a missing inner block from any holder and verifies it. */
   readonly fetchInner: (cid: Cid, signal: AbortSignal) => Promise<Uint8Array>;
 }
@@ -38,7 +39,7 @@ const blocksPerTurn = 256;
 
 /** The contents that a record needs now, those without a time limit first. */
 export function neededBy(entry: CatalogEntry, ports: WalkPorts): readonly NeededContent[] {
-  const past = pastContentsOf(entry, ports.clock.now() - ports.keepVersionsMs);
+  const past = pastContentsOf(entry, ports.retention.cutoff(ports.clock.now()));
   return past.length === 0 ? contentsOf(entry) : [...contentsOf(entry), ...past];
 }
 

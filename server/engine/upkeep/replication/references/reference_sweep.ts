@@ -261,7 +261,7 @@ export class ReferenceSweep implements WantedView {
   }
 
   async #open(): Promise<void> {
-    const { references, identity, log, missingAtStart = 0, keepVersionsMs } = this.#options;
+    const { references, identity, log, missingAtStart = 0 } = this.#options;
     this.#known = false;
     this.#comparedTo = 0;
     const fault = await references.rows.open();
@@ -271,9 +271,8 @@ export class ReferenceSweep implements WantedView {
       [identity.boot - 1, identity.boot].includes(saved.boot);
     const ranges = isOurs ? references.rows.saved("ranges") : undefined;
     this.#covered = ranges && new CoveredRanges(ranges);
-    this.#state = isOurs ? { ...saved, boot: identity.boot, keepVersionsMs } : this.#newState();
-    // Versions whose time was over may count again.
-    if (saved && saved.keepVersionsMs < keepVersionsMs) this.request();
+    this.#state = isOurs ? { ...saved, boot: identity.boot } : this.#newState();
+    if (saved) this.#state.keepVersionsMs = saved.keepVersionsMs;
     references.load({ isTrusted: isOurs && missingAtStart === 0 });
     this.#feed.load();
     // A node starts again when its clock is set far back.
@@ -284,14 +283,18 @@ export class ReferenceSweep implements WantedView {
   }
 
   #newState(): State {
-    const { identity: { id: node, boot }, keepVersionsMs, clock } = this.#options;
+    const { identity: { id: node, boot }, retention, clock } = this.#options;
+    const keepVersionsMs = retention.periodMs();
     const times = { watchedSince: clock.now(), checkBeganAt: clock.now() };
     return { node, boot, keepVersionsMs, judgedTo: null, check: null, ...times };
   }
 
   /** One step of the work that changes have caused. @returns whether more of it waits */
   async #follow(signal: AbortSignal, { isAwaited }: { isAwaited: boolean }): Promise<boolean> {
-    const { references, catalog, clock, keepVersionsMs, keepMs } = this.#options;
+    const { references, catalog, clock, retention, keepMs } = this.#options;
+    // Versions that this node dropped under a shorter retention may count again.
+    if (this.#state.keepVersionsMs < retention.periodMs()) this.request();
+    this.#state.keepVersionsMs = retention.periodMs();
     if (this.#cleared !== catalog.cleared || this.#isPartial !== catalog.rebuilding) {
       // The table keeps what it has, and is compared with all of the catalog when that is whole.
       [this.#cleared, this.#isPartial] = [catalog.cleared, catalog.rebuilding];
@@ -318,7 +321,7 @@ export class ReferenceSweep implements WantedView {
       return true;
     }
     if (!this.isFilled) return isBehind;
-    const [{ rows }, replacedBy] = [references, clock.now() - keepVersionsMs];
+    const [{ rows }, replacedBy] = [references, retention.cutoff(clock.now())];
     const expired = this.#isDiskResting && !this.#isExpiring
       ? []
       : await rows.whenCached(() => rows.rootsReplacedBy(replacedBy, rootsAtOnce));

@@ -14,6 +14,7 @@ import { entry, openNode, Wire } from "../names/catalog_nodes.ts";
 import { createTestPool, inVirtualTime, pieces } from "../blocks/test_pool.ts";
 import { recordBody } from "../../../../record_bytes.ts";
 import type { PoolPorts } from "../../../../../server/engine/files/pool_ports.ts";
+import { fixedRetention } from "../../../../fixed_retention.ts";
 
 Deno.test("list() is stale when the catalog could not be made fresh, and asks only when told to", () =>
   inVirtualTime(async (clock) => {
@@ -112,10 +113,10 @@ Deno.test("push() keeps a file's number of copies, and the register judges its c
       nodeName: "a",
       activity: new Activity(() => 0),
       timings: createTimings(),
-      replicas: 3,
+      replicas: () => 3,
       assertWritable: () => undefined,
       now: () => 1,
-      keepVersionsMs: 1,
+      retention: fixedRetention(1),
       assertRoom: () => void (sleptMs = 8),
       sleptMs: () => sleptMs,
       assertReadable: () => Promise.resolve(),

@@ -38,6 +38,7 @@ import {
   requestMarksMax,
 } from "../../../../../shared/base/limits.ts";
 import type { PoolPorts } from "../../../../../server/engine/files/pool_ports.ts";
+import { fixedRetention } from "../../../../fixed_retention.ts";
 
 /** As on a node. A new chunk for each small upload would cause frequent full collections. */
 const buffers = createBufferPool([chunkBytesDefault, chunkBytesLarge]);
@@ -88,15 +89,20 @@ export function createPoolPorts(
       callerOf: () => Promise.resolve(undefined),
     }),
     ...linkHooksOf(own),
-    renames: new KnownRenames({ catalog, own, now: catalog.clock.now, keepVersionsMs: 0 }),
+    renames: new KnownRenames({
+      catalog,
+      own,
+      now: catalog.clock.now,
+      retention: fixedRetention(0),
+    }),
     policies: knownPolicies({ catalog, useFeature: () => Promise.resolve() }),
     ...createTestPool({ nodes: 1, clock: systemClock }).ports(0),
     buffers,
     catalog,
     records: recordsOf(catalog, forcedStamp),
     nodeName: "a",
-    replicas: 1,
-    keepVersionsMs: 1_000_000,
+    replicas: () => 1,
+    retention: fixedRetention(1_000_000),
     now: catalog.clock.now,
     activity: new Activity(now),
     timings: createTimings(),

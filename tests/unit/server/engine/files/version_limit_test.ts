@@ -35,7 +35,7 @@ Deno.test("a full pool gives up no more than it needs, and waits until the space
   let step: WorkerOptions["step"] = () => Promise.reject();
   startVersionLimit({
     holds: noHolds,
-    share: 0.6,
+    share: () => 0.6,
     isOnDuty: () => true,
     space: () => space,
     isConverting: () => isConverting,
@@ -102,7 +102,7 @@ Deno.test("a pool without versions is scanned once, and slowly while it has spac
     let step: WorkerOptions["step"] = () => Promise.reject();
     startVersionLimit({
       holds: noHolds,
-      share: 0.5,
+      share: () => 0.5,
       isOnDuty: () => true,
       space: () => ({ capacity: 100, used }),
       isConverting: () => false,
@@ -140,7 +140,7 @@ Deno.test("a pool that fills during a slow scan collects before it gives up vers
   };
   startVersionLimit({
     holds: noHolds,
-    share: 0.5,
+    share: () => 0.5,
     isOnDuty: () => true,
     space: () => space,
     isConverting: () => false,
@@ -171,7 +171,7 @@ async function onDuty(entries: CatalogEntry[], space: { capacity: number; used: 
   space.used = 0;
   startVersionLimit({
     holds: noHolds,
-    share: 0.9,
+    share: () => 0.9,
     isOnDuty: () => true,
     space: () => space,
     isConverting: () => false,

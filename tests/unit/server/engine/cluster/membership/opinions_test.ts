@@ -39,8 +39,8 @@ function judge(
     netmap,
     self,
     connected: () => ids,
-    graceMs: options.graceMs,
-    awayMs: 7 * 86_400_000,
+    graceMs: () => options.graceMs,
+    awayMs: () => 7 * 86_400_000,
     now: () => clock.now,
   });
   /** Asks every half second, as consensus does. @returns who is overdue at the end */

@@ -74,7 +74,7 @@ export function createKeyPool(now: () => number = () => 1_000_000): KeyPool {
       settled: async () => {},
       failures: 0,
     },
-    replicas: 3,
+    replicas: () => 3,
     activity: { pushBegan: () => () => undefined },
     members: () => pool.members,
     freshCatalog: () => Promise.resolve(!pool.isCut),

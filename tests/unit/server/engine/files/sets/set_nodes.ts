@@ -122,7 +122,7 @@ export async function openSetNodes(count: number, options: SetOptions = {}): Pro
         clock,
         catalog,
         records,
-        replicas: 3,
+        replicas: () => 3,
         policyReplicas: () => policy?.replicas,
         activity: new Activity(now),
         writable: () => true,

@@ -12,6 +12,7 @@ import type { Operation } from "../../../../../../server/engine/jobs/folders/ope
 import { until } from "../../../../../e2e/until.ts";
 import { fixtureNode } from "../../../../../http/fixture_node.ts";
 import { createPoolPorts } from "../../files/real_pool.ts";
+import { fixedRetention } from "../../../../../fixed_retention.ts";
 
 /** How far a clock is ahead, in ms: while the first files are written, and on node A. */
 export interface Skew {
@@ -24,7 +25,7 @@ export async function poolWith(names: readonly string[], { filesMs = 0, jobMs = 
   let time = Date.UTC(2026, 0, 1);
   const ports = {
     ...createPoolPorts(() => ++time),
-    keepVersionsMs: 30 * 86_400_000,
+    retention: fixedRetention(30 * 86_400_000),
   };
   const pool = createPool(ports);
   const put = (name: string, text = name) =>

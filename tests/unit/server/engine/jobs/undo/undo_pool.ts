@@ -12,13 +12,14 @@ import { OwnRecords } from "../../../../../../server/engine/files/own/own_record
 import { until } from "../../../../../e2e/until.ts";
 import { fixtureNode } from "../../../../../http/fixture_node.ts";
 import { createPoolPorts } from "../../files/real_pool.ts";
+import { fixedRetention } from "../../../../../fixed_retention.ts";
 
 export const dayMs = 86_400_000;
 
 /** An empty pool that keeps versions for 30 days. */
 export function undoPool({ tickMs = 1 } = {}) {
   let time = Date.UTC(2026, 0, 1);
-  const ports = { ...createPoolPorts(() => time += tickMs), keepVersionsMs: 30 * dayMs };
+  const ports = { ...createPoolPorts(() => time += tickMs), retention: fixedRetention(30 * dayMs) };
   const pool = createPool(ports);
   const own = new OwnRecords(createPool({ ...ports, isOwn: true }), { catalog: ports.catalog });
   const { undoFor, operations } = fixtureNode(ports, { pool, own });

@@ -13,6 +13,7 @@ import { createPool } from "../../../../../../server/engine/files/pool_service.t
 import { Catalog } from "../../../../../../server/engine/names/catalog.ts";
 import type { Database } from "../../../../../../server/platform/disk/database.ts";
 import { createPoolPorts } from "../../files/real_pool.ts";
+import { fixedRetention } from "../../../../../fixed_retention.ts";
 
 export const keepVersionsMs = 5 * 3_600_000;
 const cidOfSize = (size: number) => cidOfDigest(new Uint8Array(32).fill(size), "raw");
@@ -33,14 +34,18 @@ export async function openNode(
   { path, now }: { readonly path?: string | undefined; readonly now: () => number },
 ) {
   const errors: string[] = [];
-  const cutoffs = () => cutoffsOf({ now, keepVersionsMs });
+  const cutoffs = () => cutoffsOf({ now, retention: fixedRetention(keepVersionsMs) });
   const catalog = await Catalog.open({
     database,
     now,
     tombstoneAgeMs: 2 * keepVersionsMs,
     ...path && { indexFile: { path, cutoffs, onError: (text: string) => void errors.push(text) } },
   });
-  const pool = createPool({ ...createPoolPorts(now), catalog, keepVersionsMs });
+  const pool = createPool({
+    ...createPoolPorts(now),
+    catalog,
+    retention: fixedRetention(keepVersionsMs),
+  });
   return { catalog, pool, errors, now, usage: new BucketUsage(catalog) };
 }
 

@@ -36,7 +36,7 @@ export function withPolicyPool(use: (pool: PolicyPool) => Promise<void>): Promis
 function policyPoolOver(single: Ports, clock: { time: number }) {
   const blocks = createTestPool({ nodes: 6, coded: true, clock: systemClock });
   const known = knownPolicies({ catalog: single.catalog, useFeature: () => Promise.resolve() });
-  const files = { ...single, ...blocks.ports(0), replicas: 3, policies: known };
+  const files = { ...single, ...blocks.ports(0), replicas: () => 3, policies: known };
   const [pool, own] = [
     createPool(files),
     new OwnRecords(createPool({ ...files, isOwn: true }), { catalog: files.catalog }),

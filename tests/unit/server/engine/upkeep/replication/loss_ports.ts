@@ -3,6 +3,7 @@
 import { SkyringError } from "../../../../../../shared/base/errors.ts";
 import type { LossesPorts } from "../../../../../../server/engine/upkeep/replication/losses.ts";
 import type { TestPool } from "../../blocks/test_pool.ts";
+import { fixedRetention } from "../../../../../fixed_retention.ts";
 
 /** The ports of the pool's first node. The records in `changed` are written during the scan. */
 export function lossPorts(
@@ -25,7 +26,7 @@ export function lossPorts(
     ...pool.ports(0),
     catalog: catalog as unknown as LossesPorts["catalog"],
     syncCatalog: () => Promise.resolve(true),
-    keepVersionsMs: Infinity,
+    retention: fixedRetention(Infinity),
     alive: () => pool.nodes.filter(({ manner }) => manner !== "dead").map(({ id }) => id),
     nameOf: (id) => id,
     loadInner: () => Promise.reject(new SkyringError("unavailable", "Cannot fetch block")),

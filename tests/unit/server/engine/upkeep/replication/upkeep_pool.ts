@@ -32,6 +32,7 @@ import { createTestPool, pieces, type TestNode, type TestPool } from "../../bloc
 import type { Clock } from "../../../../../../server/platform/work/clock.ts";
 import { MemoryCatalog, referencesInMemory } from "./references/memory_references.ts";
 import { recordBody, recordOfHistory } from "../../../../../record_bytes.ts";
+import { fixedRetention } from "../../../../../fixed_retention.ts";
 
 export interface UpkeepNode {
   readonly node: TestNode;
@@ -248,7 +249,7 @@ function makeNode(
     brake: state.brake,
     records: () => parts.catalog.count("file"),
     keepMs: 3_600_000,
-    keepVersionsMs: 30 * 86_400_000,
+    retention: fixedRetention(30 * 86_400_000),
     quietMs: () => state.quietMs,
     fetchRecord: () => Promise.resolve({ stale: true }),
     compareWith: (peer) => parts.compare(peer),

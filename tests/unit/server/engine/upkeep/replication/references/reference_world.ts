@@ -30,6 +30,7 @@ import type { WorkerOptions } from "../../../../../../../server/platform/work/wo
 import { createMemoryStore } from "../../../../../shared/blocks/memory_store.ts";
 import { MemoryCatalog, referenceFileInMemory } from "./memory_references.ts";
 import { recordBody } from "../../../../../../record_bytes.ts";
+import { fixedRetention } from "../../../../../../fixed_retention.ts";
 
 export const hour = 3_600_000;
 const keepVersionsMs = 10 * hour;
@@ -198,7 +199,7 @@ export class ReferenceWorld {
       identity: { id: self, boot: ++this.boot },
       log: { warn: nothing },
       keepMs: hour,
-      keepVersionsMs,
+      retention: fixedRetention(keepVersionsMs),
       workers: {
         start: ({ name, step }: WorkerOptions) => (this.#steps.set(name, step), { wake: nothing }),
       },

@@ -1,0 +1,46 @@
+// `settings`: shows and changes the settings that apply to all nodes.
+
+import { allFieldsOf } from "../../../../shared/api/fields.ts";
+import { settingsAnswer } from "../../../../shared/api/setting_answers.ts";
+import { describeSource } from "../../../../shared/words/setting_words.ts";
+import { readShape } from "../../../../web/client/answer_shape.ts";
+import { CliFailure, exitCodes, failureOf } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
+import { type Orders, runOrder } from "./orders.ts";
+
+const orders: Orders = {
+  list: {
+    takes: "",
+    run: async (command) => show(command, await command.client.json("GET", "/api/settings")),
+  },
+  set: { takes: "SETTING VALUE", flags: ["force"], run: change },
+  unset: { takes: "SETTING", flags: ["force"], run: change },
+};
+
+/** The verb `settings`. */
+export const settingsVerb: Verb = {
+  group: "Pool",
+  usage: "settings [list | set SETTING VALUE | unset SETTING] [--force]",
+  help: "shows or sets retention, copies and timeouts for all nodes",
+  examples: ["settings", "settings set keep-versions 90d"],
+  operands: [0, 3],
+  flagHelp: { "--force": "confirms lower retention or fewer copies" },
+  run: (command) => runOrder(command, { verb: "settings", orders }),
+};
+
+async function change(command: Command, [flag = "", value]: readonly string[]): Promise<void> {
+  const query = command.args.flags.has("force") ? "?force=1" : "";
+  const path = `/api/settings/${encodeURIComponent(flag)}${query}`;
+  try {
+    show(command, await command.client.json("PUT", path, { json: { value: value ?? null } }));
+  } catch (error) {
+    const { message, problem } = failureOf(error);
+    if (problem?.["needs"] !== "confirmation") throw error;
+    throw new CliFailure(exitCodes.notEnough, `${message}; --force confirms it`, { problem });
+  }
+}
+
+function show({ terminal }: Command, answer: Readonly<Record<string, unknown>>): void {
+  const { items } = readShape(allFieldsOf(settingsAnswer), answer);
+  terminal.table(items.map((one) => [one.name, one.value, describeSource(one)]), answer);
+}

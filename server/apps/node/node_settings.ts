@@ -1,0 +1,67 @@
+// Connects the pool-wide settings with a node's configuration and engines.
+
+import { poolSettingsFeature } from "../../../shared/base/version.ts";
+import { automatic, lockSensitiveFlags } from "../../../shared/upkeep/admin/pool_settings.ts";
+import { assertNoLock } from "../../engine/files/buckets/lock_guard.ts";
+import { LiveSettings } from "../../engine/upkeep/admin/live_settings.ts";
+import {
+  createPoolSettings,
+  type PoolSettings,
+} from "../../engine/upkeep/admin/setting_changes.ts";
+import { pathPlaces } from "../../platform/program/program.ts";
+import { type Config, isPinned, readValue } from "../launch/config.ts";
+import type { CallNode } from "../../../shared/upkeep/admin/node_calls.ts";
+import type { CommonParts } from "./engine_parts.ts";
+import type { NodeEngines } from "./node_engines.ts";
+import type { NodeView } from "./node_view.ts";
+
+type SettingParts = CommonParts & { readonly engines: NodeEngines; readonly view: NodeView };
+
+const configKeys = {
+  "keep-versions": "keepVersionsMs",
+  "versions-share": "versionsShare",
+  replicas: "replicas",
+  grace: "graceMs",
+  away: "awayMs",
+} as const;
+
+/** Creates the settings in effect, which start with the node's own values. */
+export function makeLiveSettings(config: Config): LiveSettings {
+  return new LiveSettings((flag) => ({
+    value: config[configKeys[flag]] ?? automatic,
+    isPinned: config.control === "self" ||
+      config.settings.some((one) => one.flag === flag && isPinned(one)),
+  }));
+}
+
+/** Creates the service that lists and changes them. */
+export function makePoolSettings(parts: SettingParts, callNode: CallNode): PoolSettings {
+  const { live, view, network, engines: { own, files: { holds } } } = parts;
+  return createPoolSettings({
+    live,
+    own,
+    callNode,
+    nodes: view.nodes,
+    lineage: () => network.consensus.roster()?.lineage,
+    parse: (flag, text) =>
+      readValue(configKeys[flag], { text, origin: "this request" }, pathPlaces()) ?? automatic,
+    async assertAllowed(flag) {
+      network.features.assertKnown(poolSettingsFeature);
+      await assertLocksAllow(parts, flag);
+    },
+    async heldFolders() {
+      await holds.look(new AbortController().signal);
+      return holds.all().map(({ folder }) => folder);
+    },
+  });
+}
+
+/** Refuses a change that could defeat object lock. @throws {SkyringError} forbidden */
+export async function assertLocksAllow(
+  { config, engines }: SettingParts,
+  flag: string,
+): Promise<void> {
+  if (lockSensitiveFlags.includes(flag) && !config.allowDespiteLock) {
+    await assertNoLock(engines.own, `change ${flag}`);
+  }
+}

@@ -1,0 +1,163 @@
+// Lists and changes the pool-wide settings. A change is one write to the pool's record.
+
+import type { PoolSetting } from "../../../../shared/api/setting_answers.ts";
+import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { listed } from "../../../../shared/base/words.ts";
+import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
+import { versionRetention } from "../../../../shared/files/version_retention.ts";
+import type { CallNode } from "../../../../shared/upkeep/admin/node_calls.ts";
+import {
+  candidatesOf,
+  formatSetting,
+  lossOf,
+  type OwnValue,
+  type PoolFlag,
+  poolFlags,
+  settingRecords,
+} from "../../../../shared/upkeep/admin/pool_settings.ts";
+import type { OwnRecords } from "../../files/own/own_records.ts";
+import type { LiveSettings } from "./live_settings.ts";
+
+export interface SettingChange {
+  readonly flag: string;
+  /** In the syntax of the flag. Null makes each node use its own value again. */
+  readonly value: string | null;
+  /** Confirms a change that deletes data or lowers redundancy. */
+  readonly force: boolean;
+}
+
+export interface PoolSettings {
+  list(): Promise<PoolSetting[]>;
+  /** @throws {SkyringError} not_found, bad_setting, forbidden, conflict; as OwnRecords */
+  change(change: SettingChange): Promise<void>;
+}
+
+interface SettingPorts {
+  readonly live: LiveSettings;
+  readonly own: OwnRecords;
+  readonly nodes: () => readonly NodeSnapshot[];
+  readonly callNode: CallNode;
+  readonly lineage: () => string | undefined;
+  /** @throws {SkyringError} bad_setting */
+  readonly parse: (flag: PoolFlag, text: string) => number;
+  /** Throws if an old node or an object lock forbids the change. */
+  readonly assertAllowed: (flag: PoolFlag) => Promise<void>;
+  readonly heldFolders: () => Promise<readonly string[]>;
+}
+
+/** The nodes' own values of a setting, and the names of the nodes that did not report theirs. */
+interface Survey {
+  readonly known: readonly (OwnValue & { readonly name: string })[];
+  readonly silent: readonly string[];
+}
+
+/** Creates the service behind the API, the command and the dashboard. */
+export function createPoolSettings(ports: SettingPorts): PoolSettings {
+  return { list: () => list(ports), change: (wanted) => change(ports, wanted) };
+}
+
+/** Stores this node's values when its pool merges into another, whose settings may be lower. */
+export function carryOverSettings(
+  { live, own }: Pick<SettingPorts, "live" | "own">,
+  self: string,
+): Promise<void> {
+  const values = poolFlags.map((flag) => [flag, { value: live.own(flag).value }] as const)
+    .filter(([flag]) => flag in lossOf);
+  return own.change(settingRecords, { id: self, edit: () => Object.fromEntries(values) });
+}
+
+async function askNodes({ nodes, callNode }: SettingPorts): Promise<(flag: PoolFlag) => Survey> {
+  const replies = await Promise.all(
+    nodes().map(async ({ id, name }) => (
+      { name, values: await undefinedIf(isRefusal, callNode(id, "settings.own", {})) }
+    )),
+  );
+  return (flag) => ({
+    known: replies.flatMap(({ name, values }) => values?.[flag] ? [{ name, ...values[flag] }] : []),
+    silent: replies.filter(({ values }) => !values?.[flag]).map(({ name }) => name),
+  });
+}
+
+async function list(ports: SettingPorts): Promise<PoolSetting[]> {
+  const [surveyOf, stored] = [await askNodes(ports), ports.live.stored()];
+  return poolFlags.map((flag) => {
+    const effective = (own: OwnValue): Pick<PoolSetting, "value" | "source"> => {
+      const [{ value, source }] = candidatesOf(flag, { ...stored, own });
+      return { value: formatSetting(flag, value), source };
+    };
+    const here = effective(ports.live.own(flag));
+    const differing = surveyOf(flag).known.map((own) => ({
+      node: own.name,
+      value: effective(own).value,
+    }))
+      .filter(({ value }) => value !== here.value);
+    return { name: flag, ...here, differing };
+  });
+}
+
+async function change(ports: SettingPorts, wanted: SettingChange): Promise<void> {
+  const { own, live } = ports;
+  const flag = poolFlags.find((one) => one === wanted.flag);
+  if (flag === undefined) {
+    const text = `Cannot set ${wanted.flag} for the pool: expected ${listed(poolFlags, "or")}`;
+    throw new SkyringError("not_found", text);
+  }
+  const value = wanted.value === null ? undefined : ports.parse(flag, wanted.value);
+  await own.index(settingRecords, { fresh: true });
+  await ports.assertAllowed(flag);
+  const [survey, stored] = [(await askNodes(ports))(flag), live.stored()];
+  const id = stored.ours?.id ?? ports.lineage();
+  if (id === undefined || survey.known.length === 0) {
+    throw new SkyringError("not_ready", `Cannot set ${flag}: this node has not joined a pool yet`);
+  }
+  const old = stored.ours?.value[flag];
+  if (value === undefined && old?.value === undefined && stored.others.length === 0) return;
+  const pinned = survey.known.find((node) => node.isPinned && node.value > (value ?? Infinity));
+  if (pinned !== undefined) {
+    const text =
+      `Cannot lower ${flag}: ${pinned.name} fixes it at ${formatSetting(flag, pinned.value)} ` +
+      "with a flag, a variable or --control self. Change that on its machine first";
+    throw new SkyringError("conflict", text);
+  }
+  const before = (node: OwnValue) => candidatesOf(flag, { ...stored, own: node });
+  const isLower = survey.known.some((node) => (value ?? node.value) < before(node)[0].value);
+  // A silent node's own value matters only if it applies before or after the change.
+  const unknown = value === undefined || old?.value === undefined ? survey.silent : [];
+  if (isLower || unknown.length > 0) {
+    await assertMayLower(ports, { flag, force: wanted.force, unknown: isLower ? [] : unknown });
+  }
+  await own.prepareFor(settingRecords.folder);
+  const expiredUntil = flag === "keep-versions"
+    ? versionRetention(() => survey.known.flatMap(before), own.clock).cutoff(own.clock.now())
+    : undefined;
+  const entry = { value, expiredUntil, overrides: stored.others.map((other) => other.id) };
+  await own.change(settingRecords, {
+    id,
+    edit(record) {
+      const isExpected = [old, entry].some((one) =>
+        JSON.stringify(one) === JSON.stringify(record?.[flag])
+      );
+      if (isExpected) return { ...record, [flag]: entry };
+      throw new SkyringError("conflict", `Cannot set ${flag}: someone else has just changed it`);
+    },
+  });
+}
+
+async function assertMayLower(
+  { heldFolders }: SettingPorts,
+  { flag, force, unknown }: { flag: PoolFlag; force: boolean; unknown: readonly string[] },
+): Promise<void> {
+  const cannot = unknown.length === 0
+    ? `Cannot lower ${flag}`
+    : `This may lower ${flag} on ${listed(unknown)}, which did not respond. Cannot do that`;
+  // The space limit spares held versions, but expiry does not.
+  const [held] = flag === "keep-versions" ? await heldFolders() : [];
+  if (held !== undefined) {
+    const text =
+      `${cannot} during a hold: versions in ${held} would expire. Release the hold first`;
+    throw new SkyringError("conflict", text);
+  }
+  if (force || lossOf[flag] === undefined) return;
+  const text = `${cannot} without confirmation: ${lossOf[flag]}`;
+  throw new SkyringError("conflict", text, { data: { needs: "confirmation" } });
+}

@@ -1,0 +1,93 @@
+// The settings that an admin can set once for all nodes, and which value applies on a node.
+//
+// A higher value never deletes data, so the highest one wins wherever sources disagree. Each pool
+// writes its own record, named after its lineage. A record that arrives with a merged pool or a
+// backup therefore replaces nothing: it can only raise a value, until an admin sets that again.
+
+import * as v from "valibot";
+import { replicasMax } from "../../base/limits.ts";
+import { formatDuration } from "../../base/units.ts";
+import type { RetentionRule } from "../../files/version_retention.ts";
+import { settingsFolder } from "../../names/own_names.ts";
+
+/** Their names, which are also the flags of a node. */
+export const poolFlags = ["keep-versions", "versions-share", "replicas", "grace", "away"] as const;
+export type PoolFlag = typeof poolFlags[number];
+
+/** Stands for the default of `grace`, which depends on the pool's zones. */
+export const automatic = Number.MAX_SAFE_INTEGER;
+
+/** Changing these could make a pool drop copies of versions that have an object lock. */
+export const lockSensitiveFlags: readonly string[] = ["replicas", "grace", "away", "keep"];
+
+const purged = "earlier versions and files in the trash are permanently deleted";
+/** What lowering a setting costs, for those that need a confirmation. */
+export const lossOf: Readonly<Partial<Record<PoolFlag, string>>> = {
+  "keep-versions": `${purged} once they are older than the new limit, even during a hold`,
+  "versions-share": `${purged} until they fit in the new limit`,
+  replicas: "new files get fewer copies, and survive fewer failures",
+};
+
+const entry = v.object({
+  /** Absent after `unset`: each node then uses its own value. */
+  value: v.optional(v.pipe(v.number(), v.minValue(0))),
+  expiredUntil: v.optional(v.number()),
+  /** The IDs of other pools' records that existed when the admin chose this value. */
+  overrides: v.optional(v.array(v.string())),
+});
+
+/** The internal records, each with one entry per flag. */
+export const settingRecords = {
+  folder: settingsFolder,
+  shape: v.pipe(
+    v.record(v.string(), entry),
+    v.check(({ replicas: { value = 1 } = {} }) => Number.isInteger(value) && value <= replicasMax),
+  ),
+  isUrgent: true,
+} as const;
+
+/** This pool's record, and those of other pools. */
+export interface StoredSettings {
+  readonly ours: SettingRecord | undefined;
+  readonly others: readonly SettingRecord[];
+}
+
+interface SettingRecord {
+  readonly id: string;
+  readonly value: v.InferOutput<typeof settingRecords.shape>;
+}
+
+/** A node's configured value. If the machine's operator pinned it, the pool can only raise it. */
+export interface OwnValue {
+  readonly value: number;
+  readonly isPinned: boolean;
+}
+
+/** A value that applies on a node, unless another one is higher. */
+export interface Candidate extends RetentionRule {
+  readonly source: "pool" | "node" | "merge";
+}
+
+/** The candidates for a setting on one node, starting with the one in effect. */
+export function candidatesOf(
+  flag: PoolFlag,
+  { ours, others, own }: StoredSettings & { readonly own: OwnValue },
+): readonly [Candidate, ...Candidate[]] {
+  const { value, expiredUntil, overrides = [] } = ours?.value[flag] ?? {};
+  const all: [Candidate, ...Candidate[]] = [
+    { value: value ?? own.value, expiredUntil, source: value === undefined ? "node" : "pool" },
+  ];
+  if (own.isPinned) all.push({ value: own.value, source: "node" });
+  for (const { id, value: { [flag]: other } } of others) {
+    if (other?.value === undefined || overrides.includes(id)) continue;
+    all.push({ ...other, value: other.value, source: "merge" });
+  }
+  return all.sort((one, other) => other.value - one.value);
+}
+
+/** Formats a value in the syntax of its flag. */
+export function formatSetting(flag: PoolFlag, value: number): string {
+  if (flag === "replicas") return String(value);
+  if (flag === "versions-share") return `${Math.round(value * 100)}%`;
+  return value === automatic ? "automatic" : formatDuration(value).replaceAll(" ", "");
+}

@@ -1,0 +1,154 @@
+// `kill` and `settings` on real nodes, including those that miss a change or bring their own pool.
+
+import assert from "node:assert/strict";
+import { waitFor } from "../../shared/peer/wait.ts";
+import { get, store } from "../e2e/content.ts";
+import { until } from "../e2e/until.ts";
+import { testToken } from "../http/token_fetch.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
+import { untilSettled } from "./deadlines.ts";
+import { type LocalNode, LocalPool } from "./local_pool.ts";
+import { runVerb } from "./local_verbs.ts";
+
+async function run({ url, folder }: LocalNode, line: string, refusal?: RegExp): Promise<string> {
+  const { code, text } = await runVerb(line.split(" "), { url, folder, token: testToken });
+  assert.equal(code !== 0, refusal !== undefined, `${line}: ${text}`);
+  if (refusal) assert.match(text, refusal);
+  return text;
+}
+
+/** The content of each listed earlier version. */
+async function readVersions(node: LocalNode, name: string): Promise<string[]> {
+  const { items } = await node.json(`/api/files/${name}?view=versions`);
+  return await Promise.all(
+    items.map(async ({ cid }: { cid: string }) =>
+      await (await node.fetch(`/api/files/${name}?version=${cid}`)).text()
+    ),
+  );
+}
+
+async function copiesOfNewFile(node: LocalNode, name: string): Promise<number> {
+  await store(node, name, name);
+  return (await node.json(`/api/files/${name}?view=info`)).replicas.wanted;
+}
+
+simulatedTest(
+  "kill warns of an outage, and repair starts after the pool's grace period",
+  async () => {
+    await using pool = await LocalPool.start({ nodes: 4 });
+    await untilSettled(pool);
+    const [first, last] = [pool.node(0), pool.node(3)];
+    await first.json("/api/files/a?replicas=1", { method: "PUT", body: "a" });
+    const plans = await Promise.all(
+      pool.nodes.map(({ name }) => run(first, `kill --dry-run ${name}`)),
+    );
+    assert.equal(
+      plans.filter((text) => /1 block would have no readable copy/.test(text)).length,
+      1,
+    );
+    await run(first, "copies a 3");
+    await run(first, "settings set grace 2s");
+    await untilSettled(pool);
+    const { exited } = last.running;
+    await run(first, "kill n3");
+    assert.equal(await exited, "killed");
+    last.kill();
+    const killedAt = performance.now();
+    await run(first, "kill n2", /writes would fail.*--force/);
+    await until("the removal", () => first.look().nodes.length === 3);
+    assert.ok(performance.now() - killedAt < 30_000, "the default grace period applied");
+    assert.equal((await get(first, "a")).text, "a");
+  },
+);
+
+simulatedTest("a longer retention revives nothing, and binds a node that missed it", async () => {
+  await using pool = await LocalPool.start({
+    nodes: 3,
+    flags: ["--keep=1s", "--keep-versions=20s"],
+  });
+  await untilSettled(pool);
+  const [first, absent] = [pool.node(0), pool.node(2)];
+  await run(first, "settings set keep-versions 20s");
+  for (const text of ["expired", "kept"]) await store(first, "a", text);
+  await waitFor(21_000);
+  await store(first, "b", "old");
+  await store(first, "b", "new");
+  await untilSettled(pool);
+  await absent.stop();
+  await run(first, "settings set keep-versions 90d");
+  await waitFor(21_000);
+  await absent.start();
+  await pool.formed();
+  await store(absent, "b", "newest");
+  const held = async () => (await absent.json("/api/status")).blocks.held;
+  await waitFor(70_000);
+  await run(first, "collect");
+  for (const node of pool.nodes) {
+    assert.deepEqual(await readVersions(node, "a"), []);
+    assert.deepEqual(await readVersions(node, "b"), ["new", "old"]);
+  }
+  await until("all blocks but the expired one, and the record's", async () => await held() === 5);
+  await run(first, "settings set keep-versions 1s --force", /fixes it at 20s/);
+  await run(first, "settings unset keep-versions", /permanently deleted.*--force/);
+  await run(first, "settings unset keep-versions --force");
+  assert.deepEqual(await readVersions(absent, "b"), []);
+});
+
+for (const age of ["older", "newer"]) {
+  simulatedTest(`a node that brings its ${age} pool lowers no setting`, async () => {
+    await using pool = await LocalPool.start({ nodes: 1 });
+    const second = pool.define();
+    await second.start();
+    await until("the second pool", () => second.look().isReady);
+    const [guest, host] = age === "older" ? [pool.node(0), second] : [second, pool.node(0)];
+    for (const text of ["old", "new"]) await store(host, "a", text);
+    for (const change of ["replicas 1", "keep-versions 0s"]) {
+      await run(guest, `settings set ${change} --force`);
+    }
+    await guest.stop();
+    await guest.start([`--join=${host.url}`]);
+    await pool.formed();
+    await untilSettled(pool);
+    for (const node of pool.nodes) {
+      assert.equal(await copiesOfNewFile(node, node.name), 3);
+      assert.deepEqual(await readVersions(node, "a"), ["old"]);
+    }
+    await run(host, "settings set replicas 2", /fewer copies/);
+    await run(host, "settings set replicas 2 --force");
+    assert.equal(await copiesOfNewFile(guest, "later"), 2);
+  });
+}
+
+simulatedTest("settings are validated and audited, and defeat no hold or lock", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const node = pool.node(0);
+  await run(node, "group add staff");
+  await run(node, "settings set host x", /expected keep-versions/);
+  await run(node, "settings set replicas 0", /1 to 9/);
+  const { lineage } = (await node.json("/api/status")).roster;
+  const headers = { "skyring-value": '{"replicas":{"value":1},"away":{"value":864000000}}' };
+  const record = {
+    name: `.skyring/records/pool-settings/${lineage}`,
+    madeAt: 1,
+    headers,
+    content: "",
+  };
+  await node.json("/api/records", {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify(record),
+  });
+  assert.match(await run(node, "settings"), /replicas +3 .*away +10d .*backup/s);
+  await run(node, "settings set keep-versions 9d --force");
+  assert.match(await run(node, "audit"), /keep-versions.*9d/);
+  const names = Array.from({ length: 101 }, (_, index) => `docs/${index}.txt`);
+  for (const name of names) await store(node, name, name);
+  node.machine.world.epochMs += 86_400_000;
+  await untilSettled(pool);
+  for (const name of names) await node.json(`/api/files/${name}`, { method: "DELETE" });
+  await run(node, "settings set keep-versions 1s --force", /during a hold: versions in docs/);
+  await run(node, "settings set keep-versions 10d");
+  await run(node, "bucket docs --lock on");
+  await run(node, "settings set replicas 1 --force", /object lock/);
+  await run(node, "kill n0 --force", /object lock/);
+});

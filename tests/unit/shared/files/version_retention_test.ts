@@ -1,0 +1,18 @@
+import assert from "node:assert/strict";
+import { versionRetention } from "../../../../shared/files/version_retention.ts";
+
+const now = () => 100;
+
+Deno.test("purgeCutoff() spares versions that expired after the rules were last verified", () => {
+  const retention = versionRetention(() => [{ value: 10 }], { now, verifiedAt: () => 50 });
+  assert.deepEqual([retention.cutoff(100), retention.purgeCutoff(100)], [90, 40]);
+});
+
+Deno.test("versionRetention() applies a floor, unless it is in the future", () => {
+  for (const [expiredUntil, cutoff] of [[80, 80], [500, 50]] as const) {
+    const retention = versionRetention(() => [{ value: 50, expiredUntil }], { now });
+    assert.equal(retention.cutoff(100), cutoff);
+    assert.ok(retention.keptUntil(cutoff) <= 100);
+    assert.equal(retention.keptUntil(cutoff + 1), cutoff + 51);
+  }
+});
