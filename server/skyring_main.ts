@@ -33,6 +33,9 @@ async function run(): Promise<number | void> {
   requireNewDeno();
   const inside = askedPart();
   if (inside !== undefined) return await load(inside);
+  if ((name === "service" || name === "connect") && !isDeno) {
+    process.env[npmCommandVariable] = JSON.stringify([process.execPath, process.argv[1]]);
+  }
   // `cluster` with a word after it is an order to a running cluster, so a verb of the client.
   const isOrder = name === "cluster" && /^\w/.test(args[0] ?? "");
   if (isOrder || !isProgramName(name)) {
@@ -60,9 +63,6 @@ async function run(): Promise<number | void> {
   // Its nodes are in the zone of every other node of this machine.
   if (name === "cluster") process.env[machineZoneVariable] = machineZone([]);
   if (name === "cluster") process.env[memoryVariable] = String(nodeMemory());
-  if (name === "service" && !isDeno) {
-    process.env[npmCommandVariable] = JSON.stringify([process.execPath, process.argv[1]]);
-  }
   const isHelp = args.some((arg) => ["--help", "-h"].includes(arg));
   const isNode = name === "node" && !isHelp;
   if (isPackage && (isNode || name === "cluster" && !isHelp)) parseAhead(programFile("node"));

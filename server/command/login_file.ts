@@ -21,6 +21,11 @@ export function loginPath(home: string): string {
   return join(home, "login.json");
 }
 
+/** The pool CA that `skyring connect` has verified. Commands trust it until `skyring logout`. */
+export function savedCaPath(home: string): string {
+  return join(home, "pool-ca.pem");
+}
+
 /** The stored login, if there is one. @throws {SkyringError} bad_setting */
 export function readLogin(home: string): Login | undefined {
   const path = loginPath(home);
@@ -41,5 +46,6 @@ export async function writeLogin(home: string, login: Login): Promise<void> {
 
 /** Deletes the stored login, if there is one. */
 export async function removeLogin(home: string): Promise<void> {
+  await removeIfThere(savedCaPath(home));
   if (await removeIfThere(loginPath(home))) await flushNames([loginPath(home)]);
 }

@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import { challengeShape, loginPolicyShape } from "../access/people/login_policy.ts";
-import { answer, type Shaped, text, texts } from "./fields.ts";
+import { answer, count, type Shaped, text, texts } from "./fields.ts";
 
 /** The pool's rules for dashboard logins. */
 export const loginPolicyAnswer = answer("LoginPolicy", loginPolicyShape);
@@ -44,3 +44,27 @@ export const passwordResetShape = v.strictObject({
   revokeKeys: revokeKeysField,
 });
 export type PasswordReset = Shaped<typeof passwordResetShape>;
+
+/** The fields of a link that asks a user to approve a computer. `from` is its IP address. */
+export type DeviceRequest = Readonly<Record<"computer" | "from" | "id", string>>;
+
+/** The codes of a computer that waits for approval. */
+export const deviceLoginAnswer = answer(
+  "DeviceLogin",
+  v.object({
+    deviceCode: v.pipe(text, v.description("The secret with which the computer polls")),
+    userCode: v.pipe(text, v.description("The code that the user enters at `url`")),
+    url: v.pipe(text, v.startsWith("/")),
+    expiresInMs: count,
+  }),
+);
+
+/** The user's decision about a computer, and the secret of its key after an approval. */
+export const deviceStateAnswer = answer(
+  "DeviceLoginState",
+  v.object({
+    state: v.picklist(["pending", "approved", "denied", "expired"]),
+    secret: v.optional(text),
+  }),
+);
+export type DeviceLoginState = Shaped<typeof deviceStateAnswer>;

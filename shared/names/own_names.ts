@@ -62,6 +62,9 @@ export const commandFolder = `${ownFolders.secret}pending-commands/` as const;
 /** The records of the computers that run `sync`. */
 export const computerFolder = `${ownFolders.secret}computers/` as const;
 
+/** The recent approvals and denials of `skyring connect`. */
+export const deviceLoginFolder = `${ownFolders.secret}device-logins/` as const;
+
 /** The header in which a record has its value, as JSON. */
 export const valueHeader = "skyring-value";
 

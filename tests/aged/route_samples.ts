@@ -149,6 +149,8 @@ const accounts: readonly Sample[] = [
   ["POST /ui/account/name", { displayName: "$me" }],
   ["POST /ui/account/key", { label: "a", access: "read", days: 1 }],
   ["POST /ui/devices", { label: "a" }],
+  ["POST /api/device-logins", { computer: "a" }, { device: "deviceCode" }],
+  ["POST /api/device-logins/poll", { deviceCode: "$device" }],
   ["GET /api/me", undefined, { owner: "id" }],
   ["POST /api/syncs", waitingSync],
   ["GET /api/syncs/b?all=1"],
@@ -247,6 +249,7 @@ export const unmeasured: Readonly<Record<string, RegExp>> = {
   "the fixture fakes the pool's settings": /\/api\/settings\b|\/settings\/storage$/,
   "the fixture fakes this store": /\/(policies|sets?|kv|backup)\b|\/ui\/key\b/,
   "it changes every user, and would revoke the sessions of this test": /^DELETE \/api\/logins$/,
+  "it is a measured key creation, with one short-lived record": /^POST \/ui\/connect$/,
   "it reads no records": /\/(static|package|ipns|theme)\b/,
   "it reads and writes one internal record by its name":
     /\/(backups|records|repair|password|logout|second-factor)\b/,

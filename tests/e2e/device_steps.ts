@@ -60,12 +60,19 @@ export async function logInWithSecondFactor(visit: Visit): Promise<void> {
   const enabled = await browse("/login", { challenge: challengeIn(setup), code: app.generate() });
   assert.match(enabled, /Save your recovery codes/);
   await mustRun(visit.host, "rm jar");
-  const prompt = await browse("/login", { name: "anna", password });
+  const next = "/ui/connect?id=1";
+  assert.equal(hiddenFields(await browse(next))["next"], next);
+  const prompt = await browse("/login", { name: "anna", password, next });
   assert.doesNotMatch(await browse("/ui/devices"), /Create key/);
   // A TOTP code works only once, and the setup used the current one. Log in with the code for the
   // next 30 seconds, which the server already accepts.
   const code = app.generate({ timestamp: Date.now() + 30_000 });
-  await browse("/login", { challenge: challengeIn(prompt), code });
+  assert.match(await browse("/login", { ...hiddenFields(prompt), code }), /Approve a computer/);
+}
+
+function hiddenFields(page: string): Record<string, string> {
+  const fields = page.matchAll(/type="hidden" name="(\w+)" value="([^"]*)"/g);
+  return Object.fromEntries(fields.map(([, name, value]) => [name, value]));
 }
 
 /**
@@ -81,25 +88,66 @@ export function copied(page: string, pattern: RegExp): string {
   return text;
 }
 
-/** Creates a key, follows the steps for Linux, and waits until a file is synced. */
-export async function connectComputer(visit: Visit): Promise<void> {
-  const { host, adminUrl } = visit;
-  const trust = `export SKYRING_HOME=~; ${visit.trust}`;
-  const page = await browserOf(visit)("/ui/devices", { label: "Laptop" });
-  const key = /id="made".*?data-copy="([^"]+)"/s.exec(page)?.[1];
+/** Pastes the line for Linux, approves the computer at `approveAt`, and waits for a synced file. */
+export async function connectComputer(visit: Visit, approveAt = visit.origin): Promise<void> {
+  const { host, adminUrl, trust } = visit;
+  const imitate = (program: string, script: string) =>
+    Deno.writeTextFile(`${host.home}/bin/${program}`, `#!/bin/sh\n${script}\n`, { mode: 0o755 });
+  // Root would install a system service, outside of the lab.
+  const asUser = (line: string) =>
+    `${trust}; DISPLAY=:9 SSH_CONNECTION= unshare --map-user=nobody sh -c ${shellWord(line)}`;
   // Replace `npm install` with `npm cache add`, which only downloads the package. A full
   // installation needs the npm registry, which the test network cannot reach.
-  const install = copied(page, /^npm install.* https:/).replace("install", "cache add");
-  await mustRun(host, `${trust}; ${install} --no-update-notifier`);
-  await mustRun(host, "mkdir -p .local Skyring; ln -s ~/bin .local/bin; echo hi > Skyring/a.txt");
-  await mustRun(
-    host,
-    `${trust}; echo ${key} | ${copied(page, /skyring login https:/)} --token-stdin`,
+  const line = copied(await browserOf(visit)("/ui/devices"), /npm install.* https:/)
+    .replace("npm install", "npm cache add --no-update-notifier")
+    .replace("skyring connect ", "$&https://unresolved.local:8080 ");
+  await mustRun(host, "mkdir -p .local; ln -s ~/bin .local/bin");
+  await imitate("xdg-open", 'echo "$1" > ~/opened');
+  await imitate("systemctl", "exit 1");
+  const { output: detail } = host.start(`${asUser(line)}; echo "exit $?"`);
+  const printed = (pattern: RegExp) =>
+    until(`${pattern}`, () => pattern.exec(detail())?.[1], { detail });
+  const code = await printed(/Your code is ([\w-]{9})/);
+  const link = new URL(
+    await until(
+      "the browser",
+      () =>
+        Deno.readTextFile(`${host.home}/opened`).catch(() => undefined).then((text) =>
+          text || undefined
+        ),
+    ),
   );
-  const command = copied(page, /service install sync/).replace("service install ", "");
-  const sync = host.start(`${trust}; ${command}`);
+  const browse = browserOf({ ...visit, origin: approveAt });
+  const fields = hiddenFields(await browse(link.pathname + link.search));
+  assert.match(await browse("/ui/connect", { ...fields, code }), /Approved/);
+  assert.equal(await printed(/^exit (\d+)/m), "1");
+  assert.match(detail(), /no service manager.*skyring sync --all.*login is saved/s);
+
+  await imitate("systemctl", "echo running");
+  const again = await mustRun(host, asUser(line.split(" && ").at(-1) ?? ""));
+  assert.match(again, /already logged in as anna.*installed skyring-sync/s);
+  const unit = await mustRun(host, "echo hi > Skyring/a.txt; cat .config/systemd/user/*.service");
+  const values = (name: string) => unit.match(new RegExp(`(?<=^${name}=).*`, "gm"))?.join(" ");
+  const sync = host.start(`env ${values("Environment")} ${values("ExecStart")}`);
   const synced = async () =>
     await (await fetchWithToken(`${adminUrl}/api/files/anna/a.txt`)).text();
   await until("the synced file", async () => await synced() === "hi\n", { detail: sync.output });
   await sync.stop();
+}
+
+/** Mounts the page's rclone drive, uses it, and waits for its cache to shrink. */
+export async function mountDrive(visit: Visit): Promise<void> {
+  const page = await browserOf(visit)("/ui/devices", { label: "Drive" });
+  const mount = copied(page, /rclone mount/).replace("5G", "1M --vfs-cache-poll-interval 1s");
+  // Each command of a lab host has its own mounts, so one script does everything.
+  await mustRun(
+    visit.host,
+    `${copied(page, /rclone config/)}
+    (${mount}) &
+    trap 'umount Skyring-drive' EXIT
+    until grep -qs hi Skyring-drive/anna/a.txt; do kill -0 $! || exit 1; sleep 0.2; done
+    head -c 3M /dev/urandom | tee large > Skyring-drive/anna/large
+    until [ "$(du -sk .cache/rclone | cut -f1)" -lt 1024 ]; do sleep 0.2; done
+    cmp large Skyring-drive/anna/large`,
+  );
 }

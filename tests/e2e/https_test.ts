@@ -20,6 +20,7 @@ import {
   copied,
   inviteAnna,
   logInWithSecondFactor,
+  mountDrive,
   mustRun,
   type Visit,
 } from "./device_steps.ts";
@@ -98,7 +99,7 @@ Deno.test(
   },
 );
 
-Deno.test(needing(needs, "with --https-lan, the commands of Connect a device work"), async () => {
+Deno.test(needing(needs, "with --https-lan, the commands of Connect a device work"), async (t) => {
   await using lab = new Lab();
   const lan = await lab.lan(2);
   const [host, server] = [lan.host(0), lan.host(1)];
@@ -133,13 +134,18 @@ Deno.test(needing(needs, "with --https-lan, the commands of Connect a device wor
     const page = await browserOf({ ...visit, origin })("/ui/devices");
     const download = copied(page, /sha256sum/);
     assert.notEqual((await host.run(download.replace(/\w{64}/, "0".repeat(64)))).code, 0);
-    await mustRun(host, `${download} && ${copied(page, /bashrc/)}`);
+    await mustRun(host, download);
     await mustRun(
       host,
       `curl -fsS --cacert skyring-ca.pem ${secure}/health`,
     );
   }
-  await connectComputer({ ...visit, trust: ". ~/.bashrc" });
+  const wrongCa = await host.run(
+    `rm skyring-ca.*; skyring connect ${node.url} --ca ${"0".repeat(64)}`,
+  );
+  assert.match(wrongCa.text, /no pool CA with this fingerprint/);
+  await connectComputer(visit, entrances[1]);
+  await t.step({ ...needing(["rclone", "fuse"], "the cached drive"), fn: () => mountDrive(visit) });
   const replace = `skyring certificate replace-ca --node ${node.url} --token=${testToken}`;
   assert.equal((await server.run(replace)).code, 2);
   await mustRun(server, `${replace} --yes`);

@@ -131,7 +131,7 @@ Deno.test("Connect a device makes a key that opens the drive", () =>
     const { text } = await anna("POST /ui/devices", {
       body: new URLSearchParams({ label: "Laptop" }),
     });
-    assert.match(text, /service install sync --all ~\/Skyring<.*\/dav\//s);
+    assert.match(text, /Map network drive.*\/dav\//s);
     const [secret = ""] = /sky_\w+/.exec(text) ?? [];
     const headers = { authorization: `Basic ${btoa(`anna:${secret}`)}`, depth: "0" };
     assert.equal((await stranger("PROPFIND /dav/anna/", { headers })).status, 207);

@@ -125,6 +125,8 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["POST /api/workers/{name}/{verb}", "/api/workers/scrub/pause"],
   ["POST /api/invites", "/api/invites"],
   ["POST /api/logins", "/api/logins"],
+  ["POST /api/device-logins", "/api/device-logins", { computer: "desk" }],
+  ["POST /api/device-logins/poll", "/api/device-logins/poll", { deviceCode: "a" }],
   ["POST /api/tab/ticket", "/api/tab/ticket", {
     peer: "12D3KooWEyoppNCUx8Yx66oV9fJnriXwCcXwDDUA2kj6vnc6iDEp",
   }],

@@ -12,6 +12,7 @@ import { routeTabPage } from "./pool/tab_page.ts";
 import { routeAccessPage } from "./access/access.ts";
 import { routeAccountPage } from "./access/account.ts";
 import { routeComputerPages } from "./access/computers.ts";
+import { routeDeviceApproval } from "./access/device_approval.ts";
 import { routeDevicesPage } from "./access/devices.ts";
 import { routeAuditPage } from "./access/audit.ts";
 import { routePeoplePages } from "./access/people.ts";
@@ -85,6 +86,7 @@ export function routeUi(
   routeAuditPage(pages, ui);
   routeAccountPage(pages, ui);
   routeDevicesPage(pages, ui);
+  routeDeviceApproval(pages, ui);
   routeComputerPages(pages, ui);
   routeAccessPage(pages, ui);
   routeBucketPages(pages, ui);

@@ -183,7 +183,8 @@ export function isOwnPage(question: AccessQuestion): boolean {
   if (site === null && URL.canParse(from) && new URL(from).origin === originOf(question)) {
     return true;
   }
-  const namesNothing = /^\/(ui\/[a-z]+)?$/.test(url.pathname) && url.search === "";
+  const namesNothing = /^\/(ui\/[a-z]+)?$/.test(url.pathname) &&
+    (url.search === "" || url.pathname === "/ui/connect");
   if (site !== null) return namesNothing && headers.get("sec-fetch-dest") === "document";
   // A bookmark has no Referer. The page of a folder opens whether that folder exists or not.
   const isFolder = url.pathname === "/ui/files" &&
@@ -264,6 +265,7 @@ function isOpen(question: AccessQuestion, config: HttpConfig): boolean {
   if (path.startsWith("/s/")) return ["GET", "HEAD", "OPTIONS", "PUT", "POST"].includes(method);
   if (path === ssoPath || path === ssoCallbackPath) return method === "GET";
   if (path === "/ui/offline/worker.js") return !changes(method);
+  if (/^\/api\/device-logins(\/poll)?$/.test(path)) return method === "POST";
   if (path === "/login" || path === "/logout") return true;
   if (path === "/" && method === "GET" && question.url.searchParams.has("token")) return true;
   return !changes(method) && isPublicPath(path, config);

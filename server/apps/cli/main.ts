@@ -13,7 +13,8 @@ import { helpText, verbHelp } from "./base/cli_help.ts";
 import { type ExitCode, exitCodes, failureOf } from "../../command/cli_failure.ts";
 import { homeFolder, pathPlaces, userFolder } from "../../platform/program/program.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
-import { readLogin } from "../../command/login_file.ts";
+import { readTextFile } from "../../platform/disk/text_file.ts";
+import { readLogin, savedCaPath } from "../../command/login_file.ts";
 import { answeringFirst, chooseNode, waitForNode } from "./base/node_choice.ts";
 import { asOnWindows } from "../../transfer/local/windows_words.ts";
 import { loadCommand } from "./command_loader.ts";
@@ -82,6 +83,7 @@ async function connect(
     token: flags.get("token"),
     environment: (name) => verb.choosesNodes ? undefined : Deno.env.get(name),
     login: verb.choosesNodes ? undefined : readLogin(homeFolder()),
+    poolCa: readTextFile(savedCaPath(homeFolder())),
     dataRoot: join(homeFolder(), "data"),
     places: pathPlaces(),
   });

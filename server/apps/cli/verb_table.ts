@@ -9,6 +9,7 @@ import { exportVerb, importVerb } from "./verbs/car_verbs.ts";
 import { certificateVerb } from "./verbs/certificate_verb.ts";
 import { clusterVerb } from "./verbs/cluster_verb.ts";
 import { completionVerb } from "./verbs/completion_verb.ts";
+import { connectVerb } from "./verbs/connect_verb.ts";
 import { doctorVerb } from "./verbs/doctor_verb.ts";
 import { healthVerb } from "./verbs/health_verb.ts";
 import { copiesVerb, cpVerb, linkVerb, lsVerb, mvVerb, statVerb } from "./verbs/file_verbs.ts";
@@ -92,6 +93,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   bucketVerb,
   workersVerb,
   clusterVerb,
+  connectVerb,
   loginVerb,
   logoutVerb,
   tokenVerb,

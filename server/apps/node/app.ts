@@ -50,6 +50,7 @@ import { routeInvitation } from "../../api/dashboard/access/account.ts";
 import { routeUi } from "../../api/dashboard/ui.ts";
 import { routePeople } from "../../api/rest/people.ts";
 import { routeLoginSecurity } from "../../api/rest/login_security.ts";
+import { routeDeviceLogins } from "../../api/rest/device_logins.ts";
 import { routeSso } from "../../api/rest/sso.ts";
 import { routeSsoLogin } from "../../api/app/sso_login.ts";
 import { routeCallers } from "../../api/app/callers.ts";
@@ -92,6 +93,7 @@ function routesOver(services: Services): ReturnType<Routes> {
   routeAccess(app, services);
   routePeople(app, services);
   routeLoginSecurity(app, services);
+  routeDeviceLogins(app, services);
   routeCallers(app, services);
   routeCertificates(app, services);
   routeBuckets(app, services);

@@ -101,7 +101,8 @@ export async function syncWholeView(login: CurrentLogin, root: string): Promise<
   return exitCodes.interrupted;
 }
 
-function openRoot(root: string, caller: Caller): ViewState {
+/** Creates the local folder, and checks that the caller may sync it. @throws {CliFailure} */
+export function openRoot(root: string, caller: Caller): ViewState {
   const { id, name } = caller;
   if (id === undefined || name === undefined || !may(caller, "read", `${name}/`)) {
     throw misuse(

@@ -53,6 +53,11 @@ export function assertMayGuess(
 export class Attempts {
   /** When each has all its free tries again, in ms. */
   readonly #restedAt = new RecentMap<string, number>(keptMax);
+  readonly #factor: string;
+
+  constructor(factor: "password" | "code" = "password") {
+    this.#factor = factor;
+  }
 
   /**
    * Counts a try before its password is checked, so that many at once count too.
@@ -65,7 +70,8 @@ export class Attempts {
     });
     const seconds = Math.ceil(Math.max(...counts.map(({ waitMs }) => waitMs)) / 1_000);
     if (seconds > 0) {
-      const text = `Cannot check the password: too many failed attempts. Try again in ${seconds} s`;
+      const text =
+        `Cannot check the ${this.#factor}: too many failed attempts. Try again in ${seconds} s`;
       throw new SkyringError("busy", text, {
         data: { reason: "throttled", retryAfterSeconds: seconds },
       });

@@ -11,7 +11,7 @@ import {
 import { isInBucket, isLive, may, type Model, token, topOf } from "./model.ts";
 import { type Act, type Actor, allOf, pickActor, pickAdmin, pickFolder } from "./step.ts";
 import type { Step } from "./step.ts";
-import type { Visitor } from "./visitor.ts";
+import type { Answer, Visitor } from "./visitor.ts";
 
 export const password = "a-long-password";
 /** A login lasts seven days. No sum of the times that pass comes close to that. */
@@ -22,6 +22,8 @@ interface KeyWish extends Actor {
   readonly folder?: string | undefined;
   readonly access?: Access;
   readonly days?: number | undefined;
+  /** Whether the user approves a computer, instead of creating the key directly. */
+  readonly isApproval?: boolean;
 }
 
 export function makeKey(model: Model, wish: KeyWish): Act {
@@ -41,7 +43,9 @@ export function makeKey(model: Model, wish: KeyWish): Act {
       const expires = days && Date.now() + days * dayMs;
       const limits = [folder && `--folder=${folder}`, days ? `--expires=${days}d` : undefined];
       const flags = [`--user=${user}`, access === "read" && "--read", ...limits];
-      const answer = way === "cli"
+      const answer = wish.isApproval
+        ? await approveComputer(visitor)
+        : way === "cli"
         ? await visitor.cli("key", "create", "work", ...flags)
         : way === "api"
         ? await visitor.json("POST", `/api/users/${user}/keys`, {
@@ -69,6 +73,14 @@ export function makeKey(model: Model, wish: KeyWish): Act {
         maker: who.id,
       }),
   };
+}
+
+async function approveComputer(visitor: Visitor): Promise<Answer> {
+  const started = await visitor.json("POST", "/api/device-logins", { computer: "work" });
+  const { url, userCode: code, deviceCode } = JSON.parse(started.text);
+  const link = Object.fromEntries(new URL(url, visitor.url).searchParams);
+  const answer = await visitor.form("/ui/connect", { ...link, code });
+  return answer.ok ? await visitor.json("POST", "/api/device-logins/poll", { deviceCode }) : answer;
 }
 
 /** Without a folder it is the admin's key. With `chosenId` the pool stores it. */
@@ -155,7 +167,8 @@ export const keySteps: Step[] = [{
     });
     const access = dice.chance("reads", 0.15) ? "read" : "write";
     const days = dice.chance("expires", 0.25) ? 1 : undefined;
-    return actor && makeKey(model, { ...actor, user, folder, access, days });
+    const isApproval = actor?.way === "dashboard" && !folder && !days && access === "write";
+    return actor && makeKey(model, { ...actor, user, folder, access, days, isApproval });
   },
 }, {
   name: "make an access key",

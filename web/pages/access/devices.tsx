@@ -1,79 +1,87 @@
 // "Connect a device": the steps for a network drive, for `sync` and for a phone, with the address
 // of this pool and a key that is made on the spot.
 
+import { shellWord, windowsWord } from "../../../shared/base/shell.ts";
 import { qrCharactersMax, qrCode } from "../../charts/qr_code.ts";
 import { InputField } from "../base/fields.tsx";
 import type { ShareLink } from "../base/file_view.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
-import { CopyField, Picture, Section, TextNotice } from "../base/picture.tsx";
+import { Command, CopyField, Details, Picture, Section, TextNotice } from "../base/picture.tsx";
 import { Computers, SyncSteps, type SyncView } from "./sync_setup.tsx";
-import { type PoolCaView, TrustSteps } from "./trust_steps.tsx";
+import { TrustSteps } from "./trust_steps.tsx";
 
 interface DevicesView extends FormOutcome, SyncView, Pick<ShareLink, "isLocal"> {
-  readonly ca?: PoolCaView | undefined;
+  /** The pool's address for other devices, with its last slash. */
+  readonly url: string;
+  /** The user's name, which is also their folder. */
+  readonly name: string;
   /** A key that was made just now. */
   readonly made: { readonly label: string; readonly secret: string } | null;
 }
 
 /** The whole page. */
 export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
-  const { url, name, made } = view;
+  const { made, ca } = view;
   return (
     <Page view={frame} title="Connect a device" page="devices" look="order devices">
-      <Head
-        title="Connect a device"
-        says="Programs log in with a key, not with your password. Give each device its own key, so that you can revoke it under Account if the device is lost."
-      />
+      <Head title="Connect a device" />
       <Outcome {...view} />
       {view.isLocal && (
         <TextNotice sign="looking" tone="wanted">
           <b>This pool is reachable only from this computer.</b> An admin can open it to others.
         </TextNotice>
       )}
-      {made === null && <Computers {...view} />}
-      {view.ca && made === null && <TrustSteps {...view} ca={view.ca} />}
-      {made === null
-        ? (
-          <form method="post" action="/ui/devices" class="tools">
-            <InputField
-              label="Label, such as Laptop"
-              name="label"
-              required
-              maxlength={64}
-              autocomplete="off"
-            />
-            <button type="submit" class="btn btn-main">Create key</button>
-          </form>
-        )
-        : (
-          <section class="share is-held" aria-labelledby="made">
-            <h2 id="made" class="said">The key for {made.label}</h2>
-            <p>Copy the secret now. It will not be shown again.</p>
-            <CopyField label="Secret" value={made.secret} />
-          </section>
+      {made === null && <SyncSteps {...view} />}
+      <Section id="other" title="Drives, phones and apps" look="block stack">
+        <KeyForm {...view} />
+        {ca && (
+          <Details summary="Trust this pool's certificate">
+            <TrustSteps {...view} ca={ca} />
+          </Details>
         )}
-      <p class="block-s">
-        The steps for <a href="#sync">a synced folder</a>, for <a href="#drive">a network drive</a>
-        {" "}
-        and for <a href="#phone">a phone</a> follow.
-      </p>
-      {view.ca && made !== null && (
-        <div class="block">
-          <TrustSteps {...view} ca={view.ca} />
-        </div>
-      )}
-      <SyncSteps {...view} />
-      <Drive url={url} name={name} />
-      <Phone {...view} />
+        <Drive {...view} />
+        <CachedDrive {...view} />
+        <Phone {...view} />
+      </Section>
+      <Computers {...view} />
     </Page>
   );
 }
 
-function Drive({ url, name }: Pick<DevicesView, "url" | "name">) {
+function KeyForm({ made }: DevicesView) {
+  if (made !== null) {
+    return (
+      <section class="share is-held" aria-labelledby="made">
+        <h2 id="made" class="said">The key for {made.label}</h2>
+        <p>Copy the secret now. It will not be shown again.</p>
+        <CopyField label="Secret" value={made.secret} />
+      </section>
+    );
+  }
+  return (
+    <>
+      <p>
+        Drives and apps log in with a key. Give each its own, which you can revoke under Account.
+      </p>
+      <form method="post" action="/ui/devices" class="tools">
+        <InputField
+          label="Label, such as Laptop"
+          name="label"
+          required
+          maxlength={64}
+          autocomplete="off"
+        />
+        <button type="submit" class="btn btn-main">Create key</button>
+      </form>
+    </>
+  );
+}
+
+function Drive({ url, name }: DevicesView) {
   const drive = `${url}dav/`;
   return (
-    <Section id="drive" title="A network drive" small="Nothing to install.">
+    <Details summary="A network drive, with nothing to install">
       <ol class="steps">
         <li>
           Open your system's connection dialog.<ul class="lines">
@@ -98,13 +106,44 @@ function Drive({ url, name }: Pick<DevicesView, "url" | "name">) {
           Log in as <b>{name}</b>, with the key's secret as the password.
         </li>
       </ol>
-    </Section>
+    </Details>
+  );
+}
+
+/** rclone names its cache after the remote. With a saved remote, unsent edits survive a restart. */
+function CachedDrive({ url, name, made, ca, userAgent }: DevicesView) {
+  const isWindows = /Windows/.test(userAgent);
+  const settings = [`url=${url}dav/`, `user=${name}`, `pass=${made?.secret ?? "SECRET"}`]
+    .map(isWindows ? windowsWord : shellWord).join(" ");
+  const mount = isWindows
+    ? "rclone mount skyring-drive: S:"
+    : "mkdir -p ~/Skyring-drive && rclone mount skyring-drive: ~/Skyring-drive";
+  const cache = "--vfs-cache-mode full --vfs-cache-max-size 5G --dir-cache-time 30s";
+  const trust = ca && !isWindows ? " --ca-cert ~/skyring-ca.pem" : "";
+  return (
+    <Details summary="A drive with a cache, for folders that you do not sync">
+      <ol class="steps">
+        <li>
+          Install{" "}
+          <a href="https://rclone.org" rel="noreferrer">rclone</a>, with WinFsp on Windows or
+          macFUSE on macOS. Give it the key's secret:
+          <Command
+            text={`rclone config create skyring-drive webdav vendor=owncloud ${settings} --obscure`}
+          />
+        </li>
+        <li>
+          Mount the drive until you press Ctrl-C. Files are downloaded when you open them. The cache
+          is trimmed to 5 GiB, except for open files and unsent edits:
+          <Command text={`${mount} ${cache}${trust}`} />
+        </li>
+      </ol>
+    </Details>
   );
 }
 
 function Phone({ url, name, isLocal, ca }: DevicesView) {
   return (
-    <Section id="phone" title="A phone or tablet">
+    <Details summary="A phone or tablet">
       <div class="with-qr">
         <div>
           <ol class="steps">
@@ -127,6 +166,6 @@ function Phone({ url, name, isLocal, ca }: DevicesView) {
         </div>
         {!isLocal && url.length <= qrCharactersMax && <Picture svg={qrCode(url)} />}
       </div>
-    </Section>
+    </Details>
   );
 }

@@ -1,15 +1,16 @@
-// The commands that set up `sync` on each operating system, and the computers that have done so.
+// The command that sets up `sync` on each operating system, and the computers that have done so.
 
 import { shellWord, windowsWord } from "../../../shared/base/shell.ts";
 import { Command, Section } from "../base/picture.tsx";
 import { type ComputersView, ComputerTable } from "./computers.tsx";
+import { caDownloadCommand, type PoolCaView, withPoolCa } from "./trust_steps.tsx";
 
 export interface SyncView extends ComputersView {
-  /** The pool's address for other devices, with its last slash. */
-  readonly url: string;
-  /** The user's name, which is also their folder. */
-  readonly name: string;
-  readonly packagePath: string;
+  /** The addresses for `skyring connect`. */
+  readonly origins: readonly string[];
+  readonly packageUrl: string;
+  /** The pool CA, if it certifies those addresses. */
+  readonly ca?: PoolCaView | undefined;
   /** Chooses the tab that is open first. */
   readonly userAgent: string;
 }
@@ -19,8 +20,6 @@ const unix = {
   quote: shellWord,
   prefix: " --prefix ~/.local",
   program: "~/.local/bin/skyring",
-  folder: "~/Skyring",
-  makeFolder: "mkdir -p ~/Skyring &&",
 };
 
 const systems = [
@@ -31,17 +30,14 @@ const systems = [
     prefix: "",
     quote: windowsWord,
     program: "skyring",
-    folder: '"%USERPROFILE%\\Skyring"',
-    makeFolder: 'mkdir "%USERPROFILE%\\Skyring" &',
   },
   { label: "macOS", agents: /Mac OS/, terminal: "Terminal", ...unix },
   { label: "Linux", agents: /(?:)/, terminal: "a terminal", ...unix },
 ];
 
 /** The steps. Its tabs are radio buttons, so that they need no script and keep a new key shown. */
-export function SyncSteps({ url, packagePath, userAgent }: SyncView) {
-  const own = systems.find(({ agents }) => agents.test(userAgent));
-  const origin = url.slice(0, -1);
+export function SyncSteps(view: SyncView) {
+  const own = systems.find(({ agents }) => agents.test(view.userAgent));
   return (
     <Section
       id="sync"
@@ -57,49 +53,37 @@ export function SyncSteps({ url, packagePath, userAgent }: SyncView) {
           </label>
         ))}
       </fieldset>
-      {systems.map(({ label, terminal, prefix, program, folder, makeFolder, quote }) => (
+      {systems.map((system) => (
         <ol class="steps system-steps">
           <li>
-            Install <a href="https://nodejs.org" rel="noreferrer">Node.js</a> 20 or later. Then open
-            {" "}
-            {terminal} and install Skyring, which needs access to the npm registry:
-            <Command
-              text={`npm install --global --allow-remote=all${prefix} ${
-                quote(origin + packagePath)
-              }`}
-            />
-            {label === "Windows" && <WindowsCaveat />}
+            Install <a href="https://nodejs.org" rel="noreferrer">Node.js</a>{" "}
+            20 or later, and paste this line into {system.terminal}:
+            <Command text={setupCommand(view, system)} />
+            {system.label === "Windows" && <p>This line has not been tested on Windows.</p>}
           </li>
           <li>
-            Log in, and paste the key's secret when asked:
-            <Command text={`${program} login ${quote(origin)}`} />
-          </li>
-          <li>
-            Sync your files, and the folders that are shared with you, into the Skyring folder
-            inside your home folder. Sync then starts whenever you log in to the computer:
-            <Command text={`${makeFolder} ${program} service install sync --all ${folder}`} />
-            If the computer has no service manager, omit <code>service install</code>{" "}
-            to sync while the terminal is open.
-          </li>
-          <li>
-            Open <a href="/ui/computers">Computers</a>{" "}
-            to follow its progress and choose its folders.
+            Enter the code that it shows on the page that opens. Your files then appear in the
+            Skyring folder inside your home folder.
           </li>
         </ol>
       ))}
+      {view.ca && view.origins[0]?.startsWith("http:") && (
+        <p>This page is not encrypted. Compare the fingerprint after --ca with your admin's.</p>
+      )}
     </Section>
   );
 }
 
-function WindowsCaveat() {
-  return (
-    <p>
-      <b>These steps have not been tested on Windows.</b>{" "}
-      If they fail, ask your admin for the folder that <code>deno task package</code>{" "}
-      builds, install Deno, and replace <code>skyring</code> in the next steps with{" "}
-      <code>deno run -A skyring\skyring_main.js</code>.
-    </p>
-  );
+function setupCommand(
+  { origins, packageUrl, ca }: SyncView,
+  { label, prefix, program, quote }: typeof systems[number],
+): string {
+  const install = `npm install --global --allow-remote=all${prefix} ${quote(packageUrl)}`;
+  const connect = `${program} connect ${origins.map(quote).join(" ")}`;
+  if (ca === undefined) return `${install} && ${connect}`;
+  const system = label.toLowerCase();
+  const pinned = `${connect} --ca ${ca.fingerprint}`;
+  return [caDownloadCommand(ca, system), withPoolCa(install, system), pinned].join(" && ");
 }
 
 /** The user's computers, if there are any. */

@@ -102,6 +102,13 @@ export function caDownloadCommand(ca: PoolCaView, system: string): string {
   return computers(ca).find(({ label }) => label.toLowerCase() === system)?.steps[0]?.[1] ?? "";
 }
 
+/** Makes an npm command trust that file. With --cafile, npm would no longer trust its registry. */
+export function withPoolCa(command: string, system: string): string {
+  return system === "windows"
+    ? `set "NODE_EXTRA_CA_CERTS=%USERPROFILE%\\skyring-ca.pem" && ${command}`
+    : `env NODE_EXTRA_CA_CERTS="$HOME/skyring-ca.pem" ${command}`;
+}
+
 /**
  * Returns the steps to trust the CA on each desktop system. The first command writes a PEM file
  * only if the fingerprint matches, and later commands use only that verified file.
@@ -109,19 +116,12 @@ export function caDownloadCommand(ca: PoolCaView, system: string): string {
 function computers({ fingerprint, downloadUrl }: PoolCaView): readonly SystemSteps[] {
   const hash = fingerprint.replaceAll(":", "").toLowerCase();
   const verify = "download the certificate and verify its fingerprint:";
-  const forPrograms =
-    "Let npm and Skyring trust it. If you already use this variable, append the " +
-    "certificate to its file instead:";
-  const unix = ({ checker, profile }: Record<"checker" | "profile", string>) =>
-    [[
+  const unix = (checker: string) =>
+    [
       `In a terminal, ${verify}`,
       `curl -fsSO ${shellWord(downloadUrl)} && echo '${hash} *skyring-ca.crt' | ${checker} -c && ` +
       "openssl x509 -inform der -in skyring-ca.crt -out ~/skyring-ca.pem",
-    ], [
-      forPrograms,
-      `export NODE_EXTRA_CA_CERTS=~/skyring-ca.pem; ` +
-      `printf '\\nexport NODE_EXTRA_CA_CERTS=~/skyring-ca.pem\\n' >> ${profile}`,
-    ]] as const;
+    ] as const;
   const pem = "%USERPROFILE%\\skyring-ca.pem";
   return [{
     label: "Windows",
@@ -132,21 +132,20 @@ function computers({ fingerprint, downloadUrl }: PoolCaView): readonly SystemSte
         `curl -fsSO "${downloadUrl}" && certutil -hashfile skyring-ca.crt SHA256 | ` +
         `find "${hash}" && certutil -f -encode skyring-ca.crt "${pem}"`,
       ],
-      [forPrograms, `setx NODE_EXTRA_CA_CERTS "${pem}" && set "NODE_EXTRA_CA_CERTS=${pem}"`],
       ["Let browsers and network drives trust it:", `certutil -user -addstore Root "${pem}"`],
       ["With curl, add --ssl-revoke-best-effort, because this CA has no revocation list."],
     ],
   }, {
     label: "macOS",
     agents: /Mac OS/,
-    steps: [...unix({ checker: "shasum -a 256", profile: "~/.zshrc" }), [
+    steps: [unix("shasum -a 256"), [
       "Let browsers and the Finder trust it:",
       "security add-trusted-cert -p ssl -k ~/Library/Keychains/login.keychain-db ~/skyring-ca.pem",
     ]],
   }, {
     label: "Linux",
     agents: /Linux/,
-    steps: [...unix({ checker: "sha256sum", profile: "~/.bashrc" }), [
+    steps: [unix("sha256sum"), [
       "Let other programs trust it. On Fedora or Arch, use sudo trust anchor ~/skyring-ca.pem instead:",
       "sudo cp ~/skyring-ca.pem /usr/local/share/ca-certificates/skyring.crt && sudo update-ca-certificates",
     ], ["In your browser's certificate settings, import skyring-ca.pem as a trusted authority."]],

@@ -9,7 +9,7 @@ import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Command, OnlyHere, TextNotice } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import { NodeCard } from "./node_card.tsx";
-import { caDownloadCommand, type PoolCaView } from "../access/trust_steps.tsx";
+import { caDownloadCommand, type PoolCaView, withPoolCa } from "../access/trust_steps.tsx";
 
 /**
  * The values for the install and join commands. `known` has the shortened IDs of the existing
@@ -182,12 +182,7 @@ function installCommands({ system, site, ca, packageUrl }: MachineView & Invitat
   if (site === "remote") return [`${sudo}npm install --global ./skyring.tgz`];
   const install = `npm install --global --allow-remote=all ${quote(packageUrl, system)}`;
   if (ca === undefined) return [sudo + install];
-  // Make npm trust the pool CA through NODE_EXTRA_CA_CERTS. npm's --cafile option would replace the
-  // public CAs, and npm could then no longer reach its registry.
-  const trust = system === "windows"
-    ? `set "NODE_EXTRA_CA_CERTS=%USERPROFILE%\\skyring-ca.pem" && `
-    : `env NODE_EXTRA_CA_CERTS="$HOME/skyring-ca.pem" `;
-  return [caDownloadCommand(ca, system), sudo + trust + install];
+  return [caDownloadCommand(ca, system), sudo + withPoolCa(install, system)];
 }
 
 function quote(text: string, system: string): string {

@@ -1,11 +1,13 @@
 // "Connect a device": creates a key for a device, and lists the computers that sync.
 
 import { DevicesPage } from "../../../../web/pages/access/devices.tsx";
+import type { SyncView } from "../../../../web/pages/access/sync_setup.tsx";
 import type { NewUserKey } from "../../../../web/pages/access/user_keys.tsx";
 import { sign } from "../../../engine/access/auth/signing.ts";
 import { listComputers, removeComputer } from "../../../engine/team/computers/computer_list.ts";
 import { ownerOf, recordIdOf } from "../../../engine/access/people/computer_records.ts";
 import { makeUserKey } from "../../../engine/access/people/user_keys.ts";
+import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { poolCaAt } from "../../app/shared_urls.ts";
@@ -22,12 +24,13 @@ export function routeDevicesPage(app: App, ui: Ui): void {
     path: "/ui/devices",
     access: "member",
     async render({ frame, outcome, request, secret: made }) {
+      const address = deviceAddress(request, ui);
       const view = {
         ...outcome,
-        ...deviceAddress(request, ui),
+        ...address,
+        ...setupAddresses(request, { ...address, services }),
         name: accountNameOf(services.caller),
         made,
-        packagePath: packagePath(services),
         userAgent: request.headers.get("user-agent") ?? "",
         computers: await listComputers(services, ownerOf(services.caller)),
         now: services.now(),
@@ -54,6 +57,31 @@ export function routeDevicesPage(app: App, ui: Ui): void {
 export function deviceAddress(request: Request, ui: Ui) {
   const link = linkTo("/", request, ui);
   return { ...link, ca: undefined, ...poolCaAt(link.url, request, ui.services.config) };
+}
+
+/**
+ * The addresses in the setup command. The visited one comes first, because the browser is logged in
+ * there. The download uses `fallbackUrl`, which works where the pool's name does not resolve.
+ */
+function setupAddresses(
+  request: Request,
+  { services, url, ca, browserUrl = url, fallbackUrl = url }: {
+    readonly services: Services;
+    readonly url: string;
+    readonly ca: SyncView["ca"];
+    readonly browserUrl?: string;
+    readonly fallbackUrl?: string | undefined;
+  },
+): Pick<SyncView, "origins" | "packageUrl"> {
+  const visited = new URL(visitedOrigin(request, services.config));
+  const all = [...new Set([browserUrl, fallbackUrl])].map((one) => new URL(one));
+  // With the pool CA, the command switches to HTTPS itself.
+  const part = ca === undefined ? "origin" : "host";
+  const others = all.filter((one) => one[part] !== visited[part]);
+  const origins = (others.length < all.length ? [visited, ...others] : all).map((one) =>
+    one.origin
+  );
+  return { origins, packageUrl: new URL(packagePath(services), fallbackUrl).href };
 }
 
 /** The path at which every node of the pool serves its program. */

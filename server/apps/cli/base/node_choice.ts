@@ -31,6 +31,9 @@ const headStartMs = 250;
 const probeMsMax = 5_000;
 const folderPollMs = 1_000;
 
+/** The global fetch() before acceptChains() replaced it. */
+let plainFetch: typeof fetch | undefined;
+
 /** The addresses for requests, and their tokens. */
 export interface NodeChoice extends Login {
   /** The error text when nothing answers at an address that the command does not name. */
@@ -52,6 +55,8 @@ export async function chooseNode(options: {
   readonly token: string | undefined;
   readonly environment: Environment;
   readonly login: Login | undefined;
+  /** The saved pool CA, as PEM text. */
+  readonly poolCa?: string | undefined;
   readonly dataRoot: string;
   readonly places: PathPlaces;
 }): Promise<NodeChoice> {
@@ -68,7 +73,7 @@ export async function chooseNode(options: {
     named?.http ?? asked ?? login?.urls.join() ?? running[0]?.http ?? fallback,
   );
   const holders = urls.map((url) => running.find(({ http }) => isSamePlace(http ?? "", url)));
-  acceptChains(holders.flatMap((holder) => holder?.tlsChain ?? []));
+  acceptChains(holders.flatMap((holder) => holder?.tlsChain ?? []).concat(options.poolCa ?? []));
   const given = givenToken(options.token, options.environment);
   const tokens: Login["tokens"] = {};
   for (const [index, url] of urls.entries()) {
@@ -143,11 +148,11 @@ export async function answeringFirst(
   return first === undefined ? urls : [first, ...urls.filter((url) => url !== first)];
 }
 
-/** Lets all requests of this process accept the certificates of nodes on this machine. */
-function acceptChains(caCerts: string[]): void {
+/** Lets all requests of this process trust these certificates, in place of earlier ones. */
+export function acceptChains(caCerts: string[]): void {
   if (caCerts.length === 0) return;
   const client = Deno.createHttpClient({ caCerts });
-  const { fetch } = globalThis;
+  const fetch = plainFetch ??= globalThis.fetch;
   globalThis.fetch = (input, init) => fetch(input, { ...init, client });
 }
 

@@ -34,6 +34,7 @@ import {
 } from "./directory.ts";
 import { PasswordChecks } from "../auth/passwords.ts";
 import { requiresSecondFactor } from "../../../../shared/access/people/login_policy.ts";
+import { Attempts } from "../../../../shared/access/people/attempts.ts";
 import { GuessLimits } from "../auth/guess_limits.ts";
 import { IdleSessions } from "./idle_sessions.ts";
 import type { ChallengeContext } from "../auth/challenges.ts";
@@ -95,6 +96,8 @@ export class Accounts implements Visitors {
   readonly logins: Logins;
   readonly guesses: GuessLimits;
   readonly idleSessions: IdleSessions;
+  /** Limits each user's wrong codes on the page that approves a computer. */
+  readonly deviceAttempts: Attempts = new Attempts("code");
   #known: { readonly directory: Promise<Directory>; readonly cleared: number } | undefined;
   readonly #startedAt: number;
   #displayNames: ReadonlyMap<string, string> = new Map();

@@ -19,6 +19,7 @@ import {
   backupFolder,
   commandFolder,
   computerFolder,
+  deviceLoginFolder,
   isOwnRecord,
   isSecretName,
   jobFolder,
@@ -33,7 +34,7 @@ import type { OwnRecords } from "./own_records.ts";
 const pageBytes = 4 * MiB;
 /** In the order of their names. */
 const savedFolders = Object.values(ownFolders).filter((one) => one !== ownFolders.uploads).sort();
-const unsavedFolders = [backupFolder, jobFolder, commandFolder, computerFolder];
+const unsavedFolders = [backupFolder, jobFolder, commandFolder, computerFolder, deviceLoginFolder];
 
 const plainShape = v.object({
   name: v.string(),

@@ -1,0 +1,61 @@
+// Obtains a key for this computer: shows a code, opens the approval page and awaits the decision.
+
+import { spawn } from "node:child_process";
+import { hostname } from "node:os";
+import { deviceLoginAnswer, deviceStateAnswer } from "../../../../shared/api/login_answers.ts";
+import { hasCode, isRefusal } from "../../../../shared/base/errors.ts";
+import { printable } from "../../../../shared/base/visible.ts";
+import { waitFor } from "../../../../shared/peer/wait.ts";
+import { readShape } from "../../../../web/client/answer_shape.ts";
+import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
+import type { Command } from "../../../command/command.ts";
+
+const pollMs = 1_000;
+const quietMs = 10_000;
+
+/** Waits for a user's approval at `origin`. @returns the key's secret @throws {CliFailure} */
+export async function obtainKey(command: Command, origin: string): Promise<string> {
+  const { client, terminal, signal, now, args: { flags } } = command;
+  const post = (path: string, json: object) =>
+    client.json("POST", `/api/device-logins${path}`, { json, quietMs, isRepeatable: true });
+  const started = await post("", { computer: hostname().slice(0, 64) }).catch((error) => {
+    // Up to 0.7.0, this path requires a token, like any unknown one.
+    if (!hasCode(error, "unauthorized")) throw error;
+    const advice = 'upgrade it, or create a key under "Connect a device" and run skyring login URL';
+    throw new Error(`Cannot connect: ${origin} is older than 0.8.0; ${advice}`);
+  });
+  const { deviceCode, userCode, url, expiresInMs } = readShape(deviceLoginAnswer, started);
+  const { href } = new URL(origin + url);
+  terminal.complain(
+    `Your code is ${printable(userCode)}. Enter it on this page, from any device:\n\n  ${href}\n\n`,
+  );
+  if (!flags.has("no-browser")) openBrowser(href);
+  for (const deadline = now() + expiresInMs; now() < deadline;) {
+    await waitFor(pollMs, signal);
+    const answer = await post("/poll", { deviceCode }).catch((error) => {
+      // A node may be restarting, or a gateway may have chosen one that is not upgraded yet.
+      const isTemporary = isRefusal(error) && (error.retriable || error.code === "unauthorized");
+      if (isTemporary && now() < deadline) return { state: "pending" };
+      throw error;
+    });
+    const { state, secret } = readShape(deviceStateAnswer, answer);
+    if (secret !== undefined) return secret;
+    if (state === "expired") break;
+    if (state === "denied") {
+      throw new CliFailure(exitCodes.notAllowed, "Cannot connect: the request was denied");
+    }
+  }
+  throw new Error("Cannot connect: the code has expired; run the command again");
+}
+
+function openBrowser(url: string): void {
+  const { build: { os }, env } = Deno;
+  // Without a display, xdg-open would start a text browser.
+  const isHeadless = os === "linux" && !env.get("DISPLAY") && !env.get("WAYLAND_DISPLAY");
+  if (isHeadless || env.get("SSH_CONNECTION")) return;
+  const [program = "", ...args] = os === "windows"
+    ? ["rundll32", "url.dll,FileProtocolHandler"]
+    : [os === "darwin" ? "open" : "xdg-open"];
+  // A failure needs no message, because the link is already printed.
+  spawn(program, [...args, url], { stdio: "ignore", detached: true }).on("error", () => {}).unref();
+}

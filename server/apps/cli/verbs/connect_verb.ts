@@ -1,0 +1,137 @@
+// The `connect` command: verifies the pool CA, logs in through the browser, and installs `sync --all`
+// as a service. It keeps a working login, so it can be repeated after any step has failed.
+
+import { createHash, X509Certificate } from "node:crypto";
+import { homedir } from "node:os";
+import { join, resolve } from "node:path";
+import { hasCode, undefinedIf } from "../../../../shared/base/errors.ts";
+import { SkyringClient } from "../../../../web/client/skyring_client.ts";
+import { connect as connectTo } from "../../../../web/client/connection.ts";
+import { poolCaPath } from "../../../api/http/managed_https.ts";
+import { type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
+import { readLogin, savedCaPath } from "../../../command/login_file.ts";
+import { agrees } from "../../../command/question.ts";
+import { writeDurably } from "../../../platform/disk/durable_file.ts";
+import { homeFolder, partArguments, programFile } from "../../../platform/program/program.ts";
+import { fetchCaller } from "../../../sync/computer/pool_updates.ts";
+import { openRoot } from "../../../sync/computer/whole_view.ts";
+import { requireItsDisk } from "../../../sync/sync_root.ts";
+import { startDeno } from "../../launch/deno_program.ts";
+import { obtainKey } from "../base/browser_approval.ts";
+import { acceptChains, answeringFirst, originsOf } from "../base/node_choice.ts";
+import { loginVerb } from "./login_verbs.ts";
+
+/** The `connect` command. */
+export const connectVerb: Verb = {
+  group: "This computer",
+  usage: "connect URL...",
+  help: "logs in through the browser, and syncs your files as a service",
+  examples: ["connect https://pool.example", "connect attic:8080 desk:8080 --folder Work"],
+  operands: [1, 32],
+  flagHelp: {
+    "--ca FINGERPRINT": "uses HTTPS, and trusts the pool CA with this SHA-256 fingerprint",
+    "--folder DIR": "local folder (default: ~/Skyring)",
+    "--no-sync": "only logs in",
+    "--no-browser": "prints the link without opening it",
+    "--force": "replaces a saved login",
+  },
+  choosesNodes: true,
+  run: connect,
+};
+
+async function connect(command: Command): Promise<ExitCode | void> {
+  const { args: { operands, flags }, terminal, signal } = command;
+  const unused = ["node", "token", "hide-names"].find((flag) => flags.has(flag));
+  if (unused) throw misuse(`Cannot use --${unused} with connect: use skyring login and sync`);
+  const root = resolve(command.userFolder, flags.get("folder") || join(homedir(), "Skyring"));
+  const [typed, fingerprint] = [originsOf(operands.join()), flags.get("ca")];
+  const ca = fingerprint === undefined ? undefined : await fetchCa(typed, { fingerprint, signal });
+  if (ca !== undefined) acceptChains([ca]);
+  const secured = typed.map((url) => ca === undefined ? url : withScheme(url, "https"));
+  const urls = await answeringFirst(secured, signal);
+  // The browser may not trust the pool CA, so it gets the address as typed.
+  const origin = typed[secured.indexOf(urls[0] ?? "")] ?? "";
+  const saved = flags.has("force") ? undefined : await findSavedKey(command, urls);
+  const token = saved ??
+    await obtainKey({ ...command, client: new SkyringClient(urls, { signal }) }, origin);
+  const caller = await fetchCaller(new SkyringClient(urls, { token, signal }), signal);
+  if (saved === undefined) await saveLogin(command, { urls, token });
+  if (ca !== undefined) await writeDurably(savedCaPath(homeFolder()), ca);
+  const line = `${saved === undefined ? "" : "already "}logged in as ${caller.name}`;
+  if (flags.has("no-sync")) return terminal.report(line, { urls, user: caller.name });
+  terminal.remark(line);
+  requireItsDisk(root);
+  openRoot(root, caller);
+  return await installSync(command, root);
+}
+
+/** Downloads the pool CA over HTTP, and verifies it. @returns its PEM text */
+async function fetchCa(
+  urls: readonly string[],
+  { fingerprint, signal }: { readonly fingerprint: string; readonly signal: AbortSignal },
+): Promise<string> {
+  const expected = fingerprint.replace(/[\s:]/g, "").toLowerCase();
+  if (!/^[0-9a-f]{64}$/.test(expected)) throw misuse("Cannot use --ca: expected 64 hex digits");
+  const plain = await answeringFirst(urls.map((url) => withScheme(url, "http")), signal);
+  const answer = await undefinedIf(
+    (error) => hasCode(error, "unauthorized", "forbidden", "not_found"),
+    connectTo(plain, { signal }).askWhole("GET", poolCaPath),
+  );
+  if (answer && createHash("sha256").update(answer.bytes).digest("hex") === expected) {
+    return new X509Certificate(answer.bytes).toString();
+  }
+  const advice = 'copy the command from "Connect a device" again, or ask your admin';
+  throw new Error(`Cannot trust ${plain[0]}: it has no pool CA with this fingerprint; ${advice}`);
+}
+
+/** With --https-lan, one port serves both schemes. */
+function withScheme(url: string, scheme: "http" | "https"): string {
+  const { hostname, port, protocol } = new URL(url);
+  return new URL(`${scheme}://${hostname}:${port || (protocol === "https:" ? 443 : 80)}`).origin;
+}
+
+/**
+ * Returns the saved key for one of `urls`, if it is a user's unrestricted key and still works.
+ * @throws {SkyringError} bad_setting if there is another login, and the user declines to replace it
+ */
+async function findSavedKey(
+  command: Command,
+  urls: readonly string[],
+): Promise<string | undefined> {
+  const [login, { signal }] = [readLogin(homeFolder()), command];
+  if (login === undefined) return;
+  const known = urls.filter((url) => login.tokens[url] !== undefined);
+  if (known.length > 0) {
+    const client = new SkyringClient(known, { tokens: login.tokens, signal });
+    const caller = await undefinedIf("unauthorized", fetchCaller(client, signal));
+    if (caller === undefined) return;
+    if (caller.name !== undefined && !caller.isLimited) return login.tokens[client.url];
+  }
+  const other = `the saved login to ${login.urls[0]}`;
+  if (await agrees(command, `Replace ${other}?`)) return;
+  throw misuse(`Cannot connect without replacing ${other}: confirm with --force`);
+}
+
+async function saveLogin(
+  command: Command,
+  { urls, token }: { readonly urls: readonly string[]; readonly token: string },
+): Promise<void> {
+  // On a foreign network, anyone can answer a .local name, and would receive the key over HTTP.
+  const safe = urls.filter((url) => !/^http:.*\.local(:\d+)?$/.test(url));
+  const operands = safe.length > 0 ? safe : urls;
+  const args = { verb: "login", operands, flags: new Map([["token", token]]) };
+  await loginVerb.run({ ...command, args, terminal: { ...command.terminal, report: () => {} } });
+}
+
+async function installSync({ terminal }: Command, root: string): Promise<ExitCode> {
+  const program = partArguments(programFile("service"), ["--allow-all"]);
+  const args = [...program, "install", "sync", "--all", root, ...terminal.json ? ["--json"] : []];
+  // Each of these would make the service use another login than the one just saved.
+  const environment = { SKYRING_NODE: "", SKYRING_TOKEN: "", SUDO_USER: "" };
+  if (await startDeno(args, { isSupervised: false, environment }).ended === 0) {
+    return exitCodes.done;
+  }
+  terminal.warn("the login is saved, but this computer is not syncing yet");
+  return exitCodes.failed;
+}

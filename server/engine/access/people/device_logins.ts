@@ -1,0 +1,126 @@
+// Gives a computer a key once its user approves it in a browser. Modelled on RFC 8628.
+//
+//   device code   EXPIRY "." RANDOM               the computer's secret, with which it polls
+//   ID            EXPIRY "." hash(device code)    in the approval link, with the computer's name
+//   user code     MAC of the link's fields        typed in, so a link alone approves nothing
+//
+// Nothing is stored until a user decides. So each step can reach a different node, and requests
+// without a login use neither storage nor memory.
+
+import { Buffer } from "node:buffer";
+import * as v from "valibot";
+import type { DeviceLoginState, DeviceRequest } from "../../../../shared/api/login_answers.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { deviceLoginFolder } from "../../../../shared/names/own_names.ts";
+import { checkedLabel, hashOf, randomId } from "../auth/credentials.ts";
+import { isSame, sign } from "../auth/signing.ts";
+import { openSecret } from "../auth/stored_keys.ts";
+import { accountNameOf, type PeoplePorts } from "./user_changes.ts";
+import { makeUserKey, revokeUserKey } from "./user_keys.ts";
+
+const lifetimeMs = 10 * 60_000;
+/** The extra time in which a computer can fetch a key that was approved at the last moment. */
+const graceMs = 60_000;
+/** Without vowels, a code spells no words. Source: RFC 8628, 6.1 */
+const codeLetters = "BCDFGHJKLMNPQRSTVWXZ";
+
+/** The decisions, by request ID. A denial has no `keyId`. */
+const decisionRecords = {
+  folder: deviceLoginFolder,
+  shape: v.object({ user: v.string(), keyId: v.optional(v.string()) }),
+  isUrgent: true,
+} as const;
+
+type Decision = v.InferOutput<typeof decisionRecords.shape>;
+type DevicePorts = PeoplePorts & { readonly shareKey: () => Uint8Array };
+
+/** Creates the codes for a computer. @throws {SkyringError} bad_setting, not_ready */
+export function startDeviceLogin(
+  ports: DevicePorts,
+  { computer, from }: Omit<DeviceRequest, "id">,
+): { request: DeviceRequest; deviceCode: string; userCode: string; expiresInMs: number } {
+  const deviceCode = `${(ports.now() + lifetimeMs).toString(36)}.${randomId()}`;
+  const request = { computer: checkedLabel(computer), from, id: idOf(deviceCode) };
+  const userCode = userCodeOf(request, ports).replace(/^..../, "$&-");
+  return { request, deviceCode, userCode, expiresInMs: lifetimeMs };
+}
+
+/** Reports the decision. A response can be lost, so it repeats the key until that has been used. */
+export async function pollDeviceLogin(
+  { own, accounts, accessKeys, now }: DevicePorts,
+  deviceCode: string,
+): Promise<DeviceLoginState> {
+  const id = idOf(deviceCode);
+  if (!isCurrentId(id, now() - graceMs)) return { state: "expired" };
+  const decision = (await own.peek(decisionRecords, id))?.value;
+  if (decision === undefined) return { state: "pending" };
+  if (decision.keyId === undefined) return { state: "denied" };
+  if (await accounts.usedAt(decision.keyId) !== undefined) return { state: "expired" };
+  // The decision can reach this node before the key does.
+  const found = await accounts.findKey(decision.keyId);
+  const secret = found && openSecret(found.key, accessKeys());
+  return secret === undefined ? { state: "pending" } : { state: "approved", secret };
+}
+
+/**
+ * Approves a request with the code that the caller typed, or denies it if `code` is undefined.
+ * Repeating a decision changes nothing.
+ * @throws {SkyringError} bad_request, busy, conflict; as makeUserKey()
+ */
+export async function decideDeviceLogin(
+  ports: DevicePorts,
+  { code, ...request }: DeviceRequest & { readonly code: string | undefined },
+): Promise<void> {
+  const { own, accounts: { deviceAttempts }, now } = ports;
+  const [user, approves] = [accountNameOf(ports.caller), code !== undefined];
+  if (!isCurrentId(request.id, now())) {
+    throw new SkyringError("bad_request", "Cannot use this request: it has expired");
+  }
+  // Denials count as attempts too, because each one stores a record.
+  const attempt = { client: user, target: "" };
+  deviceAttempts.begin(attempt, now());
+  if (approves && !isSame(code.toUpperCase().replace(/[\s-]/g, ""), userCodeOf(request, ports))) {
+    const text = "Cannot connect this computer: the code differs from the one in its terminal";
+    throw new SkyringError("bad_request", text);
+  }
+  if (approves) deviceAttempts.succeeded(attempt);
+  const decision = (await own.get(decisionRecords, request.id))?.value ??
+    await storeDecision(ports, { ...request, user, approves });
+  if (decision.user === user && approves === (decision.keyId !== undefined)) return;
+  const state = decision.keyId === undefined ? "denied" : "approved";
+  throw new SkyringError("conflict", `Cannot use this request: it has already been ${state}`);
+}
+
+/** Whether a request ID is well-formed and unexpired. It allows for a node with a faster clock. */
+export function isCurrentId(id: string, now: number): boolean {
+  const leftMs = parseInt(id, 36) - now;
+  return /^\w{1,10}\.[\w-]{16}$/.test(id) && leftMs > 0 && leftMs < 2 * lifetimeMs;
+}
+
+/** @returns the first decision, which may be that of a concurrent request */
+async function storeDecision(
+  ports: DevicePorts,
+  { id, computer, user, approves }: DeviceRequest & { user: string; approves: boolean },
+): Promise<Decision> {
+  const { own, now } = ports;
+  for await (const old of own.all(decisionRecords)) {
+    if (parseInt(old.id, 36) < now() - lifetimeMs) await own.remove(decisionRecords, old.id);
+  }
+  // The key comes first. A crash then leaves a key that nobody has, and the code still works.
+  const key = approves ? await makeUserKey(ports, { name: user, label: computer }) : undefined;
+  const proposed: Decision = { user, keyId: key?.id };
+  let first = proposed;
+  await own.change(decisionRecords, { id, edit: (stored) => first = stored ?? proposed });
+  if (key && first.keyId !== key.id) await revokeUserKey(ports, { name: user, id: key.id });
+  return first;
+}
+
+function idOf(deviceCode: string): string {
+  return `${deviceCode.split(".")[0]}.${hashOf(deviceCode).slice(0, 16)}`;
+}
+
+function userCodeOf({ id, computer, from }: DeviceRequest, { shareKey }: DevicePorts): string {
+  const mac = sign(`device login\n${JSON.stringify([id, computer, from])}`, shareKey());
+  const bytes = Buffer.from(mac, "base64url").subarray(0, 8);
+  return Array.from(bytes, (byte) => codeLetters[byte % codeLetters.length]).join("");
+}
