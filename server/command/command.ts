@@ -40,16 +40,23 @@ export function linkIn(answer: unknown, { url: asked }: Pick<SkyringClient, "url
  * Like linkIn(), for a URL that other people open. A node with --https-lan returns the HTTP version
  * of the address that the client uses, since they may not trust the pool CA. Scripts keep HTTPS,
  * because they may send a password or files to the URL without seeing any warning.
+ * They also keep the node's address, since they may not resolve the pool's mDNS name.
  */
 export function sharedLinkIn(
   answer: unknown,
   { client, terminal }: Pick<Command, "client" | "terminal">,
 ): string {
   if (terminal.json || !terminal.outputIsTerminal) return linkIn(answer, client);
-  const { url, address } = readShape(loginAnswer, answer);
+  const { url, address, poolAddress } = readShape(loginAnswer, answer);
   const { protocol, hostname, port } = new URL(client.url);
   const plain = new URL(url, `http://${hostname}:${port || 443}`).href;
-  return protocol === "https:" && address === plain ? plain : linkIn(answer, client);
+  const direct = protocol === "https:" && address === plain ? plain : linkIn(answer, client);
+  if (poolAddress !== undefined && poolAddress !== address && poolAddress !== direct) {
+    const { host, hostname } = new URL(direct);
+    const fallback = isLoopback(hostname) ? "a node's IP address" : host;
+    terminal.remark(`if a device cannot find ${new URL(poolAddress).host}, use ${fallback}`);
+  }
+  return poolAddress ?? direct;
 }
 
 /** The headings of `--help`, in its order. */

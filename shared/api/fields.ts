@@ -40,7 +40,12 @@ export const isOn = v.literal("1");
 /** The fields of an address that people open. */
 export const link = {
   url: v.pipe(text, v.description("The URL path on the node that responded")),
-  address: v.optional(v.pipe(text, v.description("The same path under the --advertise URL"))),
+  address: v.optional(
+    v.pipe(text, v.description("The same path under the pool's or --advertise URL")),
+  ),
+  poolAddress: v.optional(
+    v.pipe(text, v.description("The same path under the pool's address, which may need mDNS")),
+  ),
 };
 
 /** A whole number from `min` to `max`. */

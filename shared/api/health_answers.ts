@@ -21,6 +21,9 @@ export const problemAnswer = answer(
   }),
 );
 
+/** Recommendations, which do not affect the pool's status. */
+export const adviceList = v.array(v.object({ code: text, message: text, action: text }));
+
 /** The health of the pool. */
 export const healthAnswer = answer(
   "Health",
@@ -29,6 +32,7 @@ export const healthAnswer = answer(
     summary: text,
     problems: v.array(problemAnswer),
     accepted: v.array(problemAnswer),
+    advice: v.optional(adviceList),
     expelled: nodes,
     room: v.object({
       used: bytes,

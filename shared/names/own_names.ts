@@ -41,6 +41,9 @@ export const repairFolder = `${ownFolders.records}repair/` as const;
 /** The folder of the settings that apply to all nodes. */
 export const settingsFolder = `${ownFolders.records}pool-settings/` as const;
 
+/** The folder of the pool's mDNS name and URL. */
+export const addressFolder = `${ownFolders.records}address/` as const;
+
 /** The folder of the records of links. */
 export const linkFolder = `${ownFolders.records}links/` as const;
 

@@ -252,7 +252,7 @@ export const unmeasured: Readonly<Record<string, RegExp>> = {
   "it is a measured key creation, with one short-lived record": /^POST \/ui\/connect$/,
   "it reads no records": /\/(static|package|ipns|theme)\b/,
   "it reads and writes one internal record by its name":
-    /\/(backups|records|repair|password|logout|second-factor)\b/,
+    /\/(address|backups|records|repair|password|logout|second-factor)\b/,
   "it is a measured upload in another encoding": /\/(imports|cars|upload)$|^POST \/s\/\*/,
   "it needs a hold, which the pool does not have":
     /^DELETE \/api\/holds|\/undo\/(accept|dismiss|revoke)/,

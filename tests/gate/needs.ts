@@ -17,6 +17,7 @@ const chromiumNames = [
 /** What a test may need, and how to get it. */
 export type Need =
   | "age"
+  | "avahi-daemon"
   | "aws"
   | "buildah"
   | "busybox"
@@ -78,6 +79,7 @@ export type Need =
 
 const remedies: Readonly<Record<Need, string>> = {
   age: "the Debian package age",
+  "avahi-daemon": "the Debian packages avahi-daemon and libnss-mdns",
   aws: "the Debian package awscli",
   buildah: "the Debian package buildah",
   busybox: "the Debian package busybox-static",

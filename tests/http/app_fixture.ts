@@ -34,6 +34,7 @@ import { ChangeFeed } from "../../server/engine/team/changes/change_feed.ts";
 import { Presence } from "../../server/engine/team/computers/presence.ts";
 import { passwordCost } from "../../server/engine/access/auth/passwords.ts";
 import { isSplit } from "../../server/engine/jobs/folders/split_folders.ts";
+import { PoolAddress } from "../../server/engine/access/address/pool_address.ts";
 
 // A hash names its own cost, so a low one runs the same code. Node processes use the real cost.
 Object.assign(passwordCost, { N: 2 ** 9, p: 1 });
@@ -275,7 +276,7 @@ export function createFixture(
 function wholePoolServices(
   ports: FixturePool["ports"],
   own: OwnRecords,
-): Pick<Services, "links" | "changes" | "certificates" | "presence"> {
+): Pick<Services, "address" | "links" | "changes" | "certificates" | "presence"> {
   const pool = createPool({ ...ports, isOwn: true });
   const findContents = createFindContents({ ...ports, kept: pool.kept });
   return {
@@ -284,6 +285,7 @@ function wholePoolServices(
       list: () => Promise.resolve({ items: [], ca: null }),
       change: () => Promise.resolve(),
     },
+    address: new PoolAddress({ own, lineage: () => "lineage", nodes: () => [] }),
     presence: new Presence({ catalog: ports.catalog, peers: () => [] }),
     changes: new ChangeFeed({
       ...ports,

@@ -25,6 +25,8 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["GET /api/buckets", "/api/buckets"],
   ["PUT /api/policies", "/api/policies?dry-run=1", { need: 2, replicas: 2 }],
   ["PUT /api/policies/{folder}", "/api/policies/media", { need: 2, replicas: 2 }],
+  ["PUT /api/address", "/api/address", { address: "https://files.example.org" }],
+  ["GET /api/address", "/api/address"],
   ["PUT /api/repair/limit", "/api/repair/limit", { bytesPerSecond: 625_000 }],
   ["GET /api/settings", "/api/settings"],
   ["PUT /api/settings/{name}", "/api/settings/away", { value: "9d" }],

@@ -201,9 +201,9 @@ export async function sha256OfFile(path: string): Promise<string> {
 }
 
 /** Starts Chromium through a script that enters the host. The driver's pipes pass through it. */
-export function launchOptions(host: LabHost) {
+export function launchOptions(host: LabHost, enter = `ip netns exec ${host.space}`) {
   const executablePath = join(host.home, "bin", "lab-chromium");
-  const command = `ip netns exec ${host.space} '${chromiumPath()}'`;
+  const command = `${enter} '${chromiumPath()}'`;
   const script = `#!/bin/sh\necho $$ > '${host.home}/chromium.pid'\nexec ${command} "$@"\n`;
   Deno.writeTextFileSync(executablePath, script, { mode: 0o755 });
   return { executablePath, args: [...launchFlags, "--no-proxy-server"] };

@@ -17,6 +17,8 @@ export interface LinkInfo {
   readonly kind: "files" | "folder" | "upload";
   /** The address to pass on. */
   readonly address: string;
+  /** The same link at the pool's address, which outlives a node but may need mDNS. */
+  readonly poolAddress?: string | undefined;
   /** The first three files or folders that it was created for. */
   readonly names: readonly string[];
   /** What it opens, or has taken so far. Both are 0 if it follows a folder. */

@@ -65,6 +65,10 @@ export function servicesOf(node: Services, caller: Caller): Services {
       list: () => Promise.reject(forAdmins("list certificates")),
       change: () => Promise.reject(forAdmins("replace a certificate")),
     },
+    address: {
+      status: () => node.address.status(),
+      set: () => Promise.reject(forAdmins("set the pool's address")),
+    },
     callNode: () => Promise.reject(forAdmins("manage nodes")),
     invite: () => Promise.reject(forAdmins("invite a node")),
     changeToken: () => Promise.reject(forAdmins("change the token")),

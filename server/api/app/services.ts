@@ -46,6 +46,7 @@ import type { PoolCertificates } from "../../engine/access/https/pool_certificat
 import type { CallNode } from "../../../shared/upkeep/admin/node_calls.ts";
 import type { Presence } from "../../engine/team/computers/presence.ts";
 import type { PoolSettings } from "../../engine/upkeep/admin/setting_changes.ts";
+import type { PoolAddress } from "../../engine/access/address/pool_address.ts";
 
 /** One page of a list whose cursor is the last item's own key. */
 export interface Page<Item> {
@@ -125,6 +126,7 @@ export interface Services {
   readonly changeToken: (token: string) => Promise<readonly string[]>;
   /** Whether clients reach this node, and no other one, at a host (`name:port`). */
   readonly isOwnHost: (host: string) => boolean;
+  readonly address: Pick<PoolAddress, "status" | "set">;
   readonly events: EventHub;
   readonly history: PoolHistory;
   readonly thumbnails: Pick<Thumbnails, "of">;

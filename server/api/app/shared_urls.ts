@@ -2,16 +2,34 @@
 // not trust the pool CA yet. Every page that then asks for a password offers HTTPS first.
 
 import type { TrustView } from "../../../web/pages/access/trust_steps.tsx";
-import { isLoopback } from "../../platform/net/loopback.ts";
+import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import { hostName, type HttpConfig, placeOf } from "../http/auth.ts";
 import { poolCaPath } from "../http/managed_https.ts";
-import { readWord, visitedOrigin } from "./gateway_word.ts";
+import { gatewayHeader, readWord, visitedOrigin } from "./gateway_word.ts";
 
-/** The path of a link or invitation, and the URL at which people on other machines can open it. */
+/**
+ * The path of a link or invitation, and the URLs at which people on other machines can open it.
+ * Scripts use `address`, so only `poolAddress` introduces the mDNS name.
+ */
 export function shareableUrl(path: string, request: Request, config: HttpConfig) {
   const origin = readWord(request.headers, config)?.httpsOrigin ?? config.publicUrl ??
     guestOrigin(request, config) ?? config.lanUrl?.();
-  return placeOf(path, { publicUrl: origin ?? undefined });
+  const pool = poolOriginFor(request, config);
+  return {
+    ...placeOf(path, { publicUrl: pool?.needsMdns === false ? pool.url : origin ?? undefined }),
+    ...pool && { poolAddress: new URL(path, pool.url).href },
+  };
+}
+
+/** The pool's own origin for this visitor's links. An mDNS name never replaces a chosen entry. */
+export function poolOriginFor(request: Request, config: HttpConfig) {
+  const { headers } = request;
+  // A node with --https-lan sets X-Forwarded-Proto itself.
+  const names = headers.keys().filter((name) => !config.poolCaFor || name !== "x-forwarded-proto");
+  const isDirect = !headers.has(gatewayHeader) && !isProxied(names) &&
+    !config.publicUrl?.startsWith("https:");
+  const entry = config.publicUrl ?? visitedOrigin(request, config);
+  return config.poolOrigin?.(isDirect ? new URL(entry).hostname : undefined);
 }
 
 /** The HTTP version of the visited HTTPS origin, if only devices with the pool CA can open that. */

@@ -48,6 +48,13 @@ export interface HttpConfig {
   readonly publicUrl?: string | undefined;
   /** The node's LAN URL with --https-lan. It uses HTTP: new devices do not trust the CA yet. */
   readonly lanUrl?: (() => string | null) | undefined;
+  /**
+   * Returns the pool's own origin, if it has one that suits a visitor who reaches this node at
+   * `directHost`. That is undefined behind a gateway or proxy.
+   */
+  readonly poolOrigin?: (
+    directHost: string | undefined,
+  ) => { readonly url: string; readonly needsMdns: boolean } | undefined;
   /** Returns the pool CA's fingerprint if this server's --https-lan certificate includes `host`. */
   readonly poolCaFor?: ((host: string) => string | undefined) | undefined;
 }

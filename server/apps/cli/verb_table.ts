@@ -15,6 +15,7 @@ import { healthVerb } from "./verbs/health_verb.ts";
 import { copiesVerb, cpVerb, linkVerb, lsVerb, mvVerb, statVerb } from "./verbs/file_verbs.ts";
 import { healVerb } from "./verbs/heal_verb.ts";
 import { collectVerb, jobsVerb, lookupVerb } from "./verbs/job_verbs.ts";
+import { addressVerb } from "./verbs/address_verb.ts";
 import { auditVerb } from "./verbs/audit_verb.ts";
 import { ssoVerb } from "./verbs/sso_verb.ts";
 import { groupVerb } from "./verbs/group_verb.ts";
@@ -77,6 +78,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   policyVerb,
   votersVerb,
   settingsVerb,
+  addressVerb,
   certificateVerb,
   jobsVerb,
   collectVerb,

@@ -408,7 +408,7 @@ export const settingTable = {
     ["any", "self"],
     "who may stop, restart, configure or remove this node",
   ),
-  noMdns: toggle("no-mdns", "do not look for nodes on the local network"),
+  noMdns: toggle("no-mdns", "do not use mDNS to find nodes or answer the pool's name"),
   noRelay: toggle("no-relay", "do not relay traffic between nodes, e.g. on a metered link"),
   renew: toggle(
     "renew",

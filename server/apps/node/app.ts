@@ -42,6 +42,7 @@ import { routeBackupReports } from "../../api/rest/backup_reports.ts";
 import { routeOwnRecords } from "../../api/rest/own_records.ts";
 import { routeBuckets } from "../../api/rest/buckets.ts";
 import { routePolicies } from "../../api/rest/policies.ts";
+import { routeAddress } from "../../api/rest/address.ts";
 import { routeRepair } from "../../api/rest/repair.ts";
 import { routeVoters } from "../../api/rest/voters.ts";
 import { routeAccess } from "../../api/rest/access.ts";
@@ -98,6 +99,7 @@ function routesOver(services: Services): ReturnType<Routes> {
   routeCertificates(app, services);
   routeBuckets(app, services);
   routePolicies(app, services);
+  routeAddress(app, services);
   routeRepair(app, services);
   routeSettings(app, services);
   routeVoters(app, services);

@@ -59,6 +59,7 @@ import { makeTokens } from "./node_tokens.ts";
 import { createNodeView } from "./node_view.ts";
 import { auditRoster } from "./node_accounts.ts";
 import { makeCertificates, startHttps } from "./node_https.ts";
+import { NodeAddress } from "./node_address.ts";
 import { makeAdmin } from "./node_admin.ts";
 import { SavedSettings } from "./saved_settings.ts";
 import { RecentLog } from "../../platform/work/recent_log.ts";
@@ -246,8 +247,8 @@ async function makeParts(
     http: () => reach.http,
     line: () => reach.line,
   });
-  const health = makeHealth({ ...shared, engines, view });
-  const faces = { ...shared, engines, view, health, ...await makeVisitorParts(shared, engines) };
+  const core = { ...shared, engines, view, address: new NodeAddress({ ...shared, engines }) };
+  const faces = { ...core, health: makeHealth(core), ...await makeVisitorParts(shared, engines) };
   const offered = () => engines.offers.done();
   const control = makeControl({ ...faces, ...given, nodes: view.nodes, offered });
   const fetch = async (request: Request): Promise<Response> => await front.app.fetch(request);
@@ -311,7 +312,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   });
   await startLoops(parts);
   await startLine(parts, stopping);
-  stopping.push(startHttps(parts), () => parts.control.stop());
+  stopping.push(parts.address.start(), startHttps(parts), () => parts.control.stop());
   parts.control.start();
   parts.startCommandSweep();
   stopping.push(() => parts.backups.stop());
@@ -484,7 +485,7 @@ async function adopt({ network, engines, log, events }: NodeParts, roster: Roste
 }
 
 /** Updates the phase and the profile that other nodes see. */
-function refresh({ view, network, engines, events, log, again }: NodeParts): void {
+function refresh({ view, network, engines, events, log, again, address }: NodeParts): void {
   engines.repair.profilesChanged();
   if (network.consensus.status().forgotten) again();
   if (view.update()) {
@@ -493,6 +494,7 @@ function refresh({ view, network, engines, events, log, again }: NodeParts): voi
     events.publish("phase", { phase, because });
   }
   const [profile, others] = [view.profile(), network.swim.others()];
+  address.update(profile.addresses);
   network.swim.setProfile({ ...profile, report: network.report.read() });
   network.goodbyes.follow(others);
   // Outages, repair and handovers advance by timeouts and retries, without any event.

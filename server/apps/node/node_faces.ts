@@ -46,12 +46,14 @@ import { unlocksWith } from "../../api/dav/locks.ts";
 import { servicesOf } from "../../api/app/caller_services.ts";
 import type { PoolCertificates } from "../../engine/access/https/pool_certificates.ts";
 import { makePoolSettings } from "./node_settings.ts";
+import type { NodeAddress } from "./node_address.ts";
 
 export interface NodeFacesOptions extends CommonParts, NodeTokens {
   readonly engines: NodeEngines;
   readonly control: NodeControl;
   readonly view: NodeView;
   readonly health: NodeHealth;
+  readonly address: NodeAddress;
   readonly events: EventHub;
   readonly history: PoolHistory;
   readonly thumbnails: Thumbnails;
@@ -172,6 +174,7 @@ function makeServices(
     holds: (cid) => disk.blocks.has(cid),
     fileCount: () => view.fileCount(),
     health: options.health,
+    address: options.address.pool,
     notifyUrl: config.notify,
     repairRate: config.repairRate,
     links: engines.links,
@@ -201,7 +204,7 @@ function makeCodes({ config, codes, tokens, view, callNode }: NodeFacesOptions):
 }
 
 function httpConfigOf(
-  { config, seat, tokens, network, view }: NodeFacesOptions,
+  { config, seat, tokens, network, view, address }: NodeFacesOptions,
 ): Services["config"] {
   return {
     version,
@@ -215,11 +218,12 @@ function httpConfigOf(
     },
     readToken: config.readToken,
     trustedProxies: config.trustedProxies,
-    allowHosts: config.allowHosts.map((name) => name.toLowerCase()),
+    allowHosts: network.allowHosts,
     tls: config.tlsCert !== undefined,
     isPublic: config.public,
     publicUrl: network.http.https?.publicUrl ?? publicUrlOf(config),
     lanUrl: config.httpsLan ? () => view.status().http : undefined,
+    poolOrigin: (directHost) => address.originFor(directHost),
     poolCaFor: network.http.https?.certificate.poolCaFor,
   };
 }
@@ -238,7 +242,7 @@ export function makeS3Face(
       siteDomains: config.siteDomains,
       publicUrl: publicUrlOf(config),
       loopback: isLoopback(config.host),
-      allowHosts: config.allowHosts.map((name) => name.toLowerCase()),
+      allowHosts: network.allowHosts,
       get token() {
         return tokens.own;
       },

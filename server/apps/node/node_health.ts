@@ -6,6 +6,7 @@ import {
   type NodeReport,
   reportedNodesMax,
 } from "../../../shared/cluster/membership/node_report.ts";
+import type { HealthReport } from "../../../shared/upkeep/health/problem.ts";
 import { urlAddress } from "../../platform/net/address.ts";
 import { dependsOnRouterAddress } from "../../platform/net/entry_addresses.ts";
 import { dialAddressesOf } from "../../platform/net/http_address.ts";
@@ -21,13 +22,18 @@ import { copiesKnown } from "../../api/rest/copies_known.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import type { NodeEngines } from "./node_engines.ts";
 import type { NodeView } from "./node_view.ts";
+import type { NodeAddress } from "./node_address.ts";
 
 /** The health report of a node, with its loops. */
 export interface NodeHealth extends PoolHealth, Pick<HealthWatch, "roomChange"> {
   start(): void;
 }
 
-type HealthParts = CommonParts & { readonly engines: NodeEngines; readonly view: NodeView };
+type HealthParts = CommonParts & {
+  readonly engines: NodeEngines;
+  readonly view: NodeView;
+  readonly address: NodeAddress;
+};
 
 /** Files that a problem names. */
 const filesNamedMax = 10;
@@ -81,7 +87,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   report.add(() => ({ metadataMax: Math.floor(engines.store.use().metadataBytesMax) }));
   report.add(() => notifier.ownReport());
   return {
-    report: () => watch.report(),
+    report: () => withAdvice(watch.report(), parts),
     roomChange: (id, capacity) => watch.roomChange(id, capacity),
     accept: (isOn) => watch.accept(isOn),
     start: () => {
@@ -91,6 +97,12 @@ export function makeHealth(parts: HealthParts): NodeHealth {
       notifier.start();
     },
   };
+}
+
+function withAdvice(report: HealthReport, { config, address }: HealthParts): HealthReport {
+  // A node cannot know how many machines serve the domain of --https.
+  const advice = config.https.length > 0 ? [] : address.pool.status().advice;
+  return advice.length === 0 ? report : { ...report, advice };
 }
 
 /** How this node reaches the members, if it needs a relay for any. */

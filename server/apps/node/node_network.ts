@@ -80,6 +80,10 @@ export interface NodeNetwork {
   readonly http: HttpServer;
   /** Sets the app that answers requests. Before that, they get 503. */
   serve(app: App, s3: S3Handler): void;
+  /** The names of --allow-host and of the pool, in lower case. The array is updated in place. */
+  readonly allowHosts: readonly string[];
+  /** Accepts the pool's host names, and adds them to the certificate of --https-lan. */
+  setPoolHosts(names: readonly string[]): void;
   readonly host: Host;
   readonly swim: SwimDriver;
   readonly goodbyes: Goodbyes;
@@ -106,8 +110,8 @@ export interface NodeNetwork {
 export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetwork> {
   const { disk: { identity, database, awake }, log, prng, fail, scheduler, live } = options;
   const self = identity.id;
-  const { http, serve } = makeHttp(options);
-  const host = await makeHost(options, { http, origins: () => netmap });
+  const front = makeHttp(options);
+  const host = await makeHost(options, { ...front, origins: () => netmap });
   const { refused, ...membership } = await makeMembership(options, {
     host,
     history: () => consensus.history(),
@@ -165,8 +169,8 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   report.add(() => ({ refused: refused.among(netmap.roster()?.members ?? []) }));
   const { sleptMs } = steady; // watchClock() reads this clock every second
   const voters = createVoters({ consensus, features, netmap, clock: systemClock });
-  const parts = { http, host, ...membership, consensus, features, voters, votes, clock };
-  return { self, scheduler, serve, sleptMs, report, ...keys, ...parts };
+  const parts = { ...front, host, ...membership, consensus, features, voters, votes, clock };
+  return { self, scheduler, sleptMs, report, ...keys, ...parts };
 }
 
 /** The first living member does the work that a pool needs only once. */
@@ -236,6 +240,7 @@ function makeHttp(
 ) {
   let app: App | undefined;
   let s3: S3Handler | undefined;
+  const allowHosts = config.allowHosts.map((name) => name.toLowerCase());
   const http = transports.createHttpServer(
     async (request, connection) => {
       if (request.method !== "GET") scheduler.noteActivity();
@@ -253,7 +258,7 @@ function makeHttp(
         answer: (request) => s3?.(request) ?? Promise.resolve(startingAnswer(request.target)),
       },
       tls: tlsOf(config),
-      https: managedHttpsOf(config, {
+      https: managedHttpsOf({ ...config, allowHosts }, {
         folder: seat.lock.folder,
         port: seat.port,
         ownsPublicPorts: isPrimaryNode(),
@@ -265,12 +270,18 @@ function makeHttp(
     app = served;
     s3 = face;
   };
-  return { http, serve };
+  const setPoolHosts = (names: readonly string[]) => {
+    allowHosts.splice(config.allowHosts.length, Infinity, ...names);
+    http.https?.certificate.checkNames();
+  };
+  return { http, serve, allowHosts, setPoolHosts };
 }
 
 async function makeHost(
   { config, seat, disk, log, speaks, transports = sockets }: NodeNetworkOptions,
-  { http, origins }: { http: HttpServer; origins: () => Netmap },
+  { http, allowHosts, origins }: Pick<NodeNetwork, "http" | "allowHosts"> & {
+    origins: () => Netmap;
+  },
 ): Promise<Host> {
   const { identity, database, blocks } = disk;
   return await transports.createHost({
@@ -295,7 +306,7 @@ async function makeHost(
         maySocketOpen(headers, {
           host: config.host,
           port: seat.port,
-          allowHosts: config.allowHosts,
+          allowHosts,
           hasSecret: seat.secrets !== undefined,
           members: () => origins().snapshot(),
         }),

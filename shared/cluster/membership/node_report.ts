@@ -7,6 +7,7 @@
 // report the time at which something began, never its duration, and round measurements.
 
 import * as v from "valibot";
+import { claimStates } from "./name_claim.ts";
 
 /** Other nodes that one field may name. The whole profile must fit in `profileBytesMax`. */
 export const reportedNodesMax = 6;
@@ -118,6 +119,8 @@ export const nodeReportShape = v.object({
   noRelay: fact(v.literal(true)),
   /** Present while other sites can find the pool only at the IP address of this node's router. */
   needsDns: fact(v.literal(true)),
+  /** Present if it can answer an mDNS name. It has a state only if `port` is the pool's port. */
+  mdns: fact(v.object({ port: count, state: v.optional(v.picklist(claimStates)) })),
   /** Former members without which the registers of this node's waiting slots cannot be read. */
   awaited: fact(v.pipe(
     v.array(v.object({ node, name: v.pipe(v.string(), v.maxLength(128)) })),

@@ -94,6 +94,11 @@ export interface Problem {
   readonly forget: readonly NamedNode[];
 }
 
+/** A recommendation. Unlike a problem, it affects no status, exit code, metric or notification. */
+export interface Advice extends Pick<Problem, "message" | "action"> {
+  readonly code: string;
+}
+
 /** Bytes of files, each counted once however many copies it has. */
 export interface Room {
   readonly used: number;
@@ -123,6 +128,7 @@ export interface HealthReport {
   readonly problems: readonly Problem[];
   /** Problems that the owner has accepted. They do not count for the status. */
   readonly accepted: readonly Problem[];
+  readonly advice?: readonly Advice[];
   /** Former members that the pool gave up for their silence, and that nothing has replaced. */
   readonly expelled: readonly NamedNode[];
   readonly room: Room;

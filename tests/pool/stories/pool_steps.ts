@@ -1,5 +1,6 @@
 // Steps of the operator and of the world: nodes that stop and start, and time.
 
+import { setAddress } from "./address_steps.ts";
 import { backupSteps } from "./backup_steps.ts";
 import { dayMs, isLive, type Model, token } from "./model.ts";
 import { filesBelow, keepMs } from "./model_files.ts";
@@ -139,7 +140,15 @@ const changeSetting: Step = {
   },
 };
 
-export const poolSteps = [...backupSteps, changeSetting, setVoters, stopNode, startNode, wait];
+export const poolSteps = [
+  ...backupSteps,
+  changeSetting,
+  setAddress,
+  setVoters,
+  stopNode,
+  startNode,
+  wait,
+];
 
 /** A node has missed all that happened meanwhile. Ended credentials try it before it catches up. */
 async function startAgain(

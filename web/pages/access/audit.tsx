@@ -43,6 +43,7 @@ const deeds: Readonly<Record<string, string>> = {
   "sharing.off": "disabled sharing by members",
   "folder.detach": "removed the access and settings of",
   "pool.setting": "changed the pool setting",
+  "address.set": "set the pool's address to",
   "repair.limit": "set the repair limit to",
   "notify.set": "set the notification address to",
   "notify.remove": "removed the notification address",

@@ -40,7 +40,9 @@ export interface PersonView extends FormOutcome {
   /** What is attached to the user's folder. */
   readonly attached: FolderView["attached"];
   /** An invitation that was created just now. */
-  readonly invitation: Pick<ShareLink, "url" | "isLocal" | "start" | "expires"> | null;
+  readonly invitation:
+    | Pick<ShareLink, "url" | "fallbackUrl" | "isLocal" | "start" | "expires">
+    | null;
 }
 
 /** The whole page. */

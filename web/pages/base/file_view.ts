@@ -7,6 +7,8 @@ import type { KeptRow } from "../../../shared/api/version_answers.ts";
 /** A link for people without a login. `expires` in ms since the epoch. */
 export interface ShareLink {
   readonly url: string;
+  /** The same link at one node, if `url` needs mDNS. */
+  readonly fallbackUrl?: string | undefined;
   readonly kind: "files" | "folder" | "upload";
   /** Whether the link always serves its file's latest version, instead of a fixed one. */
   readonly follow?: boolean | undefined;

@@ -8,7 +8,7 @@ import { Checkbox, InputField } from "../base/fields.tsx";
 import { holdersFor } from "./file_holders.ts";
 import type { ShareLink } from "../base/file_view.ts";
 import { Confirm } from "../base/sheet.tsx";
-import { Glyph, Notice, OnlyHere, Picture } from "../base/picture.tsx";
+import { CopyField, Glyph, Notice, OnlyHere, Picture } from "../base/picture.tsx";
 import type { FileRow } from "../base/pool_view.ts";
 import { exactTime } from "../base/words.ts";
 
@@ -154,8 +154,8 @@ export function ShareAddress({ share }: { readonly share: ShareLink }) {
 }
 
 /** An address to pass on, as text and as a QR code. `children` say what it does. */
-export function Address({ url, isLocal, start, label, children }:
-  & Pick<ShareLink, "url" | "isLocal" | "start">
+export function Address({ url, fallbackUrl, isLocal, start, label, children }:
+  & Pick<ShareLink, "url" | "fallbackUrl" | "isLocal" | "start">
   & { readonly label: string; readonly children?: Child }) {
   return (
     <div class="with-qr">
@@ -166,6 +166,15 @@ export function Address({ url, isLocal, start, label, children }:
           <button class="btn" type="button" data-copy={url} hidden>Copy</button>
         </div>
         {isLocal && <OnlyHere start={start} />}
+        {fallbackUrl && (
+          <details class="block-s">
+            <summary>If a device cannot open this link</summary>
+            <CopyField
+              label="This link also works over a VPN, but depends on one machine"
+              value={fallbackUrl}
+            />
+          </details>
+        )}
       </div>
       {!isLocal && url.length <= qrCharactersMax && <Picture svg={qrCode(url)} />}
     </div>

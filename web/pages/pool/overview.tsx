@@ -107,6 +107,11 @@ export function OverviewPart(
           accepted={view.health.accepted}
           cluster={view.cluster}
         />
+        {view.health.advice?.map(({ code, message }) => (
+          <p key={code} class="block-end">
+            {message} <a href="/ui/settings#address">Review the pool's address</a>
+          </p>
+        ))}
         <div class="cols cols-21">
           <Section id="events" title="Events" look="">
             <IncidentList {...view} limit={12} />

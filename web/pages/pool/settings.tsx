@@ -1,5 +1,6 @@
 // The settings of the whole pool: notifications, the repair limit and the admin token.
 
+import type { AddressStatus } from "../../../shared/api/address_answers.ts";
 import { formatRate } from "../../../shared/base/units.ts";
 import { Checkbox, InputField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
@@ -9,8 +10,10 @@ import { listed } from "../base/words.ts";
 import type { PoolSetting } from "../../../shared/api/setting_answers.ts";
 import { describeSource, settingHelp } from "../../../shared/words/setting_words.ts";
 import { ConfirmLowering } from "./node_settings.tsx";
+import { AddressSection } from "./pool_address.tsx";
 
 interface SettingsView {
+  readonly address: AddressStatus;
   readonly settings: readonly PoolSetting[];
   /** A submitted value that awaits confirmation. */
   readonly toConfirm: Record<"flag" | "value", string> | undefined;
@@ -53,6 +56,7 @@ export function SettingsPage({ view, frame }: PageProps<SettingsView>) {
       )}
       <Notifications {...view.notify} node={frame.node.name} />
       <Storage settings={view.settings} />
+      <AddressSection {...view.address} />
       <RepairLimit {...view.repair} node={frame.node.name} />
       <Section id="token" title="Admin token">
         <p class="block-end">

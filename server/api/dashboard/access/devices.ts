@@ -10,8 +10,7 @@ import { makeUserKey } from "../../../engine/access/people/user_keys.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { poolCaAt } from "../../app/shared_urls.ts";
-import { linkTo } from "../base/address.ts";
+import { deviceAddress } from "../base/address.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
 import { accountNameOf } from "../../../engine/access/people/user_changes.ts";
@@ -48,15 +47,6 @@ export function routeDevicesPage(app: App, ui: Ui): void {
     await removeComputer(services, id);
     return "/ui/computers";
   });
-}
-
-/**
- * The URL at which other devices reach this server. The URL uses HTTPS if the server has a
- * certificate from the pool CA for that host.
- */
-export function deviceAddress(request: Request, ui: Ui) {
-  const link = linkTo("/", request, ui);
-  return { ...link, ca: undefined, ...poolCaAt(link.url, request, ui.services.config) };
 }
 
 /**

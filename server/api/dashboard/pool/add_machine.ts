@@ -13,7 +13,8 @@ import { urlAddress } from "../../../platform/net/address.ts";
 import { isPublicAddress } from "../../../platform/net/entry_addresses.ts";
 import { isLoopback } from "../../../platform/net/loopback.ts";
 import type { App } from "../../app/routes.ts";
-import { deviceAddress, packagePath } from "../access/devices.ts";
+import { packagePath } from "../access/devices.ts";
+import { serverAddress } from "../base/address.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import { part, type Ui } from "../base/page_routes.ts";
 
@@ -41,7 +42,7 @@ export function routeAddMachine(app: App, ui: Ui): void {
         `Cannot use the size ${capacity}: ${sizeAdvice(capacity)}, at least 1MiB`,
       );
     }
-    const link = deviceAddress(asked.request, ui);
+    const link = serverAddress(asked.request, ui);
     // If the admin is browsing on localhost, give the new machine this node's LAN address instead.
     // Only the WebSocket addresses are those of the HTTP port, which a router may not forward.
     const host = services.status().addresses.filter((address) => /\/wss?(\/|$)/.test(address))

@@ -11,6 +11,7 @@ import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
 import { sessionCookie } from "../../http/session.ts";
+import { changeAddress } from "../../rest/address.ts";
 import { changeRepairLimit } from "../../rest/repair.ts";
 import { checkedToken, tokenFormPath } from "../../rest/token.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
@@ -23,6 +24,7 @@ const done = {
   saved: "The address was saved. Send a test message to check that it works.",
   removed: "The address was removed.",
   set: "The setting was saved for all nodes.",
+  address: "The pool's address was changed.",
   limited: "The repair limit was saved.",
   unlimited: "The repair limit was removed.",
   tested: "The test message was delivered.",
@@ -39,13 +41,14 @@ export function routeSettingsPage(app: App, ui: Ui): void {
     async render({ frame, outcome, secret, fields, error }) {
       const notify = { pool: hostOf(await poolNotifyUrl(own)), own: hostOf(notifyUrl) };
       const { newToken = null, unconfirmed = null } = secret ?? {};
+      const address = services.address.status();
       const repair = { pool: await readRepairLimit(own), own: services.repairRate };
       const storage = {
         settings: await services.poolSettings.list(),
         toConfirm: error?.data["needs"] === "confirmation" ? changeIn({ fields }) : undefined,
       };
       return SettingsPage({
-        view: { ...storage, notify, repair, newToken, unconfirmed, outcome },
+        view: { ...storage, address, notify, repair, newToken, unconfirmed, outcome },
         frame,
       });
     },
@@ -83,6 +86,10 @@ export function routeSettingsPage(app: App, ui: Ui): void {
       force: asked.fields.has("confirmed"),
     });
     return `${path}?done=set`;
+  });
+  page.form(`${path}/address`, async (asked) => {
+    await changeAddress(services, fieldOf(asked, "address") || null);
+    return `${path}?done=address`;
   });
   page.form(`${path}/repair`, async (asked) => {
     const limit = parseLimit(fieldOf(asked, "rate"));

@@ -41,6 +41,7 @@ async function health(command: Command): Promise<ExitCode> {
   const rows = [
     ...healthRows(report),
     ...report.accepted.map(({ message }) => ["accepted", message]),
+    ...adviceRows(report.advice),
     ["space", `${formatSize(free)} free with ${formWords({ need, replicas: copies })}${limit}`],
   ];
   terminal.table(rows, report);
@@ -61,6 +62,11 @@ export function healthRows({ status, summary, problems }: Health): string[][] {
       { code, message, action },
     ) => [["problem", `${message} (${code})`], ["", `-> ${action}`]]),
   ];
+}
+
+/** Each recommendation, as rows of two columns. */
+export function adviceRows(advice: Health["advice"] = []): string[][] {
+  return advice.flatMap(({ message, action }) => [["advice", message], ["", `-> ${action}`]]);
 }
 
 /** The exit code of a verb that judges the pool. */

@@ -115,12 +115,15 @@ export class ManagedCertificate {
     this.#stopTimers.push(
       // Poll the wall clock, because a single long timer would pause while the machine sleeps.
       every(tickMs, () => void (Date.now() >= this.#askAt && this.#refresh())),
-      every(namesEveryMs, () => {
-        const names = this.#options.names();
-        if (names.join() !== this.#names.join()) this.wake();
-        this.#names = names;
-      }),
+      every(namesEveryMs, () => this.checkNames()),
     );
+  }
+
+  /** Requests a new certificate if the server's names have changed. */
+  checkNames(): void {
+    const names = this.#options.names();
+    if (names.join() !== this.#names.join()) this.wake();
+    this.#names = names;
   }
 
   /** Asks the pool again soon, even if a request is running now. */

@@ -2,6 +2,7 @@
 // key, so they can be restored only where that key is known or given. A restore adds what a pool
 // has never had. It replaces no record, and brings back none that was deleted, such as a revoked
 // key. Unfinished uploads, jobs and commands, and the reports of backups and syncs are left out.
+// So is the pool's address, which a restored copy must not take from the original.
 
 import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";
@@ -16,6 +17,7 @@ import { dateOf, mtimeMax } from "../../../../shared/files/file_attributes.ts";
 import { subjectOfRecord } from "../../../../shared/names/own_subjects.ts";
 import type { RestoredRecord } from "../../../../shared/api/access_answers.ts";
 import {
+  addressFolder,
   backupFolder,
   commandFolder,
   computerFolder,
@@ -34,7 +36,14 @@ import type { OwnRecords } from "./own_records.ts";
 const pageBytes = 4 * MiB;
 /** In the order of their names. */
 const savedFolders = Object.values(ownFolders).filter((one) => one !== ownFolders.uploads).sort();
-const unsavedFolders = [backupFolder, jobFolder, commandFolder, computerFolder, deviceLoginFolder];
+const unsavedFolders = [
+  backupFolder,
+  jobFolder,
+  commandFolder,
+  computerFolder,
+  deviceLoginFolder,
+  addressFolder,
+];
 
 const plainShape = v.object({
   name: v.string(),

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { gatewayHeader, sealWord } from "../../../../../server/api/app/gateway_word.ts";
+import { deviceAddress } from "../../../../../server/api/dashboard/base/address.ts";
 import { linkIn, sharedLinkIn } from "../../../../../server/command/command.ts";
 import { createFixture, now } from "../../../../http/app_fixture.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
@@ -77,5 +78,39 @@ Deno.test("with --https-lan, password forms warn over HTTP and link to HTTPS", a
     assert.match(page, /could read a password[^]*type="password"/);
     assert.ok(page.includes(`href="https://${host}${path}"`), path);
     for (const safe of [overTls, {}]) assert.doesNotMatch(await open(safe), /not encrypted/);
+  }
+});
+
+const poolUrl = "http://office.local:8080";
+const poolOrigin = (directHost?: string) => directHost && { url: poolUrl, needsMdns: true };
+
+Deno.test("people get the pool's mDNS name and a fallback, and scripts get the node", async () => {
+  const { post, submit } = await start({ loopback: false, poolOrigin }, { host });
+  const page = await submit("/ui/share", "name=a.txt&days=1");
+  assert.match(page, RegExp(`${poolUrl}/s/[^]*cannot open this link[^]*http://[0-9.:]+/s/`));
+  const invitation = await post("/api/users/anna/invitation");
+  assert.equal(invitation.address, undefined);
+  const [client, remarks] = [{ url: `http://${host}` }, []];
+  const terminal = { outputIsTerminal: true, remark: (text) => remarks.push(text) };
+  assert.equal(sharedLinkIn(invitation, { client, terminal }), poolUrl + invitation.url);
+  assert.deepEqual(remarks, [`if a device cannot find office.local:8080, use ${host}`]);
+  assert.equal(sharedLinkIn(invitation, { client, terminal: {} }), client.url + invitation.url);
+  const proxied = await start({ ...lan, poolOrigin }, { host, "x-forwarded-for": "192.168.1.9" });
+  assert.equal((await proxied.post("/api/users/anna/invitation")).poolAddress, undefined);
+});
+
+Deno.test("a drive gets the mDNS name only with HTTPS, and never loses HTTPS", () => {
+  const custom = (url: string) => ({ poolOrigin: () => ({ url, needsMdns: false }) });
+  const cases = [
+    [{ poolOrigin }, `http://${host}/`],
+    [{ ...lan, poolOrigin }, "https://office.local:8080/"],
+    [custom("http://files.lan"), "http://files.lan/"],
+    [{ ...lan, ...custom("http://files.lan") }, `https://${host}/`],
+    [{ ...lan, ...custom("https://files.example.org") }, "https://files.example.org/"],
+  ];
+  for (const [config, expected] of cases) {
+    const request = new Request(`http://${host}/`);
+    const services = { config, status: () => ({ http: request.url }) };
+    assert.equal(deviceAddress(request, { services }).url, expected);
   }
 });

@@ -153,6 +153,7 @@ Deno.test("encodeProfile() keeps every fault of a node that has all faults at on
     links: { relayed: others, direct: others },
     noRelay: true,
     needsDns: true,
+    mdns: { port: 65_535, state: "answering" },
     awaited: others.map((node) => ({ node, name: "n".repeat(64) })),
     awaitedEpoch: 1_000,
     stoppedWorkers: others,

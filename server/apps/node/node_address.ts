@@ -1,0 +1,165 @@
+// Applies the pool's address to one node: the host names that it accepts and certifies, its mDNS
+// responders, and the origin of its links. A pool without a name first claims one on the network,
+// and stores it only if nobody else uses it.
+
+import { createHash } from "node:crypto";
+import {
+  type AddressedNode,
+  commonPort,
+  defaultLanName,
+} from "../../../shared/access/address/address_rules.ts";
+import {
+  type ClaimState,
+  claimStates,
+  priorityOf,
+} from "../../../shared/cluster/membership/name_claim.ts";
+import { addressFolder } from "../../../shared/names/own_names.ts";
+import { hostName } from "../../api/http/auth.ts";
+import {
+  type LanAddress,
+  lanUrlOf,
+  PoolAddress,
+} from "../../engine/access/address/pool_address.ts";
+import { hostsOf } from "../../platform/net/http_address.ts";
+import { isLoopback } from "../../platform/net/loopback.ts";
+import { type LanInterface, lanInterfaces, machineNames } from "../../platform/net/mdns_socket.ts";
+import { NameResponder } from "../../platform/net/name_responder.ts";
+import type { CommonParts } from "./engine_parts.ts";
+import type { NodeEngines } from "./node_engines.ts";
+
+/** How long a new name must go undisputed, since a busy owner may miss the probes. */
+const storeDelayMs = 4_000;
+
+type AddressParts = CommonParts & { readonly engines: NodeEngines };
+
+/** The pool's address at one node. */
+export class NodeAddress {
+  readonly pool: PoolAddress;
+  readonly #parts: AddressParts;
+  readonly #usesMdns: boolean;
+  #interfaces: readonly LanInterface[] = [];
+  #responders: readonly NameResponder[] = [];
+  /** The inputs from which the responders were created, as JSON. */
+  #inputs = "";
+  #suffix = "";
+  #storeAt: number | undefined;
+
+  constructor(parts: AddressParts) {
+    const { config, engines: { own }, network: { netmap } } = parts;
+    this.#parts = parts;
+    // Only the pool CA can certify the name.
+    this.#usesMdns = !config.noMdns && !isLoopback(config.host) && config.https.length === 0 &&
+      config.tlsCert === undefined;
+    const lineage = () => netmap.roster()?.lineage;
+    this.pool = new PoolAddress({ own, lineage, nodes: () => this.#nodes() });
+  }
+
+  /** @returns its stop function */
+  start(): () => Promise<unknown> {
+    const { engines, network: { netmap, report }, seat: { port } } = this.#parts;
+    this.#acceptHosts();
+    engines.catalog.onChange((changes) => {
+      if (changes.some(({ entry }) => entry.key.name.startsWith(addressFolder))) {
+        this.#acceptHosts();
+      }
+    });
+    netmap.onEvent(({ kind }) => {
+      if (kind === "roster") this.#acceptHosts();
+      if (kind === "state") this.#responders.forEach((responder) => responder.probe());
+    });
+    report.add(() => {
+      const state = this.#state();
+      return this.#interfaces.length === 0 ? {} : { mdns: { port, ...state && { state } } };
+    });
+    return () => this.#stopResponders();
+  }
+
+  /** Follows changes of the name, the quorum and this node's multiaddrs. */
+  update(addresses: readonly string[]): void {
+    if (!this.#usesMdns) return;
+    const { config, seat, network, log } = this.#parts;
+    const { member, readOnly, roster } = network.consensus.status();
+    const stored = this.pool.stored().lan;
+    const lan = stored ?? this.#proposal();
+    const name = member && lan?.port === seat.port ? lan.name : undefined;
+    const inputs = JSON.stringify([name, readOnly, roster?.lineage, addresses]);
+    if (inputs === this.#inputs) {
+      if (stored === undefined && lan !== undefined && !readOnly) this.#settle(lan);
+      return;
+    }
+    this.#inputs = inputs;
+    this.#interfaces = lanInterfaces().filter(({ ip }) => hostsOf(addresses).includes(ip));
+    // New responders probe first, so a node that regains its quorum yields to its successor.
+    void this.#stopResponders();
+    const priority = priorityOf({ hasQuorum: !readOnly, hasHttps: config.httpsLan });
+    this.#responders = name === undefined
+      ? []
+      : this.#interfaces.map((place) =>
+        new NameResponder({ ...place, name, pool: this.#poolTag(), priority, log })
+      );
+  }
+
+  /** See `HttpConfig.poolOrigin`. */
+  originFor(directHost: string | undefined): { url: string; needsMdns: boolean } | undefined {
+    const { url, lan } = this.pool.stored();
+    if (url !== undefined) return { url, needsMdns: false };
+    if (lan === undefined || directHost === undefined || this.#interfaces.length === 0) return;
+    // Any other host suggests a VPN, a container or a forwarded port, which mDNS does not cross.
+    const lanHosts = [lan.name, ...machineNames(), ...this.#interfaces.map(({ ip }) => ip)];
+    if (!isLoopback(directHost) && !lanHosts.includes(directHost)) return;
+    const states = this.#nodes().flatMap(({ mdns }) => mdns?.state ?? []);
+    const isAnswered = states.length > 0 && !states.includes("conflict");
+    return isAnswered ? { url: lanUrlOf(lan), needsMdns: true } : undefined;
+  }
+
+  #proposal(): LanAddress | undefined {
+    const { config, engines } = this.#parts;
+    const port = engines.sync.synced && this.#interfaces.length > 0 && commonPort(this.#nodes());
+    return port ? { name: defaultLanName(config.group, this.#suffix), port } : undefined;
+  }
+
+  /** Stores the proposed name once the pool answers it, or proposes another if it is taken. */
+  #settle(proposal: LanAddress): void {
+    const [state, now] = [this.#state(), performance.now()];
+    if (state === "conflict") this.#suffix = this.#poolTag().slice(0, 4);
+    if (state === "conflict" || state === undefined) this.#storeAt = undefined;
+    else if (now >= (this.#storeAt ??= now + storeDelayMs)) {
+      this.#storeAt = undefined;
+      this.pool.keepName(proposal)
+        .catch((error) => this.#parts.log.debug("mdns_name_not_stored", { error }));
+    }
+  }
+
+  #acceptHosts(): void {
+    const { url, lan } = this.pool.stored();
+    this.#parts.network.setPoolHosts([
+      ...url === undefined ? [] : [hostName(new URL(url).host)],
+      ...lan !== undefined && this.#usesMdns ? [lan.name] : [],
+    ]);
+  }
+
+  /** A node always answers on a network that it has to itself, so the other states come first. */
+  #state(): ClaimState | undefined {
+    return claimStates.find((state) => this.#responders.some((one) => one.state === state));
+  }
+
+  /** Identifies the pool without disclosing its lineage, from which keys can be derived. */
+  #poolTag(): string {
+    const lineage = this.#parts.network.consensus.roster()?.lineage;
+    return createHash("sha256").update(`mdns name ${lineage}`).digest("hex").slice(0, 16);
+  }
+
+  #nodes(): AddressedNode[] {
+    const { netmap } = this.#parts.network;
+    return netmap.alive().flatMap((id) => netmap.profileOf(id) ?? []).flatMap((profile) => {
+      const url = URL.parse(profile.http ?? "");
+      if (url === null || isLoopback(url.hostname)) return [];
+      const { name, report } = profile;
+      return [{ name, host: url.hostname, port: Number(url.port || 80), mdns: report?.mdns }];
+    });
+  }
+
+  #stopResponders(): Promise<unknown> {
+    return Promise.all(this.#responders.map((responder) => responder.stop()));
+  }
+}

@@ -1,0 +1,153 @@
+// Answers the pool's name on one network interface, or stands by while another node does.
+//
+// A node takes the name after several probes that nobody answers. It probes at its start, when a
+// member fails, and when a client's query gets no response, so an idle pool sends nothing.
+// Source: RFC 6762, sections 6 to 10
+
+import type { RemoteInfo } from "node:dgram";
+import { type ClaimState, resolveClaim } from "../../../shared/cluster/membership/name_claim.ts";
+import type { Log } from "../work/log.ts";
+import {
+  type LanInterface,
+  mdnsPort,
+  type MdnsQuery,
+  type MdnsResponse,
+  type MdnsSocket,
+  openMdnsSocket,
+} from "./mdns_socket.ts";
+
+/** Limits how long a client that missed the announcements uses a failed node. */
+const ttlSeconds = 10;
+const probeCount = 3;
+const probeMs = 250;
+/** Long enough for another pool's standby to take over first, or for a device to restart. */
+const conflictProbeMs = 30_000;
+const announcementCount = 3;
+/** An announcement flushes only cached records that are over a second old. */
+const announcementMs = 1_200;
+/** Limits the rate of multicast responses, but lets each probe have one. */
+const responseGapMs = 200;
+
+interface ResponderOptions extends LanInterface {
+  readonly name: string;
+  readonly pool: string;
+  readonly priority: number;
+  readonly log: Log;
+}
+
+/** Starts probing when it is created. */
+export class NameResponder {
+  readonly #options: ResponderOptions;
+  #socket: MdnsSocket | undefined;
+  #state: ClaimState | undefined;
+  /** The next probe or announcement. */
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #respondedAt = -Infinity;
+
+  constructor(options: ResponderOptions, open: typeof openMdnsSocket = openMdnsSocket) {
+    this.#options = options;
+    this.#socket = open(options, {
+      name: options.name,
+      onQuery: (query, from) => this.#onQuery(query, from),
+      onRecords: (records) => this.#onRecords(records),
+      onError: (error) => {
+        options.log.warn("mdns_name_failed", { ip: options.ip, error });
+        void this.stop();
+      },
+    });
+    this.probe();
+  }
+
+  /** Undefined until the first probes have finished, and after a socket error. */
+  get state(): ClaimState | undefined {
+    return this.#socket && this.#state;
+  }
+
+  /** Takes over the name unless somebody answers it. */
+  probe(): void {
+    if (this.#state === "answering" || this.#timer !== undefined) return;
+    this.#probe(probeCount, this.#state === "conflict" ? conflictProbeMs : probeMs);
+  }
+
+  stop(): Promise<void> {
+    const socket = this.#socket;
+    this.#socket = undefined;
+    clearTimeout(this.#timer);
+    return new Promise((resolve) => socket ? socket.destroy(resolve) : resolve());
+  }
+
+  #probe(remaining: number, intervalMs: number): void {
+    // Random delays keep standbys from taking over at the same moment.
+    this.#schedule(intervalMs * (1 + Math.random()), () => {
+      if (remaining === 0) {
+        this.#enter("answering");
+        return this.#announce(announcementCount);
+      }
+      this.#probe(remaining - 1, intervalMs);
+      this.#socket?.query([{ name: this.#options.name, type: "A" }]);
+    });
+  }
+
+  #announce(remaining: number): void {
+    if (remaining > 1) this.#schedule(announcementMs, () => this.#announce(remaining - 1));
+    this.#multicast();
+  }
+
+  #onQuery({ id, questions }: MdnsQuery, from: RemoteInfo): void {
+    if (this.#state !== "answering") return this.probe();
+    if (from.port !== mdnsPort) {
+      this.#socket?.respond({ id, questions, ...this.#response({ flush: false }) }, from);
+    }
+    this.#multicast();
+  }
+
+  #onRecords(records: MdnsResponse["answers"]): void {
+    const [ip] = records.flatMap((one) => one.type === "A" && one.ttl !== 0 ? [one.data] : []);
+    const [text = ""] = records.flatMap((one) => one.type === "TXT" ? [String(one.data)] : []);
+    const [, pool, priority] = /^skyring=(\w+),priority=(\d+)$/.exec(text) ?? [];
+    const self = { ...this.#options, isAnswering: this.#state === "answering" };
+    if (ip === undefined || ip === self.ip && pool === self.pool) return;
+    const next = resolveClaim(self, { ip, pool, priority: Number(priority) });
+    if (next !== "answering") this.#enter(next);
+    else if (self.isAnswering) this.#announce(announcementCount);
+    // Two responders that collide both withdraw, so one of them must take the name back quickly.
+    if (next === "conflict" && self.isAnswering) this.#probe(probeCount, probeMs);
+    else if (next !== "standby") this.probe();
+  }
+
+  #multicast(): void {
+    if (performance.now() - this.#respondedAt < responseGapMs) return;
+    this.#respondedAt = performance.now();
+    this.#socket?.respond(this.#response({ flush: true }));
+  }
+
+  #response({ flush }: { readonly flush: boolean }): MdnsResponse {
+    const { name, ip, pool, priority } = this.#options;
+    const record = { name, ttl: ttlSeconds, flush };
+    return {
+      answers: [{ ...record, type: "A", data: ip }],
+      additionals: [
+        { ...record, type: "TXT", data: [`skyring=${pool}`, `priority=${priority}`] },
+        // Without this, macOS waits several seconds for an IPv6 address.
+        { ...record, type: "NSEC", data: { nextDomain: name, rrtypes: ["A", "TXT"] } },
+      ],
+    };
+  }
+
+  #enter(state: ClaimState): void {
+    const { log, name, ip } = this.#options;
+    if (state !== this.#state) log.info("mdns_name", { name, ip, state });
+    this.#state = state;
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+  }
+
+  #schedule(delayMs: number, action: () => void): void {
+    clearTimeout(this.#timer);
+    if (this.#socket === undefined) return;
+    this.#timer = setTimeout(() => {
+      this.#timer = undefined;
+      action();
+    }, delayMs);
+  }
+}

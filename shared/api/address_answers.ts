@@ -1,0 +1,22 @@
+// The address at which people reach the pool.
+
+import * as v from "valibot";
+import { answer, text, texts } from "./fields.ts";
+import { adviceList } from "./health_answers.ts";
+
+/** A URL, or NAME.local to change the mDNS name. Null removes the URL. */
+export const addressBody = v.object({ address: v.nullable(v.pipe(text, v.maxLength(300))) });
+
+/** The pool's addresses. */
+export const addressAnswer = answer(
+  "PoolAddress",
+  v.object({
+    customUrl: v.nullable(v.pipe(text, v.description("Set by an admin, and preferred in links"))),
+    lanUrl: v.nullable(v.pipe(text, v.description("Resolves by mDNS on the local network"))),
+    answering: v.pipe(texts, v.description("The nodes that answer the mDNS name")),
+    standby: v.pipe(texts, v.description("The nodes that can take it over")),
+    advice: adviceList,
+  }),
+);
+
+export type AddressStatus = v.InferOutput<typeof addressAnswer>;
