@@ -41,7 +41,7 @@ import { syncFile, syncFolder } from "../platform/work/system.ts";
 import { type FolderLock, lockFolder } from "../platform/disk/folder_lock.ts";
 import { Semaphore } from "../platform/work/semaphore.ts";
 import { misuse } from "../command/cli_failure.ts";
-import type { Pace } from "./packs/object_store.ts";
+import type { Pace } from "../platform/work/pace.ts";
 import { flushFiles, flushNames } from "../platform/disk/flush.ts";
 import { runsByTime } from "../../shared/formats/v0_5/backup_runs.ts";
 import { nextTurn } from "../platform/work/clock.ts";

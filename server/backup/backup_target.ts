@@ -13,10 +13,11 @@ import { isStoreUrl, storeUrlOf } from "../transfer/s3/store_login.ts";
 import { BackupKey } from "./packs/backup_key.ts";
 import { BucketStore } from "./packs/bucket_store.ts";
 import { folderStore } from "./packs/folder_store.ts";
-import { type ObjectStore, type Pace, type StoreLock } from "./packs/object_store.ts";
+import { type ObjectStore, type StoreLock } from "./packs/object_store.ts";
 import { markName, PackBackup } from "./packs/pack_backup.ts";
 import { readPlainBackup } from "./backup_folder.ts";
 import type { S3Login } from "../transfer/s3/signed_headers.ts";
+import type { Pace } from "../platform/work/pace.ts";
 
 /** Where a backup is. */
 export interface Place {

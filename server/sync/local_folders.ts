@@ -4,8 +4,8 @@ import { conflictName } from "../../shared/sync/conflict_name.ts";
 import { bare, type FileIdentity, parentFolder } from "../../shared/sync/sides.ts";
 import { timeText } from "../command/terminal.ts";
 import { pathFinder } from "../transfer/local/local_disk.ts";
-import { infoAt, type LocalEntry } from "../transfer/local/local_entry.ts";
-import { conditions, type StateDatabase } from "./state_database.ts";
+import { infoAt } from "../transfer/local/local_entry.ts";
+import { conditions, type LocalRow, type StateDatabase } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
 
@@ -45,7 +45,11 @@ export function isTakenByOther(
 }
 
 /** Whether a folder has been moved, replaced or unmounted since it was scanned. */
-export function isReplaced({ path, device, inode, born }: LocalEntry): boolean {
+export function isReplaced(
+  { path, device, inode, born }: Pick<LocalRow, "device" | "inode" | "born"> & {
+    readonly path: string;
+  },
+): boolean {
   const info = infoAt(path);
   if (info?.isDirectory !== true || info.dev !== device) return true;
   // Compare inode numbers only if the file system records creation times. Other file systems often
@@ -54,7 +58,10 @@ export function isReplaced({ path, device, inode, born }: LocalEntry): boolean {
 }
 
 /** Removes those of the folders that are empty, innermost first. */
-export function removeEmptyFolders({ root, scanner, state }: Pass, names: readonly string[]): void {
+export function removeEmptyFolders(
+  { root, scanner, state }: Pick<Pass, "root" | "scanner" | "state">,
+  names: readonly string[],
+): void {
   scanner.report(names);
   for (const name of names.toSorted().reverse()) {
     if (state.mounts.some(([mount]) => mount === name)) continue;

@@ -71,7 +71,7 @@ function hasOldNames(database: StateDatabase, { from, to }: FolderRename): boole
  * omits subfolders that only moved along with their parent.
  */
 async function lookUpMoves(pass: Pass): Promise<FolderRename[]> {
-  const { command, folder, state: { database, hidesNames } } = pass;
+  const { command, folder, state: { database, hidesNames, deselected } } = pass;
   // With --hide-names, the pool cannot rename folders: a file's encrypted name depends on its path.
   if (hidesNames) return [];
   const changed = database.rows(
@@ -80,6 +80,10 @@ async function lookUpMoves(pass: Pass): Promise<FolderRename[]> {
       SELECT 1 FROM remote WHERE remote.name = synced.name AND remote.cid = synced.cid
       AND coalesce(remote.modifiedAt = synced.modifiedAt, 1))`,
   );
+  // A freed folder has no synced files that would reveal its rename.
+  for (const { name, namedAt } of deselected) {
+    if (namedAt) changed.push({ name, modifiedAt: namedAt });
+  }
   const lastWrites = new Map<string, number>();
   for (const { name, modifiedAt } of changed) {
     for (const above of foldersAbove(`${name}.`)) {

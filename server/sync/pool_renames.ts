@@ -27,6 +27,7 @@ import { conditions, rangeOf, type StateDatabase, within } from "./state_databas
 import type { Pass } from "./sync_pass.ts";
 import { isStalled, type PoolRename } from "./sync_state.ts";
 import { loadSides } from "./sync_survey.ts";
+import { flagMissingFiles, renameDeselected } from "./deselected_folders.ts";
 
 /** The retry limit for renames that fail because the user moves a folder at the same time. */
 const racesMax = 8;
@@ -52,9 +53,11 @@ export async function followPoolRenames(pass: Pass): Promise<boolean> {
     }
     scanner.report([from, to].flatMap((name) => name ? [name, locateFolder(state, name)] : []));
     scanner.update(state);
+    flagMissingFiles(state);
     try {
       next.isBlocked = to !== null && await applyRename(pass, { ...next, to }) === "blocked";
       if (!next.isBlocked) state.renames.splice(at, 1);
+      if (!next.isBlocked && from && to) renameDeselected(state, { from, to });
     } catch (error) {
       if (!(error instanceof ChangedMeanwhile) || ++races > racesMax) throw error;
     }

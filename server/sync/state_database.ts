@@ -163,6 +163,14 @@ export class StateDatabase implements Disposable {
     this.run("INSERT OR IGNORE INTO dirty VALUES (?)", name);
   }
 
+  /** Marks a folder and every known name inside it. */
+  markAllDirty(folder: string): void {
+    for (const table of ["local", "remote", "synced"]) {
+      const names = `SELECT name FROM ${table} WHERE name >= ? AND name < ?`;
+      this.run(`INSERT OR IGNORE INTO dirty ${names}`, ...rangeOf(folder));
+    }
+  }
+
   /** Reads the whole file, and throws if its structure is damaged. */
   verify(): void {
     this.#guard(() => {

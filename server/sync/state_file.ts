@@ -82,6 +82,21 @@ export class StateStore {
     }
   }
 
+  /** Whether the current state is only in memory. */
+  get isUnsaved(): boolean {
+    return this.#unsaved !== undefined;
+  }
+
+  /** Durably empties the saved state if a newer one is in memory. This works on a full disk. */
+  emptyIfOutdated(): void {
+    if (this.#unsaved === undefined) return;
+    const { path = join(this.#root, stateName) } = findSource(this.#root);
+    if (!infoAt(path)?.size) return;
+    using file = Deno.openSync(path, { write: true, truncate: true });
+    this.#unsaved = { ...this.#unsaved, fingerprint: fingerprintOf(this.#root) };
+    file.syncSync();
+  }
+
   /** Discards the in-memory sync state that is kept while the database cannot be written. */
   close(): void {
     this.#unsaved?.database[Symbol.dispose]();

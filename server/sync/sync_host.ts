@@ -6,6 +6,8 @@ import type { SyncDetails } from "../../shared/team/computers/sync_report.ts";
 import type { FailedFile } from "../command/command.ts";
 import type { WatchThread } from "../platform/disk/watch_thread.ts";
 import type { SpaceBudget } from "../transfer/local/space_budget.ts";
+import type { FolderChoice } from "../../shared/team/computers/sync_settings.ts";
+import type { SyncControls } from "./sync_controls.ts";
 
 /** The error message for a local change in a folder that is read-only for the user. */
 export const readOnlyReason =
@@ -14,7 +16,7 @@ export const readOnlyReason =
 
 /** A confirmation that sync needs from the user. The affected changes wait for the answer. */
 export interface SyncQuestion {
-  readonly kind: "deletion" | "restore" | "rename";
+  readonly kind: "deletion" | "restore" | "rename" | "space";
   /** The question's ID: a hash of the affected paths, so an answer never applies to other files. */
   readonly id: string;
   readonly text: string;
@@ -51,6 +53,13 @@ export interface SyncStatus {
 
 /** Optional services that the calling program provides to the engine. */
 export interface SyncHost {
+  readonly controls?: SyncControls;
+  /** Returns the pending choices that this engine must apply. */
+  choices?(): readonly FolderChoice[];
+  /** Receives the deselected subfolders, relative to the synced folder. */
+  onSelection?(deselected: readonly string[]): void;
+  /** Stops syncing this share. Only with it does sync ask before downloads that do not fit. */
+  deselect?(): void;
   /** The disk space that the engines of one process share. */
   readonly space?: SpaceBudget;
   /** The thread in which the engines of one process watch their folders. */

@@ -18,6 +18,7 @@ import type { RunResult } from "./sync_rounds.ts";
 import { runSync, scanForChanges } from "./sync_run.ts";
 import { pollMs, SyncWatch } from "./sync_watch.ts";
 import { ReaderGone } from "../command/terminal.ts";
+import { pausedText } from "./sync_controls.ts";
 
 /** Programs often write several files at once. */
 const gatherMs = 500;
@@ -47,6 +48,7 @@ export async function syncFolder(
   const session = createSession(command, synced);
   using _store = { [Symbol.dispose]: () => session.store.close() };
   if (!flags.has("once")) return await keepInStep(command, session);
+  session.host.controls?.requireResumed();
   requireAvailable(session);
   createRoot(session.root);
   let result = await runPass(command, session);
@@ -71,8 +73,9 @@ async function runPass(command: Command, session: SyncSession): Promise<RunResul
   };
   void report({ phase: "scanning" });
   session.questions.clear("rename");
+  const limited = session.host.controls?.throttle.bind(command) ?? command;
   try {
-    const result = await runSync(command, session);
+    const result = await runSync(limited, session);
     const { failed, conflicts, remarks, hasStoppedFiles } = result;
     const postponed = session.countRestless() + Number(result.awaitsRename);
     const questions = session.questions.open;
@@ -87,7 +90,7 @@ async function runPass(command: Command, session: SyncSession): Promise<RunResul
     });
     return result;
   } catch (error) {
-    if (!command.signal.aborted) await report({ phase: "error", error });
+    if (!limited.signal.aborted) await report({ phase: "error", error });
     throw error;
   }
 }
@@ -126,6 +129,8 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
   try {
     await watch.start();
     while (!signal.aborted) {
+      await awaitResume(command, session);
+      const interrupt = session.host.controls?.throttle.signal;
       let waitMsMax = retryMs;
       try {
         last = await runPass(command, session);
@@ -139,6 +144,7 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
       } catch (error) {
         if (signal.aborted) break;
         if (error instanceof ReaderGone) throw error;
+        if (interrupt?.aborted) continue;
         tell([...linesOf(last), `${failureOf(error).message}; trying again`]);
       }
       await awaitChange(command, { session, watch, msMax: endRun() ? restMs : waitMsMax });
@@ -149,6 +155,18 @@ async function keepInStep(command: Command, given: SyncSession): Promise<ExitCod
     if (names.length > 0) terminal.warn(`not synced: ${names.join(", ")}`);
   }
   return exitCodes.interrupted;
+}
+
+/** Waits while sync is paused, or another command is using the folder. */
+async function awaitResume({ signal, terminal }: Command, session: SyncSession): Promise<void> {
+  const { host, host: { controls }, scanner } = session;
+  while (controls?.isSuspended && !signal.aborted) {
+    if (controls.report.isPaused && host.deselect === undefined) terminal.remark(pausedText);
+    // A 0.7.0 node knows nothing of pauses, and must not show the computer as up to date.
+    void host.onStatus?.({ ...session.status, phase: "scanning" });
+    scanner.invalidate();
+    await waitFor(passEveryMsMax, AbortSignal.any([signal, controls.throttle.signal]));
+  }
 }
 
 /** Returns how long to wait before the next sync pass if no change is detected. */

@@ -35,7 +35,7 @@ export interface SyncSession extends SyncedFolder {
   folder: string;
   readonly host: SyncHost;
   readonly questions: Questions;
-  readonly store: Pick<StateStore, "open" | "close">;
+  readonly store: Pick<StateStore, "open" | "close" | "isUnsaved" | "emptyIfOutdated">;
   readonly scanner: LocalScanner;
   readonly space: SpaceBudget;
   /** The number of changed paths that sync processes in one batch. */

@@ -47,6 +47,9 @@ import {
   type Survey,
 } from "./sync_survey.ts";
 import { bringsPatterns, holdUnsent } from "./sync_unsent.ts";
+import { remarksOnDeselected, withoutDeselected } from "./deselected_folders.ts";
+import { applyChoices, protectMissingFiles } from "./folder_choices.ts";
+import { withSpaceConsent } from "./space_question.ts";
 
 /** How a pass ended. */
 export interface RunResult {
@@ -158,6 +161,7 @@ async function runBatch(rounds: Rounds, after: string): Promise<string | undefin
       if (++renameRounds <= renameRoundsMax) continue;
       throw cannotSync(root, "its folders are being renamed repeatedly; try again later");
     }
+    if (await applyChoices(rounds, { held, isHolding: restores.isHolding })) continue;
     for (const name of namesMovedInto(state.database, held.keys())) {
       if (!isFolder(name) && topOf(name, held) === undefined) held.set(name, {});
     }
@@ -213,6 +217,7 @@ async function updateTrees(rounds: Rounds): Promise<boolean> {
   requireSameRoot(root, seen);
   rounds.scanner.update(state);
   requireSameRoot(root, seen);
+  protectMissingFiles(rounds);
   return await followPoolRenames(rounds);
 }
 
@@ -225,7 +230,7 @@ async function runRound(
   },
 ): Promise<boolean> {
   const { command, state } = rounds;
-  const sides = loadSides(rounds, names);
+  const sides = withoutDeselected(state, loadSides(rounds, names));
   for (const name of holdEvicted(rounds, sides)) rounds.evicted.add(name);
   const stored = new Map(sides.common);
   state.common = sides.common;
@@ -283,14 +288,15 @@ async function runPlan(
   const deletes = plan.steps.some(({ deed }) => deed === "delete there");
   if (deletes && !isLast && await rounds.awaitRemovals()) return false;
   if (deletes) await rounds.host.beforeDeleting?.(rounds.command.signal);
-  rounds.questions.clear("deletion", "restore");
+  rounds.questions.clear("deletion", "restore", "space");
   const guarded = await rounds.restores.guard(plan.steps, survey);
   const consent = guarded && await withConsent(rounds, { steps: guarded.allowed, survey });
   if (guarded === undefined || consent === undefined) return false;
   const failed = new Map<string, unknown>(
     plan.faults.map(({ name, why }) => [name, new Error(why)]),
   );
-  const open = consent.allowed.filter((step) => {
+  const fitting = await withSpaceConsent(rounds, consent.allowed);
+  const open = fitting.allowed.filter((step) => {
     const failure = failures.get(step.name);
     if (failure?.facts === factsOf(step, survey) && failure.retryAt >= rounds.startedAt) {
       failed.set(step.name, failure.error);
@@ -316,7 +322,7 @@ async function runPlan(
     if (error instanceof OutwardLink) rounds.remarks.add(error.message);
     else rounds.failed.set(`${folder}/${name}`, error);
   }
-  rounds.refusal = consent.refusal ?? guarded.refusal ?? rounds.refusal;
+  rounds.refusal = consent.refusal ?? guarded.refusal ?? fitting.refusal ?? rounds.refusal;
   removeOldParts(survey);
   return true;
 }
@@ -404,7 +410,7 @@ function resultOf(rounds: Rounds): RunResult {
   );
   if (flushError !== undefined) failed.unshift({ name: root, error: flushError });
   const mounts = database.rows("SELECT name, disk FROM local WHERE disk IS NOT NULL");
-  const stopped = remarksOnPatterns(rounds);
+  const stopped = [...remarksOnPatterns(rounds), ...remarksOnDeselected(rounds)];
   return {
     failed,
     refusal,

@@ -31,6 +31,8 @@ import {
   resetState,
   type SyncState,
 } from "./sync_state.ts";
+import { deselectedOf } from "./deselected_folders.ts";
+import { StateReopened } from "./folder_choices.ts";
 
 /** The context for retrying a sync pass after a pool folder rename or a state database failure. */
 interface Attempt {
@@ -45,7 +47,8 @@ export async function runSync(command: Command, session: SyncSession): Promise<R
     try {
       return await attemptPass(command, attempt);
     } catch (error) {
-      if (error instanceof StateFailure && !attempt.failure) attempt.failure = error;
+      if (error instanceof StateReopened) delete attempt.failure;
+      else if (error instanceof StateFailure && !attempt.failure) attempt.failure = error;
       else if (error instanceof RootRenamed && error.next && !attempt.renamedTo) {
         attempt.renamedTo = error.next;
       } else throw error;
@@ -103,9 +106,12 @@ async function attemptPass(command: Command, attempt: Attempt): Promise<RunResul
     remarks.add(`cannot record which disk ${root} is on: ${reasonOf(error)}`);
   }
   let { changes } = session.scanner;
+  const publishSelection = () => session.host.onSelection?.(deselectedOf(state));
+  publishSelection();
   const commit = () => {
     requireSameRoot(root, seen);
     commitState(state);
+    publishSelection();
     changes = session.scanner.changes;
     session.resets = session.restoresMissing = false;
     session.seen = { ...seen, hasState: seeRoot(root).hasState };
@@ -146,10 +152,10 @@ async function bindState(
     Object.assign(state, { folder, isUnbound: true, cursor: undefined });
   }
   const mismatch = opened.damage ?? mismatchOf(state, binding);
-  const { restores, suspects, mounts } = state;
+  const { restores, suspects, mounts, deselected } = state;
   // Even with --reset, keep the record of folder restores and the list of suspected ransomware
   // files. Both prevent sync from uploading damaged files.
-  if (session.resets) state = resetState(state, mismatch ? {} : { restores, suspects });
+  if (session.resets) state = resetState(state, mismatch ? {} : { restores, suspects, deselected });
   else if (mismatch !== undefined) {
     command.terminal.warn(
       `${root} will be merged with ${folder}/, and nothing will be deleted: ${mismatch}`,
@@ -158,6 +164,7 @@ async function bindState(
   }
   const user = session.host.userId ? await session.host.userId() : state.user;
   const identity = identityOf(root);
+  state.needsSpaceCheck ||= state.pool === "" || session.restoresMissing;
   state.isCopy ||= session.restoresMissing || !isSameFolder(state.root ?? identity, identity);
   detectRestore(root, state);
   // A state in memory is later saved as a new file, which must not look like a restore.

@@ -81,6 +81,13 @@ export const settingsShape = v.object({
    * changes. `settled` lists the IDs of the restores that were already handled.
    */
   restores: v.optional(v.object({ next: number, author: text, settled: v.array(v.string()) })),
+  /**
+   * The subfolders that this computer does not sync. `namedAt` is a time at which the folder had
+   * this name in the pool, from which a rename that the change feed has missed is looked up.
+   */
+  deselected: list(v.object({ name: v.string(), namedAt: v.number() })),
+  /** Whether folders were selected, and sync has yet to check that they fit on the disk. */
+  needsSpaceCheck: flag,
   /** Whether a mass deletion is waiting for confirmation. */
   wereRefused: flag,
   /** The recent deletions that nobody has confirmed. */

@@ -288,6 +288,7 @@ async function fetchInto(
     claims,
     root,
     space: round.space,
+    throttle: round.host.controls?.throttle,
     source: round.sources.pathFor(name),
     expectsFolder: (target) =>
       round.state.database.remote.hasWithin(`${relative(root, target).replaceAll(sep, "/")}/`),

@@ -18,6 +18,7 @@ import type { Progress } from "../command/progress.ts";
 import { copyOf } from "./same_content.ts";
 import type { Target } from "./pull_plan.ts";
 import { decryptionOf } from "../command/secrets.ts";
+import type { Throttle } from "./throttle.ts";
 
 /** The result of one pull. */
 export interface Pulled {
@@ -37,6 +38,7 @@ export interface PullOptions extends Target, Pick<LinkTarget, "expectsFolder"> {
   readonly claims: Claims;
   /** If given, the download must leave a reserve on the disk. */
   readonly space?: SpaceBudget;
+  readonly throttle?: Throttle | undefined;
   /** A local file whose matching blocks need no download; by default, the file being replaced. */
   readonly source?: string | undefined;
   /** No link may lead out of it. */
@@ -117,12 +119,14 @@ async function pullLink(command: Command, options: PullOptions): Promise<void> {
 /** Gets the missing bytes of a part file and gives it its final name. */
 async function fillPart(
   command: Command,
-  { file, path, progress, part, mark, decrypt, source, space, onAnswer, onPlace }: PullOptions & {
-    readonly part: PartFile;
-    /** Follows the CID of a part, because encrypted and decrypted bytes differ. */
-    readonly mark: string;
-    readonly decrypt: DecryptWith | undefined;
-  },
+  { file, path, progress, part, mark, decrypt, source, space, throttle, onAnswer, onPlace }:
+    & PullOptions
+    & {
+      readonly part: PartFile;
+      /** Follows the CID of a part, because encrypted and decrypted bytes differ. */
+      readonly mark: string;
+      readonly decrypt: DecryptWith | undefined;
+    },
 ): Promise<Pulled> {
   // This also fails for a name that the disk cannot have, before any byte is fetched.
   const old = infoAt(path);
@@ -159,7 +163,10 @@ async function fillPart(
     await part.write(chunk);
     if (claim !== undefined) claim.unwritten -= chunk.length;
     if (kept > counted) progress.keep(chunk.length);
-    else progress.add(chunk.length);
+    else {
+      progress.add(chunk.length);
+      await throttle?.receive(chunk.length);
+    }
     counted = kept;
   }
   // Set the modification time before the partial file is flushed, but its permissions only

@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { answer, text, texts, time } from "./fields.ts";
+import { syncRequestShape } from "../team/computers/sync_settings.ts";
 
 /**
  * The user's answer to a question that `sync` asked in the dashboard. `at` is the time of the
@@ -22,6 +23,7 @@ export const syncUpdateAnswer = answer(
       v.optional(v.object({
         answers: v.array(syncAnswerShape),
         selection: v.optional(selectionShape),
+        requests: v.optional(v.array(syncRequestShape)),
         shares: v.pipe(texts, v.description("The shared folders that the computer can sync")),
       })),
       v.description("Omitted if the request had the current tag"),

@@ -152,11 +152,15 @@ const accounts: readonly Sample[] = [
   ["POST /api/device-logins", { computer: "a" }, { device: "deviceCode" }],
   ["POST /api/device-logins/poll", { deviceCode: "$device" }],
   ["GET /api/me", undefined, { owner: "id" }],
-  ["POST /api/syncs", waitingSync],
+  ["POST /api/syncs", {
+    ...waitingSync,
+    details: { ...waitingSync.details, settings: { isPaused: false, rate: 0, applied: [] } },
+  }],
   ["GET /api/syncs/b?all=1"],
   ["GET /ui/computer?name=$owner.b"],
   ["GET /ui/part/computer?name=$owner.b"],
   ["POST /ui/computer/answer", { name: "$owner.b", question: "1", choice: "delete" }],
+  ["POST /ui/computer/settings", { name: "$owner.b", action: "pause" }],
   ["POST /ui/computer/folders", { name: "$owner.b" }],
   ["POST /ui/devices/remove", { id: "none" }],
   ...["DELETE /api/users/$me/keys/$id", "POST /ui/account/revoke", "POST /ui/person/revoke"]

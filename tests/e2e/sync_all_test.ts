@@ -30,20 +30,23 @@ async function syncThrough(url: string, check: () => Promise<unknown>): Promise<
     return json.id;
   };
   const firstKey = await logIn("dora");
-  const child = new Deno.Command(Deno.execPath(), {
-    args: [
-      "run",
-      "-qA",
-      join(checkout, "server/skyring_main.ts"),
-      "sync",
-      "--all",
-      join(temp.path, "Skyring"),
-    ],
-    env: { SKYRING_HOME: home, SKYRING_NODE: "", SKYRING_TOKEN: "" },
-    stdin: "null",
-    stdout: "null",
-    stderr: "piped",
-  }).spawn();
+  const syncCommand = (...flags: string[]) =>
+    new Deno.Command(Deno.execPath(), {
+      args: [
+        "run",
+        "-qA",
+        join(checkout, "server/skyring_main.ts"),
+        "sync",
+        "--all",
+        join(temp.path, "Skyring"),
+        ...flags,
+      ],
+      env: { SKYRING_HOME: home, SKYRING_NODE: "", SKYRING_TOKEN: "" },
+      stdin: "null",
+      stdout: "null",
+      stderr: "piped",
+    });
+  const child = syncCommand().spawn();
   let log = "";
   const logged = child.stderr.pipeThrough(new TextDecoderStream())
     .pipeTo(new WritableStream({ write: (text) => void (log += text) }));
@@ -64,6 +67,18 @@ async function syncThrough(url: string, check: () => Promise<unknown>): Promise<
     await until("the upload with the new key", isStored, { detail });
     await receive("c");
     await check();
+    const control = async (...flags: string[]) => {
+      const { success, stderr } = await syncCommand(...flags).output();
+      assert.ok(success, new TextDecoder().decode(stderr));
+    };
+    await receive("films/a");
+    await control("--free=office/films");
+    await control("--pause");
+    await until("the pause", () => log.includes("is paused"), { detail });
+    await control("--resume");
+    await receive("after the pause");
+    assert.equal(existsSync(local("films")), false);
+    assert.equal((await admin("GET /api/files/office/films/a")).text, "films/a");
     // A FIFO blocks the file watcher, which must not keep the process from exiting.
     await new Deno.Command("mkfifo", { args: [local("pipe")] }).output();
     await receive("d");

@@ -27,6 +27,7 @@ Deno.test("only the owner's browser answers a question, and the answer counts on
     }
     assert.equal((await camera("POST /api/syncs", reportWith({ questions: [] }))).status, 403);
     for (const key of [dora, camera, bob, admin]) {
+      assert.equal(await submit(key, "computer/settings", { name, action: "pause" }), 403);
       assert.equal(await submit(key, "computer/folders", { name }), 403);
       assert.equal(await submit(key, "computer/answer", answer), 403);
     }

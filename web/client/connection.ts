@@ -30,6 +30,8 @@ export interface ConnectionOptions {
   readonly patienceMs?: number | undefined;
   /** Sends each request to a node chosen at random, instead of the one that answered last. */
   readonly spread?: boolean;
+  /** Replaces the body of each upload, for example to limit its rate. */
+  readonly wrapBody?: ((body: SentBody) => SentBody) | undefined;
   /** Ends every request. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -274,7 +276,7 @@ function send(base: string, request: Request, watch: QuietWatch): Promise<Respon
     watch.touch();
     onSent?.(state);
   };
-  return sendBody(base + path, { ...init, content: body, onProgress });
+  return sendBody(base + path, { ...init, content: request.wrapBody?.(body) ?? body, onProgress });
 }
 
 function isRead({ method }: Request): boolean {

@@ -90,8 +90,12 @@ export class SkyringClient {
   }
 
   /** Returns a client with the same nodes and options, but with `signal` as its abort signal. */
-  withSignal(signal: AbortSignal): SkyringClient {
-    return new SkyringClient([...new Set([this.url, ...this.#urls])], { ...this.#options, signal });
+  withSignal(signal: AbortSignal, changes: ClientOptions = {}): SkyringClient {
+    return new SkyringClient([...new Set([this.url, ...this.#urls])], {
+      ...this.#options,
+      ...changes,
+      signal,
+    });
   }
 
   /** The pool's events as they happen, or all that followed the event `after`. */

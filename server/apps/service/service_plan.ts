@@ -13,7 +13,7 @@ import { backupVerb } from "../cli/verbs/backup_verb.ts";
 import { commonFlags, flagsOf, parseCliArguments } from "../../command/cli_arguments.ts";
 import { misuse } from "../../command/cli_failure.ts";
 import { keyPathOf } from "../../transfer/s3/store_login.ts";
-import { checkSyncArguments, syncVerb } from "../cli/verbs/sync_verb.ts";
+import { checkSyncArguments, syncControlFlags, syncVerb } from "../cli/verbs/sync_verb.ts";
 import { type ConfigSources, minioNames, resolveConfig, takeFlags } from "../launch/config.ts";
 import { environmentName, type Setting, settingTable } from "../launch/setting_table.ts";
 import { readPath, variableValue } from "../../platform/program/typed_values.ts";
@@ -47,7 +47,7 @@ type Part = Pick<
 
 const settings: readonly Setting<unknown>[] = Object.values(settingTable);
 /** Flags that agree to a loss. Somebody must look each time. */
-const onceOnlyFlags = ["renew", "new-pool", "force", "once", "after-undo"];
+const onceOnlyFlags = [...syncControlFlags, "renew", "new-pool", "force", "once", "after-undo"];
 /** Files with the certificates that Deno trusts. */
 const trustVariables = ["NODE_EXTRA_CA_CERTS", "DENO_CERT", "SSL_CERT_FILE"];
 const folderVariables = ["DENO_DIR", "SSL_CERT_DIR"];

@@ -17,10 +17,10 @@ import {
   goneError,
   type LockWish,
   type ObjectStore,
-  type Pace,
   type StoredObject,
   type StoreLock,
 } from "./object_store.ts";
+import type { Pace } from "../../platform/work/pace.ts";
 
 /** A place in a store. `prefix` is empty or ends with a slash. */
 export interface BucketPlace {

@@ -13,8 +13,9 @@ import {
 import { tryLockFolder } from "../../platform/disk/folder_lock.ts";
 import { syncFolder } from "../../platform/work/system.ts";
 import { misuse } from "../../command/cli_failure.ts";
-import { goneError, type ObjectStore, type Pace, type StoredObject } from "./object_store.ts";
+import { goneError, type ObjectStore, type StoredObject } from "./object_store.ts";
 import { flushNames } from "../../platform/disk/flush.ts";
+import type { Pace } from "../../platform/work/pace.ts";
 
 /** What writeDurably() leaves when it is killed. */
 const unfinished = /\.new$/;

@@ -1,7 +1,6 @@
 // Where an encrypted backup lies: named objects that are written whole and never change. A folder
 // and a bucket of S3 are its two kinds.
 
-import { waitFor } from "../../../shared/peer/wait.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { BackupKey } from "./backup_key.ts";
 
@@ -73,21 +72,6 @@ export interface ObjectStore {
   prepare(): Promise<void>;
   /** @throws {SkyringError} locked */
   lock(wish: LockWish): Promise<StoreLock>;
-}
-
-/** Waits until so many more bytes fit a rate. */
-export type Pace = (bytes: number) => Promise<void>;
-
-/** One rate for all callers together. Its waits throw the signal's reason. */
-export function paceOf(bytesPerSecond: number, signal: AbortSignal): Pace {
-  let freeAt = 0;
-  return async (bytes) => {
-    const now = performance.now();
-    // Timers are late, so a little of the time before counts too.
-    freeAt = Math.max(freeAt, now - 50) + bytes / bytesPerSecond * 1_000;
-    if (freeAt > now) await waitFor(freeAt - now, signal);
-    signal.throwIfAborted();
-  };
 }
 
 /** The error for an object that was listed, and is gone. */

@@ -16,7 +16,7 @@ import { placeOf, readBackup, storeAt, type Target } from "../backup_target.ts";
 import { misuse } from "../../command/cli_failure.ts";
 import type { BackupPorts, BackupProgress } from "../backup_ports.ts";
 import { BackupKey } from "../packs/backup_key.ts";
-import { paceOf } from "../packs/object_store.ts";
+import { paceOf } from "../../platform/work/pace.ts";
 import { PackBackup } from "../packs/pack_backup.ts";
 import { isStoreUrl, loginFrom } from "../../transfer/s3/store_login.ts";
 import type { Plan } from "./plan_file.ts";

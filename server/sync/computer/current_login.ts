@@ -25,6 +25,8 @@ const retryMs = 30_000;
 export class CurrentLogin implements AsyncDisposable {
   client: SkyringClient;
   onSwitch?: () => void;
+  /** Called whenever the saved login is checked, so that other checks need no timer. */
+  onCheck?: () => void;
   readonly #stop = new AbortController();
   readonly #command: Command;
   #following: Promise<void> | undefined;
@@ -121,6 +123,7 @@ export class CurrentLogin implements AsyncDisposable {
     const { now, terminal } = this.#command;
     const signal = AbortSignal.any([this.#command.signal, this.#stop.signal]);
     for (let triedAt = now(), refused = ""; !signal.aborted; await waitFor(checkMs, signal)) {
+      this.onCheck?.();
       const latest = savedLogin();
       if (latest === saved && !(this.#isSuspect && now() - triedAt >= retryMs)) continue;
       [saved, triedAt, this.#isSuspect] = [latest, now(), false];

@@ -11,6 +11,11 @@ import { type Instructions, PoolUpdates } from "./pool_updates.ts";
 import { type Overview, questionIdOf, reportOf } from "./status_report.ts";
 import { SyncReporter } from "./sync_reporter.ts";
 import { Wakeup } from "./wakeup.ts";
+import { hasCode } from "../../../shared/base/errors.ts";
+import { shareKey } from "../../../shared/team/computers/shares.ts";
+import { reportLimits, type SyncReport } from "../../../shared/team/computers/sync_report.ts";
+import type { SyncControls } from "../sync_controls.ts";
+import { cannotSync } from "../sync_root.ts";
 
 /** A synced folder that is shown in the dashboard, with its callbacks and latest status. */
 export interface LinkedFolder {
@@ -18,11 +23,13 @@ export interface LinkedFolder {
   readonly wakeup: Wakeup;
   status: SyncStatus;
   hasFinishedPass: boolean;
+  deselected?: readonly string[];
 }
 
 interface LinkOptions {
   readonly login: CurrentLogin;
   readonly overview: Overview;
+  readonly controls: SyncControls;
   readonly onInstructions?: (instructions: Instructions) => void;
 }
 
@@ -47,7 +54,7 @@ export class DashboardLink implements AsyncDisposable {
   #polling: Promise<void> | undefined;
 
   constructor(command: Command, options: LinkOptions) {
-    const { login, overview } = options;
+    const { login, overview, controls } = options;
     const { args: { flags }, signal, now } = command;
     [this.#command, this.#options, this.#overview] = [command, options, overview];
     this.#updates = new PoolUpdates({
@@ -62,13 +69,7 @@ export class DashboardLink implements AsyncDisposable {
     });
     this.#reporter = new SyncReporter({
       now,
-      read: () => {
-        const folders = [...this.#folders];
-        const isStarting = folders.length === 0 || folders.some((one) => !one.hasFinishedPass);
-        const finished = folders.flatMap((one) => one.hasFinishedPass ? [one.status.folder] : []);
-        const statuses = folders.map(({ status }) => status);
-        return reportOf(statuses, { ...this.#overview, flags, isStarting, finished });
-      },
+      read: () => this.#report(),
       post: (json) =>
         login.client.json("POST", "/api/syncs", {
           json,
@@ -79,6 +80,12 @@ export class DashboardLink implements AsyncDisposable {
         }),
     });
     login.onSwitch = () => this.restartPoll();
+    login.onCheck = () => controls.reload();
+    controls.onChange = ({ isInterrupt }) => {
+      if (isInterrupt) { for (const { wakeup } of this.#folders) wakeup.notify(); }
+      // Another command for this folder may have replaced the stored report.
+      this.#reporter.resend();
+    };
   }
 
   /** Starts polling for the dashboard's instructions. With --once, it fetches them only once. */
@@ -95,9 +102,26 @@ export class DashboardLink implements AsyncDisposable {
     this.#poll.abort(workIsOver);
   }
 
-  /** Fetches the user's latest dashboard request to start or stop syncing shared folders. */
-  fetchSelection(signal: AbortSignal): Promise<Instructions["selection"]> {
-    return this.#updates.fetchSelection(signal);
+  /**
+   * Fails if the user has deselected part of `folder` in the dashboard, and this computer has not
+   * applied that yet. The user may already have deleted the local copy.
+   * @returns the latest selection of shares
+   */
+  async checkBeforeDeleting(
+    folder: string,
+    signal: AbortSignal,
+  ): Promise<Instructions["selection"]> {
+    const { controls } = this.#options;
+    const instructions = await this.#updates.fetch(signal).catch((error) => {
+      if (!hasCode(error, "forbidden", "not_found")) throw error;
+      return undefined; // This key or node has no access to the dashboard.
+    });
+    const isPending = instructions?.requests?.some(({ id, choice }) =>
+      choice?.folder.startsWith(`${folder}/`) && !controls.report.applied.includes(id)
+    );
+    if (!isPending) return instructions?.selection;
+    this.restartPoll();
+    throw cannotSync(`${folder}/`, "the choice of folders has just changed");
   }
 
   /**
@@ -139,9 +163,17 @@ export class DashboardLink implements AsyncDisposable {
       );
     };
     const userId = () => this.#options.login.userId();
+    const { controls } = this.#options;
+    const choosing: SyncHost = {
+      controls,
+      choices: () => controls.choices,
+      onSelection: (deselected) => linked.deselected = deselected,
+      beforeDeleting: async (signal) =>
+        void await this.checkBeforeDeleting(linked.status.folder, signal),
+    };
     const linked: LinkedFolder = {
       wakeup,
-      host: { ask, onStatus, userId, nudged, watchesPool: isWholeView },
+      host: { ...choosing, ask, onStatus, userId, nudged, watchesPool: isWholeView },
       status: { phase: "scanning", folder, failed: [], conflicts: [], questions: [], remarks: [] },
       hasFinishedPass: false,
     };
@@ -179,10 +211,28 @@ export class DashboardLink implements AsyncDisposable {
     await this.#reporter.close();
   }
 
+  #report(): SyncReport {
+    const [{ flags }, overview] = [this.#command.args, this.#overview];
+    const folders = [...this.#folders];
+    const isStarting = folders.length === 0 || folders.some((one) => !one.hasFinishedPass);
+    const finished = folders.flatMap((one) => one.hasFinishedPass ? [one.status.folder] : []);
+    const statuses = folders.map(({ status }) => status);
+    const { isPaused, rate, applied, notes } = this.#options.controls.report;
+    const deselected = (flags.has("hide-names") ? [] : folders)
+      .flatMap((one) => one.deselected?.map((name) => `${one.status.folder}/${name}`) ?? [])
+      .slice(0, reportLimits.deselected - (overview.shares?.deselected.length ?? 0)).map(shareKey);
+    const isKnown = folders.length > 0 &&
+      folders.every((one) => one.deselected || one.status.error);
+    const settings = { isPaused, rate, deselected: isKnown ? deselected : undefined, applied };
+    notes.push(...overview.notes ?? []);
+    return reportOf(statuses, { ...overview, settings, notes, flags, isStarting, finished });
+  }
+
   async #receive(signal: AbortSignal): Promise<void> {
     const instructions = await this.#updates.next(signal);
     if (instructions === undefined) return;
     this.#answers = instructions.answers;
+    this.#options.controls.receive(instructions.requests ?? []);
     this.retryStuck();
     this.#options.onInstructions?.(instructions);
   }

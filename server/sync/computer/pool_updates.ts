@@ -75,10 +75,10 @@ export class PoolUpdates {
     }
   }
 
-  /** Fetches the user's latest dashboard request to start or stop syncing shared folders. */
-  async fetchSelection(signal: AbortSignal): Promise<Instructions["selection"]> {
+  /** Fetches the dashboard's current instructions without waiting. */
+  async fetch(signal: AbortSignal): Promise<Omit<Instructions, "now"> | undefined> {
     const { id, client } = this.#ports;
     const answer = await client().json("GET", `/api/syncs/${id}`, { signal });
-    return readShape(allFieldsOf(syncUpdateAnswer), answer).instructions?.selection;
+    return readShape(allFieldsOf(syncUpdateAnswer), answer).instructions;
   }
 }

@@ -84,6 +84,8 @@ export interface Offer {
   /** The shares in which the user may delete files. */
   readonly writable: readonly string[];
   readonly selection?: Selection | undefined;
+  /** A further change of the selection, for the share with this shareKey(). */
+  readonly chosen?: { readonly key: string; readonly isSelected: boolean } | undefined;
   readonly now: number;
   /**
    * The new pool path of each renamed share, by share ID. The value is null if the share's local
@@ -171,7 +173,10 @@ export function arrangeShares(root: string, offer: Offer): ViewState {
     name === undefined && isEmpty(join(container, localShareName(folder)))
   ).map(({ folder }) => shareKey(folder));
   const select = [...change?.select ?? [], ...recreated];
-  const selection = { select, deselect: change?.deselect ?? [] };
+  const selection = { select, deselect: [...change?.deselect ?? []] };
+  if (offer.chosen) {
+    selection[offer.chosen.isSelected ? "select" : "deselect"].push(offer.chosen.key);
+  }
   const selected = selectShares(offer.shares, { known, selection });
   const offered = selected.map((share): LocalShare => {
     const old = known.find(({ folder }) => folder === share.folder);

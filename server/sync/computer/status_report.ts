@@ -22,6 +22,7 @@ export interface Overview {
   /** The pool folder to show in the report; by default, the first synced folder. */
   readonly folder?: string;
   readonly shares?: SyncDetails["shares"];
+  readonly settings?: SyncDetails["settings"];
   readonly errors?: readonly string[];
   readonly notes?: readonly string[];
 }
@@ -30,6 +31,7 @@ export interface Overview {
 const namelessQuestions: Readonly<Record<SyncQuestion["kind"], string>> = {
   deletion: "Many files were deleted on one side.",
   restore: "A restore reverted your changes, and this computer has further changes.",
+  space: "A folder does not fit on the disk.",
   rename: "A folder rename needs confirmation.",
 };
 
@@ -49,7 +51,7 @@ export function questionIdOf(folder: string, { id }: SyncQuestion): string {
 /** Builds a report. With --hide-names, it has counts but no file or folder names. */
 export function reportOf(
   statuses: readonly SyncStatus[],
-  { flags, isStarting, finished = [], id, root, folder, shares, errors = [], notes = [] }:
+  { flags, isStarting, finished = [], id, root, folder, shares, settings, errors = [], notes = [] }:
     & Overview
     & {
       readonly flags: ReadonlyMap<string, string>;
@@ -105,6 +107,7 @@ export function reportOf(
       notes: lines([...notes, ...statuses.flatMap(({ remarks }) => remarks)]),
       ...statuses.some((one) => one.hasStoppedFiles) && { hasStoppedFiles: true },
       questions: questions.slice(0, reportLimits.questions),
+      settings,
       shares,
     },
   };

@@ -36,11 +36,14 @@ import {
 import { ShareRemovals } from "./share_removals.ts";
 import { type Overview, syncIdOf } from "./status_report.ts";
 import { Wakeup } from "./wakeup.ts";
+import type { SyncControls } from "../sync_controls.ts";
+import { applyShareChoices, choicesFor } from "./share_choices.ts";
 
 interface View {
   readonly command: Command;
   readonly root: string;
   readonly link: DashboardLink;
+  readonly controls: SyncControls;
   readonly engines: FolderEngines;
   readonly removals: ShareRemovals;
   readonly wakeup: Wakeup;
@@ -61,7 +64,10 @@ interface View {
 const checkMs = 10_000;
 
 /** Runs until the signal aborts, or for one pass with --once. @throws {CliFailure} */
-export async function syncWholeView(login: CurrentLogin, root: string): Promise<ExitCode | void> {
+export async function syncWholeView(
+  login: CurrentLogin,
+  { root, controls }: Pick<View, "root" | "controls">,
+): Promise<ExitCode | void> {
   const command = login.commandWith({});
   const { signal, args: { flags } } = command;
   await login.start(root);
@@ -73,6 +79,7 @@ export async function syncWholeView(login: CurrentLogin, root: string): Promise<
   const wakeup = new Wakeup();
   await using link = new DashboardLink(command, {
     login,
+    controls,
     overview: { id: state.id, root, folder: state.user.name, shares: selectionOf(root, state) },
     onInstructions: (instructions) => {
       view.latest = instructions;
@@ -81,9 +88,11 @@ export async function syncWholeView(login: CurrentLogin, root: string): Promise<
   });
   await using engines = new FolderEngines(command, { login, link });
   const removals = new ShareRemovals(command, root);
-  const view: View = { command, root, link, engines, removals, wakeup, caller, warned: new Set() };
+  const parts = { link, controls, engines, removals, wakeup };
+  const view: View = { command, root, ...parts, caller, warned: new Set() };
   await link.start();
   if (flags.has("once")) {
+    controls.requireResumed();
     const problems = await update(view);
     const [failure] = await engines.finish();
     signal.throwIfAborted();
@@ -135,11 +144,17 @@ async function update(view: View): Promise<number> {
   );
   await engines.stop((plan) => leaving.some(({ folder }) => folder === `${plan.folder}/`));
   const writable = latest.shares.filter((folder) => may(caller, "delete", folder));
-  const state = arrangeShares(root, { ...latest, moves, writable });
+  const arrange = (chosen?: Offer["chosen"]) =>
+    arrangeShares(root, { ...latest, moves, writable, chosen });
+  // The first call frees space for saving the list of shares. The second covers new shares.
+  await applyShareChoices(view, { offered: latest.shares, arrange });
+  arrange();
+  await applyShareChoices(view, { offered: latest.shares, arrange });
+  const state = readView(root);
   const { container, user, shares } = state;
   view.removals.expire(shares);
   const active = shares.filter((one) => one.isSelected && latest.shares.includes(one.folder));
-  const host = { isReadOnly: () => !view.caller.mayWrite };
+  const host = { isReadOnly: () => !view.caller.mayWrite, choices: () => choicesFor(view) };
   await engines.run([
     { root, folder: user.name, skipped: [container], label: "", host },
     ...active.map((share) => planOf(view, { share, active, container })),
@@ -197,6 +212,12 @@ function planOf(view: View, { share, active, container }: {
     host: {
       restoresMissing,
       namedAt,
+      choices: () => choicesFor(view, id),
+      deselect: () => {
+        editShare(view.root, id, () => ({ isSelected: false, wasSuspended: true }));
+        view.link.describe({ shares: selectionOf(view.root, readView(view.root)) });
+        view.wakeup.notify();
+      },
       isReadOnly: (file) => !may(view.caller, "create", file),
       isPresent: () => {
         const isPresent = isShareFolder(root, id);
@@ -206,7 +227,7 @@ function planOf(view: View, { share, active, container }: {
       beforeDeleting: async (signal) => {
         // Before deleting files in the pool, check that the user has not deselected this share in
         // the dashboard. This computer may have missed that change while it was offline.
-        const selection = await view.link.fetchSelection(signal);
+        const selection = await view.link.checkBeforeDeleting(folder.slice(0, -1), signal);
         if (!selection?.deselect.includes(shareKey(folder))) return;
         if (selection.id === readView(view.root).selectionId) return;
         view.link.restartPoll();

@@ -19,7 +19,7 @@ export class SpaceBudget {
   claim(path: string, { bytes, isUpdate }: { bytes: number; isUpdate: boolean }): SpaceClaim {
     const { free, total } = measureSpace(path);
     // Updates may use half of the reserve, so that a large new folder does not stop them.
-    const reserve = Math.min(reserveBytesMax, total * reserveShare) / (isUpdate ? 2 : 1);
+    const reserve = reserveOf(total) / (isUpdate ? 2 : 1);
     const promised = this.#claims.values().reduce((sum, { unwritten }) => sum + unwritten, 0);
     if (bytes + promised + reserve > free) {
       throw new Error(
@@ -44,4 +44,14 @@ export function measureSpace(path: string): ReturnType<typeof spaceOf> {
   } catch {
     return { free: Infinity, total: 0 };
   }
+}
+
+/** How many bytes of new files fit on the disk of `path`, beside the reserve. */
+export function usableBytes(path: string): number {
+  const { free, total } = measureSpace(path);
+  return Math.max(0, free - reserveOf(total));
+}
+
+function reserveOf(totalBytes: number): number {
+  return Math.min(reserveBytesMax, totalBytes * reserveShare);
 }

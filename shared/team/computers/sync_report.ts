@@ -18,6 +18,7 @@ export const reportLimits = {
   questions: 3,
   finished: 200,
   deselected: 1_000,
+  requests: 50,
 } as const;
 
 const text = (length: number) => v.pipe(v.string(), v.maxLength(length));
@@ -65,6 +66,16 @@ const detailsShape = v.object({
   /** True if an ignore pattern excludes previously synced files. The notes name the pattern. */
   hasStoppedFiles: v.optional(v.boolean()),
   questions: list(questionShape, reportLimits.questions),
+  /** Absent if the computer, or the node that stored the report, runs 0.7.0. */
+  settings: v.optional(v.object({
+    isPaused: v.boolean(),
+    /** Bytes per second in each direction, or 0 for no limit. */
+    rate: count,
+    /** The IDs of the queued requests that the computer has finished. */
+    applied: list(hexId, reportLimits.requests),
+    /** The shareKey() of each deselected subfolder. Absent until every state has been read. */
+    deselected: v.optional(list(hexId, reportLimits.deselected)),
+  })),
   /** The computer's selection of shared folders. Only `sync --all` reports it. */
   shares: v.optional(v.object({
     /** The shareKey() of each shared folder that is not synced. */
@@ -101,6 +112,7 @@ export type ComputerState =
   | "unauthorized"
   | "silent"
   | "offline"
+  | "paused"
   | "waiting"
   | "stalled"
   | "syncing"
@@ -123,6 +135,7 @@ export function computerState(
   if (age > (isContinuous ? 3 * syncReportEveryMs : singlePassMsMax)) return "silent";
   const isConnected = details !== undefined && (isContinuous || details.progress !== undefined);
   if (isConnected && (details.hasExited || age > offlineMs)) return "offline";
+  if (details?.settings?.isPaused) return "paused";
   if (isWaiting) return "waiting";
   if (details?.progress) return details.isStalled ? "stalled" : "syncing";
   if (failed + (details?.failedFolders ?? 0) > 0) return "failing";

@@ -34,6 +34,8 @@ export class Computer {
   lostEventAt = -Infinity;
   /** The local folders that sync has asked the user to rename. */
   readonly takenNames = new Set<string>();
+  /** The folders that the user has deselected at some time. */
+  readonly chosen = new Set<string>();
   #process: Process | undefined;
 
   constructor(readonly ledger: Ledger, readonly setup: Setup) {
@@ -81,8 +83,8 @@ export class Computer {
   }
 
   /** Runs `sync --once` until it ends or is killed, and lets the node finish its requests. */
-  async syncUntilExit(): Promise<void> {
-    void this.sync("--once");
+  async syncUntilExit(...flags: string[]): Promise<void> {
+    void this.sync("--once", ...flags);
     while (this.isRunning) await this.ledger.world.root.sleep(200);
     await this.ledger.world.root.sleep(500);
   }

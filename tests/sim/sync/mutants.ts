@@ -119,6 +119,20 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     invariant: "state",
     scenario: "pattern-stops-synced-file",
   },
+  "free-unchecked": {
+    file: "free_space.ts",
+    from: "await requireContent(pass.command, { path, content });",
+    to: "",
+    invariant: "state",
+    scenario: "free-and-rename",
+  },
+  "free-with-outdated-state": {
+    file: "free_space.ts",
+    from: "pass.store.emptyIfOutdated();",
+    to: "",
+    invariant: "loss",
+    scenario: "free-on-full-disk",
+  },
   "upload-before-patterns": {
     file: "sync_rounds.ts",
     from: "patterns.length > 0 ? patterns : open",

@@ -12,6 +12,7 @@
 //   state         every local file is synced, ignored by a rule, or reported (file_states.ts)
 //   delay         a small save does not wait for a long transfer (scenarios.ts)
 //   cost          a download is flushed once (scenarios.ts)
+//   choice        a freed folder keeps only its unsent files, even after renames (choices.ts)
 //   identity      a file's ID and links follow it, and never reach another file (file_ids.ts)
 
 import { join } from "node:path";

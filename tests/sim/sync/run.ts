@@ -12,6 +12,7 @@ import { syncInSmallBatches, syncMutant } from "./mutants.ts";
 import { differenceOf, type Office, openOffice, settle } from "./office.ts";
 import { playScenario } from "./scenarios.ts";
 import { act, allActs, chainActs, mirrored, type Place, renameActs } from "./user.ts";
+import { chooseRandomly, selectEverything, shrinkDisk } from "./choices.ts";
 
 interface Options {
   /** The name of a bug to inject. */
@@ -34,6 +35,8 @@ interface Phase {
   readonly writer?: Place;
   readonly acts: Parameters<typeof act>[2];
   readonly faults: readonly Fault[];
+  /** Whether the other users deselect and free folders, on small disks. */
+  readonly hasChoices: boolean;
 }
 
 const actsOfOneUser = {
@@ -74,8 +77,9 @@ async function playPhases(office: Office): Promise<void> {
         "all users";
     ledger.trace(`PHASE ${kind}`);
     const faults = allFaults.filter((one) => prng.chance(one === "lost event" ? 0.25 : 0.5));
+    const hasChoices = kind !== "renames" && prng.chance(0.5);
     if (kind === "all users") {
-      await play(office, { acts: allActs, faults });
+      await play(office, { acts: allActs, faults, hasChoices });
       continue;
     }
     const mirror = mirrored(ledger, (computers[0] as Computer).place);
@@ -85,7 +89,7 @@ async function playPhases(office: Office): Promise<void> {
     ledger.allowsTransfers = kind !== "renames";
     const acts = actsOfOneUser[kind];
     const harmless = faults.filter((one) => one === "lost event" || one === "slow transfer");
-    await play(office, { writer, acts, faults: harmless });
+    await play(office, { writer, acts, faults: harmless, hasChoices });
     ledger.allowsTransfers = true;
     const difference = differenceOf(writer, await colleague.contents());
     if (difference !== "") ledger.violate(`sole writer: ${difference}`);
@@ -93,7 +97,7 @@ async function playPhases(office: Office): Promise<void> {
   }
 }
 
-async function play(office: Office, { writer, acts, faults }: Phase): Promise<void> {
+async function play(office: Office, { writer, acts, faults, hasChoices }: Phase): Promise<void> {
   const { ledger, ledger: { world: { prng, root } }, computers, colleague } = office;
   const users = writer ? [writer] : [...computers.map(({ place }) => place), "colleague" as const];
   const busyness = prng.pick([0.005, 0.02, 0.06]) ?? 0;
@@ -112,6 +116,8 @@ async function play(office: Office, { writer, acts, faults }: Phase): Promise<vo
     if (ledger.fault("expired cursor", probability)) computer.isCursorExpired = true;
   };
   ledger.faults = faults;
+  const choosers = computers.filter(({ place }) => hasChoices && place.owner !== writer?.owner);
+  for (const computer of choosers) if (prng.chance(0.3)) shrinkDisk(computer);
   for (const computer of computers) {
     const own = writer ?? computer.place;
     computer.onEvent = (event) => {
@@ -129,11 +135,13 @@ async function play(office: Office, { writer, acts, faults }: Phase): Promise<vo
     const computer = prng.pick(computers) as Computer;
     if (prng.chance(0.3)) maybeAct();
     maybeFail(computer, 0.05);
+    if (choosers.includes(computer) && prng.chance(0.2)) chooseRandomly(computer);
     if (computer !== offline && !computer.isRunning) {
       void computer.sync(...prng.chance(0.4) ? ["--once"] : []);
     }
     await root.sleep(prng.between(0, 1_000));
   }
   await colleagueIsDone;
+  if (hasChoices) await selectEverything(office);
   await settle(office, writer);
 }

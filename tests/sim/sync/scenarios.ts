@@ -7,6 +7,7 @@ import { syncAndCheckStates } from "./file_states.ts";
 import type { Ledger } from "./ledger.ts";
 import { type Office, settle } from "./office.ts";
 import { ignoreFile, mirrored, recording } from "./user.ts";
+import { expectFiles, selectEverything } from "./choices.ts";
 
 type User = ReturnType<typeof recording>;
 
@@ -168,6 +169,60 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     const { code, text } = await computer.sync("--once");
     if (code !== 0) ledger.violate(`error: ${text}`);
     user.remove("b/y/");
+  },
+  async "free-and-rename"({ office, ledger, computer, user, colleague }) {
+    await computer.sync("--once", "--deselect=home/b/x");
+    user.write("b/x/f", ledger.newText("secret"));
+    const { code, text } = await computer.sync("--once", "--free=home/b/x");
+    if (code === 0 || !text.includes("1 unsent file: b/x/f")) ledger.violate(`state: ${text}`);
+    user.rename(["b/", "d/"]);
+    await computer.sync("--once", "--free=home/c");
+    await colleague(({ rename }) => rename(["d/x/", "d/z/"], ["c/", "e/"]));
+    computer.isCursorExpired = true;
+    await computer.sync("--once");
+    expectFiles(computer, "d/", ["d/anchor-1", "d/z/f"]);
+    expectFiles(computer, "e/", []);
+    await computer.sync("--once", "--select=home/d/z/y");
+    expectFiles(computer, "d/z/", ["d/z/f", "d/z/y/g"]);
+    await selectEverything(office);
+  },
+  async "delete-around-deselected"({ office, computer, user }) {
+    await computer.sync("--once", "--deselect=home/b/x/y");
+    user.remove("b/x/f");
+    computer.place.remove("b/x/");
+    await selectEverything(office);
+  },
+  async "free-on-full-disk"({ office, computer, computer: { machine: { disk } } }) {
+    for (const folder of ["a/x/", "b/x/"]) {
+      disk.isFull = true;
+      computer.onEvent = () => {
+        if (computer.place.contents().has(`${folder}f`)) return;
+        disk.isFull = false;
+        if (folder === "b/x/") computer.kill();
+      };
+      await computer.syncUntilExit(`--free=home/${folder}`);
+      computer.onEvent = undefined;
+      await computer.sync("--once");
+      if (folder === "a/x/") expectFiles(computer, folder, []);
+    }
+    await selectEverything(office);
+  },
+  async "lowest-rate"({ ledger, ledger: { world }, computer, user, colleague }) {
+    for (
+      const write of [
+        user.write,
+        (name: string, text: string) => colleague((one) => one.write(name, text)),
+      ]
+    ) {
+      const startedAt = world.now;
+      for (const name of ["f", "g", "h"]) {
+        await write(`c/${name}`, ledger.newText("secret", { isLarge }));
+      }
+      const { code, text } = await computer.sync("--once", "--limit-rate=64KiB/s");
+      // 9 MB take 137 seconds at this rate, which is longer than every timeout.
+      const ms = world.now - startedAt;
+      if (code !== 0 || ms < 135_000 || ms > 150_000) ledger.violate(`delay: ${ms} ms, ${text}`);
+    }
   },
   async "incomplete-backup"({ ledger, computer: { place } }) {
     await ledger.world.root.sleep(10_000);

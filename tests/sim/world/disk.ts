@@ -33,6 +33,8 @@ export class Disk {
   fsyncMs = 1;
   /** While true, every write that needs space fails. */
   isFull = false;
+  /** Reports the free bytes of a small disk. Writes do not check it. */
+  freeBytes: (() => number) | undefined;
   /** False for a file system that reports no creation times, such as NFS. */
   hasBirthTimes = true;
   /** True for 64-bit inode numbers, which Deno rounds so that neighbors share one. */

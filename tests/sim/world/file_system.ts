@@ -69,6 +69,8 @@ function simulateDescriptors(overrides: Overrides): void {
       isAlive && (closers.get(descriptor) ?? closeSync)(descriptor),
     statfsSync({ machine }, path) {
       real.statSync(path);
+      const bytes = machine.disk.freeBytes?.();
+      if (bytes !== undefined) return { bsize: 1, blocks: 1e7, bfree: bytes, bavail: bytes };
       const free = machine.disk.isFull ? 0 : 2e7;
       return { bsize: 4_096, blocks: 4e7, bfree: free, bavail: free };
     },

@@ -13,6 +13,7 @@ import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Ago, Notice, Section, TextNotice } from "../base/picture.tsx";
 import { capital, changesHref, counted, fileHref, sizeOf, whole } from "../base/words.ts";
 import { type ShownComputer, stateLooks, syncedFolderText } from "./computers.tsx";
+import { ComputerSettings, type FolderPage } from "./computer_settings.tsx";
 
 interface StatusView {
   readonly computer: ShownComputer;
@@ -20,6 +21,7 @@ interface StatusView {
 }
 
 interface ComputerView extends StatusView, FormOutcome {
+  readonly page: FolderPage;
   /** The folders that are shared with the visitor. */
   readonly shares: readonly { readonly folder: string; readonly isReadOnly: boolean }[];
 }
@@ -27,6 +29,7 @@ interface ComputerView extends StatusView, FormOutcome {
 /** The page that shows one syncing computer's status and folders. */
 export function ComputerPage({ view, frame }: PageProps<ComputerView>) {
   const { id, report, isOwn, keyId, keyLabel } = view.computer;
+  const settings = report.details?.settings;
   const others = {
     ...frame,
     waitingComputers: frame.waitingComputers?.filter((one) => one.id !== id),
@@ -37,7 +40,14 @@ export function ComputerPage({ view, frame }: PageProps<ComputerView>) {
       <Live part={`/ui/part/computer?${new URLSearchParams({ name: id })}`}>
         <ComputerStatus {...view} />
       </Live>
-      {isOwn && report.details?.shares && <Folders {...view} />}
+      {isOwn && settings && <ComputerSettings {...view} settings={settings} />}
+      {isOwn && !settings && (
+        <TextNotice sign="looking">
+          To choose subfolders, free up space, pause or limit the rate here, upgrade Skyring on this
+          computer and on every node.
+        </TextNotice>
+      )}
+      {isOwn && !settings && report.details?.shares && <Folders {...view} />}
       <Section id="remove" title="Lost, infected or no longer in use?">
         <p>
           Removing a computer from the list does not disconnect it. If it is lost, also revoke its
@@ -55,7 +65,7 @@ export function ComputerPage({ view, frame }: PageProps<ComputerView>) {
 
 /** Shows a computer's sync status. This part of the computer's page refreshes automatically. */
 export function ComputerStatus({ computer, now }: StatusView) {
-  const { report, report: { details }, seenAt, selection } = computer;
+  const { report, report: { details }, seenAt, selection, requests = [] } = computer;
   const state = computerState(computer, now);
   const isAway = state === "silent" || state === "offline" || state === "unauthorized";
   return (
@@ -70,6 +80,8 @@ export function ComputerStatus({ computer, now }: StatusView) {
               </>
             )} In the pool: {syncedFolderText(report)}. Last contact: <Ago at={seenAt} now={now} />.
             {selection && " It has not applied the new choice of folders yet."}
+            {requests.length > 0 && " It has not applied your latest changes yet."}
+            {state === "paused" && " Choices of subfolders apply once you resume."}
           </>
         }
       />
@@ -186,6 +198,7 @@ function List({ title, items, total, children }: {
   );
 }
 
+/** The choice of shares for a 0.7.0 client, which has no other settings. */
 function Folders({ computer: { id, report, selection }, shares }: ComputerView) {
   const deselected = new Set(report.details?.shares?.deselected);
   const folders = shares.map(({ folder }) => folder);

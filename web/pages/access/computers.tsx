@@ -11,6 +11,7 @@ import { computerHref, Head } from "../base/frame.tsx";
 import { Ago, Glyph } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { agreeing, counted } from "../base/words.ts";
+import type { SyncRequest } from "../../../shared/team/computers/sync_settings.ts";
 
 export interface ShownComputer {
   readonly id: string;
@@ -25,6 +26,7 @@ export interface ShownComputer {
   readonly hasInvalidKey?: boolean;
   readonly answers: readonly { readonly question: string; readonly choice: string }[];
   readonly selection?: Selection | undefined;
+  readonly requests?: readonly SyncRequest[] | undefined;
 }
 
 export interface ComputersView {
@@ -46,6 +48,7 @@ export const stateLooks: Readonly<
   stalled: { text: "is making no progress", sign: "suspect", tone: "wanted" },
   failing: { text: "cannot sync some files", sign: "suspect", tone: "wanted" },
   ignoring: { text: "ignores files that it used to sync", sign: "suspect", tone: "wanted" },
+  paused: { text: "is paused", sign: "looking", tone: "off" },
   offline: { text: "is offline", sign: "looking", tone: "off" },
   syncing: { text: "is syncing", sign: "looking", tone: "held" },
   synced: { text: "is up to date", sign: "seeding", tone: "held" },

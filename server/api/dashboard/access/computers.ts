@@ -8,14 +8,27 @@ import { ComputersPart } from "../../../../web/pages/access/computers.tsx";
 import { computerHref } from "../../../../web/pages/base/frame.tsx";
 import {
   answerQuestion,
+  type Computer,
   findComputer,
   listComputers,
+  requestChange,
   selectFolders,
 } from "../../../engine/team/computers/computer_list.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
 import { failure, part, routeLivePart, type Ui } from "../base/page_routes.ts";
+import { checkOldName } from "../../../../shared/base/name.ts";
+import { isInAny } from "../../../../shared/sync/folder_selection.ts";
+import {
+  folderActions,
+  parseSyncRate,
+  type SyncRequest,
+} from "../../../../shared/team/computers/sync_settings.ts";
+import type { FolderPage } from "../../../../web/pages/access/computer_settings.tsx";
+import { queryInteger } from "../../http/requests.ts";
+
+const pageFolders = 100;
 
 /** Adds the routes that show and control the computers that run `sync`. */
 export function routeComputerPages(app: App, ui: Ui): void {
@@ -39,11 +52,13 @@ export function routeComputerPages(app: App, ui: Ui): void {
     ui,
     path: "/ui/computer",
     access: "member",
-    done: { answered: "Your answer was saved.", selected: "Your choice of folders was saved." },
+    done: { answered: "Your answer was saved.", selected: "Your choice was saved." },
     async render({ frame, outcome, fields }) {
       const shares = sharesOf(caller)
         .map((folder) => ({ folder, isReadOnly: !may(caller, "write", folder) }));
-      const view = { ...outcome, ...await read(fieldOf({ fields }, "name")), shares };
+      const status = await read(fieldOf({ fields }, "name"));
+      const page = await readFolderPage(services, { ...status, fields });
+      const view = { ...outcome, ...status, shares, page };
       return ComputerPage({ frame, view });
     },
   });
@@ -71,6 +86,43 @@ export function routeComputerPages(app: App, ui: Ui): void {
     });
     return `${computerHref(id)}&done=selected`;
   });
+  browserForm("/ui/computer/settings", async (asked) => {
+    const [id, open] = [fieldOf(asked, "name"), asked.fields.get("open") ?? ""];
+    await requestChange(services, { id, change: parseChange(asked) });
+    return `${computerHref(id)}&${new URLSearchParams({ open, done: "selected" })}`;
+  });
+}
+
+function parseChange(asked: Asked): Omit<SyncRequest, "id"> {
+  const [word, folder] = [fieldOf(asked, "action"), asked.fields.get("folder") ?? ""];
+  if (word === "pause" || word === "resume") return { isPaused: word === "pause" };
+  if (word === "limit") return { rate: parseSyncRate(fieldOf(asked, "rate")) };
+  const action = folderActions.find((one) => one === word);
+  if (action && folder.endsWith("/") && checkOldName(folder).ok) {
+    return { choice: { action, folder } };
+  }
+  throw new SkyringError("bad_request", "Cannot change this: the action or folder is invalid");
+}
+
+/** Lists the subfolders of the folder in the field `open`, or else the computer's top folders. */
+async function readFolderPage(
+  { caller, pool }: Services,
+  { computer: { isOwn, report }, fields }: { computer: Computer; fields: URLSearchParams },
+): Promise<FolderPage> {
+  const own = `${report.folder}/`;
+  const canChoose = isOwn && report.details?.settings && own !== "/" && may(caller, "list", own);
+  const roots = canChoose ? [own, ...report.details?.shares ? sharesOf(caller) : []] : [];
+  const asked = fields.get("open") ?? "";
+  const open = asked.endsWith("/") && isInAny(asked, roots) ? asked : "";
+  const from = queryInteger(fields.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });
+  const end = from + pageFolders;
+  const measure = async (prefix: string) => ({ prefix, ...await pool.totals(prefix) });
+  const { folders, folderCount } = open === ""
+    ? { folders: await Promise.all(roots.slice(from, end).map(measure)), folderCount: roots.length }
+    : await pool.level(open, { from, limit: pageFolders });
+  const rows = folders
+    .map(({ prefix, bytes }) => ({ prefix, bytes, isReadOnly: !may(caller, "write", prefix) }));
+  return { roots, open, rows, next: end < folderCount ? end : undefined };
 }
 
 /**

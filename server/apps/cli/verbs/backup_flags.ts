@@ -14,7 +14,7 @@ import { isPlainBackup } from "../../../backup/backup_folder.ts";
 import type { JobOrder } from "../../../backup/backup_job.ts";
 import type { BackupPorts } from "../../../backup/backup_ports.ts";
 import { isEncryptedFolder, placeOf, storeAt, type Target } from "../../../backup/backup_target.ts";
-import { paceOf } from "../../../backup/packs/object_store.ts";
+import { paceOf } from "../../../platform/work/pace.ts";
 
 /** What a command line asks for. */
 export interface BackupWish extends Omit<JobOrder, "target"> {

@@ -13,6 +13,16 @@ import { CurrentLogin } from "../../../sync/computer/current_login.ts";
 import { DashboardLink } from "../../../sync/computer/dashboard_link.ts";
 import { syncIdOf } from "../../../sync/computer/status_report.ts";
 import { syncWholeView } from "../../../sync/computer/whole_view.ts";
+import { folderActions, parseSyncRate } from "../../../../shared/team/computers/sync_settings.ts";
+import { listFolders } from "../../../sync/computer/folder_list.ts";
+import { hasState } from "../../../sync/state_file.ts";
+import { borrowFolder, saveSettings, SyncControls } from "../../../sync/sync_controls.ts";
+import { infoAt } from "../../../transfer/local/local_entry.ts";
+
+/** Flags with which the command syncs nothing. */
+const standaloneFlags = ["folders", "pause", "resume"];
+/** Flags that make the command exit, and therefore do not suit a service. */
+export const syncControlFlags: readonly string[] = [...folderActions, ...standaloneFlags];
 
 /** The `sync` command. */
 export const syncVerb: Verb = {
@@ -26,17 +36,24 @@ export const syncVerb: Verb = {
     "sync --exclude node_modules/ Projects",
   ],
   operands: [1, 2],
-  flags: { exclude: "values" },
+  flags: { exclude: "values", select: "values", deselect: "values", free: "values" },
   flagHelp: {
     "--all": "syncs your home folder and the folders shared with you into DIR",
     "--once": "exits once both sides are in sync",
     "--force": "skips the confirmation when most of a folder was deleted",
     "--reset": "discards the sync state and merges both sides; deletes nothing",
     "--after-undo replace|upload": "what to do with local changes held back after a restore",
+    "--folders FOLDER": "shows the size and selection of a pool folder's subfolders",
+    "--deselect FOLDER": "stops syncing a pool folder here; repeatable, implies --once",
+    "--free FOLDER": "like --deselect, and removes the local files that the pool has",
+    "--select FOLDER": "syncs a deselected folder again; repeatable, implies --once",
+    "--pause": "pauses the sync of DIR until --resume, and exits",
+    "--resume": "resumes a paused sync, and exits",
+    "--limit-rate RATE": "bandwidth limit in each direction, such as 2MB/s",
     ...partSizeHelp,
     ...excludeHelp,
   },
-  waitsForNode: ({ flags }) => !flags.has("once"),
+  waitsForNode: ({ flags }) => !["once", ...syncControlFlags].some((flag) => flags.has(flag)),
   run: sync,
 };
 
@@ -44,6 +61,11 @@ export const syncVerb: Verb = {
 export function checkSyncArguments({ operands, flags }: Command["args"]): void {
   partBytesIn(flags);
   choiceAfterUndo(flags);
+  parseSyncRate(flags.get("limit-rate") ?? "");
+  const alone = standaloneFlags.find((flag) => flags.has(flag));
+  const other = [...syncControlFlags, "once", "reset", "limit-rate"]
+    .find((flag) => flag !== alone && flags.has(flag));
+  if (alone && other) throw misuse(`Cannot use --${alone} with --${other}: run two commands`);
   if (flags.has("all") && operands.length > 1) {
     throw misuse("Cannot use --all with a pool folder: specify only the local folder");
   }
@@ -53,17 +75,51 @@ export function checkSyncArguments({ operands, flags }: Command["args"]): void {
 }
 
 async function sync(command: Command): Promise<ExitCode | void> {
-  const { args: { operands: [dir = "", name], flags }, userFolder } = command;
+  const { args, args: { operands: [dir = ""], flags }, userFolder, terminal } = command;
   checkSyncArguments(command.args);
   const root = resolve(userFolder, dir);
+  const listed = flags.get("folders")?.replace(/\/*$/, "/");
+  if (listed !== undefined) return await listFolders(command, { root, folder: listed });
+  if (flags.has("pause") || flags.has("resume")) {
+    const isPaused = flags.has("pause");
+    if (isPaused && !hasState(root) || infoAt(root) === undefined) {
+      throw misuse(`Cannot pause or resume ${root}: it is not a synced folder`);
+    }
+    saveSettings(root, { isPaused });
+    terminal.give({ isPaused });
+    return terminal.say(`${isPaused ? "paused" : "resumed"} the sync of ${root}`);
+  }
+  const controls = new SyncControls(command, root);
+  const hasChoices = controls.choices.length > 0;
+  using _turn = hasChoices ? borrowFolder(root) : undefined;
+  const once = hasChoices && { args: { ...args, flags: new Map(flags).set("once", "") } };
+  const code = await syncRoot({ ...command, ...once }, { root, controls });
+  if (!command.signal.aborted) controls.requireApplied();
+  return code;
+}
+
+async function syncRoot(
+  command: Command,
+  { root, controls }: { readonly root: string; readonly controls: SyncControls },
+): Promise<ExitCode | void> {
+  const { operands: [, name], flags } = command.args;
   await using login = new CurrentLogin(command);
-  if (flags.has("all")) return await syncWholeView(login, root);
+  if (flags.has("all")) return await syncWholeView(login, { root, controls });
   if (name === undefined && basename(root) === "") {
     throw misuse(`Cannot sync ${root}: it has no name; specify a folder in the pool`);
   }
   const folder = checkedNewName((name ?? basename(root)).replace(/\/+$/, ""));
+  // With a forgotten operand or --all, the pass would merge DIR with another pool folder.
+  const stray = controls.choices.find((one) =>
+    !one.folder.normalize("NFC").startsWith(`${folder}/`)
+  );
+  if (stray !== undefined) {
+    const advice = "use its full name in the pool, and the arguments with which you usually sync";
+    throw misuse(`Cannot ${stray.action} ${stray.folder}: it is not inside ${folder}/; ${advice}`);
+  }
   await login.start(root);
-  await using link = new DashboardLink(command, { login, overview: { id: syncIdOf(root), root } });
+  const overview = { id: syncIdOf(root), root };
+  await using link = new DashboardLink(command, { login, controls, overview });
   const { host } = link.attach(folder);
   await link.start().catch((error) => {
     // Sync works without the dashboard, so ignore every error except an unreachable pool.

@@ -7,6 +7,7 @@ import { syncReportShape } from "../../../../shared/team/computers/sync_report.t
 import { computerFolder } from "../../../../shared/names/own_names.ts";
 import type { Caller } from "../../../../shared/access/people/rights.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
+import { syncRequestShape } from "../../../../shared/team/computers/sync_settings.ts";
 
 const shape = v.object({
   report: syncReportShape,
@@ -15,6 +16,7 @@ const shape = v.object({
   keyId: v.optional(v.string()),
   answers: v.array(syncAnswerShape),
   selection: v.optional(selectionShape),
+  requests: v.optional(v.array(syncRequestShape)),
 });
 
 export type StoredComputer = v.InferOutput<typeof shape>;

@@ -18,6 +18,8 @@ import { withAudit } from "../../access/people/pending_commands.ts";
 import { readActivity, removeLegacySync } from "../../access/people/user_activity.ts";
 import type { ComputerPorts } from "./computer_requests.ts";
 import { randomBytes } from "../../../platform/work/random.ts";
+import { reportLimits } from "../../../../shared/team/computers/sync_report.ts";
+import { type SyncRequest, withRequest } from "../../../../shared/team/computers/sync_settings.ts";
 
 /** A stored computer, updated with its latest heartbeat and progress. */
 export interface Computer extends StoredComputer {
@@ -138,6 +140,26 @@ export async function selectFolders(
       deselect: [...unchanged(old.selection?.deselect), ...deselect],
     },
   });
+  if (!await ports.own.changeIfThere(computerRecords, { id, edit })) throw notFound();
+}
+
+/** Queues a change of a computer's settings. @throws {SkyringError} conflict, not_found */
+export async function requestChange(
+  ports: ComputerPorts,
+  { id, change }: { readonly id: string; readonly change: Omit<SyncRequest, "id"> },
+): Promise<void> {
+  requireOwn(ports, id);
+  const request = { id: randomBytes(8).toString("hex"), ...change };
+  const edit = (old: StoredComputer): StoredComputer => {
+    const requests = withRequest(old.requests ?? [], request);
+    const refusal = (why: string) => new SkyringError("conflict", `Cannot change this: ${why}`);
+    if (!old.report.details?.settings) throw refusal("the computer or its node needs an upgrade");
+    // Two places stay free, so that a paused computer can always be resumed.
+    if (requests.filter(({ choice }) => choice).length > reportLimits.requests - 2) {
+      throw refusal("the computer must first apply your earlier changes");
+    }
+    return { ...old, requests };
+  };
   if (!await ports.own.changeIfThere(computerRecords, { id, edit })) throw notFound();
 }
 

@@ -93,7 +93,8 @@ export async function pollUpdate(
   const isAllowed = await mayAccess(ports, storedComputer(own, id));
   const read = () => {
     const stored = isAllowed ? storedComputer(own, id) : undefined;
-    const instructions = { answers: stored?.answers ?? [], selection: stored?.selection };
+    const { answers = [], selection, requests } = stored ?? {};
+    const instructions = { answers, selection, requests };
     const tag = toHex(sha256Text(JSON.stringify([instructions, caller]))).slice(0, 16);
     return { stored, instructions, tag };
   };
@@ -145,12 +146,12 @@ async function mayAccess(
 
 /**
  * Merges a sync report into a computer's stored record, omitting transient fields such as progress.
- * Drops the user's answers and folder selection once the computer has applied them.
+ * Drops the user's answers, selection and requests once the computer has applied them.
  */
 function withReport(
   old: StoredComputer | undefined,
   report: SyncReport,
-): Pick<StoredComputer, "report" | "answers" | "selection"> {
+): Pick<StoredComputer, "report" | "answers" | "selection" | "requests"> {
   if (report.details === undefined) return { report, answers: [], selection: undefined };
   const { progress: _, isStalled: _stalled, hasExited: _exited, isStarting, finished, ...details } =
     report.details;
@@ -162,8 +163,17 @@ function withReport(
       !details.questions.some((one) => one.folder === folder)
     ),
   ].slice(0, reportLimits.questions);
+  const settings = details.settings && {
+    ...details.settings,
+    deselected: details.settings.deselected ?? old?.report.details?.settings?.deselected,
+  };
   return {
-    report: { ...report, isWaiting: questions.length > 0, details: { ...details, questions } },
+    requests: settings && old?.requests?.filter(({ id }) => !settings.applied.includes(id)),
+    report: {
+      ...report,
+      isWaiting: questions.length > 0,
+      details: { ...details, questions, settings },
+    },
     answers: old?.answers.filter(({ question }) => questions.some(({ id }) => id === question)) ??
       [],
     selection: old?.selection?.id === details.shares?.selectionId ? undefined : old?.selection,

@@ -1,0 +1,119 @@
+// The subfolders that this computer does not sync. The planner treats them like ignored folders.
+// Unlike those, they are still scanned and follow folder renames on both sides, so that an unsent
+// edit stays with its folder instead of reaching another folder that takes the name.
+//
+// Invariant: a file that vanishes from a deselected folder is flagged `wasIgnored` before a rename
+// or a selection takes it out of that folder. Its absence therefore never counts as a deletion.
+
+import { formatCount } from "../../shared/base/units.ts";
+import { renamed } from "../../shared/jobs/folders/attachment.ts";
+import type { FolderRename } from "../../shared/sync/folder_renames.ts";
+import { isInAny } from "../../shared/sync/folder_selection.ts";
+import { bare, topOf } from "../../shared/sync/sides.ts";
+import { someOf } from "../command/question.ts";
+import { conditions, rangeOf } from "./state_database.ts";
+import type { Pass } from "./sync_pass.ts";
+import type { SyncState } from "./sync_state.ts";
+import type { Listing, Survey } from "./sync_survey.ts";
+
+const isInside = "name >= ?1 AND name < ?2";
+const hasChanged = `name IN (SELECT name FROM dirty WHERE ${isInside})`;
+const isMissing = "name NOT IN (SELECT name FROM local)";
+
+/** The deselected folders, relative to the synced folder. */
+export function deselectedOf({ deselected }: Pick<SyncState, "deselected">): string[] {
+  return deselected.map(({ name }) => name);
+}
+
+/** Flags the files that have vanished from deselected folders. Call it after a scan. */
+export function flagMissingFiles({ deselected, database }: SyncState): void {
+  for (const { name } of deselected) {
+    const sql = `UPDATE synced SET wasIgnored = 1 WHERE ${hasChanged} AND ${isMissing}`;
+    database.run(sql, ...rangeOf(name));
+  }
+}
+
+/** Makes the deselected folders follow a rename in the pool. */
+export function renameDeselected(state: SyncState, rename: FolderRename): void {
+  const before = deselectedOf(state);
+  state.deselected = state.deselected.map((one) => ({ ...one, name: renamed(one.name, rename) }));
+  if (before.some((one) => one.startsWith(rename.from)) || isInAny(rename.from, before)) {
+    for (const folder of [rename.from, rename.to]) state.database.markAllDirty(folder);
+  }
+}
+
+/** Whether an unfinished rename involves a folder, a parent or a subfolder. */
+export function isBeingRenamed(folder: string, held: Survey["held"]): boolean {
+  return topOf(folder, held) !== undefined || held.keys().some((name) => name.startsWith(folder));
+}
+
+/**
+ * Takes the changes in deselected folders off the work list, so that later passes skip them.
+ * @param held the names with unfinished renames, whose detection needs that list
+ */
+export function settleDeselected(state: SyncState, held: Survey["held"]): void {
+  const { database } = state;
+  state.deselected = state.deselected.flatMap(({ name, namedAt }) => {
+    if (state.hasFeedGap || isBeingRenamed(name, held)) return { name, namedAt };
+    const range = rangeOf(name);
+    for (const tree of [database.synced, database.folders]) {
+      tree.deleteWhere(`${hasChanged} AND ${isMissing}`, ...range);
+    }
+    if (state.isUnbound || state.isUnproven) {
+      const isConfirmed = "cid IN (SELECT cid FROM remote WHERE name = synced.name)";
+      database.synced.deleteWhere(`${isInside} AND NOT ${isConfirmed}`, ...range);
+    }
+    database.run(
+      `UPDATE synced SET wasIgnored = NULL WHERE ${hasChanged} AND wasIgnored`,
+      ...range,
+    );
+    const at = database.number(`SELECT max(modifiedAt) FROM remote WHERE ${hasChanged}`, ...range);
+    database.run(`DELETE FROM dirty WHERE ${isInside}`, ...range);
+    const exists = database.remote.hasWithin(name) || database.local.hasWithin(name);
+    return exists ? { name, namedAt: Math.max(namedAt, at) } : [];
+  });
+}
+
+/** Hides the deselected folders from the planner. */
+export function withoutDeselected({ deselected, database }: SyncState, sides: Listing): Listing {
+  if (deselected.length === 0) return sides;
+  const folders = deselectedOf({ deselected });
+  const visible = <Value>(all: ReadonlyMap<string, Value>) =>
+    new Map([...all].filter(([name]) => !isInAny(name, folders)));
+  const held = visible(sides.held);
+  for (const name of folders.map(bare)) {
+    const why = "a deselected folder has this name; select that folder, or rename the file";
+    held.set(name, { why, isFault: sides.here.has(name) });
+  }
+  // Deselected files must not make a mass deletion look small.
+  const countHidden = (sum: number, folder: string) =>
+    sum + database.number(`SELECT count(*) FROM synced WHERE ${isInside}`, ...rangeOf(folder));
+  const { unplanned } = sides;
+  return {
+    ...sides,
+    held,
+    here: visible(sides.here),
+    there: visible(sides.there),
+    common: visible(sides.common),
+    scope: new Set(sides.scope.values().filter((name) => !isInAny(name, folders))),
+    unplanned: unplanned &&
+      { ...unplanned, files: Math.max(0, unplanned.files - folders.reduce(countHidden, 0)) },
+  };
+}
+
+/** Reports the files that were created or edited in deselected folders. */
+export function remarksOnDeselected({ folder, state: { deselected, database } }: Pass): string[] {
+  return deselected.flatMap(({ name }) => {
+    const unsent = database.local.names(
+      `${isInside} AND skipped IS NULL AND NOT ${conditions.isFolder} AND NOT EXISTS (
+        SELECT 1 FROM synced WHERE name = local.name AND size = local.size AND mtime = local.mtime
+        UNION ALL
+        SELECT 1 FROM remote WHERE name = local.name AND size = local.size AND mtime = local.mtime
+      )`,
+      ...rangeOf(name),
+    );
+    if (unsent.length === 0) return [];
+    return `${folder}/${name} is deselected, and has ${formatCount(unsent.length, "unsent file")}` +
+      `: ${someOf(unsent)}. To upload changes, select the folder`;
+  });
+}

@@ -1,0 +1,98 @@
+// Applies the user's requests to select, deselect or free a subfolder during a sync pass.
+
+import { deselectFolder, selectFolder } from "../../shared/sync/folder_selection.ts";
+import type { FolderChoice } from "../../shared/team/computers/sync_settings.ts";
+import {
+  deselectedOf,
+  flagMissingFiles,
+  isBeingRenamed,
+  settleDeselected,
+} from "./deselected_folders.ts";
+import { freeFolder } from "./free_space.ts";
+import { rangeOf } from "./state_database.ts";
+import type { Pass } from "./sync_pass.ts";
+import type { SyncState } from "./sync_state.ts";
+import type { Survey } from "./sync_survey.ts";
+
+/** Ends a pass whose state was moved from memory back to disk. The caller starts another. */
+export class StateReopened extends Error {}
+
+/**
+ * Protects the files that are missing from deselected folders. It includes the folders whose
+ * deselection is still pending, because a rename that is applied first would change their names.
+ */
+export function protectMissingFiles(pass: Pass): void {
+  const pending = (pass.host.choices?.() ?? []).flatMap((choice) => {
+    const name = innerName(pass, choice);
+    return name && choice.action !== "select" ? [{ name, namedAt: 0 }] : [];
+  });
+  flagMissingFiles({ ...pass.state, deselected: [...pass.state.deselected, ...pending] });
+}
+
+/**
+ * Applies the pending choices in order, and reports the outcome of each to the host.
+ * @returns whether files were removed, so that the disk must be scanned again
+ */
+export async function applyChoices(
+  pass: Pass,
+  { held, isHolding }: { readonly held: Survey["held"]; readonly isHolding: boolean },
+): Promise<boolean> {
+  const { host, state, state: { database } } = pass;
+  protectMissingFiles(pass);
+  for (const choice of host.choices?.() ?? []) {
+    const [{ action, folder }, name] = [choice, innerName(pass, choice)];
+    const refuse = (why: string) =>
+      host.controls?.finish(choice, { error: `Cannot ${action} ${folder}: ${why}` });
+    if (name === undefined || name === "" && action !== "select") {
+      refuse(`expected the pool's name of a synced subfolder, such as ${pass.folder}/Videos`);
+    } else if (!database.remote.hasWithin(name) && !database.local.hasWithin(name)) {
+      refuse("there is no such folder; it may have been renamed");
+    } else if (name !== "" && isBeingRenamed(name, held)) {
+      refuse("it is being renamed; try again afterwards");
+    } else if (action === "free" && (isHolding || state.suspects.length > 0)) {
+      refuse("sync is holding back local changes; answer its question first");
+    } else {
+      changeSelection(state, { name, isSelected: action === "select" });
+      pass.commit();
+      if (action === "free") {
+        const wasUnsaved = pass.store.isUnsaved;
+        host.controls?.finish(choice, await freeFolder(pass, name));
+        if (wasUnsaved) throw new StateReopened();
+        return true;
+      }
+      host.controls?.finish(choice, {});
+    }
+  }
+  if (!isHolding) settleDeselected(state, held);
+  return false;
+}
+
+function innerName({ folder }: Pass, choice: FolderChoice): string | undefined {
+  const [prefix, name] = [`${folder}/`.normalize("NFC"), choice.folder.normalize("NFC")];
+  return name.startsWith(prefix) ? name.slice(prefix.length) : undefined;
+}
+
+function changeSelection(
+  state: SyncState,
+  { name, isSelected }: { readonly name: string; readonly isSelected: boolean },
+): void {
+  const [{ database }, before] = [state, deselectedOf(state)];
+  const subfoldersOf = (parent: string) =>
+    database.names(
+      `SELECT DISTINCT
+        substr(name, 1, length(?1) + instr(substr(name, length(?1) + 1), '/')) AS name
+      FROM (SELECT name FROM remote UNION ALL SELECT name FROM local)
+      WHERE name > ?1 AND name < ?2`,
+      ...rangeOf(parent),
+    );
+  const after = isSelected
+    ? selectFolder(before, { folder: name, subfoldersOf })
+    : deselectFolder(before, name);
+  for (const one of new Set(before).symmetricDifference(new Set(after))) database.markAllDirty(one);
+  state.deselected = after
+    .map((name) => state.deselected.find((one) => one.name === name) ?? { name, namedAt: 0 });
+  if (!isSelected) return;
+  state.needsSpaceCheck = true;
+  // The pool may have been rolled back while nobody compared this folder with it.
+  state.bootId = undefined;
+}

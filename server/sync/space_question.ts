@@ -1,0 +1,49 @@
+// Asks before `sync` starts to download a share that does not fit on the disk.
+
+import { formatSize } from "../../shared/base/units.ts";
+import type { Step } from "../../shared/sync/sides.ts";
+import { CliFailure, exitCodes } from "../command/cli_failure.ts";
+import { confirms } from "../command/question.ts";
+import { usableBytes } from "../transfer/local/space_budget.ts";
+import { deselectedOf } from "./deselected_folders.ts";
+import { rangeOf } from "./state_database.ts";
+import type { Pass } from "./sync_pass.ts";
+
+const choices = [
+  { value: "deselect", label: "Do not sync it here" },
+  { value: "download", label: "Download what fits" },
+];
+
+/** Holds back the new files of a newly selected share until they fit, or the user has decided. */
+export async function withSpaceConsent(
+  { command, root, folder, host, questions, state, state: { database } }: Pass,
+  steps: readonly Step[],
+): Promise<{ readonly allowed: readonly Step[]; readonly refusal?: CliFailure }> {
+  if (host.deselect === undefined || !state.needsSpaceCheck) return { allowed: steps };
+  const missingIn = (inner: string) =>
+    database.number(
+      `SELECT total(size) FROM remote
+      WHERE name >= ? AND name < ? AND name NOT IN (SELECT name FROM local)`,
+      ...rangeOf(inner),
+    );
+  const needed = deselectedOf(state).reduce((sum, one) => sum - missingIn(one), missingIn(""));
+  const usable = usableBytes(root);
+  // The text omits the free space, since each change of it would be stored in the pool.
+  const text = `The share ${folder}/ needs ${formatSize(needed)}, which does not fit on this ` +
+    "disk. Deselect some of its subfolders, or free up space";
+  const prompt = () => confirms(command, `${text}. Download what fits?`, questions.declined);
+  const answer = needed <= usable || command.args.flags.has("force")
+    ? "download"
+    : await questions.ask(
+      { kind: "space", text, names: [], choices },
+      async () => await prompt() ? "download" : undefined,
+    );
+  if (answer === "download") {
+    state.needsSpaceCheck = false;
+    return { allowed: steps };
+  }
+  const allowed = steps.filter(({ deed, name }) => deed !== "pull" || database.local.has(name));
+  if (answer === undefined) return { allowed, refusal: new CliFailure(exitCodes.failed, text) };
+  host.deselect();
+  return { allowed };
+}

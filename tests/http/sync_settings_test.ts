@@ -1,0 +1,112 @@
+// Choosing subfolders, freeing their space, and pausing, from the dashboard and the command line.
+
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { join } from "node:path";
+import { mock } from "node:test";
+import { change, failureOf } from "../unit/server/sync/synced_folders.ts";
+import {
+  type ComputerBench,
+  computersOf,
+  filesIn,
+  submit,
+  textOn,
+  waitingSync,
+  withComputer,
+} from "./computer_bench.ts";
+
+async function request(
+  { browser }: ComputerBench,
+  fields: Record<string, string>,
+): Promise<number> {
+  const [name = ""] = await computersOf(browser);
+  return await submit(browser, "computer/settings", { name, ...fields });
+}
+
+async function pageOf({ browser }: ComputerBench, open = ""): Promise<string> {
+  return await textOn(browser, `/ui/computer?name=${(await computersOf(browser))[0]}&open=${open}`);
+}
+
+Deno.test("freeing a subfolder keeps unsent edits, and selecting it again catches up", () =>
+  withComputer(async (bench) => {
+    const { once, run, root, office } = bench;
+    const video = join(root, "video");
+    for (const name of ["a", "b", "c", "d"]) change(video, name, name);
+    await once();
+    await request(bench, { action: "deselect", folder: "dora/video/" });
+    assert.match(await pageOf(bench), /not applied/);
+    change(video, "a", "unsent");
+    change(video, "b", undefined);
+    await office.order("PUT /api/files/dora/video/c", "newer");
+    assert.match((await once()).complaints, /1 unsent file: video\/a/);
+    assert.match(await pageOf(bench, "dora/"), /video 8 B, not synced/);
+    assert.doesNotMatch(await pageOf(bench), /not applied|up to date/);
+    assert.match(
+      (await run("sync", "--folders=dora", root)).said,
+      /dora\/video\/ +8 B +deselected/,
+    );
+    const told = await failureOf(bench, "sync", "--all", "--free=dora/video", root);
+    assert.match(told, /freed 2 B \(2 files\).*kept 1 file: video\/a/);
+    await run("sync", "--all", "--once", "--reset", root);
+    assert.deepEqual(filesIn(video), { a: "unsent" });
+    await run("sync", "--all", "--select=dora/video", root);
+    assert.deepEqual(Object.values(filesIn(video)).sort(), ["a", "b", "d", "newer", "unsent"]);
+    assert.match(await failureOf(bench, "sync", "--all", "--free=dora/x", root), /no such folder/);
+    assert.match(await failureOf(bench, "sync", "--free=dora/video", root), /not inside Skyring/);
+  }));
+
+Deno.test("a freed share stays in the pool, and asks before it returns to a small disk", () =>
+  withComputer(async (bench) => {
+    const { once, run, root, shared, office, browser } = bench;
+    await office.order("PUT /api/files/team/offers/films/a", "x".repeat(20_000));
+    await run("sync", "--all", "--deselect=team/offers/films", root);
+    const [names, small] = [await office.names(), filesIn(shared)];
+    await run("sync", "--all", "--select=team/offers/films", root);
+    await request(bench, { action: "free", folder: "team/offers/" });
+    await once();
+    assert.deepEqual(filesIn(shared), {});
+    const { statfsSync } = fs;
+    const measure = (path: string) =>
+      path.startsWith(root) ? { bsize: 1, blocks: 100_000, bavail: 15_000 } : statfsSync(path);
+    const hook = mock.method(fs, "statfsSync", measure);
+    using _ = { [Symbol.dispose]: () => hook.mock.restore() };
+    const select = () => failureOf(bench, "sync", "--all", "--select=team/offers", root);
+    assert.match(await select(), /needs 20.* kB, which does not fit/);
+    const [name = ""] = await computersOf(browser);
+    const [, question = ""] =
+      /question-(\w+)/.exec((await browser(`GET /ui/computer?name=${name}`)).text) ?? [];
+    await submit(browser, "computer/answer", { name, question, choice: "deselect" });
+    await once();
+    assert.match(await pageOf(bench), /team\/offers 20.* kB, not synced/);
+    await select();
+    assert.deepEqual(filesIn(shared), {});
+    await run("sync", "--all", "--deselect=team/offers/films", root);
+    assert.deepEqual([filesIn(shared), await office.names()], [small, names]);
+  }));
+
+Deno.test("a pause and a rate limit outlast the process, and either side can resume", () =>
+  withComputer(async (bench) => {
+    const { once, run, root } = bench;
+    await once();
+    assert.equal(await request(bench, { action: "limit", rate: "1kB/s" }), 422);
+    await request(bench, { action: "limit", rate: "2MB/s" });
+    await request(bench, { action: "pause" });
+    for (let count = 0; count < 2; count++) await assert.rejects(once(), /is paused/);
+    assert.match(await pageOf(bench), /is paused\./);
+    await run("sync", "--resume", root);
+    await once();
+    const { text } = await bench.browser(
+      `GET /ui/computer?name=${await computersOf(bench.browser)}`,
+    );
+    assert.match(text, /value="2(\.0+)? MB\/s"/);
+    await run("sync", "--pause", root);
+    await request(bench, { action: "resume" });
+    await once();
+  }));
+
+Deno.test("the dashboard says that a 0.7.0 client cannot obey the settings", () =>
+  withComputer(async (bench) => {
+    await bench.browser("POST /api/syncs", { body: waitingSync });
+    assert.match(await pageOf(bench), /upgrade Skyring on this computer.*Save folders/);
+    assert.equal(await request(bench, { action: "pause" }), 409);
+  }));

@@ -1,0 +1,141 @@
+// The controls of one syncing computer: its folders and their sizes, its pause and its rate limit.
+
+import { formatRate, formatSize } from "../../../shared/base/units.ts";
+import { bare, foldersAbove, parentFolder } from "../../../shared/sync/sides.ts";
+import { shareKey } from "../../../shared/team/computers/shares.ts";
+import type { SyncDetails } from "../../../shared/team/computers/sync_report.ts";
+import type { FolderChoice } from "../../../shared/team/computers/sync_settings.ts";
+import { Hidden, TextField } from "../base/fields.tsx";
+import { computerHref } from "../base/frame.tsx";
+import { Section } from "../base/picture.tsx";
+import type { ShownComputer } from "./computers.tsx";
+
+/** One page of the folders that a computer can sync. */
+export interface FolderPage {
+  /** The computer's own folder in the pool, followed by the shares that it is offered. */
+  readonly roots: readonly string[];
+  /** The folder whose subfolders are listed, or "" if the rows are the roots. */
+  readonly open: string;
+  readonly rows: readonly {
+    readonly prefix: string;
+    readonly bytes: number;
+    readonly isReadOnly: boolean;
+  }[];
+  /** The index of the first row of the next page, if there is one. */
+  readonly next: number | undefined;
+}
+
+interface SettingsProps {
+  readonly computer: ShownComputer;
+  readonly settings: NonNullable<SyncDetails["settings"]>;
+  readonly page: FolderPage;
+}
+
+const labels: Readonly<Record<FolderChoice["action"], string>> = {
+  select: "Sync",
+  deselect: "Stop syncing",
+  free: "Free up space",
+};
+
+/** The forms that change a computer's settings. They show pending requests as if applied. */
+export function ComputerSettings(props: SettingsProps) {
+  const { computer: { id, requests = [] }, settings, page } = props;
+  const isPaused = requests.find((one) => one.isPaused !== undefined)?.isPaused ??
+    settings.isPaused;
+  const rate = requests.find((one) => one.rate !== undefined)?.rate ?? settings.rate;
+  return (
+    <>
+      {page.roots.length > 0 && <Folders {...props} />}
+      <Section id="transfers" title="Transfers">
+        <div class="folder-choice">
+          <form method="post" action="/ui/computer/settings" class="acts">
+            <Hidden name={id} />
+            <button type="submit" class="btn" name="action" value={isPaused ? "resume" : "pause"}>
+              {isPaused ? "Resume sync" : "Pause sync"}
+            </button>
+          </form>
+          <form method="post" action="/ui/computer/settings" class="folder-choice">
+            <Hidden name={id} action="limit" />
+            <TextField
+              label="Rate limit in each direction, such as 2 MB/s"
+              name="rate"
+              value={rate > 0 ? formatRate(rate) : ""}
+              placeholder="No limit"
+            />
+            <div class="acts">
+              <button type="submit" class="btn">Save limit</button>
+            </div>
+          </form>
+        </div>
+      </Section>
+    </>
+  );
+}
+
+function Folders(props: SettingsProps) {
+  const { computer: { id }, page: { roots, open, rows, next } } = props;
+  const hrefOf = (folder: string, from = 0) =>
+    `${computerHref(id)}&${new URLSearchParams({ open: folder, from: String(from) })}#folders`;
+  return (
+    <Section
+      id="folders"
+      title="Folders on this computer"
+      small="Open one to choose its subfolders."
+    >
+      <div class="folder-choice">
+        {open && (
+          <p>
+            <b>{bare(open)}</b>
+            {rows.length === 0 && " has no subfolders"} ·{" "}
+            <a href={hrefOf(roots.includes(open) ? "" : parentFolder(open))}>Up one level</a>
+          </p>
+        )}
+        {rows.map(({ prefix, bytes, isReadOnly }) => {
+          const isSynced = isSelected(prefix, props);
+          const actions = [isSynced ? "deselect" : "select", "free"] as const;
+          return (
+            <form method="post" action="/ui/computer/settings" class="folder-row">
+              <Hidden name={id} open={open} folder={prefix} />
+              <span>
+                <a href={hrefOf(prefix)}>{bare(prefix.slice(open.length))}</a>{" "}
+                <span class="quiet">
+                  {formatSize(bytes)}
+                  {isReadOnly && ", read only"}
+                  {!isSynced && ", not synced"}
+                </span>
+              </span>
+              {prefix !== roots[0] &&
+                actions.map((action) => (
+                  <button
+                    type="submit"
+                    class="btn"
+                    name="action"
+                    value={action}
+                    aria-label={`${labels[action]}: ${bare(prefix)}`}
+                  >
+                    {labels[action]}
+                  </button>
+                ))}
+            </form>
+          );
+        })}
+        {next !== undefined && <a href={hrefOf(open, next)}>More folders</a>}
+        <p>
+          "Free up space" stops syncing a folder, and removes its files from this computer. Unsent
+          edits stay, and nothing is deleted in the pool. New folders and shares sync automatically.
+        </p>
+      </div>
+    </Section>
+  );
+}
+
+function isSelected(folder: string, { computer, settings, page }: SettingsProps): boolean {
+  const pending = computer.requests?.findLast(({ choice }) =>
+    choice && folder.startsWith(choice.folder)
+  );
+  if (pending !== undefined) return pending.choice?.action === "select";
+  const stopped = computer.report.details?.shares?.deselected ?? [];
+  const path = foldersAbove(`${folder}.`);
+  return path.some((one) => page.roots.includes(one) && !stopped.includes(shareKey(one))) &&
+    !path.some((one) => settings.deselected?.includes(shareKey(one.normalize("NFC"))));
+}
