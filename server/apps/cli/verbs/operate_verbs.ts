@@ -147,7 +147,7 @@ async function order(
   const { method, verb, json } = given;
   const options = json === undefined ? {} : { json };
   const answer = await client.json(method, actionPath(command, verb), options).catch((error) => {
-    throw withPlan(error);
+    throw withForceAdvice(error);
   });
   const plan = v.safeParse(planSchema, answer["plan"]);
   if (plan.success) return terminal.table(rowsOf(plan.output), answer);
@@ -157,19 +157,18 @@ async function order(
   terminal.give(answer);
 }
 
-/** A refusal for lack of copies or space has exit code 4 and tells how to continue anyway. */
-function withPlan(error: unknown): unknown {
+/** The refusal of an unsafe operation has exit code 4 and says how to continue anyway. */
+export function withForceAdvice(error: unknown): unknown {
   const { message, problem } = failureOf(error);
+  if (problem?.["needs"] === "confirmation") {
+    return new CliFailure(exitCodes.notEnough, `${message}; --force continues anyway`, { problem });
+  }
   const plan = v.safeParse(planSchema, problem);
   if (!plan.success) return error;
   const { lost, keptBytes, action } = plan.output;
   const isTooSmall = action === "capacity" && problem?.["needed"] === keptBytes;
   const fewer = plan.output.codeNeed === undefined ? "copies" : "shards";
-  const advice = action === "stop"
-    ? "; --force continues anyway"
-    : lost > 0 || isTooSmall
-    ? ""
-    : `; --force continues with fewer ${fewer}`;
+  const advice = lost > 0 || isTooSmall ? "" : `; --force continues with fewer ${fewer}`;
   return new CliFailure(exitCodes.notEnough, `${message}${advice}`, { problem });
 }
 

@@ -4,9 +4,9 @@ import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { settingsAnswer } from "../../../../shared/api/setting_answers.ts";
 import { describeSource } from "../../../../shared/words/setting_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import { CliFailure, exitCodes, failureOf } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
+import { withForceAdvice } from "./operate_verbs.ts";
 
 const orders: Orders = {
   list: {
@@ -34,9 +34,7 @@ async function change(command: Command, [flag = "", value]: readonly string[]): 
   try {
     show(command, await command.client.json("PUT", path, { json: { value: value ?? null } }));
   } catch (error) {
-    const { message, problem } = failureOf(error);
-    if (problem?.["needs"] !== "confirmation") throw error;
-    throw new CliFailure(exitCodes.notEnough, `${message}; --force confirms it`, { problem });
+    throw withForceAdvice(error);
   }
 }
 

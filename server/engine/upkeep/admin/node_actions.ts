@@ -154,7 +154,7 @@ async function kill(
     const risks = killRisks(planned.plan, facts);
     const refusal = risks.length > 0 && `${cannot} safely: ${risks.join(", and ")}`;
     if (dryRun) return { kind: "plan", plan: { ...planned.plan, ...refusal && { refusal } } };
-    if (refusal) throw new SkyringError("conflict", refusal, { data: { ...planned.plan } });
+    if (refusal) throw new SkyringError("conflict", refusal, { data: { needs: "confirmation" } });
   }
   return await order(id, { kind: "stop", dryRun, kill: true }).catch((cause) => {
     if (!hasCode(cause, "bad_message")) throw cause;
