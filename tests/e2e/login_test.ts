@@ -1,7 +1,11 @@
 // `skyring login` on a computer without a node: its home folder is empty, and it knows no token.
 
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { learnedPath } from "../../server/command/learned_addresses.ts";
+import { writeLogin } from "../../server/command/login_file.ts";
+import { untilWhole } from "../lab/lab_pool.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { tempFolder } from "../temp_folder.ts";
 import { freePort } from "./free_port.ts";
@@ -65,13 +69,25 @@ Deno.test("login stores what works, later verbs fail over, and logout forgets", 
     assert.equal((Deno.statSync(file).mode ?? 0) & 0o777, 0o600);
     await expect(5, /does not accept this token/, ["login", node.url, "--token=wrong"]);
     await expect(0, /hello\.txt/, ["push", "-", "hello.txt"], "Hello");
+    // A login as 0.7.0 saved it learns the other node from its first command.
+    const saved = await Deno.readTextFile(file);
+    await writeLogin(home, { urls: [second.url], tokens: { [second.url]: testToken } });
+    await expect(0, /^logged in to \S+\n$/, ["login"]);
+    await untilWhole([node, second]);
+    await expect(0, /hello\.txt/, ["ls"]);
+    await expect(0, new RegExp(`other nodes of the pool: ${node.url}`), ["login"]);
+    assert.equal((Deno.statSync(learnedPath(home)).mode ?? 0) & 0o777, 0o600);
     await second.stop();
+    await expect(0, /^Hello$/, ["pull", "hello.txt", "-"]);
+    await expect(1, /no node is listening/, ["ls", "--node", second.url]);
+    await Deno.writeTextFile(file, saved);
     await expect(0, /^Hello$/, ["pull", "hello.txt", "-"]);
     await expect(0, /Küche +alive/, ["nodes"]);
     await expect(5, /login URL/, ["ls", "--node", stranger.url]);
     await Deno.writeTextFile(file, "{");
     await expect(2, /it is damaged/, ["ls"]);
     await expect(0, /logged out/, ["logout"]);
+    assert.equal(existsSync(learnedPath(home)), false);
     await expect(5, /login URL/, ["ls", "--node", node.url]);
   } finally {
     await Promise.all([node.end(), stranger.end(), second.end()]);

@@ -322,9 +322,16 @@ function fakeWorkers(): Services["workers"] {
   };
 }
 
-function tokenServices({ token }: Partial<HttpConfig>): Pick<Services, "prove" | "changeToken"> {
+function tokenServices(
+  { token }: Partial<HttpConfig>,
+): Pick<Services, "prove" | "changeToken" | "addressKeys" | "isPoolToken"> {
   const prove = token === undefined ? fixtureProve : createProver(() => [token]);
-  return { prove, changeToken: () => Promise.resolve([]) };
+  return {
+    prove,
+    addressKeys: () => [],
+    isPoolToken: () => true,
+    changeToken: () => Promise.resolve([]),
+  };
 }
 
 /** Stubs for the services that need a real node, which this fixture does not run. */

@@ -1,6 +1,9 @@
 // The client library waits for a node that is working on its request, but not for a lost request.
 
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
 import { createHttpServer } from "../../server/api/http/server.ts";
 import { connect } from "../../web/client/connection.ts";
 import { labelRequest } from "../../web/client/pending_probe.ts";
@@ -62,4 +65,23 @@ Deno.test("a read leaves a node that is responsive but never completes it", asyn
   } finally {
     await Promise.all([stuck.stop(), healthy.stop()]);
   }
+});
+
+Deno.test("a POST that a node received before it crashed is not sent to another", async () => {
+  let repeats = 0;
+  const options = { hostname: "127.0.0.1", port: 0, onListen: () => undefined };
+  await using other = Deno.serve(options, () => Response.json({ repeats: ++repeats }));
+  for (const ask of [{}, { json: { a: 1 } }]) {
+    const crashing = createServer(({ method, socket }, response) => {
+      if (method === "GET") return void response.end("{}");
+      crashing.close();
+      socket.destroy();
+    });
+    await once(crashing.listen(0, "127.0.0.1"), "listening");
+    const ports = [(crashing.address() as AddressInfo).port, other.addr.port];
+    const connection = connect(ports.map((port) => `http://127.0.0.1:${port}`), {});
+    await connection.askJson("GET", "/opens-a-connection");
+    await assert.rejects(connection.askJson("POST", "/a", ask), { code: "unreachable" });
+  }
+  assert.equal(repeats, 0);
 });

@@ -91,11 +91,15 @@ export function unreachable(base: string, cause: unknown): SkyringError {
   const texts: string[] = [];
   for (let error = cause; error instanceof Error; error = error.cause) texts.push(error.message);
   const isRefused = texts.some((text) => /refused/i.test(text));
+  // A request that found no route was not sent either, so it is as safe to repeat as a refused one.
+  const isUnsent = texts.some((text) =>
+    /tcp connect error|dns error|^connect E|^getaddr/.test(text)
+  );
   const cure = cures.find(([pattern]) => texts.some((text) => pattern.test(text)))?.[1];
   const why = isRefused ? "no node is listening there" : cure ?? texts.at(-1) ?? String(cause);
   return new SkyringError("unreachable", `Cannot reach ${base}: ${why}`, {
     cause,
-    data: { base, refused: isRefused },
+    data: { base, refused: isRefused || isUnsent },
     retriable: true,
   });
 }

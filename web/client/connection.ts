@@ -8,8 +8,9 @@ import { toHex } from "../../shared/base/hash.ts";
 import { KiB, MiB } from "../../shared/base/limits.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { errorOfAnswer, isProxyFailure, unreachable } from "./answer_error.ts";
-import { labelRequest, probeOfResponse } from "./pending_probe.ts";
-import { type QuietWatch, startWatch } from "./quiet_watch.ts";
+import { type Candidate, NodeList, type NodeListOptions } from "./node_list.ts";
+import { labelRequest } from "./pending_probe.ts";
+import { livenessOf, type QuietWatch, startWatch, untilAborted } from "./quiet_watch.ts";
 import { BodyFailure, bytesIn, type Progress, sendBody, type SentBody } from "./sent_body.ts";
 import { cutMsMin } from "./upload_window.ts";
 
@@ -21,15 +22,13 @@ const retryAfterMsDefault = 1_000;
 const retryAfterMsMax = 10_000;
 
 /** Where requests go, and how long to try. */
-export interface ConnectionOptions {
+export interface ConnectionOptions extends NodeListOptions {
   /** The admin token of the pool. Nodes on this machine ask for none. */
   readonly token?: string | undefined;
   /** The tokens of nodes that have their own, by URL without a slash at the end. */
   readonly tokens?: Readonly<Record<string, string | undefined>> | undefined;
   /** How long to wait for nodes that are starting or busy. Default: 10 seconds. */
   readonly patienceMs?: number | undefined;
-  /** Sends each request to a node chosen at random, instead of the one that answered last. */
-  readonly spread?: boolean;
   /** Replaces the body of each upload, for example to limit its rate. */
   readonly wrapBody?: ((body: SentBody) => SentBody) | undefined;
   /** Ends every request. */
@@ -95,19 +94,11 @@ export interface JsonAnswer {
 }
 
 /** A connection to the nodes at `urls`. @throws {SkyringError} bad_setting, for a bad URL */
-export function connect(urls: readonly string[], options: ConnectionOptions): Connection {
-  const bases = urls.map(baseOf);
-  if (bases.length === 0) throw new SkyringError("bad_setting", "Cannot connect: no URL was given");
-  let at = 0;
-  const nodes: Nodes = {
-    inOrder: (except = []) => {
-      const start = options.spread === true ? Math.floor(Math.random() * bases.length) : at;
-      const order = [...bases.slice(start), ...bases.slice(0, start)];
-      const others = order.filter((base) => !except.includes(base));
-      return others.length > 0 ? others : order;
-    },
-    answered: (base) => at = bases.indexOf(base),
-  };
+export function connect(
+  urls: readonly string[] | NodeList,
+  options: ConnectionOptions,
+): Connection {
+  const nodes = urls instanceof NodeList ? urls : new NodeList(urls, options);
   const askWith = async (asked: Ask, more: Pick<Request, "method" | "path" | "isWhole">) => {
     const signal = bothOf(asked.isCleanup ? undefined : options.signal, asked.signal);
     try {
@@ -120,15 +111,14 @@ export function connect(urls: readonly string[], options: ConnectionOptions): Co
     askWith(asked, { method, path, isWhole: true });
   return {
     get base() {
-      return bases[at] ?? "";
+      return nodes.base;
     },
-    count: bases.length,
+    get count() {
+      return nodes.all.length;
+    },
     patienceMs: options.patienceMs,
     signal: options.signal,
-    baseOf: ({ url }) => {
-      const found = bases.filter((base) => url.startsWith(`${base}/`));
-      return found.sort((one, other) => other.length - one.length)[0] ?? "";
-    },
+    baseOf: (response) => livenessOf.get(response)?.monitor?.base ?? "",
     ask: async (method, path, asked = {}) =>
       (await askWith(asked, { method, path, isWhole: false })).response,
     askWhole,
@@ -138,12 +128,6 @@ export function connect(urls: readonly string[], options: ConnectionOptions): Co
       return { value: objectOf(text, response.url), headers: response.headers };
     },
   };
-}
-
-interface Nodes {
-  /** Whom to ask first, second and so on. */
-  inOrder(except?: readonly string[]): readonly string[];
-  answered(base: string): void;
 }
 
 type Request = Ask & ConnectionOptions & {
@@ -171,23 +155,18 @@ export function bothOf(one?: AbortSignal, other?: AbortSignal): AbortSignal | un
   return either.signal;
 }
 
-async function askAny(nodes: Nodes, given: Request): Promise<WholeAnswer> {
+async function askAny(nodes: NodeList, given: Request): Promise<WholeAnswer> {
   const giveUpAt = performance.now() + (given.patienceMs ?? 10_000);
   const request = withKey(given);
   let doubt = given.doubt && mayHaveHappened(given.doubt) ? given.doubt : undefined;
   for (;;) {
     let last: Failure | undefined;
-    const bases = nodes.inOrder(request.except);
-    for (const base of bases) {
-      // A request's timeout is normally extended while the node reports that it is still working.
-      // But a node with a hung disk reports that too. Extend a read's timeout only if no other node
-      // is left to try, so that reads fail over instead of hanging.
-      const mayExtend = !isRead(request) || base === bases.at(-1);
-      const answer = await askOne(base, request, { mayExtend });
-      if ("response" in answer) {
-        nodes.answered(base);
-        return answer;
-      }
+    // A search for another node that finds none must not use up the time for a retry.
+    let failedAt = 0;
+    for await (const node of nodes.candidates(request.except ?? [], request.signal)) {
+      const answer = await askOne(request, { node, nodes });
+      if ("response" in answer) return answer;
+      failedAt = performance.now();
       if (!mayRepeat(request, answer.error)) throw settled(answer.error, doubt);
       if (!isRead(request) && mayHaveHappened(answer.error)) doubt = answer.error;
       // A node that asks to wait says more than one that is not there.
@@ -197,7 +176,7 @@ async function askAny(nodes: Nodes, given: Request): Promise<WholeAnswer> {
       throw new SkyringError("internal", "Cannot send the request: no node is available");
     }
     const { error, waitMs } = last;
-    if (waitMs === undefined || performance.now() + waitMs > giveUpAt) {
+    if (waitMs === undefined || failedAt + waitMs > giveUpAt) {
       throw settled(error, doubt);
     }
     request.onWait?.(error);
@@ -212,28 +191,43 @@ interface Failure {
   readonly waitMs: number | undefined;
 }
 
-/**
- * Sends a request to one node. With `mayExtend`, the timeout restarts whenever the node confirms
- * that it is still working on the request.
- */
+/** Sends a request to one node, and records the result in the list. */
 async function askOne(
-  base: string,
   request: Request,
-  { mayExtend }: { readonly mayExtend: boolean },
+  { node, nodes }: { readonly node: Candidate; readonly nodes: NodeList },
 ): Promise<WholeAnswer | Failure> {
+  const { monitor, monitor: { base } } = node;
   const quietMs = request.quietMs ?? (isRead(request) ? readQuietMs : request.body && writeQuietMs);
-  const label = mayExtend ? labelRequest(base) : undefined;
-  const headers = { ...request.headers, ...label?.headers };
-  const watch = startWatch(quietMs, request.signal, label?.isPending);
-  const startedAt = performance.now();
+  // A request's timeout is normally extended while the node reports that it is still working. But
+  // a node with a hung disk reports that too. Extend a read's timeout only if no other node is left
+  // to try, so that reads fail over instead of hanging.
+  const label = !isRead(request) || node.isLast ? labelRequest(base) : undefined;
+  const refresh = nodes.refreshHeaders();
+  const headers = { ...request.headers, ...label?.headers, ...refresh };
+  const token = request.tokens?.[node.tokenBase] ?? request.token;
+  const liveness = { isPending: label?.isPending, monitor };
+  const watch = startWatch(quietMs, request.signal, liveness);
+  const [startedAt, refreshedAt] = [performance.now(), refresh && Date.now()];
+  const onPiece = (): void => {
+    watch.touch();
+    monitor.markAlive();
+  };
   try {
-    const response = await send(base, { ...request, headers }, watch);
+    const mayFailOver = nodes.all.length > 1;
+    const response = await send({ ...request, headers, token }, { base, watch, mayFailOver });
+    monitor.markAlive();
     if (response.ok) {
-      if (request.isWhole) return { response, bytes: await readBody(response, watch) };
-      if (label) probeOfResponse.set(response, label.isPending);
-      return { response, bytes: new Uint8Array() };
+      const bytes = request.isWhole ? await readBody(response, onPiece) : new Uint8Array();
+      livenessOf.set(response, liveness);
+      nodes.answered(node, { headers: response.headers, refreshedAt });
+      return { response, bytes };
     }
     const error = errorOfAnswer(response.status, await response.text());
+    if (mayBeForeign(response) && await untilAborted(nodes.isReplaced(base), request.signal)) {
+      const text = `Cannot use ${base}: it no longer belongs to the pool`;
+      const details = { data: { base, refused: true }, retriable: true };
+      return { error: new SkyringError("unreachable", text, details), waitMs: undefined };
+    }
     const after = response.headers.get("retry-after");
     // A large body that was cut off would be cut off again. Its sender tries a smaller one.
     const isTooSlow = (request.body?.size ?? 0) > MiB && performance.now() - startedAt >= cutMsMin;
@@ -242,6 +236,7 @@ async function askOne(
   } catch (cause) {
     request.signal?.throwIfAborted();
     if (cause instanceof BodyFailure) throw cause.cause;
+    monitor.markFailed();
     const { reason } = watch.signal;
     const error = reason instanceof SkyringError ? reason : unreachable(base, cause);
     return { error, waitMs: request.insists === true ? retryAfterMsDefault : undefined };
@@ -250,17 +245,25 @@ async function askOne(
   }
 }
 
+/** Whether a refusal may come from another pool or program that has taken over the address. */
+function mayBeForeign({ status, headers }: Response): boolean {
+  return status === 401 || (status === 404 && !headers.has("skyring-version"));
+}
+
 /** Reads a whole body. Each piece counts as progress, so a slow connection does not time out. */
-async function readBody(response: Response, watch: QuietWatch): Promise<Uint8Array> {
+async function readBody(response: Response, onPiece: () => void): Promise<Uint8Array> {
   // Read a small body with arrayBuffer(), which has less overhead per response than a stream.
   const isSmall = Number(response.headers.get("content-length") ?? Infinity) <= 16 * KiB;
   if (isSmall || response.body === null) return new Uint8Array(await response.arrayBuffer());
-  return await bytesIn(response.body, watch.touch);
+  return await bytesIn(response.body, onPiece);
 }
 
-function send(base: string, request: Request, watch: QuietWatch): Promise<Response> {
-  const { method, path, json, body, onSent } = request;
-  const token = request.tokens?.[base] ?? request.token;
+function send(request: Request, { base, watch, mayFailOver }: {
+  readonly base: string;
+  readonly watch: QuietWatch;
+  readonly mayFailOver: boolean;
+}): Promise<Response> {
+  const { method, path, json, body, onSent, token } = request;
   const headers = {
     ...(token === undefined ? {} : { authorization: `Bearer ${token}` }),
     ...(json === undefined ? {} : { "content-type": "application/json" }),
@@ -270,7 +273,11 @@ function send(base: string, request: Request, watch: QuietWatch): Promise<Respon
   const rules = { redirect: "error", cache: "no-store" } as const;
   const init = { method, headers, signal: watch.signal, ...rules };
   if (body === undefined) {
-    return fetch(base + path, json === undefined ? init : { ...init, body: JSON.stringify(json) });
+    const text = json === undefined ? null : JSON.stringify(json);
+    // Deno resends a request if a reused connection breaks, unless its body is a Blob. A node that
+    // crashed after handling the request would then seem to have refused it.
+    const isOnce = mayFailOver && method === "POST" && request.isRepeatable !== true;
+    return fetch(base + path, { ...init, body: isOnce ? new Blob([text ?? ""]) : text });
   }
   const onProgress: Progress = (state) => {
     watch.touch();
@@ -322,16 +329,6 @@ function waitOf(retryAfter: string): number {
   return Number.isFinite(seconds) && seconds >= 0
     ? Math.min(retryAfterMsMax, seconds * 1_000)
     : retryAfterMsDefault;
-}
-
-function baseOf(url: string): string {
-  const whole = /^https?:\/\//.test(url) ? url : `http://${url}`;
-  try {
-    new URL(whole); // Safari 16 lacks URL.canParse().
-  } catch {
-    throw new SkyringError("bad_setting", `Cannot use URL ${url}: expected http://host:port`);
-  }
-  return whole.replace(/\/+$/, "");
 }
 
 function objectOf(text: string, url: string): Readonly<Record<string, unknown>> {

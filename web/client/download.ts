@@ -5,8 +5,7 @@ import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { unreachable } from "./answer_error.ts";
 import type { CallOptions, Connection } from "./connection.ts";
-import { probeOfResponse } from "./pending_probe.ts";
-import { readSoon } from "./quiet_watch.ts";
+import { livenessOf, readSoon } from "./quiet_watch.ts";
 import type { Progress } from "./sent_body.ts";
 
 /** How long a node may send nothing. Milliseconds. */
@@ -98,10 +97,10 @@ async function* bytesOf(
 ): AsyncGenerator<Uint8Array, unknown> {
   const reader = response.body?.getReader();
   if (reader === undefined) return undefined;
-  const isPending = probeOfResponse.get(response);
+  const liveness = livenessOf.get(response);
   try {
     for (;;) {
-      const read = await readSoon(reader, { signal, quietMs, isPending });
+      const read = await readSoon(reader, { signal, quietMs, ...liveness });
       if (read.done) return undefined;
       if (read.value.length > left) {
         throw new SkyringError("bad_message", "Cannot read the file: the node sent too many bytes");

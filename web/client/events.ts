@@ -4,7 +4,7 @@
 
 import { unreachable } from "./answer_error.ts";
 import type { CallOptions, Connection } from "./connection.ts";
-import { readSoon } from "./quiet_watch.ts";
+import { type Liveness, livenessOf, readSoon } from "./quiet_watch.ts";
 
 /** Three times the node's heartbeat. Milliseconds. */
 const quietMs = 45_000;
@@ -38,7 +38,7 @@ export async function* eventsOf(
     const reader = answer.body?.getReader();
     if (reader === undefined) throw unreachable(broken, new Error("no events were received"));
     try {
-      for await (const text of linesOf(reader, call.signal)) {
+      for await (const text of linesOf(reader, { ...livenessOf.get(answer), ...call })) {
         const event = eventOf(text);
         last = event.id;
         yield event;
@@ -52,12 +52,12 @@ export async function* eventsOf(
 /** The blocks of the stream that hold an event. It ends when the connection does. */
 async function* linesOf(
   reader: ReadableStreamDefaultReader<Uint8Array>,
-  signal: AbortSignal | undefined,
+  { signal, monitor }: CallOptions & Liveness,
 ): AsyncGenerator<string> {
   const decoder = new TextDecoder();
   let rest = "";
   for (;;) {
-    const read = await readSoon(reader, { signal, quietMs }).catch((error) => {
+    const read = await readSoon(reader, { signal, quietMs, monitor }).catch((error) => {
       signal?.throwIfAborted();
       // Another node continues after a broken connection.
       return { done: true, value: undefined, error } as const;

@@ -45,6 +45,7 @@ import {
 import { bodyOf, type Progress, type SentBody } from "./sent_body.ts";
 import { isCutOff, requestBytesMin, UploadWindow } from "./upload_window.ts";
 import { isBrowser } from "./browser_upload.ts";
+import { untilAborted } from "./quiet_watch.ts";
 import { requireRoute } from "./old_node.ts";
 
 /** Of all files together, but each file has one. While a part waits for disks, others travel. */
@@ -500,16 +501,6 @@ function causeOf<Thrown>(error: Thrown): Thrown | SkyringError {
 
 function mayPass(error: unknown): boolean {
   return error instanceof SkyringError && causeOf(error).retriable;
-}
-
-/** @throws the signal's reason, also while the work waits */
-function untilAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
-  return new Promise((resolve, reject) => {
-    const abort = () => reject(signal?.reason);
-    if (signal?.aborted) abort();
-    signal?.addEventListener("abort", abort);
-    work.then(resolve, reject).finally(() => signal?.removeEventListener("abort", abort));
-  });
 }
 
 async function* prepended(first: CutPart, rest: AsyncGenerator<CutPart>): AsyncGenerator<CutPart> {

@@ -6,12 +6,6 @@ import { pendingHeader, requestIdHeader } from "../../shared/api/pending_request
 export type PendingProbe = (signal: AbortSignal) => Promise<boolean>;
 
 /**
- * Maps a response to the function that asks whether the node is still working on the request. It is
- * used while the response body is read.
- */
-export const probeOfResponse: WeakMap<Response, PendingProbe> = new WeakMap();
-
-/**
  * Creates an ID for one request to the node at `base`. Returns the headers that carry the ID, and a
  * function that asks the node whether it is still working on that request.
  */

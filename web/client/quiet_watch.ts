@@ -2,11 +2,21 @@
 // so without a limit its client would wait for ever.
 
 import { SkyringError } from "../../shared/base/errors.ts";
+import type { NodeMonitor } from "./node_monitor.ts";
 import type { PendingProbe } from "./pending_probe.ts";
 
 const probeEveryMs = 15_000;
 /** The maximum wait for a node that keeps reporting a request as pending without completing it. */
 const pendingMsMax = 30 * 60_000;
+
+/** How to tell whether a silent request is worth waiting for. */
+export interface Liveness {
+  readonly isPending?: PendingProbe | undefined;
+  readonly monitor?: NodeMonitor | undefined;
+}
+
+/** The checks of a request, for use while its response body is read. */
+export const livenessOf: WeakMap<Response, Liveness> = new WeakMap();
 
 /** A signal that aborts after a time without progress, or with the caller's own signal. */
 export interface QuietWatch {
@@ -25,7 +35,7 @@ export interface QuietWatch {
 export function startWatch(
   quietMs: number | undefined,
   caller: AbortSignal | undefined,
-  isPending?: PendingProbe,
+  { isPending, monitor }: Liveness = {},
 ): QuietWatch {
   const own = new AbortController();
   let timer: ReturnType<typeof setTimeout> | undefined;
@@ -48,7 +58,9 @@ export function startWatch(
         cancel();
         const { signal } = probe = new AbortController();
         wait(leftMs - probeEveryMs);
-        if (await isPending(signal) && !signal.aborted) restart(probesLeft - 1);
+        if (!await isPending(signal) || signal.aborted) return;
+        monitor?.markAlive();
+        restart(probesLeft - 1);
       }, probeEveryMs);
     };
     wait(quietMs);
@@ -57,12 +69,14 @@ export function startWatch(
   const leave = () => own.abort(caller?.reason);
   if (caller?.aborted) leave();
   caller?.addEventListener("abort", leave);
+  monitor?.watch(own);
   touch();
   return {
     signal: own.signal,
     touch,
     end: () => {
       isEnded = true;
+      monitor?.unwatch(own);
       cancel();
       caller?.removeEventListener("abort", leave);
     },
@@ -72,28 +86,30 @@ export function startWatch(
 /** One read that fails when the node is silent for `quietMs`. @throws as the stream, or timeout */
 export async function readSoon(
   reader: ReadableStreamDefaultReader<Uint8Array>,
-  { signal, quietMs, isPending }: {
+  { signal, quietMs, ...liveness }: Liveness & {
     readonly signal: AbortSignal | undefined;
     readonly quietMs: number;
-    readonly isPending?: PendingProbe | undefined;
   },
 ): Promise<ReadableStreamReadResult<Uint8Array>> {
-  const watch = startWatch(quietMs, signal, isPending);
-  const { promise: quiet, reject } = promiseOf();
-  const fail = () => reject(watch.signal.reason);
-  watch.signal.addEventListener("abort", fail);
-  if (watch.signal.aborted) fail();
+  const watch = startWatch(quietMs, signal, liveness);
   try {
-    return await Promise.race([reader.read(), quiet]);
+    const read = await untilAborted(reader.read(), watch.signal);
+    liveness.monitor?.markAlive();
+    return read;
+  } catch (error) {
+    if (!signal?.aborted) liveness.monitor?.markFailed();
+    throw error;
   } finally {
     watch.end();
   }
 }
 
-/** A promise that can only be rejected, as Node.js 20 has no Promise.withResolvers. */
-function promiseOf(): { readonly promise: Promise<never>; reject(reason: unknown): void } {
-  let reject: (reason: unknown) => void = () => undefined;
-  const promise = new Promise<never>((_, refuse) => reject = refuse);
-  promise.catch(() => undefined); // nobody may wait for it any more
-  return { promise, reject };
+/** Waits for `work` without cancelling it. @throws as `work`, or the signal's reason */
+export function untilAborted<T>(work: Promise<T>, signal: AbortSignal | undefined): Promise<T> {
+  return new Promise((resolve, reject) => {
+    const abort = () => reject(signal?.reason);
+    if (signal?.aborted) abort();
+    signal?.addEventListener("abort", abort);
+    work.then(resolve, reject).finally(() => signal?.removeEventListener("abort", abort));
+  });
 }

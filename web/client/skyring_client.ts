@@ -16,6 +16,7 @@ import { Files } from "./files.ts";
 import { Folders } from "./folders.ts";
 import { Keys } from "./keys.ts";
 import { Links } from "./links.ts";
+import { NodeList } from "./node_list.ts";
 import { Nodes } from "./nodes.ts";
 import { pagesOf } from "./pages.ts";
 import { Policies } from "./policies.ts";
@@ -41,6 +42,7 @@ export type { FileInfo } from "./file_info.ts";
 export type { KeptVersion, KeptVersions, Retention } from "./kept_versions.ts";
 export type { KeyInfo, Keys, KeyValue } from "./keys.ts";
 export type { LinkInfo, LinkOptions, Links } from "./links.ts";
+export type { FollowOptions, FollowState } from "./node_list.ts";
 export type { NodeInfo, Nodes, NodeStatus } from "./nodes.ts";
 export type { Policies, PolicyChange, PolicyInfo, PolicyOptions } from "./policies.ts";
 export { fileStore } from "./file_store.ts";
@@ -67,14 +69,14 @@ export class SkyringClient {
   readonly nodes: Nodes;
   readonly policies: Policies;
   readonly #connection: Connection;
-  readonly #urls: readonly string[];
+  readonly #nodeList: NodeList;
   readonly #options: ClientOptions;
 
   /** `urls` are nodes or gateways. The first one that answers is used until it fails. */
-  constructor(urls: string | readonly string[], options: ClientOptions = {}) {
-    this.#urls = typeof urls === "string" ? [urls] : urls;
+  constructor(urls: string | readonly string[] | NodeList, options: ClientOptions = {}) {
+    this.#nodeList = urls instanceof NodeList ? urls : new NodeList([urls].flat(), options);
     this.#options = options;
-    this.#connection = connect(this.#urls, options);
+    this.#connection = connect(this.#nodeList, options);
     this.files = new Files(this.#connection, options.nameSecret);
     this.folders = new Folders(this.#connection, options.nameSecret !== undefined);
     this.keys = new Keys(this.#connection);
@@ -91,11 +93,7 @@ export class SkyringClient {
 
   /** Returns a client with the same nodes and options, but with `signal` as its abort signal. */
   withSignal(signal: AbortSignal, changes: ClientOptions = {}): SkyringClient {
-    return new SkyringClient([...new Set([this.url, ...this.#urls])], {
-      ...this.#options,
-      ...changes,
-      signal,
-    });
+    return new SkyringClient(this.#nodeList, { ...this.#options, ...changes, signal });
   }
 
   /** The pool's events as they happen, or all that followed the event `after`. */

@@ -122,6 +122,10 @@ export interface Services {
   readonly codes: PoolCodes;
   /** The headers that prove this node's tokens to a gateway. */
   readonly prove: (challenge: Challenge) => Promise<Record<string, string>>;
+  /** The keys that prove this node's address to clients, newest first; none until it joins. */
+  readonly addressKeys: () => readonly string[];
+  /** Whether an admin token is the one that the pool's nodes share. */
+  readonly isPoolToken: (token: string) => boolean;
   /** Makes this the pool's only admin token. @returns names of members that have not confirmed */
   readonly changeToken: (token: string) => Promise<readonly string[]>;
   /** Whether clients reach this node, and no other one, at a host (`name:port`). */

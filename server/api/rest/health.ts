@@ -1,6 +1,7 @@
-// /health: the process answers. /ready: the node has joined and takes writes; the answer also
-// proves to a gateway that the node has its token. Both are open to strangers and reveal nothing
-// private. /api/health: all problems of the pool, for those with a token.
+// /health: the process answers, and proves to a client that it belongs to the client's pool.
+// /ready: the node has joined and takes writes; the answer also proves to a gateway that the node
+// has its token. Both are open to strangers and reveal nothing private. /api/health: all problems
+// of the pool, for those with a token.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { okAnswer } from "../../../shared/api/node_answers.ts";
@@ -9,7 +10,9 @@ import { inOtherForm, jsonResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
 import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import { problemResponse } from "../http/problems.ts";
-import { challengeHeader } from "../http/token_proof.ts";
+import { addressProofHeader } from "../../../shared/api/pool_addresses.ts";
+import { proveAddress } from "../app/pool_addresses.ts";
+import { type Challenge, challengeHeader } from "../http/token_proof.ts";
 import { healthAnswer } from "../../../shared/api/health_answers.ts";
 
 /** Adds the routes. */
@@ -18,14 +21,23 @@ export function routeHealth(app: App, services: Services): void {
     summary: "Whether the process is responding",
     gives: okAnswer,
     access: "public",
-    handle: () => jsonResponse({ ok: true }),
+    handle: ({ req, env }) => {
+      const client = env?.remoteAddress ?? "";
+      const challenge = challengeIn(req.raw, { header: addressProofHeader, services, client });
+      const proofs = challenge && proveAddress(challenge, services.addressKeys());
+      return jsonResponse({ ok: true }, {
+        headers: proofs ? { [addressProofHeader]: proofs } : {},
+      });
+    },
   });
   route(app, "GET /ready", {
     summary: "Whether the node has joined and accepts writes",
     gives: okAnswer,
     access: "public",
     handle: async ({ req, env }) => {
-      const headers = await proofOf(req.raw, { ...services, client: env?.remoteAddress ?? "" });
+      const client = env?.remoteAddress ?? "";
+      const challenge = challengeIn(req.raw, { header: challengeHeader, services, client });
+      const headers = challenge ? await services.prove(challenge) : {};
       const ready = services.ready();
       if (ready.ready) return jsonResponse({ ok: true }, { headers });
       const error = new SkyringError("not_ready", ready.reason, { data: { ok: false } });
@@ -56,15 +68,22 @@ export function routeHealth(app: App, services: Services): void {
   });
 }
 
-/** Only this machine gets a proof for a loopback name, which means another machine elsewhere. */
-async function proofOf(
+/**
+ * Returns the request's challenge if it is for this node's own host, so that nobody can relay one.
+ * Only this machine gets a proof for a loopback name, which means another machine elsewhere.
+ */
+function challengeIn(
   { headers, url }: Request,
-  { prove, isOwnHost, client }: Services & { readonly client: string },
-): Promise<Record<string, string>> {
-  const text = headers.get(challengeHeader);
+  { header, services: { isOwnHost }, client }: {
+    readonly header: string;
+    readonly services: Services;
+    readonly client: string;
+  },
+): Challenge | undefined {
+  const text = headers.get(header);
   const host = headers.get("host") ?? new URL(url).host;
-  if (text === null || !isOwnHost(host)) return {};
+  if (text === null || !isOwnHost(host)) return undefined;
   const isNear = isLoopback(client) && !isProxied(headers.keys());
-  if (isLoopback(new URL(`http://${host}`).hostname) && !isNear) return {};
-  return await prove({ text, host });
+  if (isLoopback(new URL(`http://${host}`).hostname) && !isNear) return undefined;
+  return { text, host };
 }

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { version } from "../../../shared/base/version.ts";
 import { printable } from "../../../shared/base/visible.ts";
-import { SkyringClient } from "../../../web/client/skyring_client.ts";
+import { type FollowOptions, SkyringClient } from "../../../web/client/skyring_client.ts";
 import type { CliArguments } from "../../command/cli_arguments.ts";
 import type { Verb } from "../../command/command.ts";
 import { helpText, verbHelp } from "./base/cli_help.ts";
@@ -15,6 +15,7 @@ import { homeFolder, pathPlaces, userFolder } from "../../platform/program/progr
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import { readLogin, savedCaPath } from "../../command/login_file.ts";
+import { readLearned, saveLearned } from "../../command/learned_addresses.ts";
 import { answeringFirst, chooseNode, waitForNode } from "./base/node_choice.ts";
 import { asOnWindows } from "../../transfer/local/windows_words.ts";
 import { loadCommand } from "./command_loader.ts";
@@ -75,7 +76,7 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
 }
 
 async function connect(
-  { flags }: CliArguments,
+  { flags, verb: name }: CliArguments,
   { verb, signal }: { readonly verb: Verb; readonly signal: AbortSignal },
 ): Promise<Awaited<ReturnType<typeof chooseNode>> & { readonly client: SkyringClient }> {
   const chosen = await chooseNode({
@@ -87,7 +88,17 @@ async function connect(
     dataRoot: join(homeFolder(), "data"),
     places: pathPlaces(),
   });
-  const client = new SkyringClient(await answeringFirst(chosen.urls, signal), {
+  const { login } = chosen;
+  const follow: FollowOptions | undefined = login && {
+    saved: readLearned(homeFolder(), login),
+    // The pool's mDNS name moves between machines. Other commands keep it, to print it in links.
+    prefersLearned: name === "sync" && login.urls.some((url) => /\.local(:|$)/.test(url)),
+    onChange: (state) => saveLearned(homeFolder(), { login, state }),
+  };
+  // A client with learned addresses finds a responding node itself.
+  const urls = follow?.saved ? chosen.urls : await answeringFirst(chosen.urls, signal);
+  const client = new SkyringClient(urls, {
+    follow,
     tokens: chosen.tokens,
     signal,
     patienceMs,

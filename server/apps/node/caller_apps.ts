@@ -12,6 +12,8 @@ import { servicesOf } from "../../api/app/caller_services.ts";
 import { type App, emptyApp, mayUse } from "../../api/app/routes.ts";
 import type { Services } from "../../api/app/services.ts";
 import { perCaller } from "../../engine/access/people/per_caller.ts";
+import { addressesHeader } from "../../../shared/api/pool_addresses.ts";
+import { offerAddresses } from "../../api/app/pool_addresses.ts";
 import { waitedHeader } from "../../api/rest/changes.ts";
 
 /** All routes over some services, and the answer where none fits. */
@@ -53,6 +55,9 @@ export function appForAll(node: Services, routes: Routes): App {
         new Request(url, { method, headers: [...headers], signal }),
         connection,
       );
+    }
+    if (request.headers.has(addressesHeader)) {
+      offerAddresses(node, { request, response, caller, connection });
     }
     const isStream = response.headers.get("content-type") === "text/event-stream";
     if (stillHolds === undefined || !isStream || response.body === null) return response;

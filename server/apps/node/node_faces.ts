@@ -20,6 +20,7 @@ import { createS3Face } from "../../api/s3/s3_face.ts";
 import { codesOfNode, type LoginCodes } from "../../api/http/login_codes.ts";
 import type { App } from "../../api/app/routes.ts";
 import type { Services } from "../../api/app/services.ts";
+import { isSame, sign } from "../../engine/access/auth/signing.ts";
 import { createProver } from "../../api/http/token_proof.ts";
 import { createLineServer, type LineServer } from "../../api/line/line_server.ts";
 import type { CommonParts } from "./engine_parts.ts";
@@ -137,7 +138,7 @@ function makeServices(
     fileIndex: options.engines.catalog.index,
     thumbnails: options.thumbnails,
     now: Date.now,
-    prove: createProver(() => [options.tokens.own, ...options.tokens.others]),
+    ...makeProofs(options),
     changeToken: async (token) =>
       (await options.tokenTalk.change(token)).map((id) => network.netmap.nameOf(id)),
     isOwnHost: (host) => {
@@ -191,6 +192,26 @@ function makeServices(
     heal: (signal) => engines.repair.heal(signal),
     providers: (cid, signal) =>
       Array.fromAsync(network.host.providers.findProviders(cid, { signal, limit: providersMax })),
+  };
+}
+
+function makeProofs(
+  { tokens, network }: NodeFacesOptions,
+): Pick<Services, "prove" | "isPoolToken" | "addressKeys"> {
+  return {
+    prove: createProver(() => [tokens.own, ...tokens.others]),
+    isPoolToken(token) {
+      const claim = tokens.claimIn(network.consensus.roster()?.lineage ?? "");
+      return claim !== undefined && isSame(token, claim.token);
+    },
+    // The lineage is random and hidden from members and strangers, so they cannot use a proof to
+    // test guesses at the pool secret. The parent's key keeps clients working after forget --force.
+    addressKeys() {
+      const roster = network.consensus.roster();
+      return [roster, roster?.parent].flatMap((place) =>
+        place ? network.accessKeys().map((key) => sign(`addresses ${place.lineage}`, key)) : []
+      );
+    },
   };
 }
 

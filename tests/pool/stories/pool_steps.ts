@@ -1,6 +1,8 @@
 // Steps of the operator and of the world: nodes that stop and start, and time.
 
 import { setAddress } from "./address_steps.ts";
+import { SkyringClient } from "../../../web/client/skyring_client.ts";
+import { testToken } from "../../http/token_fetch.ts";
 import { backupSteps } from "./backup_steps.ts";
 import { dayMs, isLive, type Model, token } from "./model.ts";
 import { filesBelow, keepMs } from "./model_files.ts";
@@ -26,8 +28,14 @@ const stopNode: Step = {
       says: `stops node ${index + 1}${returns ? " for a moment" : ""}`,
       async perform({ stage }) {
         stage.script.push(`skyring cluster stop node-${index + 1}`);
-        await stage.pool.node(index).stop();
+        // A client that was given only this node must continue on another one.
+        const node = stage.pool.node(index);
+        const follower = new SkyringClient(node.url, { token: testToken, follow: true });
+        await stage.pool.formed();
+        await follower.nodes.status();
+        await node.stop();
         await stage.settled();
+        await follower.nodes.status();
         const { url } = stage.pool.node((index + 1) % model.nodes);
         const admin = new Visitor(stage, { who: token, url });
         for (const name of filesBelow(model).keys()) await checkReadable(admin, { model, name });

@@ -1,6 +1,6 @@
 // Chooses the nodes for a command: --node, else SKYRING_NODE, else those of `skyring login`, else
 // the gateway or first node running on this machine, else 127.0.0.1:8080. --node may also be the
-// data folder of such a node. A token from that folder or the login goes only to its node.
+// data folder of such a node. A token from that folder goes only to its node.
 
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { withoutSecrets } from "../../../../shared/base/visible.ts";
@@ -22,12 +22,11 @@ import {
   readPath,
   variableValue,
 } from "../../../platform/program/typed_values.ts";
+import { firstToPass, probeNode } from "../../../../web/client/node_probe.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Login } from "../../../command/login_file.ts";
 
 const fallback = "http://127.0.0.1:8080";
-/** How long an address is tried alone before the next one joins in. Source: RFC 8305, section 5 */
-const headStartMs = 250;
 const probeMsMax = 5_000;
 const folderPollMs = 1_000;
 
@@ -38,6 +37,8 @@ let plainFetch: typeof fetch | undefined;
 export interface NodeChoice extends Login {
   /** The error text when nothing answers at an address that the command does not name. */
   readonly advice?: string;
+  /** The saved login, if the addresses come from it. */
+  readonly login?: Login;
 }
 
 type Environment = (name: string) => string | undefined;
@@ -80,8 +81,9 @@ export async function chooseNode(options: {
     const folder = holders[index]?.folder;
     tokens[url] = given ?? (folder && await readSecret(folder, "token")) ?? login?.tokens[url];
   }
-  const advice = login !== undefined ? loginAdvice : running.length === 0 ? startAdvice : undefined;
-  return { urls, tokens, ...(asked === undefined && advice !== undefined ? { advice } : {}) };
+  if (asked !== undefined) return { urls, tokens };
+  if (login !== undefined) return { urls, tokens, login, advice: loginAdvice };
+  return { urls, tokens, ...running.length === 0 && { advice: startAdvice } };
 }
 
 /** Repeats a choice until its folder has a node, and warns once. @throws the signal's reason */
@@ -135,16 +137,10 @@ export async function answeringFirst(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   if (urls.length < 2) return urls;
-  const found = new AbortController();
-  const ended = AbortSignal.any([signal, found.signal, AbortSignal.timeout(probeMsMax)]);
-  const first = await Promise.any(urls.map(async (url, index) => {
-    await waitFor(index * headStartMs, ended);
-    const response = await fetch(`${url}/health`, { signal: ended, redirect: "error" });
-    await response.body?.cancel();
-    if (!response.ok) throw new Error(`Cannot use ${url}: status ${response.status}`);
-    return url;
-  })).catch(() => undefined); // the verb's own request tells why nobody answers
-  found.abort();
+  const first = await firstToPass(urls, async (url, found) => {
+    const options = { signal: AbortSignal.any([signal, found]), timeoutMs: probeMsMax };
+    return await probeNode(url, options) === "unproven";
+  });
   return first === undefined ? urls : [first, ...urls.filter((url) => url !== first)];
 }
 

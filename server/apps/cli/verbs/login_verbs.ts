@@ -4,13 +4,15 @@
 import { existsSync } from "node:fs";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import { SkyringClient } from "../../../../web/client/skyring_client.ts";
+import { type FollowState, SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { statusAnswer } from "../../../../shared/api/node_answers.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { isLoopback } from "../../../platform/net/loopback.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
+import { learnedPath, readLearned, saveLearned } from "../../../command/learned_addresses.ts";
+import { removeIfThere } from "../../../platform/disk/durable_file.ts";
 import { loginPath, readLogin, removeLogin, writeLogin } from "../../../command/login_file.ts";
 import { checkedToken, givenToken, originsOf } from "../base/node_choice.ts";
 import { askHidden, readInputText } from "../../../command/secrets.ts";
@@ -48,7 +50,9 @@ export const logoutVerb: Verb = {
 /** What one address said to a token: the pool that it belongs to, or why it did not. */
 type Answer =
   & { readonly url: string; readonly token: string | undefined }
-  & ({ readonly pool: string } | { readonly error: unknown });
+  & ({ readonly pool: string; readonly state: FollowState | undefined } | {
+    readonly error: unknown;
+  });
 
 async function login(command: Command): Promise<void> {
   const { args: { operands, flags }, terminal, signal } = command;
@@ -70,6 +74,8 @@ async function login(command: Command): Promise<void> {
   requireOnePool(answers);
   const tokens = Object.fromEntries(answers.map(({ url, token }) => [url, token ?? known[0]]));
   await writeLogin(homeFolder(), { urls, tokens });
+  const [state] = answers.flatMap((answer) => "pool" in answer && answer.state || []);
+  saveLearned(homeFolder(), { login: { urls, tokens }, state });
   for (const answer of answers) {
     if ("error" in answer) {
       terminal.warn(`${failureOf(answer.error).message}; the login is saved anyway`);
@@ -87,16 +93,20 @@ async function login(command: Command): Promise<void> {
 }
 
 function show({ terminal }: Command): void {
-  const urls = readLogin(homeFolder())?.urls;
-  if (urls === undefined) {
+  const saved = readLogin(homeFolder());
+  if (saved === undefined) {
     throw new CliFailure(exitCodes.notFound, "Not logged in: run skyring login URL");
   }
-  terminal.report(`logged in to ${urls.join(", ")}`, { urls });
+  const { urls } = saved;
+  const learned = readLearned(homeFolder(), saved)?.urls.filter((url) => !urls.includes(url)) ?? [];
+  terminal.report(`logged in to ${urls.join(", ")}`, { urls, learned });
+  if (learned.length > 0) terminal.remark(`other nodes of the pool: ${learned.join(", ")}`);
 }
 
 async function logout({ terminal }: Command): Promise<void> {
   const removed = existsSync(loginPath(homeFolder()));
   await removeLogin(homeFolder());
+  await removeIfThere(learnedPath(homeFolder()));
   terminal.report(removed ? "logged out" : "not logged in", { removed });
 }
 
@@ -114,10 +124,12 @@ async function tryTokens(
   [token, ...others]: readonly string[],
   signal: AbortSignal,
 ): Promise<Answer> {
-  const client = new SkyringClient(url, { token, signal, patienceMs: 0 });
+  let state: FollowState | undefined;
+  const follow = { onChange: (learned: FollowState) => void (state = learned) };
+  const client = new SkyringClient(url, { token, signal, patienceMs: 0, follow });
   try {
     const status = await client.json("GET", "/api/status", { quietMs: answerMsMax });
-    return { url, token, pool: readShape(statusShape, status).roster.lineage };
+    return { url, token, state, pool: readShape(statusShape, status).roster.lineage };
   } catch (error) {
     signal.throwIfAborted();
     const answer = { url, token, error };

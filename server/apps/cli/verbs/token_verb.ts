@@ -10,6 +10,7 @@ import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
+import { readLearned, saveLearned } from "../../../command/learned_addresses.ts";
 import { readLogin, writeLogin } from "../../../command/login_file.ts";
 import { readInputText } from "../../../command/secrets.ts";
 import { checkedToken } from "../base/node_choice.ts";
@@ -38,10 +39,12 @@ async function changeToken(command: Command): Promise<void> {
   terminal.report(token, { token, unconfirmed });
   const kept = await tellOthers(token, command);
   const login = readLogin(homeFolder());
-  if (login?.urls.includes(client.url)) {
+  const state = login && readLearned(homeFolder(), login);
+  if (login && [...login.urls, ...state?.urls ?? []].includes(client.url)) {
     const changed = login.urls.filter((url) => !kept.includes(url)).map((url) => [url, token]);
     const tokens = { ...login.tokens, ...Object.fromEntries(changed) };
     await writeLogin(homeFolder(), { ...login, tokens });
+    saveLearned(homeFolder(), { login: { ...login, tokens }, state });
   }
   if (flags.has("json") || flags.has("quiet")) return;
   console.error("Give this token to your programs, and to gateways and edge nodes that need it.");

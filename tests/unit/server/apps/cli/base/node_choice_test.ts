@@ -81,7 +81,7 @@ Deno.test("chooseNode() prefers what was asked for, then a gateway, then a node,
     tokens: { "http://a:1": "a", "http://b:1": "stored" },
   };
   const { advice: _, ...loggedIn } = await choose(undefined, {}, login);
-  assert.deepEqual(loggedIn, login, "a login wins over a node on this machine");
+  assert.deepEqual(loggedIn, { ...login, login }, "a login wins over a node on this machine");
   assert.deepEqual(await tokens("b:1", {}, login), ["stored"]);
   assert.deepEqual(
     await tokens("b:1,c:1", {}, login),

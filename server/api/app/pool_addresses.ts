@@ -1,0 +1,68 @@
+// The node's side of shared/api/pool_addresses.ts: it lists the pool's addresses for a client, and
+// proves that it belongs to that client's pool.
+
+import type { Caller } from "../../../shared/access/people/rights.ts";
+import {
+  addressesHeader,
+  addressesMax,
+  addressProof,
+  type PoolAddresses,
+} from "../../../shared/api/pool_addresses.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
+import { sign } from "../../engine/access/auth/signing.ts";
+import { hostsOf, httpAt } from "../../platform/net/http_address.ts";
+import { isLoopback } from "../../platform/net/loopback.ts";
+import type { Connection } from "../http/http_sockets.ts";
+import { type Challenge, newChallenge } from "../http/token_proof.ts";
+import { addressOf } from "./gateway_word.ts";
+import type { Services } from "./services.ts";
+
+/** Adds the pool's addresses to a response, if the client's list is outdated. */
+export function offerAddresses(services: Services, { request, response, caller, connection }: {
+  readonly request: Request;
+  readonly response: Response;
+  readonly caller: Caller;
+  readonly connection: Partial<Connection> | undefined;
+}): void {
+  // A token that only this node accepts must not be sent to the others.
+  const token = request.headers.get("authorization")?.split(" ").at(-1) ?? "";
+  const worksEverywhere = caller.kind === "user" ||
+    caller.kind === "token" && services.isPoolToken(token);
+  const [key] = services.addressKeys();
+  // A node that is still starting may know only some of the addresses.
+  if (!response.ok || !worksEverywhere || key === undefined || !services.ready().ready) return;
+  const urls = urlsFor(addressOf(request, { ...services, connection }), services.nodes());
+  const tag = sign(`tag ${urls}`, key, "hex").slice(0, 16);
+  if (tag === request.headers.get(addressesHeader)) return;
+  const id = newChallenge();
+  const addresses: PoolAddresses = { urls, tag, id, secret: secretOf(id, key) };
+  response.headers.set(addressesHeader, JSON.stringify(addresses));
+  response.headers.set("cache-control", "no-store");
+}
+
+/** Answers a client's challenge with each key. Returns "" if the challenge is malformed. */
+export function proveAddress({ text, host }: Challenge, keys: readonly string[]): string {
+  const [, id, nonce] = /^([0-9a-f]{32})\.([0-9a-f]{32})$/.exec(text) ?? [];
+  if (id === undefined || nonce === undefined || keys.length === 0) return "";
+  return [host, ...keys.map((key) => addressProof(secretOf(id, key), { nonce, host }))].join();
+}
+
+function secretOf(id: string, key: string): string {
+  return sign(`client ${id}`, key, "hex");
+}
+
+/** The origins for the client at an IP address. If there are too many, live nodes are preferred. */
+function urlsFor(client: string, nodes: readonly NodeSnapshot[]): string[] {
+  // Nodes may reach each other on a network of their own, so add their address on the client's.
+  const networkOf = (host: string) => host.split(".", 2).join();
+  const urls = nodes
+    .toSorted((one, other) => Number(other.state === "alive") - Number(one.state === "alive"))
+    .flatMap(({ http, addresses }) => {
+      if (http === null || !URL.canParse(http)) return [];
+      const near = hostsOf(addresses)
+        .filter((host) => !isLoopback(host) && networkOf(host) === networkOf(client));
+      return [http, ...near.map((host) => httpAt({ http, addresses }, [host]))];
+    })
+    .filter((url) => isLoopback(client) || !isLoopback(new URL(url).hostname));
+  return [...new Set(urls.map((url) => new URL(url).origin))].slice(0, addressesMax).sort();
+}

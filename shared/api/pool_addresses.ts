@@ -1,0 +1,50 @@
+// How a client learns the addresses of its pool, and checks one before it sends its key there.
+//
+// The client adds the tag of its address list to an ordinary request. If the list is outdated, the
+// response carries the current one, so learning costs no round trip. Older nodes ignore the tag.
+//
+// Each list comes with a random ID and a secret that any node can derive from that ID. To check an
+// address, the client sends the ID and a nonce to /health, and the node signs the nonce and its own
+// host. The secret is unique to the client, so one member cannot impersonate the pool to another.
+
+import { hmac } from "@noble/hashes/hmac.js";
+import { sha256 } from "@noble/hashes/sha2.js";
+import * as v from "valibot";
+import { utf8Of } from "../base/bytes.ts";
+import { toHex } from "../base/hash.ts";
+
+/** In a request, the tag of the client's list. In the response, a newer list as JSON. */
+export const addressesHeader = "skyring-addresses";
+/** In a request to /health, "ID.NONCE". In the response, "HOST,PROOF,...", one proof per key. */
+export const addressProofHeader = "skyring-address-proof";
+/** The list must fit in the 4 KiB that a proxy such as nginx allows for response headers. */
+export const addressesMax = 16;
+
+const hex = v.pipe(v.string(), v.regex(/^[0-9a-f]{16,64}$/));
+const shape = v.object({
+  urls: v.array(v.pipe(v.string(), v.url(), v.regex(/^https?:/))),
+  tag: hex,
+  id: hex,
+  secret: hex,
+});
+
+/** The origins of a pool's nodes, and what one client needs to verify them. */
+export interface PoolAddresses {
+  readonly urls: readonly string[];
+  readonly tag: string;
+  readonly id: string;
+  readonly secret: string;
+}
+
+/** Validates a list from a response or a file. */
+export function isPoolAddresses(value: unknown): value is PoolAddresses {
+  return v.is(shape, value);
+}
+
+/** The proof that the server at `host` (`name:port`) knows a client's secret, as hex. */
+export function addressProof(
+  secret: string,
+  { nonce, host }: { readonly nonce: string; readonly host: string },
+): string {
+  return toHex(hmac(sha256, utf8Of(secret), utf8Of(`${nonce}\n${host.toLowerCase()}`)));
+}
