@@ -140,7 +140,6 @@ const controlRequests = [
   ...["jobs", "cancel"].map((kind) => ({ kind, id })),
   { kind: "told", job },
   ...["time", "look", "collect", "release", "settings", "stamp"].map((kind) => ({ kind })),
-  { kind: "stop", dryRun: false, kill: true },
 ];
 // deno-fmt-ignore
 const plan = {
@@ -295,7 +294,10 @@ export const samples = {
   "roster change": byKind(rosterChanges, (change) => inEnvelope({ kind: "want", change })),
   "catalog request": byKind(catalogRequests, (request) => ({ lineage, request })),
   "catalog reply": byKind(catalogReplies),
-  "control request": byKind(controlRequests),
+  "control request": {
+    ...byKind(controlRequests),
+    kill: { kind: "stop", dryRun: false, kill: true },
+  },
   "control reply": byKind(controlReplies),
   "chord request": byKind(chordRequests),
   "chord reply": byKind(chordReplies),
