@@ -11,9 +11,11 @@ import { Command, CopyField, Details, Picture, Section, TextNotice } from "../ba
 import { Computers, SyncSteps, type SyncView } from "./sync_setup.tsx";
 import { TrustSteps } from "./trust_steps.tsx";
 
-interface DevicesView extends FormOutcome, SyncView, Pick<ShareLink, "isLocal"> {
+interface DevicesView extends FormOutcome, SyncView, Pick<ShareLink, "isLocal" | "fallbackUrl"> {
   /** The pool's address for other devices, with its last slash. */
   readonly url: string;
+  /** The same for browsers, which get the pool's mDNS name even without HTTPS. */
+  readonly browserUrl: string;
   /** The user's name, which is also their folder. */
   readonly name: string;
   /** A key that was made just now. */
@@ -43,6 +45,12 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
         <Drive {...view} />
         <CachedDrive {...view} />
         <Phone {...view} />
+        {view.fallbackUrl && (
+          <p>
+            If a device cannot find <code>{view.browserUrl}</code>, for example over a VPN, use{" "}
+            <code>{view.fallbackUrl}</code>, which depends on one machine.
+          </p>
+        )}
       </Section>
       <Computers {...view} />
     </Page>
@@ -141,14 +149,14 @@ function CachedDrive({ url, name, made, ca, userAgent }: DevicesView) {
   );
 }
 
-function Phone({ url, name, isLocal, ca }: DevicesView) {
+function Phone({ url, browserUrl, name, isLocal, ca }: DevicesView) {
   return (
     <Details summary="A phone or tablet">
       <div class="with-qr">
         <div>
           <ol class="steps">
             <li>
-              Open <code>{url}</code>{" "}
+              Open <code>{browserUrl}</code>{" "}
               in its browser{!isLocal && ", or scan this code"}, and log in as you did here. No key
               is needed.
             </li>
@@ -164,7 +172,7 @@ function Phone({ url, name, isLocal, ca }: DevicesView) {
             </li>
           </ol>
         </div>
-        {!isLocal && url.length <= qrCharactersMax && <Picture svg={qrCode(url)} />}
+        {!isLocal && browserUrl.length <= qrCharactersMax && <Picture svg={qrCode(browserUrl)} />}
       </div>
     </Details>
   );

@@ -170,7 +170,7 @@ export function Address({ url, fallbackUrl, isLocal, start, label, children }:
           <details class="block-s">
             <summary>If a device cannot open this link</summary>
             <CopyField
-              label="This link also works over a VPN, but depends on one machine"
+              label="Use this one, which depends on a single machine"
               value={fallbackUrl}
             />
           </details>
