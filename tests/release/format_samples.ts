@@ -313,7 +313,10 @@ export const samples = {
     "with a zone backlog": { ...profile, copies: { ...copies, zoneBacklog: 9 } },
     "about the disk": { ...profile, report: diskReport },
     "about the index": { ...profile, report: { indexFailed: true } },
-    "about the name": { ...profile, report: { mdns: { port: 8080, state: "standby" } } },
+    "about the name": {
+      ...profile,
+      report: { mdns: { port: 8080, state: "standby", name: "office.local" } },
+    },
     "about the router": { ...profile, report: { needsDns: true } },
     "about the pool": { ...profile, report: poolReport },
     "about tabs": { ...profile, report: { tabs: [{ mark: 1, name: "Firefox", blocks: 2 }] } },

@@ -86,7 +86,7 @@ Deno.test(needing(needs, "a pool avoids names in use, and follows a new IP addre
   await skyring("address desk.local");
   await until("the conflict", async () => (await nodes[0].json("/api/health")).advice);
   assert.match(await skyring("health"), /advice +Another device or pool uses desk\.local/);
-  console.log(names, await skyring("address"), await skyring("address files.local"));
+  assert.doesNotMatch(await skyring("address files.local"), /Another device/);
   await resolves("files.local", lan.host(0));
   await lan.host(0).move(99);
   await resolves("files.local", lan.host(0));

@@ -41,6 +41,7 @@ export class NodeAddress {
   #responders: readonly NameResponder[] = [];
   /** The inputs from which the responders were created, as JSON. */
   #inputs = "";
+  #name: string | undefined;
   #suffix = "";
   #storeAt: number | undefined;
 
@@ -69,7 +70,9 @@ export class NodeAddress {
     });
     report.add(() => {
       const state = this.#state();
-      return this.#interfaces.length === 0 ? {} : { mdns: { port, ...state && { state } } };
+      return this.#interfaces.length === 0
+        ? {}
+        : { mdns: { port, ...state && { state, name: this.#name } } };
     });
     return () => this.#stopResponders();
   }
@@ -88,6 +91,7 @@ export class NodeAddress {
       return;
     }
     this.#inputs = inputs;
+    this.#name = name;
     this.#interfaces = lanInterfaces().filter(({ ip }) => hostsOf(addresses).includes(ip));
     // New responders probe first, so a node that regains its quorum yields to its successor.
     void this.#stopResponders();

@@ -52,6 +52,8 @@ export function addressAdvice({ customHost, lan, nodes }: AddressFacts): Advice[
       `Allow mDNS on the local network, or ${setAddress}`,
     );
   }
+  // Just after a rename, nodes still report on the previous name.
+  if (nodes.some(({ mdns }) => mdns?.name !== undefined && mdns.name !== lan.name)) return [];
   const states = nodes.flatMap(({ mdns }) => mdns?.state ?? []);
   if (states.includes("conflict")) {
     const message = `Another device or pool uses ${lan.name}, so links name a single node.`;

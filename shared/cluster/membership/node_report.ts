@@ -119,8 +119,14 @@ export const nodeReportShape = v.object({
   noRelay: fact(v.literal(true)),
   /** Present while other sites can find the pool only at the IP address of this node's router. */
   needsDns: fact(v.literal(true)),
-  /** Present if it can answer an mDNS name. It has a state only if `port` is the pool's port. */
-  mdns: fact(v.object({ port: count, state: v.optional(v.picklist(claimStates)) })),
+  /** Present if it can answer an mDNS name. Only nodes on the pool's port claim one. */
+  mdns: fact(
+    v.object({
+      port: count,
+      name: v.optional(v.pipe(v.string(), v.maxLength(69))),
+      state: v.optional(v.picklist(claimStates)),
+    }),
+  ),
   /** Former members without which the registers of this node's waiting slots cannot be read. */
   awaited: fact(v.pipe(
     v.array(v.object({ node, name: v.pipe(v.string(), v.maxLength(128)) })),

@@ -8,7 +8,7 @@ import {
 const lan = { name: "office.local", port: 8080 };
 
 function node(name: string, state?: string, port = 8080) {
-  return { name, host: name, port, mdns: { port, state } };
+  return { name, host: name, port, mdns: { port, state, name: lan.name } };
 }
 
 Deno.test("defaultLanName() makes one DNS label of any group", () => {
@@ -29,6 +29,7 @@ Deno.test("addressAdvice() reports an address that depends on one of several mac
     [{ lan, nodes: [first, node("b", "answering")] }, /No second machine/],
     [{ lan, nodes: [first, node("b", undefined, 9000)] }, /b uses port 9000/],
     [{ lan, nodes: [node("a", "conflict")] }, /Another device or pool/],
+    [{ lan: { ...lan, name: "new.local" }, nodes: [node("a", "conflict")] }, /^$/],
     [{ nodes: [node("a"), node("b")] }, /no address of its own/],
     [{ customHost: "b", nodes: [first, node("b")] }, /depends on b/],
     [{ customHost: "files.example.org", nodes: [first, node("b")] }, /^$/],
