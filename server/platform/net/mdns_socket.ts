@@ -59,11 +59,11 @@ export function openMdnsSocket({ ip, cidr }: LanInterface, listener: NameListene
   const mdns = multicastDns({ socket, multicast: false });
   mdns.on("error", listener.onError);
   mdns.on("query", (query, from) => {
-    const questions = query.questions.filter(hasName);
+    const questions = query.questions?.filter(hasName) ?? [];
     if (questions.length === 0 || from.port === 0 || !isInRanges(from.address, [cidr])) return;
     listener.onQuery({ ...query, questions }, from);
   });
-  mdns.on("response", ({ answers, additionals }, from) => {
+  mdns.on("response", ({ answers = [], additionals = [] }, from) => {
     const records = [...answers, ...additionals].filter(hasName);
     if (records.length > 0 && isInRanges(from.address, [cidr])) listener.onRecords(records);
   });

@@ -170,7 +170,7 @@ export type NodeReport = Readonly<v.InferOutput<typeof nodeReportShape>>;
 
 /** The report for a profile that is too long. Every fault stays in it, with fewer details. */
 export function briefReport({ tabs: _, crowds: __, ...report }: NodeReport): NodeReport {
-  const { awaited, collectorWaits, keysOfOldSecret, refused, stoppedWorkers } = report;
+  const { awaited, collectorWaits, keysOfOldSecret, mdns, refused, stoppedWorkers } = report;
   const reason = "they may belong to files whose metadata was lost";
   return {
     ...report,
@@ -178,6 +178,7 @@ export function briefReport({ tabs: _, crowds: __, ...report }: NodeReport): Nod
     ...awaited && { awaited: awaited.map(({ node }) => ({ node, name: node })) },
     ...collectorWaits && { collectorWaits: { ...collectorWaits, reason } },
     ...keysOfOldSecret && { keysOfOldSecret: { ...keysOfOldSecret, ids: [] } },
+    ...mdns?.state && { mdns: { port: mdns.port, state: mdns.state } },
     ...refused && { refused: refused.map(({ node }) => ({ node, version: "" })) },
     ...stoppedWorkers && { stoppedWorkers: stoppedWorkers.slice(0, 1) },
   };

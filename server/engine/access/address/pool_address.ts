@@ -47,9 +47,8 @@ export class PoolAddress {
   status(): AddressStatus {
     const [{ url, lan }, nodes] = [this.stored(), this.#ports.nodes()];
     const namesIn = (state: string) =>
-      nodes.filter(({ mdns }) => mdns?.state === state && mdns.name === lan?.name).map(({ name }) =>
-        name
-      );
+      nodes.filter(({ mdns }) => mdns?.state === state && (!mdns.name || mdns.name === lan?.name))
+        .map(({ name }) => name);
     return {
       customUrl: url ?? null,
       lanUrl: lan ? lanUrlOf(lan) : null,
