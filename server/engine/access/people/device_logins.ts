@@ -72,14 +72,16 @@ export async function decideDeviceLogin(
   { code, ...request }: DeviceRequest & { readonly code: string | undefined },
 ): Promise<void> {
   const { own, accounts: { deviceAttempts }, now } = ports;
-  const [user, approves] = [accountNameOf(ports.caller), code !== undefined];
+  const user = accountNameOf(ports.caller);
+  const typed = code?.toUpperCase().replace(/[\s-]/g, "");
+  const approves = typed !== undefined;
   if (!isCurrentId(request.id, now())) {
     throw new SkyringError("bad_request", "Cannot use this request: it has expired");
   }
   // Denials count as attempts too, because each one stores a record.
   const attempt = { client: user, target: "" };
   deviceAttempts.begin(attempt, now());
-  if (approves && !isSame(code.toUpperCase().replace(/[\s-]/g, ""), userCodeOf(request, ports))) {
+  if (approves && !isSame(typed, userCodeOf(request, ports))) {
     const text = "Cannot connect this computer: the code differs from the one in its terminal";
     throw new SkyringError("bad_request", text);
   }
