@@ -8,7 +8,14 @@ import { SkyringError } from "../../shared/base/errors.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { waitFor, workIsOver } from "../../shared/peer/wait.ts";
 import { independentSteps } from "../../shared/sync/independent_steps.ts";
-import { bare, type Hold, isFolder, isSameStamp, type Step } from "../../shared/sync/sides.ts";
+import {
+  bare,
+  type Hold,
+  isFolder,
+  isSameIdentity,
+  isSameStamp,
+  type Step,
+} from "../../shared/sync/sides.ts";
 import { reportedMax } from "./local_scanner.ts";
 import { RemoteTree } from "./remote_tree.ts";
 import type { StateDatabase } from "./state_database.ts";
@@ -93,12 +100,16 @@ export class SaveLane {
     if (names.length === 0 || pass.state.hasFeedGap) return;
     const skipped = [...unfinished, ...renamedFolders(pass.state)];
     const held = new Map<string, Hold>(skipped.map((name) => [bare(name), {}]));
+    // A file that is renamed during its upload must be renamed in the pool, not uploaded twice.
+    const busyFiles = [...unfinished].flatMap((name) => busy.survey.here.get(name) ?? []);
     const run: LaneRound["run"] = async (planned, survey) => {
       const [{ database, suspects, common }, attempts] = [pass.state, this.#attempts];
       const patterns = planned.filter((one) => bringsPatterns(one, survey)).map(({ name }) => name);
       const allowed = (patterns.length > 0 ? patterns : names).filter((name) =>
         (attempts.get(name) ?? 0) < attemptsMax && !suspects.includes(name) &&
-        !isRenamedFile(database, name)
+        !isRenamedFile(database, name) && !busyFiles.some((file) =>
+          isSameIdentity(file, survey.here.get(name))
+        )
       );
       const steps = independentSteps(planned, { names: allowed, common });
       if (steps.length === 0) this.#drop(names);

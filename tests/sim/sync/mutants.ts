@@ -119,6 +119,13 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     invariant: "state",
     scenario: "pattern-stops-synced-file",
   },
+  "upload-renamed-twice": {
+    file: "save_lane.ts",
+    from: "busyFiles.some(",
+    to: "[].some(",
+    invariant: "identity",
+    scenario: "name-taken-during-upload",
+  },
   "free-unchecked": {
     file: "free_space.ts",
     from: "await requireContent(pass.command, { path, content });",

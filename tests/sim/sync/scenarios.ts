@@ -170,6 +170,26 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     if (code !== 0) ledger.violate(`error: ${text}`);
     user.remove("b/y/");
   },
+  async "name-taken-during-upload"({ office, ledger, ledger: { world }, computer }) {
+    const ids = new FileIds(office, mirrored(ledger, computer.place));
+    await ids.check();
+    ids.place.write("b/new", ledger.newText("secret"));
+    const resumed = Promise.withResolvers<void>();
+    computer.stall = (event) => {
+      if (!writing.test(event)) return undefined;
+      computer.stall = undefined;
+      world.root.after(0, () => ids.place.rename(["b/new", "b/newer"], ["b/x/f", "b/new"]));
+      world.root.after(6_000, resumed.resolve);
+      return resumed.promise;
+    };
+    void computer.sync();
+    await resumed.promise;
+    if ((await office.colleague.contents()).has("b/newer")) {
+      ledger.violate("identity: one file was uploaded under two names");
+    }
+    await settle(office);
+    await ids.check();
+  },
   async "free-and-rename"({ office, ledger, computer, user, colleague }) {
     await computer.sync("--once", "--deselect=home/b/x");
     user.write("b/x/f", ledger.newText("secret"));
