@@ -17,6 +17,8 @@ interface Story {
   readonly renames: number;
   /** A file that the last release wrongly omits from a folder's past, at these pauses. */
   readonly omitted?: { readonly folder: string; readonly name: string; readonly pauses: number[] };
+  /** Code that the last release runs before it starts. */
+  readonly patch?: string;
 }
 
 /** The paths to request as each user, and the URLs of links. */
@@ -58,7 +60,7 @@ export function checkUpgradedStory(story: Story): Promise<void> {
     await pool.node(0).start();
     await pool.formed();
     await check();
-  });
+  }, story.patch);
 }
 
 /**
@@ -68,12 +70,13 @@ export function checkUpgradedStory(story: Story): Promise<void> {
 export async function withOldPool(
   fill: (people: People) => Promise<Survey>,
   upgrade: (pool: NodePool, check: () => Promise<void>) => Promise<void>,
+  patch = "",
 ): Promise<void> {
   const { checkout } = await programOf(lastRelease);
   await using cleanup = new AsyncDisposableStack();
   const entry = await Deno.makeTempFile({ dir: checkout, suffix: ".ts" });
   cleanup.defer(() => Deno.remove(entry));
-  await Deno.writeTextFile(entry, stallingNode);
+  await Deno.writeTextFile(entry, patch + stallingNode);
   const options = { nodes: 1, program: { checkout, entry }, flags: ["--capacity=100MiB"] };
   await NodePool.with(options, async (pool) => {
     const node = pool.node(0);
