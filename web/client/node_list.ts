@@ -112,7 +112,7 @@ export class NodeList {
       left = left.filter((other) =>
         other !== base && (found ? !this.#monitor(other).isAvoided : this.#isGiven(other))
       );
-      const source = this.#isGiven(base) ? undefined : this.#state?.source;
+      const source: string | undefined = this.#isGiven(base) ? undefined : this.#state?.source;
       hasTriedLearned ||= source !== undefined;
       const isLast = hasTriedLearned || !left.some(this.#isGiven);
       yield { monitor: this.#monitor(base), tokenBase: source ?? base, isLast };
