@@ -76,7 +76,7 @@ async function syncThrough(url: string, check: () => Promise<unknown>): Promise<
     await control("--pause");
     await until("the pause", () => log.includes("is paused"), { detail });
     await control("--resume");
-    await receive("after the pause");
+    await receive("resumed");
     assert.equal(existsSync(local("films")), false);
     assert.equal((await admin("GET /api/files/office/films/a")).text, "films/a");
     // A FIFO blocks the file watcher, which must not keep the process from exiting.

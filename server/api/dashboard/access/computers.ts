@@ -116,7 +116,7 @@ async function readFolderPage(
   const open = asked.endsWith("/") && isInAny(asked, roots) ? asked : "";
   const from = queryInteger(fields.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });
   const end = from + pageFolders;
-  const measure = async (prefix: string) => ({ prefix, ...await pool.totals(prefix) });
+  const measure = (prefix: string) => pool.totals(prefix);
   const { folders, folderCount } = open === ""
     ? { folders: await Promise.all(roots.slice(from, end).map(measure)), folderCount: roots.length }
     : await pool.level(open, { from, limit: pageFolders });
