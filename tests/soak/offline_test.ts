@@ -1,5 +1,5 @@
 // Offline files after a browser restart with every node off: in Chromium and WebKit at both sizes,
-// with a video, and with a file of 800 MiB.
+// with a video, with a file of 800 MiB, and in a seeding tab.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
@@ -10,7 +10,7 @@ import { createInterface } from "node:readline";
 import { MiB } from "../../shared/base/limits.ts";
 import { withBrowser, withPage } from "../browser/chromium.ts";
 import { overflow, storeFilm } from "../browser/in_page.ts";
-import { seen } from "../browser/journey.ts";
+import { put, seen } from "../browser/journey.ts";
 import {
   assertSaves,
   downloadBy,
@@ -63,6 +63,10 @@ Deno.test(
         `document.readyState === "complete" && (${click(".row-more")})`,
         click("#row-menu [data-offline]"),
         isComplete,
+        // Pages and redirects now pass through the service worker, and must keep the session.
+        `location.href = "/ui/file?name=${folder}empty.txt"`,
+        `document.title.startsWith("empty.txt") && (${click(".brand")})`,
+        `!!${element(".row-more")}`,
       ];
       for (const width of widths) {
         await using webkit = startWebKit(`${options.folder}-webkit-${width}`, { width, url });
@@ -130,6 +134,96 @@ Deno.test(
       const file = await Deno.open(await downloadBy(page, "Save large.bin"));
       for await (const bytes of file.readable) saved.update(bytes);
       assert.equal(saved.digest("hex"), sent.digest("hex"));
+    }),
+);
+
+Deno.test(
+  needing(["chromium"], "Chromium seeds offline files, and deleting its seeding data spares them"),
+  () =>
+    NodePool.with({ nodes: 2, flags: ["--replicas=1"] }, async (pool) => {
+      const node = pool.node(0);
+      const bytes = new Uint8Array(randomBytes(6 * MiB));
+      await put(node.url, "a.bin", bytes);
+      await put(node.url, "b.bin", bytes.slice(0, MiB));
+      await withBrowser((browser) =>
+        withPage(browser, {}, async ({ page }) => {
+          await page.goto(`${node.url}/ui/files`);
+          await keepRow(page, "a.bin");
+          await page.locator(".offline").getByText("Close").click();
+          await keepRow(page, "b.bin");
+          await seen(page, "both files", ".offline", /1 of 1 file.*1 of 1 file/s);
+          await page.click("[data-remove='b.bin']");
+          await page.locator("[data-remove='b.bin']").waitFor({ state: "detached" });
+          await page.goto(`${node.url}/ui/tab`);
+          await page.locator("#tab-browser[data-shown]").waitFor();
+          await page.click("#tab-help");
+          await page.click("#tab-start");
+          await seen(page, "the connections", "#tab-rates", /2 nodes/);
+          await pool.node(1).kill();
+          // A restart empties the node's cache.
+          await node.kill();
+          await node.start();
+          await until("the tab", async () => (await node.json("/api/tabs")).items?.length > 0);
+          assert.deepEqual(await (await node.request("/api/files/a.bin")).bytes(), bytes);
+          assert.ok((await node.json("/api/tabs")).items[0].given > 0);
+          await page.click("[data-sheet=tab-forget]");
+          await seen(page, "the question", "#tab-forget", /deletes 0 blocks/);
+          await page.click("#tab-forget-now");
+          await seen(page, "the deletion", "h1", /can seed/);
+          await node.kill();
+          await page.goto(node.url);
+          await assertSaves(page, [["a.bin", bytes]]);
+        })
+      );
+    }),
+);
+
+Deno.test(
+  needing(["chromium"], "Chromium shows the upgraded offline page if a proxy fails or hangs"),
+  () =>
+    NodePool.with({ nodes: 1 }, async (pool) => {
+      const node = pool.node(0);
+      await put(node.url, "a.bin", new Uint8Array(5));
+      const over = Promise.withResolvers<void>();
+      let mode = "old";
+      await using proxy = Deno.serve({ hostname: "127.0.0.1", port: 0 }, async ({ url }) => {
+        const { pathname, search, searchParams } = new URL(url);
+        if (mode === "hanging" || Number(searchParams.get("wait")) > 0) await over.promise;
+        if (mode === "failing" || pathname === "/ui/events") {
+          return new Response("", { status: 502 });
+        }
+        const response = await node.request(pathname + search, {
+          headers: { "accept-encoding": "identity" },
+        });
+        if (!pathname.endsWith("worker.js")) return response;
+        return new Response(
+          (await response.text()).replace("<title>Off", `<title>${mode}`),
+          response,
+        );
+      });
+      const url = `http://127.0.0.1:${proxy.addr.port}/ui/files`;
+      await withBrowser((browser) =>
+        withPage(browser, {}, async ({ page }) => {
+          await page.goto(url);
+          await keepRow(page, "a.bin");
+          await seen(page, "the file", ".offline", /1 of 1 file/);
+          await page.evaluate("navigator.serviceWorker.ready");
+          await page.addInitScript(
+            "navigator.serviceWorker.oncontrollerchange = () => self.isNew = true",
+          );
+          mode = "new";
+          await page.goto(url);
+          await until("the new worker", () => page.evaluate("self.isNew"));
+          for (mode of ["failing", "hanging"]) {
+            await page.goto(url);
+            await seen(page, "the list", "main.offline", /1 of 1 file/);
+            assert.match(await page.title(), /^new/);
+          }
+        })
+      ).finally(() => {
+        mode = "failing";
+        over.resolve();
+      });
     }),
 );
 

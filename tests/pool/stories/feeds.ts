@@ -8,11 +8,17 @@ import { filesBelow } from "./model_files.ts";
 import { queryOf, Violation } from "./step.ts";
 import { contentIn } from "./survey.ts";
 import { Visitor } from "./visitor.ts";
+import { connect } from "../../../web/client/connection.ts";
+import { isMarked, refreshRecords } from "../../../web/offline/listing.ts";
+import { memoryValues } from "../../../web/tab/key_values.ts";
+import { OfflineStore } from "../../../web/tab/offline_store.ts";
 
 interface Mirror {
   cursor: string;
   /** The client's file list, which maps each file name to the CID of its content. */
   readonly files: Map<string, string>;
+  /** The offline files of a browser with the same permissions. */
+  readonly offline: OfflineStore;
 }
 
 /** The file list and change feed cursor of each simulated client, by credential ID. */
@@ -38,9 +44,10 @@ export async function checkFeeds(
     }
     // Skip this client while the node that issued its cursor is down. Keep the cursor, which must
     // work again once that node is back.
-    const issuer = mirror?.cursor.split(".")[0];
-    if (issuer && !admin.stage.pool.running.some(({ running }) => running.id === issuer)) continue;
-    if (!mirror || !await catchUp(visitor, { mirror, model })) mirror = await list(visitor);
+    if (isIssuerDown(visitor, mirror?.cursor)) continue;
+    if (!mirror || !await catchUp(visitor, { mirror, model })) {
+      mirror = await list(visitor, mirror?.offline);
+    }
     mirrors.set(who.id, mirror);
     const files = [...mirror.files].filter(([name]) => !name.endsWith("/"));
     const wrong = differences(
@@ -53,14 +60,43 @@ export async function checkFeeds(
     if (wrong !== "") {
       throw new Violation("result", `in the feed of ${who.title}, ${wrong}`, visitor.lines);
     }
+    await checkOfflineFiles(visitor, mirror);
   }
 }
 
-async function list(visitor: Visitor): Promise<Mirror> {
+function isIssuerDown({ stage }: Visitor, cursor: string | undefined): boolean {
+  const issuer = cursor?.split(".")[0];
+  return !!issuer && !stage.pool.running.some(({ running }) => running.id === issuer);
+}
+
+/** Runs the dashboard's own code, whose records must match the mirror that was just verified. */
+async function checkOfflineFiles(
+  visitor: Visitor,
+  { files, offline: store }: Mirror,
+): Promise<void> {
+  const { who, url, stage, lines } = visitor;
+  const kept = ["team/open/", "team/a.txt", "anna/"].map((name) => ({ name }));
+  await store.change(() => ({}), { owner: "", secret: "", marks: kept });
+  const state = await store.state();
+  if (state === undefined || isIssuerDown(visitor, state.cursor)) return;
+  const node = connect([url], { token: stage.value(who.id), patienceMs: 30_000 });
+  if ((await refreshRecords({ node, store }, state)).isStale) return;
+  const { marks } = await store.state() ?? state;
+  const wrong = differences(
+    [...files].filter(([name]) => !name.endsWith("/") && isMarked(name, marks))
+      .map(([name, cid]) => `${name} is ${cid}`),
+    (await store.files()).map(({ name, cid }) => `${name} is ${cid}`),
+  );
+  if (wrong !== "") {
+    throw new Violation("result", `in the offline files of ${who.title}, ${wrong}`, lines);
+  }
+}
+
+async function list(visitor: Visitor, offline = new OfflineStore(memoryValues())): Promise<Mirror> {
   const { cursor } = await visitor.get("/api/changes");
   const items: { name: string; cid: string }[] =
     (await visitor.get("/api/files?limit=1000&copies=0")).items;
-  return { cursor, files: new Map(items.map(({ name, cid }) => [name, cid])) };
+  return { cursor, offline, files: new Map(items.map(({ name, cid }) => [name, cid])) };
 }
 
 /**
