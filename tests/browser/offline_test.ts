@@ -74,7 +74,7 @@ async function keepAndFollow(
   await lists(first, /storage is full.*5 of 6 files.*coded\.bin\s+does not fit/s);
   await shoot(first, "offline-full");
   await devtools.send("Storage.overrideQuotaForOrigin", { origin: url });
-  await first.getByText("Check now").click();
+  await first.getByRole("button", { name: "Check now" }).click();
   await lists(first, /Up to date.*6 of 6 files/s);
 
   const second = await first.context().newPage();
