@@ -9,6 +9,7 @@ import {
 } from "../../server/engine/access/people/device_logins.ts";
 import { deviceLoginFolder } from "../../shared/names/own_names.ts";
 import { type Forge, withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
+import { withProvider } from "./fake_provider.ts";
 import { type Office, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
 
@@ -70,6 +71,22 @@ Deno.test("an approval link gives no key without its code, a login and the compu
     assert.deepEqual(await poll(office, { deviceCode }), { state: "pending" });
   }));
 
+Deno.test("single sign-on returns to the approval page", () =>
+  withOffice((office) =>
+    withProvider(office, async ({ logIn }) => {
+      const started = await start(office);
+      const login = await office.stranger(`GET ${started.url}`, {
+        headers: { accept: "text/html" },
+      });
+      const link = /href="(\/login\/sso[^"]*)"/.exec(login.text)?.[1];
+      const person = { sub: "1", preferred_username: "dora", groups: ["office"] };
+      const { text, ask } = await logIn({ person }, office.stranger(`GET ${link}`));
+      assert.equal(/; url=([^"]*)"/.exec(text)?.[1].replaceAll("&amp;", "&"), started.url);
+      assert.equal(await decide(ask, started), 303);
+      assert.equal((await poll(office, started)).state, "approved");
+    })
+  ));
+
 Deno.test("a request for approval expires, and a later decision deletes its record", () =>
   withOffice(async (office) => {
     const { services, anna } = office;
@@ -116,6 +133,7 @@ Deno.test("connect handles an old node, a denial, a lost response and a saved lo
         run("connect", url, "--no-sync", "--no-browser", ...flags);
       await assert.rejects(connect(), /older than 0\.8\.0/);
       await assert.rejects(connect("--ca=12"), /64 hex digits/);
+      await assert.rejects(connect("--folder=~anna/Work"), /only ~\/ is expanded/);
       mode = "expire";
       await assert.rejects(connect(), /has expired/);
       mode = "deny";
@@ -126,6 +144,17 @@ Deno.test("connect handles an old node, a denial, a lost response and a saved lo
       mode = "lose";
       assert.equal((await connect("--force")).said, "logged in as anna");
       assert.equal((await connect()).said, "already logged in as anna");
+      const received = new Set<string | null>();
+      await using other = Deno.serve(
+        { hostname: "127.0.0.1", port: 0, onListen() {} },
+        (request) => {
+          received.add(request.headers.get("authorization"));
+          return fetch(url + new URL(request.url).pathname, { headers: request.headers });
+        },
+      );
+      await run("connect", `127.0.0.1:${other.addr.port}`, url, "--no-sync");
+      received.delete(null);
+      assert.equal(received.size, 0, "an address that was not saved must not get the key");
       const { items } = await office.order("GET /api/users/anna/keys");
       assert.equal(items.length, 2);
       await office.order(`DELETE /api/users/anna/keys/${items[1].id}`);

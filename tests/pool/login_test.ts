@@ -64,7 +64,8 @@ Deno.test({
       const site = { pool, gateway: gateway.http, gatewayLog, codes: [] };
       await Deno.writeTextFile(join(pool.folder, "word"), password);
       for (const name of ["anna", "ben"]) await cli(site, `user add ${name} --password-file=word`);
-      for (const step of [limitGuesses, useCodesOnce, logAddresses, useUrlsOnce, loseQuorum]) {
+      const steps = [limitGuesses, useCodesOnce, logAddresses, useUrlsOnce, approve, loseQuorum];
+      for (const step of steps) {
         await test.step(step.name, () => step(site));
       }
       await test.step("--control self refuses other nodes' login URLs", () => refuseUrls(site));
@@ -93,6 +94,23 @@ async function limitGuesses(site: Site): Promise<void> {
   assert.match(await cli(site, "user show ben"), /30 failed logins/);
   assert.equal((await logIn(gateway, ben, { cookie })).status, 303, "a known browser");
   assert.equal((await logIn(gateway, ben)).status, 303, "which unlocks the account");
+}
+
+/** Each step of `skyring connect` reaches a different node. */
+async function approve({ pool, gateway }: Site): Promise<void> {
+  const post = async (url: string, path: string, body: object) =>
+    (await asking(url, {})(`POST /api/device-logins${path}`, { body })).json;
+  const { url, userCode, deviceCode } = await post(pool.node(0).url, "", { computer: "desk" });
+  const poll = (at: string) => post(at, "/poll", { deviceCode });
+  for (const at of [gateway, pool.node(2).url]) assert.equal((await poll(at)).state, "pending");
+  const { headers } = await logIn(pool.node(1).url, { name: "ben", password });
+  const cookie = headers.getSetCookie().map((line) => line.split(";")[0]).join("; ");
+  const browser = asking(pool.node(1).url, { cookie, "sec-fetch-site": "same-origin" });
+  const body = new URL(`${url}&code=${userCode}`, gateway).searchParams;
+  assert.equal((await browser("POST /ui/connect", { body })).status, 303);
+  const secret = await until("the key", async () => (await poll(pool.node(2).url)).secret);
+  const computer = asking(pool.node(2).url, { authorization: `Bearer ${secret}` });
+  assert.equal((await computer("GET /api/me")).json.name, "ben");
 }
 
 async function useCodesOnce(site: Site): Promise<void> {

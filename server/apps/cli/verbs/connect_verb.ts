@@ -2,8 +2,6 @@
 // as a service. It keeps a working login, so it can be repeated after any step has failed.
 
 import { createHash, X509Certificate } from "node:crypto";
-import { homedir } from "node:os";
-import { join, resolve } from "node:path";
 import { hasCode, undefinedIf } from "../../../../shared/base/errors.ts";
 import { SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { connect as connectTo } from "../../../../web/client/connection.ts";
@@ -13,7 +11,13 @@ import type { Command, Verb } from "../../../command/command.ts";
 import { readLogin, savedCaPath } from "../../../command/login_file.ts";
 import { agrees } from "../../../command/question.ts";
 import { writeDurably } from "../../../platform/disk/durable_file.ts";
-import { homeFolder, partArguments, programFile } from "../../../platform/program/program.ts";
+import {
+  homeFolder,
+  partArguments,
+  pathPlaces,
+  programFile,
+} from "../../../platform/program/program.ts";
+import { readPath } from "../../../platform/program/typed_values.ts";
 import { fetchCaller } from "../../../sync/computer/pool_updates.ts";
 import { openRoot } from "../../../sync/computer/whole_view.ts";
 import { requireItsDisk } from "../../../sync/sync_root.ts";
@@ -44,7 +48,8 @@ async function connect(command: Command): Promise<ExitCode | void> {
   const { args: { operands, flags }, terminal, signal } = command;
   const unused = ["node", "token", "hide-names"].find((flag) => flags.has(flag));
   if (unused) throw misuse(`Cannot use --${unused} with connect: use skyring login and sync`);
-  const root = resolve(command.userFolder, flags.get("folder") || join(homedir(), "Skyring"));
+  const root = readPath(flags.get("folder") ?? "~/Skyring", pathPlaces());
+  if ("doubt" in root) throw misuse(`Cannot use --folder: ${root.doubt}`);
   const [typed, fingerprint] = [originsOf(operands.join()), flags.get("ca")];
   const ca = fingerprint === undefined ? undefined : await fetchCa(typed, { fingerprint, signal });
   if (ca !== undefined) acceptChains([ca]);
@@ -52,18 +57,16 @@ async function connect(command: Command): Promise<ExitCode | void> {
   const urls = await answeringFirst(secured, signal);
   // The browser may not trust the pool CA, so it gets the address as typed.
   const origin = typed[secured.indexOf(urls[0] ?? "")] ?? "";
-  const saved = flags.has("force") ? undefined : await findSavedKey(command, urls);
-  const token = saved ??
-    await obtainKey({ ...command, client: new SkyringClient(urls, { signal }) }, origin);
-  const caller = await fetchCaller(new SkyringClient(urls, { token, signal }), signal);
-  if (saved === undefined) await saveLogin(command, { urls, token });
+  const saved = flags.has("force") ? undefined : await findSavedLogin(command, urls);
+  const client = saved ?? await logIn(command, { urls, origin });
   if (ca !== undefined) await writeDurably(savedCaPath(homeFolder()), ca);
+  const caller = await fetchCaller(client, signal);
   const line = `${saved === undefined ? "" : "already "}logged in as ${caller.name}`;
   if (flags.has("no-sync")) return terminal.report(line, { urls, user: caller.name });
   terminal.remark(line);
-  requireItsDisk(root);
-  openRoot(root, caller);
-  return await installSync(command, root);
+  requireItsDisk(root.path);
+  openRoot(root.path, caller);
+  return await installSync(command, root.path);
 }
 
 /** Downloads the pool CA over HTTP, and verifies it. @returns its PEM text */
@@ -92,13 +95,14 @@ function withScheme(url: string, scheme: "http" | "https"): string {
 }
 
 /**
- * Returns the saved key for one of `urls`, if it is a user's unrestricted key and still works.
+ * Returns a client with the saved key, if that is a user's unrestricted key and still works.
+ * It uses only those of `urls` that the key was saved for: any other may belong to a stranger.
  * @throws {SkyringError} bad_setting if there is another login, and the user declines to replace it
  */
-async function findSavedKey(
+async function findSavedLogin(
   command: Command,
   urls: readonly string[],
-): Promise<string | undefined> {
+): Promise<SkyringClient | undefined> {
   const [login, { signal }] = [readLogin(homeFolder()), command];
   if (login === undefined) return;
   const known = urls.filter((url) => login.tokens[url] !== undefined);
@@ -106,28 +110,35 @@ async function findSavedKey(
     const client = new SkyringClient(known, { tokens: login.tokens, signal });
     const caller = await undefinedIf("unauthorized", fetchCaller(client, signal));
     if (caller === undefined) return;
-    if (caller.name !== undefined && !caller.isLimited) return login.tokens[client.url];
+    if (caller.name !== undefined && !caller.isLimited) return client;
   }
   const other = `the saved login to ${login.urls[0]}`;
   if (await agrees(command, `Replace ${other}?`)) return;
   throw misuse(`Cannot connect without replacing ${other}: confirm with --force`);
 }
 
-async function saveLogin(
+/** Obtains a key through the browser, and saves it. @returns a client that uses it */
+async function logIn(
   command: Command,
-  { urls, token }: { readonly urls: readonly string[]; readonly token: string },
-): Promise<void> {
+  { urls, origin }: { readonly urls: readonly string[]; readonly origin: string },
+): Promise<SkyringClient> {
+  const { signal } = command;
+  const token = await obtainKey(
+    { ...command, client: new SkyringClient(urls, { signal }) },
+    origin,
+  );
   // On a foreign network, anyone can answer a .local name, and would receive the key over HTTP.
   const safe = urls.filter((url) => !/^http:.*\.local(:\d+)?$/.test(url));
   const operands = safe.length > 0 ? safe : urls;
   const args = { verb: "login", operands, flags: new Map([["token", token]]) };
   await loginVerb.run({ ...command, args, terminal: { ...command.terminal, report: () => {} } });
+  return new SkyringClient(operands, { token, signal });
 }
 
 async function installSync({ terminal }: Command, root: string): Promise<ExitCode> {
   const program = partArguments(programFile("service"), ["--allow-all"]);
   const args = [...program, "install", "sync", "--all", root, ...terminal.json ? ["--json"] : []];
-  // Each of these would make the service use another login than the one just saved.
+  // Each of these would make the service use a login other than the one just saved.
   const environment = { SKYRING_NODE: "", SKYRING_TOKEN: "", SUDO_USER: "" };
   if (await startDeno(args, { isSupervised: false, environment }).ended === 0) {
     return exitCodes.done;
