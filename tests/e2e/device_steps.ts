@@ -142,7 +142,7 @@ export async function mountDrive(visit: Visit): Promise<void> {
   // Each command of a lab host has its own mounts, so one script does everything.
   await mustRun(
     visit.host,
-    `${copied(page, /rclone config/)}
+    `echo ${copied(page, /^sky_/)} | (${copied(page, /rclone config/)})
     (${mount}) &
     trap 'umount Skyring-drive' EXIT
     until grep -qs hi Skyring-drive/anna/a.txt; do kill -0 $! || exit 1; sleep 0.2; done

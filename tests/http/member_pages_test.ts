@@ -132,6 +132,11 @@ Deno.test("Connect a device makes a key that opens the drive", () =>
       body: new URLSearchParams({ label: "Laptop" }),
     });
     assert.match(text, /Map network drive.*\/dav\//s);
+    assert.doesNotMatch(
+      text,
+      /rclone config[^<]*sky_/,
+      "the shell's history would keep the secret",
+    );
     const [secret = ""] = /sky_\w+/.exec(text) ?? [];
     const headers = { authorization: `Basic ${btoa(`anna:${secret}`)}`, depth: "0" };
     assert.equal((await stranger("PROPFIND /dav/anna/", { headers })).status, 207);

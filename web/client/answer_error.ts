@@ -78,7 +78,8 @@ function dataOf(members: Readonly<Record<string, unknown>>): ErrorData {
 const cures: readonly (readonly [RegExp, string])[] = [
   [
     /UnknownIssuer|unable to (verify|get)|self-signed/,
-    "its certificate has an unknown issuer; set NODE_EXTRA_CA_CERTS to the issuer's PEM file",
+    "its certificate has an unknown issuer; set NODE_EXTRA_CA_CERTS to the issuer's PEM file, " +
+    "or, for a pool CA, run skyring connect URL --ca FINGERPRINT --no-sync",
   ],
   [
     /CaUsedAsEndEntity/,

@@ -121,8 +121,12 @@ function Drive({ url, name }: DevicesView) {
 /** rclone names its cache after the remote. With a saved remote, unsent edits survive a restart. */
 function CachedDrive({ url, name, made, ca, userAgent }: DevicesView) {
   const isWindows = /Windows/.test(userAgent);
-  const settings = [`url=${url}dav/`, `user=${name}`, `pass=${made?.secret ?? "SECRET"}`]
-    .map(isWindows ? windowsWord : shellWord).join(" ");
+  const settings = [`url=${url}dav/`, `user=${name}`].map(isWindows ? windowsWord : shellWord);
+  const create = `rclone config create skyring-drive webdav vendor=owncloud ${settings.join(" ")}`;
+  // Unix shells save their history on disk, so the secret is not part of the command there.
+  const configure = isWindows
+    ? `${create} pass=${made?.secret ?? "SECRET"} --obscure`
+    : `printf 'Secret: ' && ${create} pass="$(head -n 1)" --obscure`;
   const mount = isWindows
     ? "rclone mount skyring-drive: S:"
     : "mkdir -p ~/Skyring-drive && rclone mount skyring-drive: ~/Skyring-drive";
@@ -134,11 +138,11 @@ function CachedDrive({ url, name, made, ca, userAgent }: DevicesView) {
         <li>
           Install{" "}
           <a href="https://rclone.org" rel="noreferrer">rclone</a>, with WinFsp on Windows or
-          macFUSE on macOS. Give it the key's secret:
-          <Command
-            text={`rclone config create skyring-drive webdav vendor=owncloud ${settings} --obscure`}
-          />
+          macFUSE on macOS. In{" "}
+          {isWindows ? "Command Prompt" : "a terminal"}, give it the key's secret:
+          <Command text={configure} />
         </li>
+        {ca && <li>Follow the steps under "Trust this pool's certificate".</li>}
         <li>
           Mount the drive until you press Ctrl-C. Files are downloaded when you open them. The cache
           is trimmed to 5 GiB, except for open files and unsent edits:

@@ -68,7 +68,7 @@ export function SyncSteps(view: SyncView) {
         </ol>
       ))}
       {view.ca && view.origins[0]?.startsWith("http:") && (
-        <p>This page is not encrypted. Compare the fingerprint after --ca with your admin's.</p>
+        <p>This page is not encrypted, so copy this line only on a network that you trust.</p>
       )}
     </Section>
   );

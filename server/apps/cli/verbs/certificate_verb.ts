@@ -58,7 +58,8 @@ async function certificate(command: Command): Promise<void> {
   else if (action?.endsWith("-ca")) {
     terminal.remark(
       "Servers switch to this CA in about a minute. Once Connect a device shows this " +
-        "fingerprint, install the CA on each device and remove the old one.",
+        "fingerprint, install the CA on each device and remove the old one. For Skyring " +
+        "itself, run `skyring connect URL --ca FINGERPRINT --no-sync`.",
     );
   }
   const failure = isPending()
