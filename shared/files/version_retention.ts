@@ -5,6 +5,8 @@ export interface RetentionRule {
   readonly value: number;
   /** Versions up to this time expired under an earlier rule, so their blocks may be gone. */
   readonly expiredUntil?: number | undefined;
+  /** When `expiredUntil` was calculated. */
+  readonly setAt?: number | undefined;
 }
 
 /** Times are in ms since the epoch. */
@@ -29,9 +31,11 @@ export function versionRetention(
   rules: () => readonly RetentionRule[],
   clock: RetentionClock,
 ): VersionRetention {
-  // A time in the future came from a wrong clock, and would expire every new version.
-  const floorOf = ({ expiredUntil }: RetentionRule): number =>
-    expiredUntil !== undefined && expiredUntil <= clock.now() ? expiredUntil : -Infinity;
+  // Times in the future came from a fast clock. They must not expire more than the earlier rule.
+  const floorOf = ({ expiredUntil = -Infinity, setAt = 0 }: RetentionRule): number => {
+    const now = clock.now();
+    return expiredUntil <= now ? expiredUntil - Math.max(0, setAt - now) : -Infinity;
+  };
   const cutoff = (now: number): number =>
     Math.min(...rules().map((rule) => Math.max(now - rule.value, floorOf(rule))));
   return {

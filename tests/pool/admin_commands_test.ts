@@ -119,6 +119,25 @@ for (const age of ["older", "newer"]) {
   });
 }
 
+simulatedTest("a node that brings its own files revives no collected version", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const [host, guest] = [pool.node(0), pool.define()];
+  await run(host, "settings set keep-versions 0s --force");
+  for (const body of [new Uint8Array(1_100_000), "new"]) await store(host, "a", body);
+  await waitFor(70_000);
+  await run(host, "collect");
+  await guest.start();
+  await until("the second pool", () => guest.look().isReady);
+  for (const text of ["old", "new"]) await store(guest, "b", text);
+  await guest.stop();
+  await guest.start([`--join=${host.url}`]);
+  await pool.formed();
+  await untilSettled(pool);
+  await run(host, "collect");
+  assert.deepEqual(await readVersions(host, "a"), []);
+  assert.deepEqual(await readVersions(host, "b"), ["old"]);
+});
+
 simulatedTest("settings are validated and audited, and defeat no hold or lock", async () => {
   await using pool = await LocalPool.start({ nodes: 1 });
   const node = pool.node(0);

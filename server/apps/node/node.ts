@@ -65,7 +65,7 @@ import { SavedSettings } from "./saved_settings.ts";
 import { RecentLog } from "../../platform/work/recent_log.ts";
 import type { NodeBackups } from "../../backup/scheduled/node_backups.ts";
 import { makeLiveSettings } from "./node_settings.ts";
-import { carryOverSettings } from "../../engine/upkeep/admin/setting_changes.ts";
+import { carryOverSettings } from "../../engine/upkeep/admin/merged_settings.ts";
 import { poolSettingsFeature } from "../../../shared/base/version.ts";
 
 type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks" | "transports">;
@@ -362,9 +362,10 @@ async function startLoops(parts: NodeParts): Promise<void> {
   engines.recovery.start(workers);
   engines.repair.start();
   engines.sets.start();
-  offers.start(async () => {
-    if (!network.features.isOn(poolSettingsFeature)) return;
-    await carryOverSettings({ live: parts.live, own: engines.own }, network.self);
+  offers.start((files) => {
+    const hasSettings = network.features.isOn(poolSettingsFeature);
+    const ports = { self: network.self, live: parts.live, own: engines.own, hasSettings };
+    return carryOverSettings(ports, files);
   });
   parts.health.start();
   startHistory({

@@ -67,6 +67,11 @@ export interface OffersOptions {
   readonly part: number;
 }
 
+/** Lists the files below a prefix that this node still offers, including deleted ones. */
+export type OfferedFiles = (
+  prefix: string,
+) => AsyncIterable<{ readonly name: string; readonly value: OfferedValue }>;
+
 const everyMs = 500;
 /** The same while there are no offers. */
 const restMs = 2_000;
@@ -76,6 +81,7 @@ const askAgainMs = 100;
 const secondNamesMax = 100;
 /** This is a background job: the node's own operations come first. */
 const offersAtOnce = 32;
+const scannedAtOnce = 256;
 
 /** The offers of one node. */
 export class Offers {
@@ -120,7 +126,7 @@ export class Offers {
   }
 
   /** Brings over everything, page by page. `prepare` must first succeed, once per pool. */
-  start(prepare?: () => Promise<void>): void {
+  start(prepare?: (files: OfferedFiles) => Promise<void>): void {
     const { database, workers, part } = this.#options;
     let after: string | undefined;
     let offered = 0;
@@ -132,7 +138,8 @@ export class Offers {
       const lineage = this.#options.lineage();
       if (lineage === undefined) return { more: false, progress: "waiting for a quorum" };
       try {
-        if (prepare && preparedFor !== lineage) await orAborted(prepare(), signal);
+        const files: OfferedFiles = (prefix) => this.#files(prefix, signal);
+        if (prepare && preparedFor !== lineage) await orAborted(prepare(files), signal);
         preparedFor = lineage;
       } catch (error) {
         if (!isRefusal(error)) throw error;
@@ -148,6 +155,21 @@ export class Offers {
       return { more: done.length > 0 || page.length === 0, progress };
     };
     workers.start({ name: "offers", everyMs, step });
+  }
+
+  async *#files(prefix: string, signal: AbortSignal): ReturnType<OfferedFiles> {
+    let after: string | undefined = registerKey({ kind: "file", name: prefix });
+    while (after !== undefined) {
+      signal.throwIfAborted();
+      const page: Offered[] = readOffers(this.#options.database, { after, limit: scannedAtOnce });
+      for (const { key, values } of page) {
+        const [record, value] = [recordKeyOf(key), latestOf(values)];
+        if (record?.kind !== "file" || !record.name.startsWith(prefix)) return;
+        if (value !== undefined) yield { name: record.name, value };
+      }
+      after = page[scannedAtOnce - 1]?.key;
+      if (after !== undefined) await waitFor(0);
+    }
   }
 
   /**

@@ -32,6 +32,7 @@ const entry = v.object({
   /** Absent after `unset`: each node then uses its own value. */
   value: v.optional(v.pipe(v.number(), v.minValue(0))),
   expiredUntil: v.optional(v.number()),
+  setAt: v.optional(v.number()),
   /** The IDs of other pools' records that existed when the admin chose this value. */
   overrides: v.optional(v.array(v.string())),
 });
@@ -46,6 +47,8 @@ export const settingRecords = {
   isUrgent: true,
 } as const;
 
+export type SettingValues = v.InferOutput<typeof settingRecords.shape>;
+
 /** This pool's record, and those of other pools. */
 export interface StoredSettings {
   readonly ours: SettingRecord | undefined;
@@ -54,7 +57,7 @@ export interface StoredSettings {
 
 interface SettingRecord {
   readonly id: string;
-  readonly value: v.InferOutput<typeof settingRecords.shape>;
+  readonly value: SettingValues;
 }
 
 /** A node's configured value. If the machine's operator pinned it, the pool can only raise it. */
@@ -73,9 +76,9 @@ export function candidatesOf(
   flag: PoolFlag,
   { ours, others, own }: StoredSettings & { readonly own: OwnValue },
 ): readonly [Candidate, ...Candidate[]] {
-  const { value, expiredUntil, overrides = [] } = ours?.value[flag] ?? {};
+  const { value, overrides = [], ...floor } = ours?.value[flag] ?? {};
   const all: [Candidate, ...Candidate[]] = [
-    { value: value ?? own.value, expiredUntil, source: value === undefined ? "node" : "pool" },
+    { value: value ?? own.value, ...floor, source: value === undefined ? "node" : "pool" },
   ];
   if (own.isPinned) all.push({ value: own.value, source: "node" });
   for (const { id, value: { [flag]: other } } of others) {

@@ -126,7 +126,7 @@ const changeSetting: Step = {
     const admin = pickAdmin(model, dice);
     if (admin === undefined || model.stoppedNode !== undefined) return;
     const change = dice.oneOf("setting", [
-      "keep-versions 30d",
+      "keep-versions 30d12h",
       "versions-share 60",
       "keep-versions 1s",
     ]);

@@ -13,6 +13,7 @@ import {
   type OwnValue,
   type PoolFlag,
   settingRecords,
+  type SettingValues,
   type StoredSettings,
 } from "../../../../shared/upkeep/admin/pool_settings.ts";
 import { type FollowedCatalog, RecordIndex, sortedById } from "../../files/own/record_index.ts";
@@ -35,7 +36,7 @@ export class LiveSettings {
   readonly #cache = new Map<PoolFlag, ReturnType<typeof candidatesOf>>();
   #cachedFor: { readonly cleared?: number | undefined; readonly roster?: Roster | undefined } = {};
   #ports: FollowPorts | undefined;
-  #index: RecordIndex<StoredSettings["others"][number]["value"]> | undefined;
+  #index: RecordIndex<SettingValues> | undefined;
 
   constructor(own: LiveSettings["own"]) {
     this.own = own;

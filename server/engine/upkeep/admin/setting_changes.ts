@@ -56,16 +56,6 @@ export function createPoolSettings(ports: SettingPorts): PoolSettings {
   return { list: () => list(ports), change: (wanted) => change(ports, wanted) };
 }
 
-/** Stores this node's values when its pool merges into another, whose settings may be lower. */
-export function carryOverSettings(
-  { live, own }: Pick<SettingPorts, "live" | "own">,
-  self: string,
-): Promise<void> {
-  const values = poolFlags.map((flag) => [flag, { value: live.own(flag).value }] as const)
-    .filter(([flag]) => flag in lossOf);
-  return own.change(settingRecords, { id: self, edit: () => Object.fromEntries(values) });
-}
-
 async function askNodes({ nodes, callNode }: SettingPorts): Promise<(flag: PoolFlag) => Survey> {
   const replies = await Promise.all(
     nodes().map(async ({ id, name }) => (
@@ -127,10 +117,11 @@ async function change(ports: SettingPorts, wanted: SettingChange): Promise<void>
     await assertMayLower(ports, { flag, force: wanted.force, unknown: isLower ? [] : unknown });
   }
   await own.prepareFor(settingRecords.folder);
+  const setAt = own.clock.now();
   const expiredUntil = flag === "keep-versions"
-    ? versionRetention(() => survey.known.flatMap(before), own.clock).cutoff(own.clock.now())
+    ? versionRetention(() => survey.known.flatMap(before), own.clock).cutoff(setAt)
     : undefined;
-  const entry = { value, expiredUntil, overrides: stored.others.map((other) => other.id) };
+  const entry = { value, expiredUntil, setAt, overrides: stored.others.map((other) => other.id) };
   await own.change(settingRecords, {
     id,
     edit(record) {
@@ -149,7 +140,7 @@ async function assertMayLower(
 ): Promise<void> {
   const cannot = unknown.length === 0
     ? `Cannot lower ${flag}`
-    : `This may lower ${flag} on ${listed(unknown)}, which did not respond. Cannot do that`;
+    : `${listed(unknown)} did not respond, so this may lower ${flag} there. Cannot change it`;
   // The space limit spares held versions, but expiry does not.
   const [held] = flag === "keep-versions" ? await heldFolders() : [];
   if (held !== undefined) {

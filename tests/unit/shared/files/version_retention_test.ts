@@ -16,3 +16,10 @@ Deno.test("versionRetention() applies a floor, unless it is in the future", () =
     assert.equal(retention.keptUntil(cutoff + 1), cutoff + 51);
   }
 });
+
+Deno.test("a floor from a fast clock never expires more than the earlier retention", () => {
+  const raisedFrom30 = { value: 90, expiredUntil: 470, setAt: 500 };
+  for (const [time, cutoff] of [[469, 379], [470, 440], [500, 470], [600, 510]] as const) {
+    assert.equal(versionRetention(() => [raisedFrom30], { now: () => time }).cutoff(time), cutoff);
+  }
+});
