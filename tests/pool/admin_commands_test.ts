@@ -122,7 +122,7 @@ for (const age of ["older", "newer"]) {
 simulatedTest("a node that brings its own files revives no collected version", async () => {
   await using pool = await LocalPool.start({ nodes: 1 });
   const [host, guest] = [pool.node(0), pool.define()];
-  await run(host, "settings set keep-versions 0s --force");
+  await run(host, "settings set keep-versions 1s --force");
   for (const body of [new Uint8Array(1_100_000), "new"]) await store(host, "a", body);
   await waitFor(70_000);
   await run(host, "collect");
