@@ -285,7 +285,7 @@ function wholePoolServices(
       list: () => Promise.resolve({ items: [], ca: null }),
       change: () => Promise.resolve(),
     },
-    address: new PoolAddress({ own, lineage: () => "lineage", nodes: () => [] }),
+    address: new PoolAddress({ own, roster: () => ({ lineage: "lineage" }), nodes: () => [] }),
     presence: new Presence({ catalog: ports.catalog, peers: () => [] }),
     changes: new ChangeFeed({
       ...ports,

@@ -5,6 +5,7 @@ import type { TrustView } from "../../../web/pages/access/trust_steps.tsx";
 import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import { hostName, type HttpConfig, placeOf } from "../http/auth.ts";
 import { poolCaPath } from "../http/managed_https.ts";
+import { peerOf } from "../http/plain_request.ts";
 import { gatewayHeader, readWord, visitedOrigin } from "./gateway_word.ts";
 
 /**
@@ -21,7 +22,7 @@ export function shareableUrl(path: string, request: Request, config: HttpConfig)
   };
 }
 
-/** The pool's own origin for this visitor's links. An mDNS name never replaces a chosen entry. */
+/** The pool's origin for this visitor's links. The mDNS name never replaces a gateway or proxy. */
 export function poolOriginFor(request: Request, config: HttpConfig) {
   const { headers } = request;
   // A node with --https-lan sets X-Forwarded-Proto itself.
@@ -29,7 +30,8 @@ export function poolOriginFor(request: Request, config: HttpConfig) {
   const isDirect = !headers.has(gatewayHeader) && !isProxied(names) &&
     !config.publicUrl?.startsWith("https:");
   const entry = config.publicUrl ?? visitedOrigin(request, config);
-  return config.poolOrigin?.(isDirect ? new URL(entry).hostname : undefined);
+  const visit = isDirect ? { host: new URL(entry).hostname, peer: peerOf(request) } : undefined;
+  return config.poolOrigin?.(visit);
 }
 
 /** The HTTP version of the visited HTTPS origin, if only devices with the pool CA can open that. */

@@ -184,6 +184,7 @@ function readRequest(exchange: Exchange, listener: Listener): Request {
   }
   return plainRequest({
     target: target.url,
+    peer: exchange.connection.remoteAddress,
     method,
     headers: plainHeaders(headers),
     chunks: bodyOf(exchange, listener),

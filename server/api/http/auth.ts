@@ -9,6 +9,7 @@
 // Invariants: every refusal is 400, 401 or 403; secrets are compared in constant time and never
 // logged. A path is judged as it came: an escape can only hide that no token is needed.
 
+import type { DirectVisit } from "../../platform/net/lan_interfaces.ts";
 import { Buffer } from "node:buffer";
 import { ssoCallbackPath, ssoPath } from "../../../shared/access/people/sso.ts";
 import {
@@ -48,12 +49,9 @@ export interface HttpConfig {
   readonly publicUrl?: string | undefined;
   /** The node's LAN URL with --https-lan. It uses HTTP: new devices do not trust the CA yet. */
   readonly lanUrl?: (() => string | null) | undefined;
-  /**
-   * Returns the pool's own origin, if it has one that suits a visitor who reaches this node at
-   * `directHost`. That is undefined behind a gateway or proxy.
-   */
+  /** Returns the pool's origin for a visitor's links. Behind a proxy, `visit` is undefined. */
   readonly poolOrigin?: (
-    directHost: string | undefined,
+    visit: DirectVisit | undefined,
   ) => { readonly url: string; readonly needsMdns: boolean } | undefined;
   /** Returns the pool CA's fingerprint if this server's --https-lan certificate includes `host`. */
   readonly poolCaFor?: ((host: string) => string | undefined) | undefined;

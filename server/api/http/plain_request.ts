@@ -14,6 +14,7 @@ type RequestParts = Pick<
 
 interface Received extends Pick<Request, "method" | "headers"> {
   readonly target: RequestUrl;
+  readonly peer?: string;
   readonly chunks: Chunks | null;
   /** Called when code asks for the signal. */
   readonly signal: () => AbortSignal;
@@ -27,6 +28,11 @@ export function plainRequest(parts: Received): Request {
 /** The URL of a request, which is parsed once. @throws never */
 export function urlOf(request: Request): RequestUrl {
   return request instanceof PlainRequest ? request.parts.target : new URL(request.url);
+}
+
+/** The IP address of the client or its proxy; "" for an internal request. @throws never */
+export function peerOf(request: Request): string {
+  return request instanceof PlainRequest ? request.parts.peer ?? "" : "";
 }
 
 /** The bytes of a request's body, which may be none. A stream would cost more. @throws never */

@@ -3,6 +3,7 @@
 // and stores it only if nobody else uses it.
 
 import { createHash } from "node:crypto";
+import { hostname } from "node:os";
 import {
   type AddressedNode,
   commonPort,
@@ -22,8 +23,15 @@ import {
 } from "../../engine/access/address/pool_address.ts";
 import { hostsOf } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
-import { type LanInterface, lanInterfaces, machineNames } from "../../platform/net/mdns_socket.ts";
+import {
+  type DirectVisit,
+  isLanVisit,
+  type LanInterface,
+  lanInterfaces,
+  onePerSubnet,
+} from "../../platform/net/lan_interfaces.ts";
 import { NameResponder } from "../../platform/net/name_responder.ts";
+import { containerId } from "../launch/machine.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import type { NodeEngines } from "./node_engines.ts";
 
@@ -48,11 +56,10 @@ export class NodeAddress {
   constructor(parts: AddressParts) {
     const { config, engines: { own }, network: { netmap } } = parts;
     this.#parts = parts;
-    // Only the pool CA can certify the name.
+    // Only the pool CA can certify the name, and mDNS does not leave a container's network.
     this.#usesMdns = !config.noMdns && !isLoopback(config.host) && config.https.length === 0 &&
-      config.tlsCert === undefined;
-    const lineage = () => netmap.roster()?.lineage;
-    this.pool = new PoolAddress({ own, lineage, nodes: () => this.#nodes() });
+      config.tlsCert === undefined && !containerId.test(hostname());
+    this.pool = new PoolAddress({ own, roster: () => netmap.roster(), nodes: () => this.#nodes() });
   }
 
   /** @returns its stop function */
@@ -92,25 +99,24 @@ export class NodeAddress {
     }
     this.#inputs = inputs;
     this.#name = name;
+    this.#storeAt = undefined;
     this.#interfaces = lanInterfaces().filter(({ ip }) => hostsOf(addresses).includes(ip));
     // New responders probe first, so a node that regains its quorum yields to its successor.
     void this.#stopResponders();
     const priority = priorityOf({ hasQuorum: !readOnly, hasHttps: config.httpsLan });
     this.#responders = name === undefined
       ? []
-      : this.#interfaces.map((place) =>
+      : onePerSubnet(this.#interfaces).map((place) =>
         new NameResponder({ ...place, name, pool: this.#poolTag(), priority, log })
       );
   }
 
   /** See `HttpConfig.poolOrigin`. */
-  originFor(directHost: string | undefined): { url: string; needsMdns: boolean } | undefined {
+  originFor(visit: DirectVisit | undefined): { url: string; needsMdns: boolean } | undefined {
     const { url, lan } = this.pool.stored();
     if (url !== undefined) return { url, needsMdns: false };
-    if (lan === undefined || directHost === undefined || this.#interfaces.length === 0) return;
-    // Any other host suggests a VPN, a container or a forwarded port, which mDNS does not cross.
-    const lanHosts = [lan.name, ...machineNames(), ...this.#interfaces.map(({ ip }) => ip)];
-    if (!isLoopback(directHost) && !lanHosts.includes(directHost)) return;
+    if (lan === undefined || visit === undefined || this.#interfaces.length === 0) return;
+    if (visit.host !== lan.name && !isLanVisit(visit, this.#interfaces)) return;
     const states = this.#nodes().flatMap(({ mdns }) => mdns?.state ?? []);
     const isAnswered = states.length > 0 && !states.includes("conflict");
     return isAnswered ? { url: lanUrlOf(lan), needsMdns: true } : undefined;

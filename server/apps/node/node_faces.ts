@@ -244,7 +244,7 @@ function httpConfigOf(
     isPublic: config.public,
     publicUrl: network.http.https?.publicUrl ?? publicUrlOf(config),
     lanUrl: config.httpsLan ? () => view.status().http : undefined,
-    poolOrigin: (directHost) => address.originFor(directHost),
+    poolOrigin: (visit) => address.originFor(visit),
     poolCaFor: network.http.https?.certificate.poolCaFor,
   };
 }

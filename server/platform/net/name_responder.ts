@@ -7,8 +7,8 @@
 import type { RemoteInfo } from "node:dgram";
 import { type ClaimState, resolveClaim } from "../../../shared/cluster/membership/name_claim.ts";
 import type { Log } from "../work/log.ts";
+import type { LanInterface } from "./lan_interfaces.ts";
 import {
-  type LanInterface,
   mdnsPort,
   type MdnsQuery,
   type MdnsResponse,
@@ -136,7 +136,9 @@ export class NameResponder {
 
   #enter(state: ClaimState): void {
     const { log, name, ip } = this.#options;
-    if (state !== this.#state) log.info("mdns_name", { name, ip, state });
+    // Each packet can switch between standby and conflict, which would flood the log.
+    const wasPassive = this.#state === "standby" || this.#state === "conflict";
+    if (!wasPassive || state === "answering") log.info("mdns_name", { name, ip, state });
     this.#state = state;
     clearTimeout(this.#timer);
     this.#timer = undefined;

@@ -60,6 +60,12 @@ export function addressAdvice({ customHost, lan, nodes }: AddressFacts): Advice[
     const action = "Choose another name with `skyring address NAME.local`.";
     return [{ code: "name_conflict", message, action }];
   }
+  const ports = nodes.flatMap(({ mdns }) => mdns?.port ?? []);
+  if (ports.length > 0 && !ports.includes(lan.port)) {
+    const message = `No node answers ${lan.name} on port ${lan.port}, so links name a single node.`;
+    const action = `If the port has changed, run \`skyring address ${lan.name}\`.`;
+    return [{ code: "single_address", message, action }];
+  }
   if (states.length > 1 && states.includes("standby")) return [];
   const otherPorts = nodes.filter(({ mdns }) => mdns !== undefined && mdns.port !== lan.port)
     .slice(0, 3).map(({ name, mdns }) => ` ${name} uses port ${mdns?.port}.`);

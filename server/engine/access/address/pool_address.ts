@@ -2,6 +2,7 @@
 // changes a stored name, because links, cookies and drives depend on it.
 //
 // The record's ID is the pool's lineage, so a pool that merges into this one cannot rename it.
+// Forcing out lost nodes starts a new lineage, which inherits the record of the previous one.
 
 import * as v from "valibot";
 import {
@@ -11,6 +12,7 @@ import {
 } from "../../../../shared/access/address/address_rules.ts";
 import type { AddressStatus } from "../../../../shared/api/address_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
+import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import { addressFolder } from "../../../../shared/names/own_names.ts";
 import { isLoopback } from "../../../platform/net/loopback.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
@@ -26,7 +28,7 @@ export type LanAddress = NonNullable<Stored["lan"]>;
 
 interface AddressPorts {
   readonly own: OwnRecords;
-  readonly lineage: () => string | undefined;
+  readonly roster: () => Pick<Roster, "lineage" | "parent" | "older"> | undefined;
   readonly nodes: () => readonly AddressedNode[];
 }
 
@@ -40,8 +42,10 @@ export class PoolAddress {
 
   /** This node's copy, from memory. */
   stored(): Stored {
-    const { own, lineage } = this.#ports;
-    return own.localIndex(records).all().find(({ id }) => id === lineage())?.value ?? {};
+    const [roster, index] = [this.#ports.roster(), this.#ports.own.localIndex(records)];
+    return [roster, roster?.parent, ...roster?.older ?? []]
+      .flatMap((place) => index.all().find(({ id }) => id === place?.lineage)?.value ?? [])[0] ??
+      {};
   }
 
   status(): AddressStatus {
@@ -60,7 +64,7 @@ export class PoolAddress {
 
   /** Stores the mDNS name, unless the pool already has one. */
   keepName(lan: LanAddress): Promise<void> {
-    return this.#change((stored) => ({ ...stored, lan: stored?.lan ?? lan }));
+    return this.#change((stored) => ({ ...stored, lan: stored.lan ?? lan }));
   }
 
   /**
@@ -92,19 +96,20 @@ export class PoolAddress {
     if (port === undefined || !capable.some(({ mdns }) => mdns?.port === port)) {
       throw invalid(
         `no node can answer ${name}${givenPort ? ` on port ${port}` : ""}. That needs a node on ` +
-          "a private network, without --no-mdns, --https or --tls-cert. For a gateway, use its " +
-          "DNS name or IP address",
+          "a private network, without --no-mdns, --https or --tls-cert. For a gateway or " +
+          "container, use a DNS name or IP address",
       );
     }
     return { lan: { name, port } };
   }
 
-  async #change(edit: (stored: Stored | undefined) => Stored): Promise<void> {
-    const id = this.#ports.lineage();
+  async #change(edit: (stored: Stored) => Stored): Promise<void> {
+    const id = this.#ports.roster()?.lineage;
     if (id === undefined) {
       throw new SkyringError("not_ready", "Cannot set the address: the node has not joined yet");
     }
-    await this.#ports.own.change(records, { id, edit });
+    const inherited = this.stored();
+    await this.#ports.own.change(records, { id, edit: (stored) => edit(stored ?? inherited) });
   }
 }
 

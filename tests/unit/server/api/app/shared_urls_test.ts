@@ -82,7 +82,7 @@ Deno.test("with --https-lan, password forms warn over HTTP and link to HTTPS", a
 });
 
 const poolUrl = "http://office.local:8080";
-const poolOrigin = (directHost?: string) => directHost && { url: poolUrl, needsMdns: true };
+const poolOrigin = (visit?: object) => visit && { url: poolUrl, needsMdns: true };
 
 Deno.test("people get the pool's mDNS name and a fallback, and scripts get the node", async () => {
   const { post, submit } = await start({ loopback: false, poolOrigin }, { host });

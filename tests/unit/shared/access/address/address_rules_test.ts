@@ -28,6 +28,7 @@ Deno.test("addressAdvice() reports an address that depends on one of several mac
     [{ lan, nodes: [first, node("a", undefined, 8081)] }, /^$/],
     [{ lan, nodes: [first, node("b", "answering")] }, /No second machine/],
     [{ lan, nodes: [first, node("b", undefined, 9000)] }, /b uses port 9000/],
+    [{ lan, nodes: [node("a", undefined, 9000)] }, /No node answers office.local on port 8080/],
     [{ lan, nodes: [node("a", "conflict")] }, /Another device or pool/],
     [{ lan: { ...lan, name: "new.local" }, nodes: [node("a", "conflict")] }, /^$/],
     [{ nodes: [node("a"), node("b")] }, /no address of its own/],

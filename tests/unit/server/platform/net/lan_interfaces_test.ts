@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { hostname } from "node:os";
+import {
+  isLanVisit,
+  lanInterfaces,
+  onePerSubnet,
+} from "../../../../../server/platform/net/lan_interfaces.ts";
+
+const at = (
+  address: string,
+  mac = "02:00:00:00:00:01",
+) => [{ address, mac, cidr: `${address}/24` }];
+const interfaces = lanInterfaces({
+  docker0: at("172.17.0.1"),
+  "br-0123456789ab": at("172.18.0.1"),
+  wg0: at("10.8.0.1", "00:00:00:00:00:00"),
+  eth0: at("192.168.1.2"),
+  wlan0: at("192.168.1.3"),
+  "br-lan": at("192.168.2.2"),
+  eth1: at("203.0.113.2"),
+});
+
+Deno.test("a node answers once on each LAN, and not on VPNs or container bridges", () => {
+  assert.deepEqual(onePerSubnet(interfaces).map(({ ip }) => ip), ["192.168.1.2", "192.168.2.2"]);
+});
+
+Deno.test("visitors behind a VPN, router or forwarded port are not on the LAN", () => {
+  const [machine] = hostname().toLowerCase().split(".");
+  const cases = [
+    ["192.168.1.3", "192.168.1.9", true],
+    ["localhost", "127.0.0.1", true],
+    [`${machine}.local`, "fe80::9", true],
+    [machine, "100.64.0.9", false],
+    ["10.8.0.1", "10.8.0.9", false],
+    ["192.168.1.2", "10.8.0.9", false],
+    ["localhost", "192.168.1.1", false],
+    ["files.example.org", "192.168.1.1", false],
+  ];
+  for (const [host, peer, expected] of cases) {
+    assert.equal(isLanVisit({ host, peer }, interfaces), expected, `${peer} at ${host}`);
+  }
+});
