@@ -5,7 +5,7 @@ import { join } from "node:path";
 import * as v from "valibot";
 import { isPoolAddresses, type PoolAddresses } from "../../shared/api/pool_addresses.ts";
 import { sha256Text, toHex } from "../../shared/base/hash.ts";
-import type { FollowState } from "../../web/client/node_list.ts";
+import { type FollowState, NodeList } from "../../web/client/node_list.ts";
 import { ifExists } from "../platform/disk/disk_errors.ts";
 import { parseJsonAs } from "../platform/work/json.ts";
 import { type Login, readLogin } from "./login_file.ts";
@@ -17,6 +17,8 @@ const fileShape = v.object({
     v.custom<PoolAddresses>(isPoolAddresses),
     v.object({
       source: v.string(),
+      first: v.custom<PoolAddresses>(isPoolAddresses),
+      retired: v.array(v.string()),
       fallback: v.optional(v.object({ url: v.string(), since: v.number() })),
     }),
   ]),
@@ -35,6 +37,11 @@ export function readLearned(home: string, login: Login): FollowState | undefined
   } catch {
     return undefined; // The next response lists them again.
   }
+}
+
+/** The login's own addresses, then the learned ones, as a client uses them. */
+export function addressesOf(login: Login, saved: FollowState | undefined): readonly string[] {
+  return new NodeList(login.urls, { follow: { saved } }).all;
 }
 
 /**

@@ -23,7 +23,6 @@ export const addressesMax = 16;
 const hex = v.pipe(v.string(), v.regex(/^[0-9a-f]{16,64}$/));
 const shape = v.object({
   urls: v.array(v.pipe(v.string(), v.url(), v.regex(/^https?:/))),
-  tag: hex,
   id: hex,
   secret: hex,
 });
@@ -31,7 +30,6 @@ const shape = v.object({
 /** The origins of a pool's nodes, and what one client needs to verify them. */
 export interface PoolAddresses {
   readonly urls: readonly string[];
-  readonly tag: string;
   readonly id: string;
   readonly secret: string;
 }
@@ -39,6 +37,14 @@ export interface PoolAddresses {
 /** Validates a list from a response or a file. */
 export function isPoolAddresses(value: unknown): value is PoolAddresses {
   return v.is(shape, value);
+}
+
+/**
+ * Identifies a list and its secret, as "ID.HASH". The client computes it, so a list that a stranger
+ * has planted cannot pass as current, and the next response from the pool replaces it.
+ */
+export function tagOf({ urls, id, secret }: PoolAddresses): string {
+  return `${id}.${toHex(hmac(sha256, utf8Of(secret), utf8Of(`tag ${JSON.stringify(urls)}`)))}`;
 }
 
 /** The proof that the server at `host` (`name:port`) knows a client's secret, as hex. */

@@ -3,8 +3,11 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { learnedPath } from "../../server/command/learned_addresses.ts";
-import { writeLogin } from "../../server/command/login_file.ts";
+import { learnedPath, readLearned, saveLearned } from "../../server/command/learned_addresses.ts";
+import { readLogin, writeLogin } from "../../server/command/login_file.ts";
+import { proveAddress } from "../../server/api/app/pool_addresses.ts";
+import { sign } from "../../server/engine/access/auth/signing.ts";
+import { addressProofHeader } from "../../shared/api/pool_addresses.ts";
 import { untilWhole } from "../lab/lab_pool.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { tempFolder } from "../temp_folder.ts";
@@ -92,4 +95,32 @@ Deno.test("login stores what works, later verbs fail over, and logout forgets", 
   } finally {
     await Promise.all([node.end(), stranger.end(), second.end()]);
   }
+});
+
+Deno.test("token --new skips a retired address, and keeps the learned ones", async () => {
+  await using home = await tempFolder();
+  const options = { hostname: "127.0.0.1", port: 0, onListen: () => undefined };
+  const keys: string[] = [];
+  await using stranger = Deno.serve(options, ({ headers }) => {
+    keys.push(headers.get("authorization") ?? "");
+    return new Response("", { status: 401 });
+  });
+  await using node = Deno.serve(options, ({ headers, url }) => {
+    const challenge = { text: headers.get(addressProofHeader) ?? "", host: new URL(url).host };
+    const proof = { [addressProofHeader]: proveAddress(challenge, ["key"]) };
+    return Response.json({ unconfirmed: [] }, { headers: proof });
+  });
+  const source = `http://127.0.0.1:${stranger.addr.port}`;
+  const [urls, id] = [[`http://127.0.0.1:${node.addr.port}`], "0".repeat(32)];
+  const login = { urls: [source], tokens: { [source]: testToken } };
+  const first = { urls: [source], id, secret: sign(`client ${id}`, "key", "hex") };
+  const state = { ...first, first, urls, source, retired: [source] };
+  await writeLogin(home.path, login);
+  saveLearned(home.path, { login, state });
+  const { code, text } = await skyring(home.path, ["token", "--new", "--json"]);
+  assert.equal(code, 0, text);
+  assert.equal(keys.join(""), "");
+  const changed = readLogin(home.path);
+  assert.equal(changed?.tokens[source], JSON.parse(text).token);
+  assert.deepEqual(changed && readLearned(home.path, changed)?.urls, urls);
 });

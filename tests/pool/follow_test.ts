@@ -1,7 +1,7 @@
 // A client that is given one address follows the pool. tests/soak/follow_test.ts uses real hosts.
 
 import assert from "node:assert/strict";
-import { addressProofHeader } from "../../shared/api/pool_addresses.ts";
+import { addressesHeader, addressProofHeader } from "../../shared/api/pool_addresses.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { NodeList } from "../../web/client/node_list.ts";
@@ -106,7 +106,7 @@ simulatedTest("a client leaves a silent node, but not a slow one", async (t, wor
   });
 });
 
-simulatedTest("a client still connects after every node was replaced", async () => {
+simulatedTest("a client still connects after every node was replaced", async (_t, world) => {
   await using pool = await LocalPool.start({ nodes: 3 });
   const admin = new SkyringClient(pool.node(0).url, { token: testToken });
   await admin.json("POST", "/api/users", { json: { name: "member" } });
@@ -124,6 +124,18 @@ simulatedTest("a client still connects after every node was replaced", async () 
   }
   assert.equal(await laptop.ask(), "n3");
   assert.deepEqual(laptop.saved?.urls, pool.running.map(({ url }) => url));
+
+  // The given address now needs a proof, even when no other address responds.
+  const keys = new Set<string | null>();
+  await using _olderPool = serveAt(laptop.url, ({ headers }) => {
+    keys.add(headers.get("authorization"));
+    return Response.json({}, { headers: { "skyring-version": "0.7.0" } });
+  });
+  world.epochMs += 600_000;
+  await laptop.ask();
+  for (const node of pool.running) node.kill();
+  await assert.rejects(laptop.ask(), { code: "unreachable", retriable: true });
+  assert.deepEqual([...keys], [null]);
 });
 
 simulatedTest("a client sends its key only to addresses of its pool", async (t, world) => {
@@ -189,5 +201,60 @@ simulatedTest("a client sends its key only to addresses of its pool", async (t, 
     await using _proxy = serveAt(first.url, respond);
     assert.deepEqual(await laptop.client().json("GET", "/api/me"), { by: "proxy" });
     assert.equal(laptop.saved?.fallback, undefined);
+  });
+});
+
+simulatedTest("a client follows a new pool secret and forget --force", async () => {
+  const [old, next] = ["the-old-secret-of-the-pool", "the-new-secret-of-the-pool"];
+  await using pool = new LocalPool(await Deno.makeTempDir(), []);
+  const [first, second] = [pool.define(), pool.define()];
+  await first.start([`--secret=${old}`]);
+  await second.start([`--secret=${old}`, `--join=${first.url}`]);
+  await pool.formed();
+  await untilSettled(pool);
+  const laptop = new Laptop(first.url);
+  await laptop.ask();
+  first.kill();
+  await second.stop();
+  await second.start([`--secret=${next},${old}`]);
+  const command = { url: second.url, token: testToken, folder: pool.folder };
+  await until("forget", async () => {
+    const { text } = await runVerb(["forget", "--force", first.name], command);
+    return text.includes("forgotten by force");
+  });
+  await pool.formed();
+  await until("the new list", async () => await laptop.ask() && laptop.saved?.urls.length === 1);
+  await second.stop();
+  await second.start([`--secret=${next}`]);
+  // The node is ready before it knows its own address, and must not send an empty list.
+  await laptop.ask();
+  assert.deepEqual(laptop.saved?.urls, [second.url]);
+});
+
+simulatedTest("a new list cannot lock a client out of its pool", async (t) => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const laptop = new Laptop(pool.node(0).url);
+  await until("the list", async () => await laptop.ask() && laptop.saved !== undefined);
+  const { saved } = laptop;
+
+  await t.step("the pool replaces a planted list or secret", async () => {
+    const [urls, secret] = [["http://127.0.0.1:9"], "0".repeat(64)];
+    for (const planted of [{ urls }, { secret }, { urls, secret, retired: [laptop.url] }, {}]) {
+      laptop.saved = saved && { ...saved, ...planted };
+      await laptop.ask();
+      assert.deepEqual(laptop.saved?.urls, saved?.urls);
+      assert.equal(laptop.saved?.id === saved?.id, Object.keys(planted).length === 0);
+    }
+  });
+
+  await t.step("a gateway that takes a node's address needs no proof", async () => {
+    const url = "http://127.0.0.1:9000";
+    const headers = { [addressesHeader]: JSON.stringify({ ...saved, urls: [] }) };
+    await using _gateway = serveAt(url, () => Response.json({}, { headers }));
+    const outside = new Laptop(url);
+    outside.saved = saved &&
+      { ...saved, source: url, urls: [url], first: { ...saved, urls: [url] } };
+    await outside.client().json("GET", "/api/me");
+    assert.deepEqual([outside.saved?.urls, outside.saved?.retired], [[], []]);
   });
 });

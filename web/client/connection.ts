@@ -162,7 +162,7 @@ async function askAny(nodes: NodeList, given: Request): Promise<WholeAnswer> {
   for (;;) {
     let last: Failure | undefined;
     // A search for another node that finds none must not use up the time for a retry.
-    let failedAt = 0;
+    let failedAt = performance.now();
     for await (const node of nodes.candidates(request.except ?? [], request.signal)) {
       const answer = await askOne(request, { node, nodes });
       if ("response" in answer) return answer;
@@ -172,10 +172,10 @@ async function askAny(nodes: NodeList, given: Request): Promise<WholeAnswer> {
       // A node that asks to wait says more than one that is not there.
       last = last?.waitMs !== undefined && answer.waitMs === undefined ? last : answer;
     }
-    if (last === undefined) {
-      throw new SkyringError("internal", "Cannot send the request: no node is available");
-    }
-    const { error, waitMs } = last;
+    const { error, waitMs } = last ?? {
+      error: notInPool(nodes.base),
+      waitMs: request.insists === true ? retryAfterMsDefault : undefined,
+    };
     if (waitMs === undefined || failedAt + waitMs > giveUpAt) {
       throw settled(error, doubt);
     }
@@ -224,9 +224,7 @@ async function askOne(
     }
     const error = errorOfAnswer(response.status, await response.text());
     if (mayBeForeign(response) && await untilAborted(nodes.isReplaced(base), request.signal)) {
-      const text = `Cannot use ${base}: it no longer belongs to the pool`;
-      const details = { data: { base, refused: true }, retriable: true };
-      return { error: new SkyringError("unreachable", text, details), waitMs: undefined };
+      return { error: notInPool(base), waitMs: undefined };
     }
     const after = response.headers.get("retry-after");
     // A large body that was cut off would be cut off again. Its sender tries a smaller one.
@@ -243,6 +241,11 @@ async function askOne(
   } finally {
     watch.end();
   }
+}
+
+function notInPool(base: string): SkyringError {
+  const text = `Cannot reach ${base}: no node of this pool responds there`;
+  return new SkyringError("unreachable", text, { data: { base, refused: true }, retriable: true });
 }
 
 /** Whether a refusal may come from another pool or program that has taken over the address. */

@@ -1,15 +1,17 @@
 // The addresses of a connection, and the order in which a request tries them.
 //
-// A *given* address comes from the caller. It never needs a proof, because it may be a gateway, a
-// proxy or an older node. A *learned* address comes from the pool (shared/api/pool_addresses.ts),
-// and is used only while its proof is valid. Until the client has learned an address, it sends no
-// probes, and tries the given ones in turn.
+// A *given* address comes from the caller. It is trusted without a proof, because it may be a
+// gateway, a proxy or an older node. A *learned* address comes from the pool
+// (shared/api/pool_addresses.ts), and is used only while its proof is valid. So is a *retired* one:
+// a given address that the pool has stopped listing. Until the client has learned an address, it
+// sends no probes, and tries the given ones in turn.
 
 import * as v from "valibot";
 import {
   addressesHeader,
   isPoolAddresses,
   type PoolAddresses,
+  tagOf,
 } from "../../shared/api/pool_addresses.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
@@ -30,6 +32,13 @@ const offerShape = v.pipe(v.string(), v.parseJson(), v.custom<PoolAddresses>(isP
 export interface FollowState extends PoolAddresses {
   /** The given address whose token is valid on all nodes. */
   readonly source: string;
+  /** The given addresses that used to belong to a node, and may now be a stranger's. */
+  readonly retired: readonly string[];
+  /**
+   * The first list received. Only its addresses can be retired, and its secret verifies them, so a
+   * stranger who plants later lists cannot keep the client away from its pool.
+   */
+  readonly first: PoolAddresses;
   /** The address that replaces the first given one, and when that one was last tried. */
   readonly fallback?: { readonly url: string; readonly since: number } | undefined;
 }
@@ -41,7 +50,8 @@ export interface FollowOptions {
   readonly onChange?: (state: FollowState) => void;
   /**
    * Prefers learned addresses to the given ones. Use it for a name that moves between machines: the
-   * new machine answers probes, which hides that connections to the old one are dead.
+   * new machine answers probes, which hides that connections to the old one are dead. Use it only
+   * with HTTPS, or a stranger who answers the name once can redirect the client permanently.
    */
   readonly prefersLearned?: boolean;
 }
@@ -66,6 +76,8 @@ export interface Candidate {
 export class NodeList {
   /** The address that answered last, or the first given one. */
   base: string;
+  /** The given addresses, then the learned ones. */
+  all: readonly string[];
   readonly #given: readonly string[];
   readonly #primary: string;
   readonly #spread: boolean;
@@ -79,22 +91,18 @@ export class NodeList {
 
   /** @throws {SkyringError} bad_setting, for a bad URL */
   constructor(urls: readonly string[], { spread = false, follow }: NodeListOptions) {
-    const [primary] = this.#given = urls.map(baseOf);
+    const [primary] = this.all = this.#given = urls.map(baseOf);
     if (!primary) throw new SkyringError("bad_setting", "Cannot connect: no URL was given");
     this.base = this.#primary = primary;
     this.#spread = spread;
     this.#follow = follow === true ? {} : follow || undefined;
     const saved = this.#follow?.saved;
-    if (saved && this.#given.includes(saved.source)) this.#state = this.#secured(saved);
+    if (saved && this.#given.includes(saved.source)) this.#setState(saved);
     const fallback = this.#state?.fallback;
     this.#preferred = fallback?.url ?? primary;
     this.#primaryTriedAt = fallback?.since ?? Date.now();
     // With several given addresses, a probe spares the first request the wait for a silent one.
     if (fallback || this.#given.length > 1) this.#monitor(primary).markFailed();
-  }
-
-  get all(): readonly string[] {
-    return this.#state ? [...new Set([...this.#given, ...this.#state.urls])] : this.#given;
   }
 
   /** Yields the nodes to try, each at most once. Those in `except` are a last resort. */
@@ -107,14 +115,14 @@ export class NodeList {
         : left[0];
       // A given address may work although its probe fails, and otherwise supplies the error.
       const base: string | undefined = found ??
-        (hasTriedLearned ? undefined : left.find(this.#isGiven));
+        (hasTriedLearned ? undefined : left.find(this.#isTrusted));
       if (base === undefined) return;
       left = left.filter((other) =>
-        other !== base && (found ? !this.#monitor(other).isAvoided : this.#isGiven(other))
+        other !== base && (found ? !this.#monitor(other).isAvoided : this.#isTrusted(other))
       );
-      const source: string | undefined = this.#isGiven(base) ? undefined : this.#state?.source;
+      const source: string | undefined = this.#isTrusted(base) ? undefined : this.#state?.source;
       hasTriedLearned ||= source !== undefined;
-      const isLast = hasTriedLearned || !left.some(this.#isGiven);
+      const isLast = hasTriedLearned || !left.some(this.#isTrusted);
       yield { monitor: this.#monitor(base), tokenBase: source ?? base, isLast };
     }
   }
@@ -122,7 +130,7 @@ export class NodeList {
   /** The headers that ask a node for a newer address list, when that is due. */
   refreshHeaders(): Record<string, string> | undefined {
     if (this.#follow === undefined || isWithin(refreshEveryMs, this.#refreshedAt)) return undefined;
-    return { [addressesHeader]: this.#state?.tag ?? "none" };
+    return { [addressesHeader]: this.#state ? tagOf(this.#state) : "none" };
   }
 
   /** Records a successful response. `refreshedAt` is when its request got refreshHeaders(). */
@@ -132,11 +140,13 @@ export class NodeList {
   ): void {
     this.base = this.#preferred = monitor.base;
     // Continuous use extends a proof, but never revives one.
-    if (monitor.isVerified || this.#isGiven(monitor.base)) monitor.markVerified();
+    if (monitor.isVerified || this.#isTrusted(monitor.base)) monitor.markVerified();
     if (refreshedAt === undefined) return;
     this.#refreshedAt = refreshedAt;
     const { success, output } = v.safeParse(offerShape, headers.get(addressesHeader));
-    this.#update(success ? this.#secured({ ...output, source: tokenBase }) : this.#state);
+    if (!success) return this.#update(this.#state);
+    const retired = this.#retiredBy(output, monitor.base);
+    this.#update({ ...output, source: tokenBase, retired, first: this.#state?.first ?? output });
   }
 
   /** Whether `base` fails a probe that another address passes. @throws never */
@@ -146,7 +156,8 @@ export class NodeList {
     return (await this.#search([base, ...others]) ?? base) !== base;
   }
 
-  readonly #isGiven = (base: string): boolean => this.#given.includes(base);
+  readonly #isTrusted = (base: string): boolean =>
+    this.#given.includes(base) && !this.#state?.retired.includes(base);
 
   #inOrder(except: readonly string[]): readonly string[] {
     const { all } = this;
@@ -161,7 +172,7 @@ export class NodeList {
     const order = [...all.slice(start), ...all.slice(0, start)];
     if (prefersLearned) {
       const rankOf = (base: string): number =>
-        2 * Number(this.#monitor(base).isSuspect) + Number(this.#isGiven(base));
+        2 * Number(this.#monitor(base).isSuspect) + Number(this.#isTrusted(base));
       order.sort((one, other) => rankOf(one) - rankOf(other));
     }
     const others = order.filter((base) => !except.includes(base));
@@ -172,7 +183,7 @@ export class NodeList {
 
   #needsProbe(base: string): boolean {
     const { isVerified, isSuspect } = this.#monitor(base);
-    if (!this.#isGiven(base)) return !isVerified;
+    if (!this.#isTrusted(base)) return !isVerified;
     if (this.#state === undefined || this.all.length === 1) return false;
     return isSuspect || (!isVerified && base !== this.base);
   }
@@ -181,7 +192,7 @@ export class NodeList {
   #search(bases: readonly string[]): Promise<string | undefined> {
     const key = bases.join();
     const search = this.#searches.get(key) ?? firstToPass(bases, async (base, signal) => {
-      const result = await probeNode(base, { pool: this.#state, signal, timeoutMs: probeMsMax });
+      const result = await this.#probe(base, { signal, timeoutMs: probeMsMax });
       const isUsable = this.#accepts(base, result);
       if (isUsable) this.#monitor(base).markVerified();
       else if (!signal.aborted) this.#monitor(base).markFailed({ isSilent: result === "silent" });
@@ -198,8 +209,13 @@ export class NodeList {
     return search;
   }
 
+  #probe(base: string, limits: { signal: AbortSignal; timeoutMs?: number }): Promise<ProbeResult> {
+    const pool = this.#state?.retired.includes(base) ? this.#state.first : this.#state;
+    return probeNode(base, { ...limits, pool });
+  }
+
   #accepts(base: string, result: ProbeResult): boolean {
-    return result === "proven" || (result === "unproven" && this.#isGiven(base));
+    return result === "proven" || (result === "unproven" && this.#isTrusted(base));
   }
 
   #monitor(base: string): NodeMonitor {
@@ -212,9 +228,9 @@ export class NodeList {
   /** A slow link delays all nodes alike, so a node is lost only if a much later probe overtakes. */
   async #isLost(base: string, signal: AbortSignal): Promise<boolean> {
     if (this.#state === undefined || this.all.length === 1) return false;
-    void probeNode(base, { pool: this.#state, signal }).then((result) => {
+    void this.#probe(base, { signal }).then((result) => {
       // A proxy at a given address may block /health.
-      const isProxy = result === "foreign" && this.#isGiven(base);
+      const isProxy = result === "foreign" && this.#isTrusted(base);
       if (isProxy || this.#accepts(base, result)) this.#monitor(base).markAlive();
     });
     await waitFor(graceMs, signal);
@@ -226,20 +242,32 @@ export class NodeList {
     const hasMoved = !this.#follow?.prefersLearned && this.#preferred !== this.#primary &&
       this.#monitor(this.#primary).isSuspect;
     const fallback = hasMoved ? { url: this.#preferred, since: this.#primaryTriedAt } : undefined;
-    const before = JSON.stringify(this.#state);
-    this.#state = { ...state, fallback };
-    if (JSON.stringify(this.#state) !== before) this.#follow?.onChange?.(this.#state);
+    const next = { ...state, fallback };
+    if (JSON.stringify(next) === JSON.stringify(this.#state)) return;
+    this.#setState(next);
+    this.#follow?.onChange?.(next);
   }
 
-  /** A client that was given HTTPS never learns HTTP. With --https-lan, one port serves both. */
-  #secured(state: FollowState): FollowState {
-    if (!this.#given.some((base) => base.startsWith("https:"))) return state;
-    const urls = state.urls.map((url) => {
-      const { protocol, hostname, port } = new URL(url);
-      return protocol === "https:" ? url : new URL(`https://${hostname}:${port || 80}`).origin;
-    });
-    return { ...state, urls };
+  #setState(state: FollowState): void {
+    // A client that was given HTTPS never learns HTTP.
+    const isSecure = this.#given.some((base) => base.startsWith("https:"));
+    this.#state = state;
+    this.all = [...new Set([...this.#given, ...isSecure ? state.urls.map(toHttps) : state.urls])];
   }
+
+  /** The address that sent the list is not retired: a gateway may have taken a node's place. */
+  #retiredBy(offer: PoolAddresses, sender: string): string[] {
+    return this.#given.filter((base) =>
+      this.#state?.first.urls.includes(base) && !offer.urls.includes(base) &&
+      (!this.#isTrusted(base) || base !== sender && this.#state?.urls.includes(base))
+    );
+  }
+}
+
+/** Keeps the port, which serves both schemes with --https-lan. */
+function toHttps(url: string): string {
+  const { protocol, hostname, port } = new URL(url);
+  return protocol === "https:" ? url : new URL(`https://${hostname}:${port || 80}`).origin;
 }
 
 function baseOf(url: string): string {

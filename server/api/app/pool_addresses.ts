@@ -7,9 +7,10 @@ import {
   addressesMax,
   addressProof,
   type PoolAddresses,
+  tagOf,
 } from "../../../shared/api/pool_addresses.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
-import { sign } from "../../engine/access/auth/signing.ts";
+import { isSame, sign } from "../../engine/access/auth/signing.ts";
 import { hostsOf, httpAt } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Connection } from "../http/http_sockets.ts";
@@ -29,14 +30,17 @@ export function offerAddresses(services: Services, { request, response, caller, 
   const worksEverywhere = caller.kind === "user" ||
     caller.kind === "token" && services.isPoolToken(token);
   const [key] = services.addressKeys();
-  // A node that is still starting may know only some of the addresses.
   if (!response.ok || !worksEverywhere || key === undefined || !services.ready().ready) return;
-  const urls = urlsFor(addressOf(request, { ...services, connection }), services.nodes());
-  const tag = sign(`tag ${urls}`, key, "hex").slice(0, 16);
-  if (tag === request.headers.get(addressesHeader)) return;
-  const id = newChallenge();
-  const addresses: PoolAddresses = { urls, tag, id, secret: secretOf(id, key) };
-  response.headers.set(addressesHeader, JSON.stringify(addresses));
+  const nodes = services.nodes();
+  // A node that has just started lacks some profiles, even its own. The client would forget those
+  // addresses.
+  if (nodes.some(({ state, version }) => state === "alive" && version === "")) return;
+  const urls = urlsFor(addressOf(request, { ...services, connection }), nodes);
+  const listFor = (id: string): PoolAddresses => ({ urls, id, secret: secretOf(id, key) });
+  const tag = request.headers.get(addressesHeader) ?? "";
+  if (isSame(tag, tagOf(listFor(tag.split(".")[0] ?? "")))) return;
+  // Always a new ID: the one in the request may be another client's.
+  response.headers.set(addressesHeader, JSON.stringify(listFor(newChallenge())));
   response.headers.set("cache-control", "no-store");
 }
 

@@ -92,7 +92,8 @@ async function connect(
   const follow: FollowOptions | undefined = login && {
     saved: readLearned(homeFolder(), login),
     // The pool's mDNS name moves between machines. Other commands keep it, to print it in links.
-    prefersLearned: name === "sync" && login.urls.some((url) => /\.local(:|$)/.test(url)),
+    prefersLearned: name === "sync" && login.urls.some((url) => /\.local(:|$)/.test(url)) &&
+      login.urls.every((url) => url.startsWith("https:")),
     onChange: (state) => saveLearned(homeFolder(), { login, state }),
   };
   // A client with learned addresses finds a responding node itself.

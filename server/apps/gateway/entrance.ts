@@ -2,6 +2,7 @@
 // and login themselves, and tell the node about the visitor.
 
 import { type Caller, isMember } from "../../../shared/access/people/rights.ts";
+import { addressesHeader } from "../../../shared/api/pool_addresses.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { answerLogin, type LoginDesk } from "../../api/app/login.ts";
 import { isOwnPage } from "../../api/http/auth.ts";
@@ -47,7 +48,8 @@ export async function answerAtEntrance(
       "Cannot write: this gateway cannot reach a node that is ready",
     );
   }
-  const isData = dataPath.test(url.pathname);
+  // The list of the pool's addresses depends on the visitor's network.
+  const isData = dataPath.test(url.pathname) && !headers.has(addressesHeader);
   const client = isData
     ? ""
     : visitorAddress(request, { peer: remoteAddress, config: desk.config });

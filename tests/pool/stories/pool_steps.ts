@@ -2,6 +2,7 @@
 
 import { setAddress } from "./address_steps.ts";
 import { SkyringClient } from "../../../web/client/skyring_client.ts";
+import { until } from "../../e2e/until.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { backupSteps } from "./backup_steps.ts";
 import { dayMs, isLive, type Model, token } from "./model.ts";
@@ -32,6 +33,9 @@ const stopNode: Step = {
         const node = stage.pool.node(index);
         const follower = new SkyringClient(node.url, { token: testToken, follow: true });
         await stage.pool.formed();
+        const knowsAll = () =>
+          node.look().nodes.every(({ state, http }) => state !== "alive" || http);
+        await until("the addresses of all nodes", knowsAll);
         await follower.nodes.status();
         await node.stop();
         await stage.settled();

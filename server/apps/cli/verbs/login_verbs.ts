@@ -11,7 +11,12 @@ import { isLoopback } from "../../../platform/net/loopback.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
-import { learnedPath, readLearned, saveLearned } from "../../../command/learned_addresses.ts";
+import {
+  addressesOf,
+  learnedPath,
+  readLearned,
+  saveLearned,
+} from "../../../command/learned_addresses.ts";
 import { removeIfThere } from "../../../platform/disk/durable_file.ts";
 import { loginPath, readLogin, removeLogin, writeLogin } from "../../../command/login_file.ts";
 import { checkedToken, givenToken, originsOf } from "../base/node_choice.ts";
@@ -98,7 +103,7 @@ function show({ terminal }: Command): void {
     throw new CliFailure(exitCodes.notFound, "Not logged in: run skyring login URL");
   }
   const { urls } = saved;
-  const learned = readLearned(homeFolder(), saved)?.urls.filter((url) => !urls.includes(url)) ?? [];
+  const learned = addressesOf(saved, readLearned(homeFolder(), saved)).slice(urls.length);
   terminal.report(`logged in to ${urls.join(", ")}`, { urls, learned });
   if (learned.length > 0) terminal.remark(`other nodes of the pool: ${learned.join(", ")}`);
 }

@@ -10,7 +10,7 @@ import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import { homeFolder } from "../../../platform/program/program.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
-import { readLearned, saveLearned } from "../../../command/learned_addresses.ts";
+import { addressesOf, readLearned, saveLearned } from "../../../command/learned_addresses.ts";
 import { readLogin, writeLogin } from "../../../command/login_file.ts";
 import { readInputText } from "../../../command/secrets.ts";
 import { checkedToken } from "../base/node_choice.ts";
@@ -37,10 +37,12 @@ async function changeToken(command: Command): Promise<void> {
   const answer = await client.json("PUT", "/api/token", { json: { token } });
   const { unconfirmed } = readShape(fieldsOf(tokenChangeAnswer, ["unconfirmed"]), answer);
   terminal.report(token, { token, unconfirmed });
-  const kept = await tellOthers(token, command);
   const login = readLogin(homeFolder());
   const state = login && readLearned(homeFolder(), login);
-  if (login && [...login.urls, ...state?.urls ?? []].includes(client.url)) {
+  // A retired address may be a stranger's, who must not receive the new token.
+  const skipped = [client.url, ...!flags.has("node") && state?.retired || []];
+  const kept = await tellOthers(command, { token, skipped });
+  if (login && addressesOf(login, state).includes(client.url)) {
     const changed = login.urls.filter((url) => !kept.includes(url)).map((url) => [url, token]);
     const tokens = { ...login.tokens, ...Object.fromEntries(changed) };
     await writeLogin(homeFolder(), { ...login, tokens });
@@ -56,13 +58,16 @@ async function changeToken(command: Command): Promise<void> {
 }
 
 /**
- * Gives the order to the other addresses too, since gateways among them learn the token only so.
+ * Repeats the request at the other addresses, since a gateway learns the token in no other way.
  * A node that has it already answers 401, but so does a gateway that got no answer from its nodes.
  * @returns the addresses that keep their earlier token
  */
-async function tellOthers(token: string, { client, addresses, terminal, signal }: Command) {
+async function tellOthers(
+  { addresses, terminal, signal }: Command,
+  { token, skipped }: { readonly token: string; readonly skipped: readonly string[] },
+): Promise<string[]> {
   const { urls = [], tokens } = addresses ?? {};
-  const kept = urls.filter((url) => url !== client.url).map(async (url) => {
+  const kept = urls.filter((url) => !skipped.includes(url)).map(async (url) => {
     const call = { signal, patienceMs: 0 };
     try {
       await new SkyringClient(url, { ...call, tokens })

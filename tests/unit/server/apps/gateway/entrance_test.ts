@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { EventEmitter, once } from "node:events";
+import { readWord } from "../../../../../server/api/app/gateway_word.ts";
+import { addressesHeader } from "../../../../../shared/api/pool_addresses.ts";
 import { serveEdge } from "../../../../../server/apps/edge/edge.ts";
 import { NodeSet } from "../../../../../server/apps/gateway/node_set.ts";
 import { createFixture, now } from "../../../../http/app_fixture.ts";
@@ -189,4 +191,14 @@ Deno.test("a person who opens a link gets its page", () =>
       [200, "text/html; charset=utf-8"],
       base,
     );
+  }));
+
+Deno.test("a gateway identifies the visitor when a file request asks for addresses", () =>
+  withGateway([{}], async ({ base, nodes }) => {
+    for (const asks of [{}, { [addressesHeader]: "none" }]) {
+      await headOf(`${base}/api/files/a`, { headers: { ...tokenHeader, ...asks } });
+    }
+    const clients = nodes[0]?.asked.filter(({ path }) => path === "/api/files/a")
+      .map(({ headers }) => readWord(headers, { token: testToken })?.client);
+    assert.deepEqual(clients, [undefined, "127.0.0.1"]);
   }));
