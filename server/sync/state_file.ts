@@ -54,10 +54,19 @@ interface Source {
   readonly isUnproven?: boolean;
 }
 
+/** A state that is only in memory. */
+interface UnsavedState {
+  readonly database: StateDatabase;
+  /** Identifies the saved state that this one supersedes. */
+  fingerprint: string;
+  /** Whether the saved state now consists of just the deselected folders. */
+  hasSavedChoices?: boolean;
+}
+
 /** Opens the state of one folder for each pass of a process. */
 export class StateStore {
   readonly #root: string;
-  #unsaved: { readonly database: StateDatabase; readonly fingerprint: string } | undefined;
+  #unsaved: UnsavedState | undefined;
   #isVerified = false;
   #isWritable = false;
 
@@ -87,14 +96,28 @@ export class StateStore {
     return this.#unsaved !== undefined;
   }
 
-  /** Durably empties the saved state if a newer one is in memory. This works on a full disk. */
+  /**
+   * Durably empties the saved state if a newer one is in memory. This works on a full disk. The
+   * space that it releases is used to save the deselected folders again.
+   */
   emptyIfOutdated(): void {
-    if (this.#unsaved === undefined) return;
+    const unsaved = this.#unsaved;
+    if (unsaved === undefined || unsaved.hasSavedChoices) return;
     const { path = join(this.#root, stateName) } = findSource(this.#root);
-    if (!infoAt(path)?.size) return;
-    using file = Deno.openSync(path, { write: true, truncate: true });
-    this.#unsaved = { ...this.#unsaved, fingerprint: fingerprintOf(this.#root) };
-    file.syncSync();
+    try {
+      if (infoAt(path)?.size) {
+        using file = Deno.openSync(path, { write: true, truncate: true });
+        file.syncSync();
+      }
+      using database = new StateDatabase(path);
+      commitState({ ...loadState(database), deselected: loadState(unsaved.database).deselected });
+      unsaved.hasSavedChoices = true;
+    } catch (error) {
+      // If the disk is still full, the next call tries again.
+      if (!(error instanceof StateFailure)) throw error;
+    } finally {
+      unsaved.fingerprint = fingerprintOf(this.#root);
+    }
   }
 
   /** Discards the in-memory sync state that is kept while the database cannot be written. */

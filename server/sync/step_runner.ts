@@ -86,6 +86,8 @@ export async function runSteps(
       if (line !== undefined && !command.terminal.quiet) command.terminal.say(line);
     } catch (cause) {
       if (cause instanceof ReaderGone) throw cause;
+      // A transfer that a pause interrupts has not failed, and must resume without a retry delay.
+      command.signal.throwIfAborted();
       if (!isMeanwhile(cause) && hasSameFolders(round, step.name)) {
         throw recordFailure(round, { step, cause });
       }

@@ -10,6 +10,7 @@ import {
   type FolderChoice,
   parseSyncRate,
   type SyncRequest,
+  withRequest,
 } from "../../shared/team/computers/sync_settings.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { Command } from "../command/command.ts";
@@ -69,8 +70,8 @@ export class SyncControls {
   throttle: Throttle;
   readonly #command: Command;
   readonly #root: string;
-  /** The pending choices, each with its request's ID unless it comes from a flag. */
-  readonly #choices = new Map<FolderChoice, string | undefined>();
+  /** The pending choices, in order. Those from flags have an empty ID. */
+  #pending: SyncRequest[] = [];
   readonly #received = new Set<string>();
   readonly #outcomes = new Map<string, ChoiceOutcome & { readonly at: number }>();
   #queued: readonly string[] = [];
@@ -86,13 +87,18 @@ export class SyncControls {
     this.throttle = this.#newThrottle();
     for (const action of folderActions) {
       for (const name of flags.get(action)?.split("\n") ?? []) {
-        this.#choices.set({ action, folder: name.replace(/\/*$/, "/") }, undefined);
+        this.#pending.push({ id: "", choice: { action, folder: name.replace(/\/*$/, "/") } });
       }
     }
   }
 
   get choices(): FolderChoice[] {
-    return [...this.#choices.keys()];
+    return this.#pending.flatMap(({ choice }) => choice ?? []);
+  }
+
+  /** The user's --exclude patterns, without those that `sync --all` adds for each engine. */
+  get excludes(): string[] {
+    return this.#command.args.flags.get("exclude")?.split("\n") ?? [];
   }
 
   /** Whether a continuous sync must not start a pass. */
@@ -102,7 +108,10 @@ export class SyncControls {
 
   /** The settings, the IDs of the finished requests, and recent outcomes, for the dashboard. */
   get report(): { isPaused: boolean; rate: number; applied: string[]; notes: string[] } {
-    const [{ isPaused, rate }, pending] = [this.#settings, new Set(this.#choices.values())];
+    const [{ isPaused, rate }, pending] = [
+      this.#settings,
+      new Set(this.#pending.map(({ id }) => id)),
+    ];
     const notes = [...this.#outcomes.values()].reverse()
       .flatMap(({ at, note, error }) => Date.now() - at < outcomeMs ? error ?? note ?? [] : []);
     if (isPaused) notes.unshift(pausedText);
@@ -120,10 +129,7 @@ export class SyncControls {
         ...rate !== undefined && { rate },
       };
       if (choice === undefined) this.#save(change);
-      else {
-        for (const old of this.choices) if (old.folder === choice.folder) this.#choices.delete(old);
-        this.#choices.set(choice, id);
-      }
+      else this.#pending = withRequest(this.#pending, { id, choice });
       this.#apply(change);
     }
   }
@@ -139,7 +145,7 @@ export class SyncControls {
   /** Records and prints the outcome of a choice. */
   finish(choice: FolderChoice, outcome: ChoiceOutcome): void {
     const [{ terminal }, { action, folder }] = [this.#command, choice];
-    this.#choices.delete(choice);
+    this.#pending = this.#pending.filter((one) => one.choice !== choice);
     this.#outcomes.set(folder, { ...outcome, at: Date.now() });
     if (outcome.error !== undefined) terminal.warn(outcome.error);
     else if (!terminal.quiet) terminal.say(outcome.note ?? `${action}ed ${folder}`);
@@ -154,7 +160,7 @@ export class SyncControls {
 
   /** @throws {CliFailure} unless every choice was applied in full */
   requireApplied(): void {
-    if (this.#choices.size === 0 && !this.#outcomes.values().some(({ error }) => error)) return;
+    if (this.#pending.length === 0 && !this.#outcomes.values().some(({ error }) => error)) return;
     throw new CliFailure(exitCodes.failed, "Cannot apply every choice of folders: see above");
   }
 

@@ -43,7 +43,7 @@ export interface SyncStatus {
   readonly questions: readonly SyncQuestion[];
   /** Messages about files that were skipped on purpose. */
   readonly remarks: readonly string[];
-  /** Whether an ignore pattern now excludes previously synced files. */
+  /** Whether a pattern excludes previously synced files, or a deselected folder has edits. */
   readonly hasStoppedFiles?: boolean;
   /** How many files that are still being written, or folder renames, wait for a later pass. */
   readonly postponed?: number;

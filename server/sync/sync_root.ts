@@ -98,7 +98,7 @@ export function requireSameRoot(root: string, seen: SeenRoot): void {
 /** Fails if the calling program reports that the local folder was removed. @throws {CliFailure} */
 export function requirePresent({ root, host }: { root: string; host: SyncHost }): void {
   if (host.isPresent?.() !== false) return;
-  throw cannotSync(root, "it was removed from this computer");
+  throw cannotSync(root, "it was removed from this computer, or deselected");
 }
 
 /**

@@ -32,7 +32,7 @@ import {
   type SyncState,
 } from "./sync_state.ts";
 import { deselectedOf } from "./deselected_folders.ts";
-import { StateReopened } from "./folder_choices.ts";
+import { requireUsualArguments, StateReopened } from "./folder_choices.ts";
 
 /** The context for retrying a sync pass after a pool folder rename or a state database failure. */
 interface Attempt {
@@ -95,6 +95,7 @@ async function attemptPass(command: Command, attempt: Attempt): Promise<RunResul
   const { roster, bootId } = await statusOf(command);
   using _lock = await lockRoot(root, command.signal);
   requireSameRoot(root, seen);
+  requirePresent(session); // The previous holder of the lock may have deselected this share.
   using opened = session.store.open(attempt.failure);
   const state = await bindState(command, { ...attempt, opened, pool: roster.lineage });
   const { folder } = session;
@@ -151,6 +152,7 @@ async function bindState(
   if (!session.resets && await wasRenamedTo(command, { state, binding })) {
     Object.assign(state, { folder, isUnbound: true, cursor: undefined });
   }
+  if (!session.resets) requireUsualArguments({ ...session, command, state }, binding);
   const mismatch = opened.damage ?? mismatchOf(state, binding);
   const { restores, suspects, mounts, deselected } = state;
   // Even with --reset, keep the record of folder restores and the list of suspected ransomware
@@ -170,5 +172,6 @@ async function bindState(
   // A state in memory is later saved as a new file, which must not look like a restore.
   if (opened.unsaved !== undefined) state.stateFile = undefined;
   state.isUnproven ||= opened.isUnproven === true;
-  return Object.assign(state, binding, { root: identity, user });
+  const excludes = session.host.controls?.excludes;
+  return Object.assign(state, binding, { root: identity, user, excludes });
 }

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import { mock } from "node:test";
+import { until } from "../e2e/until.ts";
 import { change, failureOf } from "../unit/server/sync/synced_folders.ts";
 import {
   type ComputerBench,
@@ -82,6 +83,73 @@ Deno.test("a freed share stays in the pool, and asks before it returns to a smal
     assert.deepEqual(filesIn(shared), {});
     await run("sync", "--all", "--deselect=team/offers/films", root);
     assert.deepEqual([filesIn(shared), await office.names()], [small, names]);
+  }));
+
+Deno.test("a choice without the usual arguments uploads nothing", () =>
+  withComputer(async (bench) => {
+    const { run, root, office } = bench;
+    for (const name of ["video/a", "secret"]) change(root, name, name);
+    const free = ["sync", "--all", "--free=dora/video", root];
+    assert.match(await failureOf(bench, ...free), /not a synced folder/);
+    await run("sync", "--all", "--once", "--exclude=secret", root);
+    const names = await office.names();
+    assert.match(await failureOf(bench, ...free), /was synced with --exclude "secret"/);
+    const elsewhere = ["sync", "--deselect=team/offers/video", root, "team/offers"];
+    assert.match(await failureOf(bench, ...elsewhere), /was synced with dora\//);
+    assert.match((await run(...free, "--exclude=secret")).said, /freed 7 B/);
+    assert.deepEqual(await office.names(), names);
+  }));
+
+Deno.test("a deselection protects the pool even if it is undone before sync sees it", () =>
+  withComputer(async (bench) => {
+    const { once, root, office } = bench;
+    const folders = { "dora/video/": "video", "team/offers/": "Shared with me/offers (team)" };
+    for (const folder of Object.keys(folders)) await office.order(`PUT /api/files/${folder}a`, "a");
+    await once();
+    const before = [filesIn(root), await office.names()];
+    for (const [folder, local] of Object.entries(folders)) {
+      await request(bench, { action: "deselect", folder });
+      Deno.removeSync(join(root, local, "a"));
+      await request(bench, { action: "select", folder });
+    }
+    await once();
+    assert.deepEqual([filesIn(root), await office.names()], before);
+  }));
+
+Deno.test("a running sync obeys the dashboard, and a command that deselects a share", () =>
+  withComputer(async (bench) => {
+    const { once, run, root, shared, office, warnings } = bench;
+    change(root, "video/a", "a");
+    await office.order("PUT /api/files/team/offers/a", "a");
+    await once();
+    const names = await office.names();
+    const running = run("sync", "--all", root);
+    try {
+      await request(bench, { action: "free", folder: "dora/video/" });
+      await until("the request", async () => /freed 1 B/.test(await pageOf(bench)));
+      assert.equal(fs.existsSync(join(root, "video")), false);
+      await run("sync", "--all", "--deselect=team/offers", root);
+      warnings.length = 0;
+      Deno.removeSync(join(shared, "offers (team)/a"));
+      await until("the stop", () => warnings.some((line) => line.includes("is deselected")));
+      assert.deepEqual(await office.names(), names);
+    } finally {
+      bench.interrupt();
+      await running;
+    }
+  }));
+
+Deno.test("a share that cannot be freed does not stop the other folders", () =>
+  withComputer(async (bench) => {
+    const { once, root, shared, office } = bench;
+    await once();
+    const state = join(shared, "offers (team)/.skyring-sync");
+    Deno.removeSync(state);
+    change(state, "a folder in place of the state", "");
+    await request(bench, { action: "free", folder: "team/offers/" });
+    change(root, "new", "new");
+    assert.match(await failureOf(bench, "sync", "--all", "--once", root), /Cannot free team/);
+    assert.ok((await office.names()).includes("dora/new"));
   }));
 
 Deno.test("a pause and a rate limit outlast the process, and either side can resume", () =>

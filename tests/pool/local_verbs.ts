@@ -12,7 +12,7 @@ import { SkyringClient } from "../../web/client/skyring_client.ts";
 /** Runs `skyring WORDS` in `folder`. @returns its exit code, and both outputs as one text */
 export async function runVerb(
   words: readonly string[],
-  { url, token, folder, stop = new AbortController(), verb: given, onText }: {
+  { url, token, folder, stop = new AbortController(), verb: given, onText, reconnects }: {
     readonly url: string;
     readonly token: string;
     readonly folder: string;
@@ -20,6 +20,8 @@ export async function runVerb(
     readonly stop?: AbortController;
     /** Runs in place of the command that the words name. */
     readonly verb?: Verb;
+    /** Lets `sync` check its saved login and settings periodically, as a real process does. */
+    readonly reconnects?: boolean;
     /** Receives the output as it is written. */
     readonly onText?: (text: string) => void;
   },
@@ -34,9 +36,11 @@ export async function runVerb(
     const verb = given ?? verbs[args.verb];
     assert.ok(verb, `there is no verb ${args.verb}`);
     const { signal } = stop;
+    const client = new SkyringClient(url, { token, signal, patienceMs: 30_000 });
     const code = await verb.run({
       args,
-      client: new SkyringClient(url, { token, signal, patienceMs: 30_000 }),
+      client,
+      ...reconnects && { reconnect: () => Promise.resolve(client) },
       addresses: { urls: [url], tokens: { [url]: token } },
       terminal: terminalOf(write, args.flags.has("json")),
       userFolder: folder,

@@ -4,7 +4,8 @@
 import { join } from "node:path";
 import { shareKey } from "../../../shared/team/computers/shares.ts";
 import type { FolderChoice } from "../../../shared/team/computers/sync_settings.ts";
-import type { Command } from "../../command/command.ts";
+import { type Command, isFailureOfPool } from "../../command/command.ts";
+import { reasonOf } from "../../transfer/local/local_entry.ts";
 import { freeStoppedFolder } from "../free_space.ts";
 import type { ChoiceOutcome, SyncControls } from "../sync_controls.ts";
 import type { FolderEngines } from "./folder_engines.ts";
@@ -54,7 +55,11 @@ export async function applyShareChoices(
     } else if (action === "free" && isShareFolder(path, share.id)) {
       await engines.stop((plan) => plan.root === path);
       const freed = { root: path, folder: share.folder.slice(0, -1), inner };
-      outcome = await freeStoppedFolder(command, freed);
+      outcome = await freeStoppedFolder(command, freed).catch((error) => {
+        if (command.signal.aborted || isFailureOfPool(error)) throw error;
+        // Retrying a local failure forever would keep all other folders from starting.
+        return { error: `Cannot free ${folder}: ${reasonOf(error)}` };
+      });
     }
     if (inner === "" && isOffered) {
       if (action !== "select") await engines.stop((plan) => plan.root === path);

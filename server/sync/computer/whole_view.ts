@@ -220,7 +220,9 @@ function planOf(view: View, { share, active, container }: {
       },
       isReadOnly: (file) => !may(view.caller, "create", file),
       isPresent: () => {
-        const isPresent = isShareFolder(root, id);
+        // Another command may have deselected or freed the share since the last update.
+        const isPresent = isShareFolder(root, id) &&
+          readView(view.root).shares.some((one) => one.id === id && one.isSelected);
         if (!isPresent) view.wakeup.notify();
         return isPresent;
       },

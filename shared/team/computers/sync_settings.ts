@@ -28,7 +28,13 @@ export type FolderChoice = NonNullable<SyncRequest["choice"]>;
 /** Appends a request to a queue, and drops the earlier requests that it overrides. */
 export function withRequest(queue: readonly SyncRequest[], request: SyncRequest): SyncRequest[] {
   const subjectOf = ({ choice, rate }: SyncRequest) => choice?.folder ?? rate === undefined;
-  return [...queue.filter((one) => subjectOf(one) !== subjectOf(request)), request];
+  const kept = queue.flatMap((one): SyncRequest[] => {
+    if (subjectOf(one) !== subjectOf(request)) return [one];
+    if (request.choice?.action !== "select" || one.choice?.action === "select") return [];
+    // The user may have deleted the local copy in between, which must not delete the pool's.
+    return [{ id: one.id, choice: { ...request.choice, action: "deselect" } }];
+  });
+  return [...kept, request];
 }
 
 /** Parses a rate limit. @returns 0 for none @throws {SkyringError} bad_setting */

@@ -36,6 +36,8 @@ export class Computer {
   readonly takenNames = new Set<string>();
   /** The folders that the user has deselected at some time. */
   readonly chosen = new Set<string>();
+  /** Whether a running sync notices the settings that another command saves. */
+  reloadsSettings = false;
   #process: Process | undefined;
 
   constructor(readonly ledger: Ledger, readonly setup: Setup) {
@@ -75,7 +77,8 @@ export class Computer {
       if (isFailure && !text.includes("Cannot reach")) ledger.violate(`error: ${text}`);
     };
     const words = ["sync", "--force", ...flags, root, poolFolder];
-    const result = await process.run(() => runVerb(words, { ...login, folder: root, onText }));
+    const options = { ...login, folder: root, onText, reconnects: this.reloadsSettings };
+    const result = await process.run(() => runVerb(words, options));
     await process.sleep(0);
     if (!flags.includes("--once")) ledger.violate(`error: sync has ended: ${result.text}`);
     process.kill();

@@ -1,6 +1,7 @@
 // Races that are provoked on purpose. Each waits for an event of sync, so it happens with any seed.
 // They start from the files in office.ts, where a/ is shared, and end with the usual invariants.
 
+import { saveSettings } from "../../../server/sync/sync_controls.ts";
 import type { Computer } from "./computer.ts";
 import { FileIds } from "./file_ids.ts";
 import { syncAndCheckStates } from "./file_states.ts";
@@ -226,6 +227,36 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
       if (folder === "a/x/") expectFiles(computer, folder, []);
     }
     await selectEverything(office);
+  },
+  async "crash-while-freeing"({ office, computer, computer: { machine: { disk }, setup } }) {
+    await computer.sync("--once", "--free=home/a/x");
+    disk.isFull = true;
+    computer.onEvent = () => {
+      if (Deno.statSync(`${setup.root}/.skyring-sync`).size === 0) disk.isFull = false;
+      if (!computer.place.contents().has("b/x/f")) computer.kill();
+    };
+    await computer.syncUntilExit("--free=home/b/x");
+    computer.onEvent = undefined;
+    await computer.sync("--once");
+    expectFiles(computer, "a/x/", []);
+    await selectEverything(office);
+  },
+  async "pause-during-transfers"({ ledger, ledger: { world }, computer, user, colleague }) {
+    const mine = ledger.newText("secret", { isLarge });
+    const theirs = ledger.newText("secret", { isLarge });
+    await colleague(({ write }) => write("c/theirs", theirs));
+    user.write("c/mine", mine);
+    await world.root.sleep(5_000);
+    computer.reloadsSettings = true;
+    void computer.sync("--limit-rate=200kB/s");
+    // Each transfer takes 15 seconds.
+    await world.root.sleep(6_000);
+    for (const isPaused of [true, false]) {
+      saveSettings(computer.setup.root, { isPaused });
+      await world.root.sleep(25_000);
+      const done = [ledger.stored.has(mine), computer.place.contents().get("c/theirs") === theirs];
+      if (done.includes(isPaused)) ledger.violate(`delay: paused ${isPaused}, transferred ${done}`);
+    }
   },
   async "lowest-rate"({ ledger, ledger: { world }, computer, user, colleague }) {
     for (

@@ -89,6 +89,9 @@ async function sync(command: Command): Promise<ExitCode | void> {
     terminal.give({ isPaused });
     return terminal.say(`${isPaused ? "paused" : "resumed"} the sync of ${root}`);
   }
+  if (flags.has("free") && !hasState(root)) {
+    throw misuse(`Cannot free up space in ${root}: it is not a synced folder`);
+  }
   const controls = new SyncControls(command, root);
   const hasChoices = controls.choices.length > 0;
   using _turn = hasChoices ? borrowFolder(root) : undefined;
