@@ -129,9 +129,9 @@ Deno.test("a running sync obeys the dashboard, and a command that deselects a sh
       await until("the request", async () => /freed 1 B/.test(await pageOf(bench)));
       assert.equal(fs.existsSync(join(root, "video")), false);
       await run("sync", "--all", "--deselect=team/offers", root);
-      warnings.length = 0;
       Deno.removeSync(join(shared, "offers (team)/a"));
-      await until("the stop", () => warnings.some((line) => line.includes("is deselected")));
+      const notes = () => warnings.filter((line) => line.includes("is deselected"));
+      await until("a note from both commands", () => notes().length >= 2);
       assert.deepEqual(await office.names(), names);
     } finally {
       bench.interrupt();
