@@ -116,8 +116,15 @@ async function endSessions(page: Page, url: string): Promise<void> {
   const { admin, add } = teamAt(url);
   await add("ben", { password });
   await put(url, "ben/own.txt", new Uint8Array(5));
-  await page.goto("about:blank");
+  await follow(page.getByRole("link", { name: "Open the dashboard" }));
+  await page.getByRole("button", { name: "Log out" }).waitFor();
+  const checked = page.waitForResponse(/plain\.test.*\/api\/me$/);
+  await page.goto(`${url.replace("127.0.0.1", "plain.test")}/login`);
+  assert.equal((await checked).status(), 200);
+  assert.ok(Number(await page.evaluate(countRecords)) > 7, "a valid session keeps its files");
   await admin("DELETE /api/logins?all=1");
+  await page.reload();
+  await hasRecords(page, 1); // This origin has no service worker.
   await page.goto(url);
   await hasRecords(page, 1); // Only the user's selection outlasts a revoked session.
   await logInAs(page, url);

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
+import { canSeed } from "../../server/api/app/tab_bundle.ts";
 import { streamOf } from "../../shared/peer/byte_stream.ts";
 import { connect } from "../../web/client/connection.ts";
 import { downloadMissing } from "../../web/offline/download.ts";
@@ -129,18 +130,35 @@ Deno.test("a damaged offline block is never served, and is fetched again even af
     assert.deepEqual(await contents(), files);
   }));
 
-Deno.test("an expired session locks offline files, and a revoked one removes them", () =>
-  withBrowser(["anna/"], async ({ admin, sync, store }) => {
+Deno.test("the end of a session removes offline files, and a login restores them", () =>
+  withBrowser(["anna/"], async ({ admin, values, sync, store }) => {
     await put(admin, { "anna/1": "one" });
     await sync();
     const request = new Request(
       `http://node${fileUrl((await store.files())[0], await store.state())}`,
     );
-    for (const [sessionExpiresAt, downloads] of [[1, 0], [Number.MAX_SAFE_INTEGER, 1]]) {
-      await store.change(() => ({ sessionExpiresAt }));
-      await assert.rejects(sync(() => status(401)), /session has ended/);
-      assert.equal((await fileResponse(request, store)).status, 404);
-      assert.equal(await sync(), downloads);
-      assert.equal(await (await fileResponse(request, store)).text(), "one");
-    }
+    await assert.rejects(sync(() => status(401)), /session has ended/);
+    assert.equal((await fileResponse(request, store)).status, 404);
+    assert.deepEqual(await values.keys(), ["state"]);
+    assert.equal(await sync(), 1);
+    assert.equal(await (await fileResponse(request, store)).text(), "one");
   }));
+
+Deno.test({
+  name: "a member who may not seed gets the scripts for files, and a stranger gets none",
+  ignore: !canSeed(),
+  fn: () =>
+    withTeam(async ({ add, endpoint }) => {
+      const { key } = await add("anna", {});
+      const statuses = (headers: HeadersInit) =>
+        Promise.all(["decrypt", "offline", "tab-peer"].map(async (name) => {
+          const response = await fetch(`${endpoint}/static/${name}.js?v=${"0".repeat(16)}`, {
+            headers,
+          });
+          await response.body?.cancel();
+          return response.status;
+        }));
+      assert.deepEqual(await statuses({ authorization: `Bearer ${key.secret}` }), [200, 200, 403]);
+      assert.deepEqual(await statuses({}), [401, 401, 401]);
+    }),
+});

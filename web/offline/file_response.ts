@@ -19,7 +19,7 @@ export async function fileResponse(request: Request, store: OfflineStore): Promi
     new URL(request.url).searchParams,
   );
   const state = await store.state();
-  const isAllowed = state !== undefined && !state.isLocked && state.secret === secret;
+  const isAllowed = state !== undefined && !state.isLoggedOut && state.secret === secret;
   const stored = isAllowed ? (await store.file(name))?.stored : undefined;
   // WebKit keeps the partial file of a failed download, so check all blocks before sending any.
   if (stored === undefined || stored.cid !== cid || !await store.hasBlocks(stored.blocks.keys())) {

@@ -22,7 +22,7 @@ const dialog = panel instanceof HTMLDialogElement ? panel : undefined;
 panel.innerHTML = panelMarkup(
   dialog
     ? `<button class="btn" type="button" data-close autofocus>Close</button>`
-    : `<a class="btn" href="/">Open the dashboard</a>`,
+    : `<a class="btn" href="/?wait">Open the dashboard</a>`,
 );
 const [filter, player] = [find<HTMLInputElement>("input"), find<HTMLVideoElement>("video")];
 let shown = { markup: "", at: 0 };
@@ -73,10 +73,9 @@ function open(name: string): void {
   document.body.append(panel);
   dialog?.showModal();
   showError("");
+  const showFailure = (error: unknown) => showError(`Cannot keep ${name}. ${messageOf(error)}.`);
   if (name === "") render().catch(showError);
-  else {takeOver(() => keep(name)).catch((error) =>
-      showError(`Cannot keep ${name}. ${messageOf(error)}.`)
-    );}
+  else takeOver(() => keep(name)).catch(showFailure);
 }
 
 async function keep(name: string): Promise<void> {

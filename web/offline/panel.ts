@@ -14,8 +14,8 @@ const rowsPerMarkMax = 200;
 export function panelMarkup(exit: string): string {
   return `<div class="sheet-head">
       <h1 class="sheet-title" id="offline-title">Offline files</h1>
-      <p>These copies are not a backup. The browser may delete them at any time, and logging out
-        removes them.</p>
+      <p>These copies are not a backup. The browser may delete them at any time, and they are
+        removed when your session ends.</p>
     </div>
     <div class="sheet-body">
       <p role="status"></p>
@@ -38,7 +38,7 @@ export function listMarkup(
   { files, filter }: { readonly files: readonly OfflineFile[]; readonly filter: string },
 ): string {
   if (state === undefined) return "<p>No files are kept in this browser.</p>";
-  if (state.isLocked) return `<p><a href="/login">Log in</a> to see your files.</p>`;
+  if (state.isLoggedOut) return `<p><a href="/login">Log in</a> to download your files again.</p>`;
   return state.marks.map((mark) => {
     const own = files.filter(({ name }) => isMarked(name, [mark]));
     const found = own.filter(({ name }) => name.toLowerCase().includes(filter.toLowerCase()));

@@ -2,6 +2,7 @@
 //
 // It caches no response. The node embeds that page in this script, so an upgrade replaces both.
 
+import { isFolderPage } from "../../shared/access/people/session_rules.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { OfflineStore } from "../tab/offline_store.ts";
 import { filePath, fileResponse } from "./file_response.ts";
@@ -40,18 +41,20 @@ self.addEventListener("fetch", (event) => {
  * A forwarded request can appear to come from this origin. So URLs that name a file are left to the
  * browser, unless the dashboard itself linked to them (see isOwnPage() on the node).
  */
-function isDashboardPage({ destination, referrer }: Request, { pathname, search }: URL): boolean {
-  if (destination !== "document" || !/^\/(ui\/[a-z]+)?$/.test(pathname)) return false;
+function isDashboardPage({ destination, referrer }: Request, url: URL): boolean {
+  if (destination !== "document" || !/^\/(ui\/[a-z]+)?$/.test(url.pathname)) return false;
   if (referrer !== "") return referrer.startsWith(`${location.origin}/`);
-  return search === "" || pathname === "/ui/files";
+  return url.search === "" || isFolderPage(url);
 }
 
 async function pageResponse(event: WorkerEvent): Promise<Response> {
   const loading = fetch(event.request).catch(() => undefined);
-  let response = await Promise.race([loading, waitFor(slowMs)]);
+  // The offline page links to this URL, so that a very slow node can still be opened.
+  const shouldWait = new URL(event.request.url).search === "?wait";
+  let response = await (shouldWait ? loading : Promise.race([loading, waitFor(slowMs)]));
   response ??= await Promise.race([loading, fetchCaller().then((caller) => caller && loading)]);
-  // The login form runs no script, so only this worker can notice that the session has ended.
+  // The login form of a 0.7.0 node does not remove the files itself.
   if (response?.status === 401) event.waitUntil(checkSession(store).catch(() => undefined));
-  if (response && (response.status < 500 || await fetchCaller())) return response;
+  if (response && (shouldWait || response.status < 500 || await fetchCaller())) return response;
   return new Response(offlinePage.html, { headers: offlinePage.headers });
 }

@@ -1,10 +1,7 @@
-// Ties offline files to their owner's session, at each contact with a node:
-//
-//   another user is logged in   everything is removed
-//   the session was revoked     the files are removed, and downloaded again if the owner logs in
-//   the session has expired     the files are locked until the owner logs in; this happens weekly
+// Offline files are removed as soon as a node reports that their owner is not logged in. The marks
+// stay until another user logs in, so that the owner's next login downloads the files again.
 
-import { backgroundHeader, expiryOfSession } from "../../shared/access/people/session_rules.ts";
+import { backgroundHeader } from "../../shared/access/people/session_rules.ts";
 import { fieldsOf } from "../../shared/api/fields.ts";
 import { callerAnswer } from "../../shared/api/people_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
@@ -14,9 +11,7 @@ import type { OfflineStore } from "../tab/offline_store.ts";
 /** The headers of every request that is made for offline files. */
 export const headers = { [backgroundHeader]: "1" } as const;
 const responseMs = 8_000;
-/** How far the browser's clock may be behind the node's. */
-const clockSkewMs = 10 * 60_000;
-const callerShape = fieldsOf(callerAnswer, ["id", "sessionId"]);
+const callerShape = fieldsOf(callerAnswer, ["id"]);
 
 /** Asks who is logged in. Returns undefined if no node can tell. */
 export async function fetchCaller(): Promise<Response | undefined> {
@@ -26,25 +21,23 @@ export async function fetchCaller(): Promise<Response | undefined> {
   return response?.headers.has("skyring-version") && response.status < 500 ? response : undefined;
 }
 
-/** Applies the rules above, and returns the user's ID. @throws unless somebody is logged in */
+/** Applies the rule above, and returns the user's ID. @throws unless somebody is logged in */
 export async function checkSession(store: OfflineStore): Promise<string> {
   const state = await store.state();
   const response = await fetchCaller();
   if (response?.status === 401) {
-    const current = await store.state(); // Another tab may have logged out meanwhile.
-    if (Date.now() + clockSkewMs < (current?.sessionExpiresAt ?? Infinity)) await store.clear();
-    await store.change(() => ({ isLocked: true, cursor: undefined }), current);
-    throw new SkyringError("unauthorized", "Your session has ended. Log in to use your files");
+    await store.removeFiles();
+    throw new SkyringError(
+      "unauthorized",
+      "Your session has ended. Log in to download your files again",
+    );
   }
   if (!response?.ok) {
     throw new SkyringError("unreachable", "The pool is not reachable, so files may be out of date");
   }
-  const { id = "", sessionId } = readShape(callerShape, await response.json());
-  const sessionExpiresAt = sessionId === undefined ? undefined : expiryOfSession(sessionId);
+  const { id = "" } = readShape(callerShape, await response.json());
   if (state === undefined) return id;
   if (state.owner !== id) await store.clear();
-  else if (state.isLocked || state.sessionExpiresAt !== sessionExpiresAt) {
-    await store.change(() => ({ isLocked: false, sessionExpiresAt }));
-  }
+  else if (state.isLoggedOut) await store.change(() => ({ isLoggedOut: false }));
   return id;
 }

@@ -16,6 +16,7 @@ import { databaseValues, type KeyValues } from "./key_values.ts";
 
 /** The name of the database, and of the channel on which its changes are announced. */
 export const offlineName = "skyring-offline";
+// web/static/offline_logout.js deletes all keys that sort before the state's.
 const [stateKey, filePrefix, blockPrefix] = ["state", "file ", "block "];
 
 /** A file that the user chose to keep, or a folder with its trailing slash. */
@@ -33,9 +34,8 @@ export interface OfflineState {
   readonly marks: readonly Mark[];
   /** The change feed position that the file records reflect. Without it, they are listed again. */
   readonly cursor?: string | undefined;
-  readonly sessionExpiresAt?: number | undefined;
   /** True from the end of the owner's session until their next login. */
-  readonly isLocked?: boolean;
+  readonly isLoggedOut?: boolean;
   /** The size of a file that did not fit. Files at least as large wait until the user retries. */
   readonly refusedBytes?: number | undefined;
 }
@@ -145,6 +145,15 @@ export class OfflineStore {
     }
     await this.#values.delMany([...unused]);
     return incomplete;
+  }
+
+  /** Removes all files and blocks at the end of a session. The marks stay. */
+  async removeFiles(): Promise<void> {
+    const reset = () => this.change(() => ({ isLoggedOut: true, cursor: undefined }));
+    // The cursor must not outlast the records, but a full browser refuses writes until they are gone.
+    await reset().catch(() => undefined);
+    await this.#values.delMany((await this.#values.keys()).filter((key) => key !== stateKey));
+    await reset();
   }
 
   clear(): Promise<void> {

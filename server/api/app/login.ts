@@ -29,7 +29,7 @@ import {
   userCookies,
   userSessionsIn,
 } from "../http/session.ts";
-import { styleHash } from "./static_files.ts";
+import { loginScriptHash, styleHash } from "./static_files.ts";
 import type { Login, LoginWish, Sessions, Visitors } from "../../engine/access/people/accounts.ts";
 import { statusOf } from "../http/problems.ts";
 import { addressOf, visitedOrigin } from "./gateway_word.ts";
@@ -180,14 +180,15 @@ async function unsavedPage(request: Request): Promise<unknown> {
   return fields && UnsavedPage({ name, cid, text });
 }
 
-/** A page of the login, which contains its style and loads nothing. */
+/** A page of the login, which contains its style and any script. */
 export function lonePage(html: unknown, status: number): Response {
   return textResponse(String(html), {
     type: "text/html; charset=utf-8",
     status,
     headers: {
       "content-security-policy": `default-src 'none'; style-src '${styleHash}'; ` +
-        "form-action 'self'; base-uri 'none'; frame-ancestors 'none'; object-src 'none'",
+        "form-action 'self'; base-uri 'none'; frame-ancestors 'none'; object-src 'none'; " +
+        `script-src '${loginScriptHash}'; connect-src 'self'`,
       "x-frame-options": "DENY",
       "cache-control": "no-store",
       // The form needs its Origin header, which `no-referrer` would turn into `null`.

@@ -4,7 +4,12 @@
 import { findUser } from "../../engine/access/people/users.ts";
 import { type App, openTo } from "./routes.ts";
 import { userCookies, userSessionsIn } from "../http/session.ts";
-import { randomId, sessionIdIn, sessionMs } from "../../engine/access/auth/credentials.ts";
+import {
+  expiryOfSession,
+  randomId,
+  sessionIdIn,
+  sessionMs,
+} from "../../engine/access/auth/credentials.ts";
 import type { StoredSso } from "../../engine/access/people/account_records.ts";
 import {
   namesFor,
@@ -36,7 +41,6 @@ import {
   logoutCookie,
 } from "./sso_state.ts";
 import { logLogin } from "../../engine/access/auth/login_log.ts";
-import { expiryOfSession } from "../../../shared/access/people/session_rules.ts";
 
 /** Adds the routes. */
 export function routeSsoLogin(app: App, services: Services): void {

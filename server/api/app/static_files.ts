@@ -10,6 +10,7 @@ import icon from "../../../web/static/icon.svg" with { type: "text" };
 import list from "../../../web/static/list.js" with { type: "text" };
 import live from "../../../web/static/live.js" with { type: "text" };
 import offlineLoader from "../../../web/static/offline_loader.js" with { type: "text" };
+import offlineLogout from "../../../web/static/offline_logout.js" with { type: "text" };
 import photos from "../../../web/static/photos.js" with { type: "text" };
 import rowMenu from "../../../web/static/row_menu.js" with { type: "text" };
 import seed from "../../../web/static/seed.js" with { type: "text" };
@@ -53,6 +54,11 @@ const assets: ReadonlyMap<string, Asset> = new Map([
 
 /** Allows the inlined style sheet in a Content-Security-Policy. */
 export const styleHash = `sha256-${createHash("sha256").update(style).digest("base64")}`;
+
+/** Allows the login form's inline script in a Content-Security-Policy. */
+export const loginScriptHash = `sha256-${
+  createHash("sha256").update(offlineLogout).digest("base64")
+}`;
 
 /** The script of the grid of pictures, for a page that contains it. */
 export const viewerScript: string = photos;

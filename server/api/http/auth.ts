@@ -9,6 +9,7 @@
 // Invariants: every refusal is 400, 401 or 403; secrets are compared in constant time and never
 // logged. A path is judged as it came: an escape can only hide that no token is needed.
 
+import { isFolderPage } from "../../../shared/access/people/session_rules.ts";
 import type { DirectVisit } from "../../platform/net/lan_interfaces.ts";
 import { Buffer } from "node:buffer";
 import { ssoCallbackPath, ssoPath } from "../../../shared/access/people/sso.ts";
@@ -191,10 +192,8 @@ export function isOwnPage(question: AccessQuestion): boolean {
   const namesNothing = /^\/(ui\/[a-z]+)?$/.test(url.pathname) &&
     (url.search === "" || url.pathname === "/ui/connect");
   if (site !== null) return namesNothing && headers.get("sec-fetch-dest") === "document";
-  // A bookmark has no Referer. The page of a folder opens whether that folder exists or not.
-  const isFolder = url.pathname === "/ui/files" &&
-    /^\?prefix=[^&]*(\/|%2F)(&(order|look|from)=\w+)*$/.test(url.search);
-  return namesNothing || isFolder && from === "" && question.method === "GET";
+  // A bookmark has no Referer.
+  return namesNothing || isFolderPage(url) && from === "" && question.method === "GET";
 }
 
 /** The origin as the client sees it, also behind a proxy that ends TLS. @throws never */

@@ -6,10 +6,9 @@
 
 import { isSame } from "../../engine/access/auth/signing.ts";
 import type { Login } from "../../engine/access/people/accounts.ts";
-import { nameIn, sessionMs } from "../../engine/access/auth/credentials.ts";
+import { expiryOfSession, nameIn, sessionMs } from "../../engine/access/auth/credentials.ts";
 import { sealOf } from "./token_seal.ts";
 import { randomBytes } from "../../platform/work/random.ts";
-import { expiryOfSession } from "../../../shared/access/people/session_rules.ts";
 
 const cookiesMax = 50;
 const deviceSeconds = 365 * 86_400;

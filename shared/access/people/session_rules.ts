@@ -3,7 +3,8 @@
 /** Marks a request that no user action caused, so that it does not extend an idle session. */
 export const backgroundHeader = "skyring-background";
 
-/** When a session expires, in ms since the epoch. Its ID begins with that time. */
-export function expiryOfSession(id: string): number {
-  return parseInt(id, 36) * 1_000;
+/** Whether a URL is a folder's page, which opens whether or not the folder exists. */
+export function isFolderPage({ pathname, search }: URL): boolean {
+  return pathname === "/ui/files" &&
+    /^\?prefix=[^&]*(\/|%2F)(&(order|look|from)=\w+)*$/.test(search);
 }

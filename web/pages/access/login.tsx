@@ -1,6 +1,8 @@
 // The page that asks who is there. A stranger learns nothing about the pool from it. It contains
 // the style sheet, because no other address answers without a token.
 
+import { raw } from "hono/html";
+import offlineLogout from "../../static/offline_logout.js" with { type: "text" };
 import { ssoPath } from "../../../shared/access/people/sso.ts";
 import { InputField } from "../base/fields.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
@@ -72,6 +74,7 @@ export function LoginPage(
           </details>
         )
         : <TokenForm next={next} hasFocus />}
+      <script>{raw(offlineLogout)}</script>
     </LoneBox>
   );
 }

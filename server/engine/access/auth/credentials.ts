@@ -11,7 +11,6 @@ import * as v from "valibot";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { AccessKey } from "./derived_keys.ts";
 import { randomBytes, randomText } from "../../../platform/work/random.ts";
-import { expiryOfSession } from "../../../../shared/access/people/session_rules.ts";
 
 /** What the sessions of a user depend on. */
 export interface SessionOwner {
@@ -63,6 +62,11 @@ export function nameIn(credential: string): string {
 /** What tells a session from the others of its user. It is no secret. */
 export function sessionIdIn(session: string): string {
   return session.split("~")[1] ?? "";
+}
+
+/** When a session expires, in ms since the epoch. Its ID begins with that time. */
+export function expiryOfSession(id: string): number {
+  return parseInt(id, 36) * 1_000;
 }
 
 /** A session that lasts until a time in ms. */

@@ -3,6 +3,7 @@
 
 import * as v from "valibot";
 import {
+  expiryOfSession,
   sessionIdIn,
   sessionKeyMark,
   sessionMs,
@@ -12,7 +13,6 @@ import {
 import { isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
-import { expiryOfSession } from "../../../../shared/access/people/session_rules.ts";
 
 const shape = v.object({
   open: v.array(v.object({

@@ -17,6 +17,7 @@ import type { OwnRecords } from "../../files/own/own_records.ts";
 import { keyUseRecords, type StoredKey, type StoredUser, userRecords } from "./account_records.ts";
 import {
   deviceOf,
+  expiryOfSession,
   hashOf,
   isSessionOf,
   nameIn,
@@ -38,7 +39,6 @@ import { Attempts } from "../../../../shared/access/people/attempts.ts";
 import { GuessLimits } from "../auth/guess_limits.ts";
 import { IdleSessions } from "./idle_sessions.ts";
 import type { ChallengeContext } from "../auth/challenges.ts";
-import { expiryOfSession } from "../../../../shared/access/people/session_rules.ts";
 
 /** What a request shows: the secret of a user's key, or the sessions in its cookies. */
 export type Credential = { readonly key: string; readonly isHeartbeat?: boolean | undefined } | {

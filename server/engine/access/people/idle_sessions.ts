@@ -4,11 +4,10 @@
 import * as v from "valibot";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
-import { sessionMs } from "../auth/credentials.ts";
+import { expiryOfSession, sessionMs } from "../auth/credentials.ts";
 import { readLoginPolicy } from "./directory.ts";
 import type { Log } from "../../../platform/work/log.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
-import { expiryOfSession } from "../../../../shared/access/people/session_rules.ts";
 
 /** Records of when each session was last active: one per user, and one for the admin token. */
 const useRecords = {

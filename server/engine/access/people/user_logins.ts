@@ -1,7 +1,7 @@
 // The logins of a user, which that user and admins can see and end.
 
 import type { LoginRow } from "../../../../shared/api/people_answers.ts";
-import { randomId } from "../auth/credentials.ts";
+import { expiryOfSession, randomId } from "../auth/credentials.ts";
 import { beginCommand, findCommand, finishCommand, withAudit } from "./pending_commands.ts";
 import {
   assertAdmin,
@@ -11,7 +11,6 @@ import {
   requireUser,
 } from "./user_changes.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { expiryOfSession } from "../../../../shared/access/people/session_rules.ts";
 
 /** The newest first. @throws {SkyringError} not_found, forbidden */
 export async function listLogins(ports: PeoplePorts, name: string): Promise<LoginRow[]> {
