@@ -5,7 +5,7 @@ import { Histories } from "../../server/engine/files/history_changes.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { statesMax } from "../../shared/files/timeline.ts";
 import { MovedClock } from "../pool/stories/moved_clock.ts";
-import { withCommandLine, withOffice } from "./office.ts";
+import { rename, withCommandLine, withOffice } from "./office.ts";
 import { moment, move, names, put, restore, share, textOf } from "./past_steps.ts";
 
 const versionsOf = async (ask, name) =>
@@ -26,6 +26,25 @@ Deno.test("a new file does not get the versions of an earlier folder's renamed f
     await put(bob, { "team/draft/doc": "new" });
     await grant(order, "carl", "team/draft");
     assert.deepEqual(await sizesOf(carl, "team/draft/doc"), []);
+  }));
+
+Deno.test("a share moves to a name whose trash it does not reveal", () =>
+  withOffice(async ({ admin, bob, carl, order }) => {
+    await grant(order, "anna", "team");
+    await put(bob, { "team/a/pay": "secret", "team/b/doc": "open" });
+    await grant(order, "carl", "team/b");
+    await move(bob, "team/a/", "bob/private/");
+    await put(bob, { "team/a/later": "secret" });
+    await bob("DELETE /api/files/team/a/later");
+    const pair = { from: "team/b/", to: "team/a/" };
+    assert.match((await rename(admin, pair)).text, /deleted files of an earlier folder/);
+    await put(bob, { "team/a/k": "k" });
+    await move(admin, "team/a/", "team/c/");
+    assert.equal((await rename(admin, pair)).status, 200);
+    assert.equal(await textOf(carl, "team/a/doc"), "open");
+    assert.deepEqual(await names(bob, "trash?prefix=team/a/"), ["team/a/pay"]);
+    assert.deepEqual(await names(carl, "trash?prefix=team/a/"), []);
+    assert.equal((await carl("GET /api/files/team/a/pay?view=versions")).status, 404);
   }));
 
 Deno.test("a restore brings back a renamed file's versions, and no others of its new name", () =>

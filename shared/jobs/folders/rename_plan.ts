@@ -44,6 +44,8 @@ export interface RenameFacts {
   /** Those of the two top folders. */
   readonly settings: { readonly source: BucketSettings; readonly target: BucketSettings };
   readonly targetHeld: typeof targetContents[number];
+  /** Whether all those deleted files are traces, which access to the new name does not reveal. */
+  readonly hasOnlyTraces?: boolean | undefined;
   /** Whether all files have their new names. */
   readonly hasAllFiles: boolean;
   /** Hashes of what was attached at the start. Anything newer moves if it can, and else stays. */
@@ -175,7 +177,7 @@ function whyUnmovable(item: Attachment, facts: RenameFacts): string | undefined 
   if (targetHeld === "files") return `it would also apply to the existing files in ${to}`;
   const reachesDeleted = item.kind === "setting"
     ? ["expiry", "trash"].includes(item.id)
-    : opensFolder(item) && item.kind !== "link";
+    : opensFolder(item) && item.kind !== "link" && !facts.hasOnlyTraces;
   return targetHeld === "deleted" && reachesDeleted
     ? `it would apply to the deleted files of an earlier folder named ${to}`
     : undefined;

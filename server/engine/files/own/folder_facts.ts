@@ -112,6 +112,13 @@ export class FolderFacts {
     return last?.deletedAt;
   }
 
+  /** Whether a user who can read only this folder sees any of its trash; true if unknown. */
+  async hasVisibleTrash(folder: string): Promise<boolean> {
+    const mayRead = (name: string): boolean => name.startsWith(folder);
+    const page = await this.#pool.deleted({ prefix: folder, limit: 1, fresh: true, mayRead });
+    return page.items.length > 0 || page.stale === true;
+  }
+
   /**
    * Whether a file in the folder has taken the name of a deleted file. The trash no longer lists
    * the deleted file, but it can still be restored as an earlier version. Scans the local catalog.

@@ -150,7 +150,8 @@ export class FolderRename {
     await ports.pool.followRenames(this.#pair.from);
     const name = authorOf(ports.caller);
     const author = name === undefined ? undefined : { name, begunAt };
-    await noteRename(ports.own, { ...this.#pair, targetHeld, begunAt, job, author });
+    const onlyTracesAt = found.hasOnlyTraces ? begunAt : undefined;
+    await noteRename(ports.own, { ...this.#pair, targetHeld, onlyTracesAt, begunAt, job, author });
   }
 
   /** Opens the new name to the same people as the old one. */
@@ -317,7 +318,11 @@ async function factsOf(
   };
   const hasAllFiles = begun?.movedAt !== undefined;
   const common = { ...pair, caller, source, target, settings, hasAllFiles };
-  if (hasBegun) return { ...common, targetHeld: begun?.targetHeld ?? "files", start: undefined };
+  if (hasBegun) {
+    const targetHeld = begun?.targetHeld ?? "files";
+    const hasOnlyTraces = begun !== undefined && begun.onlyTracesAt === begun.begunAt;
+    return { ...common, targetHeld, hasOnlyTraces, start: undefined };
+  }
   const { exists, hasFiles } = await own.facts.usageOf(to);
   const hasQuota = parentOf(from) === "" && settings.source.quota !== undefined;
   const start = {
@@ -330,8 +335,11 @@ async function factsOf(
   if (from.startsWith(to)) {
     return { ...common, start, targetHeld: await contentsAround(ports.pool, common) };
   }
-  const hasDeleted = !hasFiles && await hasForeignDeleted(ports, pair);
-  return { ...common, start, targetHeld: hasFiles ? "files" : hasDeleted ? "deleted" : "nothing" };
+  if (hasFiles) return { ...common, start, targetHeld: "files" };
+  if (!await hasForeignDeleted(ports, pair)) return { ...common, start, targetHeld: "nothing" };
+  const hasOnlyTraces = !await own.facts.hasVisibleTrash(to) &&
+    !await own.facts.hasVersions(to, { isSure: false });
+  return { ...common, start, targetHeld: "deleted", hasOnlyTraces };
 }
 
 /** Whether the new name has deleted files, other than those that this folder has left there. */

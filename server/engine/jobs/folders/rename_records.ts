@@ -34,6 +34,11 @@ const shape = v.object({
   from: v.string(),
   to: v.string(),
   targetHeld: v.picklist(targetContents),
+  /**
+   * Equals `begunAt` if the new name's trash had only traces. It is a time, because an older node
+   * can carry the field over from an earlier rename.
+   */
+  onlyTracesAt: v.optional(v.number()),
   begunAt: v.number(),
   /**
    * Who renamed the folder. It is valid only if `author.begunAt` equals the record's `begunAt`,
