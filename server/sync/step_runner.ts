@@ -12,6 +12,7 @@ import { type Progress, startProgress } from "../command/progress.ts";
 import { ReaderGone } from "../command/terminal.ts";
 import { pathFinder } from "../transfer/local/local_disk.ts";
 import { entryAt, reasonOf } from "../transfer/local/local_entry.ts";
+import { recordPlan } from "./interrupted_steps.ts";
 import { DownloadSources } from "./local_content.ts";
 import type { Pass } from "./sync_pass.ts";
 import {
@@ -100,6 +101,7 @@ export async function runSteps(
       progress.finishStep();
     }
   };
+  recordPlan(pass, sized.toSorted((a, b) => a.turn - b.turn), survey);
   try {
     // Save the sync state before changing files, so folder inodes and the user's answers survive a
     // crash. A first sync skips this write, so that it can start uploading even from a failing

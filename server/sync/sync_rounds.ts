@@ -15,6 +15,7 @@ import { infoAt } from "../transfer/local/local_entry.ts";
 import { OutwardLink } from "../transfer/local/local_files.ts";
 import { isPartName } from "../transfer/local/local_name.ts";
 import { evictionError, holdEvicted } from "./evicted_files.ts";
+import { recoverSteps } from "./interrupted_steps.ts";
 import { reportedMax } from "./local_scanner.ts";
 import { followPoolRenames } from "./pool_renames.ts";
 import { type LaneRound, SaveLane } from "./save_lane.ts";
@@ -217,8 +218,18 @@ async function updateTrees(rounds: Rounds): Promise<boolean> {
   requireSameRoot(root, seen);
   rounds.scanner.update(state);
   requireSameRoot(root, seen);
+  await recoverSteps(rounds).catch(flushErrorHandler(rounds));
   protectMissingFiles(rounds);
   return await followPoolRenames(rounds);
+}
+
+/** Returns an error handler that lets the pass continue, and report a failed flush at its end. */
+function flushErrorHandler(rounds: Rounds): (error: unknown) => never[] {
+  return (error) => {
+    if (!hasCode(error, "disk_failed")) throw error;
+    rounds.flushError = error;
+    return [];
+  };
 }
 
 /** Plans and runs the sync steps for these names once. @returns whether there was nothing to do */
@@ -248,11 +259,7 @@ async function runRound(
   const wanted = planRound(survey, { isPaused: rounds.restores.isHolding });
   const plan = withoutForbidden(rounds, wanted);
   for (const name of plan.settled) noteSettled(name, { survey, common: state.common });
-  const noteFlushError = (error: unknown) => {
-    if (!hasCode(error, "disk_failed")) throw error;
-    rounds.flushError = error;
-    return [];
-  };
+  const noteFlushError = flushErrorHandler(rounds);
   const save = () => storeSyncedVersions(rounds, stored).catch(noteFlushError);
   const moved = [...await save()];
   const storeResults = async (): Promise<void> => {
@@ -260,6 +267,7 @@ async function runRound(
   };
   if (!rounds.restores.isHolding) await recordFolders(rounds, survey);
   markClean(rounds, { survey, plan });
+  const outerSteps = state.planned.length;
   try {
     if (isOutdated || await restoreReadOnly(rounds, { plan: wanted, survey })) return false;
     if (run === undefined) return await runPlan(rounds, { plan, survey, isLast, storeResults });
@@ -267,6 +275,7 @@ async function runRound(
     return false;
   } finally {
     await storeResults();
+    state.planned.splice(outerSteps);
     rounds.commit();
   }
 }

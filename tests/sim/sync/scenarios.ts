@@ -110,6 +110,29 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     }
     await ids.check();
   },
+  async "changes-after-kill"({ ledger, ledger: { world }, computer, user, colleague }) {
+    const text = () => ledger.newText("secret");
+    await colleague(({ rename, write }) => {
+      rename(["b/x/f", "b/x/moved-1"]);
+      for (const name of ["b/x/theirs", "c/slow"]) write(name, text());
+    });
+    user.rename(["b/x/y/g", "b/x/y/g-1"]);
+    user.write("b/x/mine-1", text());
+    computer.stall = (event) => event.endsWith("c/slow") ? new Promise(() => {}) : undefined;
+    void computer.sync("--once");
+    await world.root.sleep(5_000);
+    computer.kill();
+    computer.stall = undefined;
+    expectFiles(computer, "b/x/", ["b/x/mine-1", "b/x/moved-1", "b/x/theirs", "b/x/y/g-1"]);
+    await colleague(({ rename, write }) => {
+      rename(["b/x/moved-1", "b/x/moved-2"]);
+      write("b/x/theirs", text());
+    });
+    user.rename(["b/x/y/g-1", "b/x/y/g-2"], ["b/x/mine-1", "b/x/mine-2"]);
+    user.write("b/x/mine-2", text());
+    await computer.sync("--once");
+    expectFiles(computer, "b/x/", ["b/x/mine-2", "b/x/moved-2", "b/x/theirs", "b/x/y/g-2"]);
+  },
   async "copy-in-pool"({ ledger, computer, colleague }) {
     ledger.allowsTransfers = false;
     await colleague(({ write }) => write("c/f", computer.place.contents().get("b/x/f") ?? ""));
