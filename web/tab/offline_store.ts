@@ -150,7 +150,7 @@ export class OfflineStore {
   /** Removes all files and blocks at the end of a session. The marks stay. */
   async removeFiles(): Promise<void> {
     const reset = () => this.change(() => ({ isLoggedOut: true, cursor: undefined }));
-    // The cursor must not outlast the records, but a full browser refuses writes until they are gone.
+    // The cursor must not outlast the records, but a full store accepts writes only without them.
     await reset().catch(() => undefined);
     await this.#values.delMany((await this.#values.keys()).filter((key) => key !== stateKey));
     await reset();
