@@ -5,6 +5,7 @@
 // Invariant: a result is recovered only if the local file still exists. A file that a power failure
 // has lost must not count as deleted.
 
+import * as v from "valibot";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import {
   type CommonFile,
@@ -17,22 +18,79 @@ import { commonOf } from "../../shared/sync/sync_plan.ts";
 import { isFailureOfPool } from "../command/command.ts";
 import { type LocalEntry, requireAsFound } from "../transfer/local/local_entry.ts";
 import { hasContent } from "../transfer/same_content.ts";
+import { isEvicted } from "./evicted_files.ts";
 import { pathOfRow } from "./local_scanner.ts";
+import { within } from "./state_database.ts";
 import { flushMovedFiles, storeSyncedVersions } from "./sync_durability.ts";
 import type { Pass } from "./sync_pass.ts";
-import type { PlannedStep } from "./sync_state.ts";
 import type { Survey } from "./sync_survey.ts";
 
+const [text, number] = [v.optional(v.string()), v.optional(v.number())];
+const attributes = { size: v.number(), mode: number };
+const stepShape = v.object({
+  name: v.string(),
+  /** The old name of a moved file. For a transfer, it equals `name`. */
+  from: v.string(),
+  /** The synced content of `from` before the step. */
+  baseCid: text,
+  /** The local file, if the step changes the pool. */
+  local: v.optional(v.object({ ...attributes, mtime: v.number(), inode: number, born: number })),
+  /** Whether the local mtime is the time of the last write, and was not set by a program. */
+  hasWriteTime: v.boolean(),
+  /** The pool's file, if the step changes the disk. */
+  remote: v.optional(
+    v.object({ ...attributes, id: text, cid: v.string(), chunkBytes: number, modifiedAt: number }),
+  ),
+});
+
+type PlannedStep = v.InferOutput<typeof stepShape>;
+
+/**
+ * Key prefixes in the settings table. Each step has its own row, so that commits do not rewrite the
+ * plan. The save lane's steps sort after those of the outer round.
+ */
+const [planPrefix, lanePrefix] = ["plan/", "plan/lane/"];
+/** Deno truncates ctime to whole seconds. */
+const ctimeStepMs = 1_000;
+
 /** Adds transfers and moves of files to the state. `steps` must be in the order of execution. */
-export function recordPlan({ state }: Pass, steps: readonly Step[], survey: Survey): void {
-  for (const { deed, name, from = name } of steps) {
+export function recordPlan(
+  { state }: Pass,
+  steps: readonly Step[],
+  { survey, isNested }: { readonly survey: Survey; readonly isNested: boolean },
+): void {
+  state.hasPlan = true;
+  for (const [at, { deed, name, from = name }] of steps.entries()) {
     const isIncoming = deed === "pull" || deed === "keep both" || deed === "move here";
     if (isFolder(name) || !(isIncoming || deed === "push" || deed.startsWith("move"))) continue;
-    const base = state.common.get(from);
+    const [base, file] = [state.common.get(from), survey.here.get(name)];
     const source = isIncoming
       ? { remote: survey.there.get(name) }
-      : { local: deed === "push" ? survey.here.get(name) : base };
-    state.planned.push({ name, from, baseCid: base?.cid, ...source });
+      : { local: deed === "push" ? file : base };
+    const hasWriteTime = file !== undefined && file.mtime !== base?.mtime &&
+      Math.abs(file.ctime - file.mtime) <= ctimeStepMs;
+    const step = v.parse(stepShape, { name, from, baseCid: base?.cid, hasWriteTime, ...source });
+    const key = (isNested ? lanePrefix : planPrefix) + String(at).padStart(9, "0");
+    state.database.settings.set(key, { json: JSON.stringify(step) });
+  }
+}
+
+/** Removes a round's plan from the state. */
+export function clearPlan({ state }: Pass, { isNested = false } = {}): void {
+  state.database.settings.deleteWhere(...within(isNested ? lanePrefix : planPrefix));
+  if (!isNested) state.hasPlan = false;
+}
+
+/** Removes the saved plan. @returns its steps, unless it is outdated or damaged */
+function takePlan(pass: Pass): PlannedStep[] {
+  const [range, ...bounds] = within(planPrefix);
+  const { hasPlan, database } = pass.state;
+  const rows = hasPlan ? database.settings.where(`${range} ORDER BY name`, ...bounds) : [];
+  clearPlan(pass);
+  try {
+    return rows.map(([, { json }]) => v.parse(stepShape, JSON.parse(json)));
+  } catch {
+    return []; // Without a plan, sync keeps both copies of a file that has changed again.
   }
 }
 
@@ -42,7 +100,7 @@ export function recordPlan({ state }: Pass, steps: readonly Step[], survey: Surv
  */
 export async function recoverSteps(pass: Pass): Promise<void> {
   const { root, state, state: { database } } = pass;
-  const steps = state.planned.splice(0);
+  const steps = takePlan(pass);
   if (steps.length === 0 || state.isCopy || state.isUnbound || state.isUnproven) return;
   const names = JSON.stringify(steps.flatMap(({ name, from }) => [name, from]));
   const inodes = JSON.stringify(steps.flatMap(({ local }) => local?.inode || []));
@@ -79,7 +137,7 @@ export async function recoverSteps(pass: Pass): Promise<void> {
 /** Returns the synced version after an upload or a move in the pool, if that has finished. */
 async function sentVersion(
   pass: Pass,
-  { name, from, local }: PlannedStep,
+  { name, from, local, hasWriteTime }: PlannedStep,
   found: LocalEntry,
 ): Promise<CommonFile | undefined> {
   const { common, database: { remote } } = pass.state;
@@ -94,12 +152,15 @@ async function sentVersion(
   const isUploaded = file.cid !== base?.cid && file.size === local.size &&
     file.mtime === local.mtime;
   if (!isUploaded) return undefined;
-  const isEdited = found.mtime > local.mtime && found.size > 0;
+  // After an edit, only size and mtime identify the upload. If a program preserves the mtime,
+  // another user's version can match both, and must not be overwritten.
+  const isEdited = hasWriteTime && found.mtime > local.mtime && found.size > 0;
   return isEdited || await matches(pass, found, file) ? commonOf(local, file) : undefined;
 }
 
 async function matches({ command }: Pass, local: LocalEntry, content: Content): Promise<boolean> {
   if (local.size !== content.size || kindOf(local) !== kindOf(content)) return false;
+  if (isEvicted(local.path)) return false;
   command.signal.throwIfAborted();
   try {
     const isSame = await hasContent(command, { local, content, hashes: new Map() });

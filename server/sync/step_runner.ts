@@ -101,7 +101,7 @@ export async function runSteps(
       progress.finishStep();
     }
   };
-  recordPlan(pass, sized.toSorted((a, b) => a.turn - b.turn), survey);
+  recordPlan(pass, sized.toSorted((a, b) => a.turn - b.turn), { survey, isNested });
   try {
     // Save the sync state before changing files, so folder inodes and the user's answers survive a
     // crash. A first sync skips this write, so that it can start uploading even from a failing

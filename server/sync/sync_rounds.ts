@@ -15,7 +15,7 @@ import { infoAt } from "../transfer/local/local_entry.ts";
 import { OutwardLink } from "../transfer/local/local_files.ts";
 import { isPartName } from "../transfer/local/local_name.ts";
 import { evictionError, holdEvicted } from "./evicted_files.ts";
-import { recoverSteps } from "./interrupted_steps.ts";
+import { clearPlan, recoverSteps } from "./interrupted_steps.ts";
 import { reportedMax } from "./local_scanner.ts";
 import { followPoolRenames } from "./pool_renames.ts";
 import { type LaneRound, SaveLane } from "./save_lane.ts";
@@ -267,7 +267,6 @@ async function runRound(
   };
   if (!rounds.restores.isHolding) await recordFolders(rounds, survey);
   markClean(rounds, { survey, plan });
-  const outerSteps = state.planned.length;
   try {
     if (isOutdated || await restoreReadOnly(rounds, { plan: wanted, survey })) return false;
     if (run === undefined) return await runPlan(rounds, { plan, survey, isLast, storeResults });
@@ -275,7 +274,7 @@ async function runRound(
     return false;
   } finally {
     await storeResults();
-    state.planned.splice(outerSteps);
+    clearPlan(rounds, { isNested: run !== undefined });
     rounds.commit();
   }
 }

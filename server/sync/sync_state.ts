@@ -62,21 +62,6 @@ const renameShape = v.object({
   activeAt: v.number(),
 });
 
-const attributes = { size: v.number(), mode: number };
-const stepShape = v.object({
-  name: v.string(),
-  /** The old name of a moved file. For a transfer, it equals `name`. */
-  from: v.string(),
-  /** The synced content of `from` before the step. */
-  baseCid: text,
-  /** The local file, if the step changes the pool. */
-  local: v.optional(v.object({ ...attributes, mtime: v.number(), inode: number, born: number })),
-  /** The pool's file, if the step changes the disk. */
-  remote: v.optional(
-    v.object({ ...attributes, id: text, cid: v.string(), chunkBytes: number, modifiedAt: number }),
-  ),
-});
-
 /** The schema of the sync state, without its file lists. It also accepts older releases' JSON. */
 export const settingsShape = v.object({
   pool: v.string(),
@@ -143,12 +128,12 @@ export const settingsShape = v.object({
   renames: list(renameShape),
   /** The renames that this computer has requested since it last read the feed. */
   requested: list(v.object({ from: v.string(), to: v.string() })),
-  /** The steps whose results may not be stored yet. The save lane shares this array. */
-  planned: list(stepShape),
+  /**
+   * Whether the saved plan (interrupted_steps.ts) is current. 0.7.0 drops this field, which
+   * invalidates the plan.
+   */
+  hasPlan: flag,
 });
-
-/** A transfer or move of a file, as saved for crash recovery (interrupted_steps.ts). */
-export type PlannedStep = v.InferOutput<typeof stepShape>;
 
 /** A folder rename in the pool. */
 export type PoolRename = v.InferOutput<typeof renameShape>;

@@ -56,6 +56,13 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     invariant: "identity",
     scenario: "kills-while-names-are-reused",
   },
+  "trust-any-mtime": {
+    file: "interrupted_steps.ts",
+    from: "hasWriteTime && found",
+    to: "found",
+    invariant: "loss",
+    scenario: "same-mtime-after-kill",
+  },
   "no-local-content": {
     file: "sync_steps.ts",
     from: "source: round.sources.pathFor(name),",

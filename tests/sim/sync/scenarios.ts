@@ -5,7 +5,7 @@ import { saveSettings } from "../../../server/sync/sync_controls.ts";
 import type { Computer } from "./computer.ts";
 import { FileIds } from "./file_ids.ts";
 import { syncAndCheckStates } from "./file_states.ts";
-import type { Ledger } from "./ledger.ts";
+import { bytesOf, type Ledger, poolFolder } from "./ledger.ts";
 import { type Office, settle } from "./office.ts";
 import { ignoreFile, mirrored, recording } from "./user.ts";
 import { expectFiles, selectEverything } from "./choices.ts";
@@ -132,6 +132,18 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     user.write("b/x/mine-2", text());
     await computer.sync("--once");
     expectFiles(computer, "b/x/", ["b/x/mine-2", "b/x/moved-2", "b/x/theirs", "b/x/y/g-2"]);
+  },
+  async "same-mtime-after-kill"({ office, ledger, computer, user }) {
+    const [mine, theirs] = [ledger.newText("secret"), ledger.newText("secret")];
+    const [path, date] = [`${computer.setup.root}/c/song`, new Date("2001-01-01")];
+    user.write("c/song", mine);
+    computer.machine.spawn().run(() => Deno.utimeSync(path, date, date));
+    computer.onEvent = (event) => void (writing.test(event) && computer.kill());
+    await computer.syncUntilExit();
+    computer.onEvent = undefined;
+    const { files } = office.colleague.client;
+    await files.put(`${poolFolder}c/song`, bytesOf(theirs), { mtime: date.getTime() });
+    user.write("c/song", ledger.newText("secret"));
   },
   async "copy-in-pool"({ ledger, computer, colleague }) {
     ledger.allowsTransfers = false;
