@@ -140,7 +140,7 @@ async function sentVersion(
   { name, from, local, hasWriteTime }: PlannedStep,
   found: LocalEntry,
 ): Promise<CommonFile | undefined> {
-  const { common, database: { remote } } = pass.state;
+  const { common, database: { remote, local: scanned } } = pass.state;
   const [base, file] = [common.get(from), remote.get(name)];
   if (!file || !local || !isSameIdentity(found, local)) return undefined;
   if (from !== name) {
@@ -152,6 +152,8 @@ async function sentVersion(
   const isUploaded = file.cid !== base?.cid && file.size === local.size &&
     file.mtime === local.mtime;
   if (!isUploaded) return undefined;
+  // A power failure may have undone the rename with which an editor replaced the synced file.
+  if (found.inner !== name && base && isSameIdentity(base, scanned.get(name))) return undefined;
   // After an edit, only size and mtime identify the upload. If a program preserves the mtime,
   // another user's version can match both, and must not be overwritten.
   const isEdited = hasWriteTime && found.mtime > local.mtime && found.size > 0;

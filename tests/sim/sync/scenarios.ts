@@ -145,6 +145,22 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     await files.put(`${poolFolder}c/song`, bytesOf(theirs), { mtime: date.getTime() });
     user.write("c/song", ledger.newText("secret"));
   },
+  async "save-undone-after-upload"({ ledger, computer, computer: { place }, user, colleague }) {
+    const saved = ledger.newText("secret");
+    await colleague(({ write }) => write("c/slow", ledger.newText("secret")));
+    ledger.wanted.delete(place.contents().get("b/x/f") ?? "");
+    user.write("b/x/temp", saved);
+    place.rename(["b/x/f", "../replaced"], ["b/x/temp", "b/x/f"]);
+    computer.stall = (event) => event.endsWith("c/slow") ? new Promise(() => {}) : undefined;
+    void computer.sync("--once");
+    await ledger.world.root.sleep(5_000);
+    computer.kill();
+    computer.stall = undefined;
+    // A power failure can undo the editor's rename like this.
+    place.rename(["b/x/f", "b/x/temp"], ["../replaced", "b/x/f"]);
+    await computer.sync("--once");
+    if (place.contents().get("b/x/f") !== saved) ledger.violate("loss: a save was reverted");
+  },
   async "copy-in-pool"({ ledger, computer, colleague }) {
     ledger.allowsTransfers = false;
     await colleague(({ write }) => write("c/f", computer.place.contents().get("b/x/f") ?? ""));
