@@ -126,6 +126,7 @@ export async function connectComputer(visit: Visit, approveAt = visit.origin): P
   await imitate("systemctl", "echo running");
   const again = await mustRun(host, asUser(line.split(" && ").at(-1) ?? ""));
   assert.match(again, /already logged in as anna.*installed skyring-sync/s);
+  assert.match(again, /your files will appear in \S+\/Skyring;/);
   const unit = await mustRun(host, "echo hi > Skyring/a.txt; cat .config/systemd/user/*.service");
   const values = (name: string) => unit.match(new RegExp(`(?<=^${name}=).*`, "gm"))?.join(" ");
   const sync = host.start(`env ${values("Environment")} ${values("ExecStart")}`);

@@ -8,7 +8,7 @@ import { needing } from "../gate/needs.ts";
 import { Lab } from "../lab/lab.ts";
 import type { LabHost } from "../lab/lab_host.ts";
 import { formPool, labSecret } from "../lab/lab_pool.ts";
-import { mustRun } from "./device_steps.ts";
+import { browserOf, copied, inviteAnna, mustRun } from "./device_steps.ts";
 import type { NodeChild } from "./node_child.ts";
 import { until } from "./until.ts";
 
@@ -24,11 +24,12 @@ Deno.test(
     assert.deepEqual([status.lanUrl, status.advice], ["http://office.local:8080", []]);
     const [active, spare] = status.answering[0] === nodes[0].name ? [0, 1] : [1, 0];
 
-    await send(nodes[spare], "POST /api/users", { name: "anna" });
-    const invite = async () => (await send(nodes[spare], "POST /api/users/anna/invitation")).json();
+    await send(nodes[spare], "POST /api/users", { name: "ben" });
+    const invite = async () => (await send(nodes[spare], "POST /api/users/ben/invitation")).json();
     const link = await until("a link", async () => (await invite()).poolAddress);
     assert.match(link, /^http:\/\/office\.local:8080\/invitation\//);
     assert.ok((await invite()).address.startsWith(nodes[spare].url));
+    await checkSetupWithoutMdns(nodes[spare], hosts[active]);
     const bad = ["", "files", "ftp://a.lan", "http://a:pw@b.lan", "https://a.local", "a.local:81"];
     for (const address of bad) {
       assert.equal(
@@ -53,6 +54,17 @@ Deno.test(
     await mustRun(hosts[active], overHttps);
   },
 );
+
+/** The setup line must download the CA on a computer that cannot resolve the pool's name. */
+async function checkSetupWithoutMdns({ url }: NodeChild, host: LabHost): Promise<void> {
+  const visit = { host, origin: url, adminUrl: url, trust: "true" };
+  await inviteAnna(visit);
+  const line = await until("the setup line", async () => {
+    const line = copied(await browserOf(visit)("/ui/devices"), /npm install/);
+    return line.includes("https://office.local") && line;
+  });
+  assert.ok(line.startsWith(`curl -fsSO ${url}/skyring-ca.crt`), line);
+}
 
 async function send(node: NodeChild, route: string, body = {}): Promise<Response> {
   const [method, path] = route.split(" ");

@@ -44,7 +44,10 @@ export function addressAdvice({ customHost, lan, nodes }: AddressFacts): Advice[
   if (customHost !== undefined) {
     const [only, second] = nodes.filter(({ host }) => host === customHost);
     if (only === undefined || second !== undefined) return [];
-    return advise(`The pool's address depends on ${only.name}.`, `To avoid that, ${setAddress}`);
+    const action = lan !== undefined && nodes.some(({ mdns }) => mdns?.state === "standby")
+      ? `Run \`skyring address --unset\` to use ${lan.name}, or ${setAddress}`
+      : `To avoid that, ${setAddress}`;
+    return advise(`The pool's address depends on ${only.name}.`, action);
   }
   if (lan === undefined) {
     return advise(

@@ -40,8 +40,10 @@ function Question({ request, isCurrent, user }: ApprovalView) {
         They could then read and delete your files. Continue only if you ran the command yourself.
       </TextNotice>
       <Hidden {...request} />
-      <div class="tools">
+      <div class="fields">
         <TextField label="Code from your terminal" name="code" placeholder="XXXX-XXXX" required />
+      </div>
+      <div class="tools">
         <button type="submit" class="btn btn-main">Approve</button>
         <button type="submit" class="btn" name="deny" value="1" formnovalidate>Deny</button>
       </div>

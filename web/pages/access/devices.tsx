@@ -131,6 +131,8 @@ function CachedDrive({ url, name, made, ca, userAgent }: DevicesView) {
     ? "rclone mount skyring-drive: S:"
     : "mkdir -p ~/Skyring-drive && rclone mount skyring-drive: ~/Skyring-drive";
   const cache = "--vfs-cache-mode full --vfs-cache-max-size 5G --dir-cache-time 30s";
+  // By default, rclone waits five minutes for a silent node before it resolves the name again.
+  const timeout = "--timeout 1m";
   const trust = ca && !isWindows ? " --ca-cert ~/skyring-ca.pem" : "";
   return (
     <Details summary="A drive with a cache, for folders that you do not sync">
@@ -146,7 +148,7 @@ function CachedDrive({ url, name, made, ca, userAgent }: DevicesView) {
         <li>
           Mount the drive until you press Ctrl-C. Files are downloaded when you open them. The cache
           is trimmed to 5 GiB, except for open files and unsent edits:
-          <Command text={`${mount} ${cache}${trust}`} />
+          <Command text={`${mount} ${cache} ${timeout}${trust}`} />
         </li>
       </ol>
     </Details>

@@ -62,8 +62,8 @@ export function SyncSteps(view: SyncView) {
             {system.label === "Windows" && <p>This line has not been tested on Windows.</p>}
           </li>
           <li>
-            Enter the code that it shows on the page that opens. Your files then appear in the
-            Skyring folder inside your home folder.
+            The command shows a code and opens a page. Enter the code there. Your files then appear
+            in the Skyring folder inside your home folder.
           </li>
         </ol>
       ))}

@@ -39,6 +39,8 @@ export function deviceAddress(request: Request, ui: Ui) {
   const chosen = isSafe ? pool : server;
   return {
     ...chosen,
+    // A device that cannot resolve the pool's name must still be able to download the CA.
+    ca: needsMdns ? server.ca ?? chosen.ca : chosen.ca,
     browserUrl: needsMdns ? pool.url : chosen.url,
     fallbackUrl: needsMdns ? server.url : undefined,
   };

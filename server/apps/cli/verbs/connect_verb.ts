@@ -141,6 +141,7 @@ async function installSync({ terminal }: Command, root: string): Promise<ExitCod
   // Each of these would make the service use a login other than the one just saved.
   const environment = { SKYRING_NODE: "", SKYRING_TOKEN: "", SUDO_USER: "" };
   if (await startDeno(args, { isSupervised: false, environment }).ended === 0) {
+    terminal.remark(`your files will appear in ${root}; you can close this terminal`);
     return exitCodes.done;
   }
   terminal.warn("the login is saved, but this computer is not syncing yet");

@@ -38,4 +38,8 @@ Deno.test("addressAdvice() reports an address that depends on one of several mac
   for (const [facts, expected] of cases) {
     assert.match(addressAdvice(facts)[0]?.message ?? "", expected);
   }
+  const actionWith = (second) =>
+    addressAdvice({ customHost: "b", lan, nodes: [first, second] })[0].action;
+  assert.match(actionWith(node("b", "standby")), /--unset` to use office\.local/);
+  assert.doesNotMatch(actionWith(node("b")), /--unset/);
 });
