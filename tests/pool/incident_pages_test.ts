@@ -33,6 +33,11 @@ simulatedTest("the pages list the files that wait for a dead node", async () => 
     await pageOf(node, "/ui/wanted"),
     /docs\/a\.txt.*>1 block, wanted by n2<.*waiting for n2 to return/s,
   );
+  const second = await pageOf(node, `/ui/node?order=kill&node=${pool.node(1).running.id}`);
+  assert.match(second, /Cannot kill n1 safely.*1 online node, 1 of 3 copies/s);
+  const isRemoved = () => node.look().health.problems.some(({ code }) => code === "node_expelled");
+  await until("the node's removal", isRemoved, { withinMs: 900_000 });
+  assert.match(await pageOf(node, "/ui/part/overview"), /href="\/ui\/wanted"/);
 });
 
 simulatedTest("a resumed backup has not failed, unless it is interrupted again", async () => {

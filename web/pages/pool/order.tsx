@@ -226,8 +226,8 @@ const words: Readonly<Record<OrderKind, (name: string) => OrderWords>> = {
   kill: (name) => ({
     title: `Kill ${name}?`,
     says: `In this failure drill, ${name} exits as if it had crashed, and stays down. The other ` +
-      "nodes detect that, and recreate its copies after the grace period. Afterwards, start its " +
-      "command, service or container again on its machine. In a cluster, press Start.",
+      "nodes recreate its copies after the grace period, if enough of them remain. Afterwards, " +
+      "start its command, service or container again on its machine. In a cluster, press Start.",
     deed: "Kill it",
   }),
   resize: (name) => ({
@@ -253,10 +253,13 @@ export function Plan(
 ) {
   const { node, ring: shape } = view;
   const kind = view.kind === "kill" ? "stop" : view.kind;
-  const due = Math.min(view.replicas, plan.remaining);
-  const shards = plan.remaining < (plan.codeShards ?? 0)
-    ? `, ${plan.remaining} of ${plan.codeShards} shards`
-    : "";
+  // The plan counts members, including those that are offline.
+  const offline = (shape?.arcs ?? [])
+    .filter(({ id, sign }) => id !== node.id && (sign === "dead" || sign === "stopped")).length;
+  const online = Math.max(0, plan.remaining - offline);
+  const nodes = counted(online, offline > 0 ? "online node" : "node");
+  const due = Math.min(view.replicas, online);
+  const shards = online < (plan.codeShards ?? 0) ? `, ${online} of ${plan.codeShards} shards` : "";
   // A stop moves nothing. The plan shows what happens if the node stays away.
   const stops = kind === "stop";
   const moved = stops ? plan.heldBytes : plan.bytes;
@@ -295,7 +298,7 @@ export function Plan(
             ? `${node.name} uses ${formatSize(Math.round(plan.keptBytes + gained))} of ${
               formatSize(bytes)
             }`
-            : `${counted(plan.remaining, "node")}, ${due} of ${view.replicas} copies${shards}`}
+            : `${nodes}, ${due} of ${view.replicas} copies${shards}`}
         </Term>
         <RoomChange plan={plan} />
       </dl>

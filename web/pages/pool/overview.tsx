@@ -328,7 +328,10 @@ function RepairFact({ view }: { readonly view: PoolView }) {
   const isShort = (view.ring?.copies?.short ?? 0) > 0;
   const isWaiting = isShort && !view.nodes.every((node) => answers(node, view));
   const isFull = isShort && view.health.room.free === 0;
-  const { zoneBacklog } = view.health;
+  const { zoneBacklog, problems } = view.health;
+  const lacksCopies = problems.some(({ code }) =>
+    code === "copies_missing" || code === "node_expelled"
+  );
   const left = isFull
     ? "no space"
     : wanted > 0 && copiesPerSecond > 0
@@ -360,8 +363,7 @@ function RepairFact({ view }: { readonly view: PoolView }) {
           ? "The nodes are looking for missing copies."
           : "Every online node has all its blocks."} This node: {now}.
       </p>
-      {(wanted > 0 || isShort ||
-        view.health.problems.some(({ code }) => code === "copies_missing")) && (
+      {(wanted > 0 || isShort || lacksCopies) && (
         <p>
           <a href="/ui/wanted">Wanted blocks, by file</a>
         </p>

@@ -30,12 +30,11 @@ interface SettingsView {
 
 /** The whole page. */
 export function SettingsPage({ view, frame }: PageProps<SettingsView>) {
-  const { notify: { pool, own }, unconfirmed, outcome } = view;
-  const host = own ?? pool;
+  const { unconfirmed, outcome } = view;
   return (
     <Page view={frame} title="Settings" page="settings" look="settings">
       <Head
-        title={host === undefined ? "Notifications are off." : `Problems are posted to ${host}.`}
+        title="Pool settings"
         says={
           <>
             These settings apply to the whole pool. Each node has{" "}
@@ -76,9 +75,12 @@ export function SettingsPage({ view, frame }: PageProps<SettingsView>) {
 }
 
 function Notifications({ pool, own, node }: SettingsView["notify"] & { readonly node: string }) {
+  const host = own ?? pool;
   return (
     <Section id="notifications" title="Notifications">
       <p class="block-end">
+        <b>{host === undefined ? "Notifications are off." : `Problems are posted to ${host}.`}</b>
+        {" "}
         The pool reports new and resolved problems to one address: an ntfy topic, or a Slack,
         Discord or Mattermost webhook. The address may contain a secret, so only its host is shown.
       </p>

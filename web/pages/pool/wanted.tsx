@@ -10,6 +10,7 @@ import { Table } from "../base/table.tsx";
 import { agreeing, counted, listed, sinceText, whole } from "../base/words.ts";
 import type { ProblemCode } from "../../../shared/upkeep/health/problem.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
+import { isOwnRecord } from "../../../shared/names/own_names.ts";
 import { Advice } from "./advice.tsx";
 
 export interface WantedPageView {
@@ -147,7 +148,7 @@ function Files({ view: { pool, lists, offline } }: { readonly view: WantedPageVi
     ),
   ];
   if (copies.length === 0) return null;
-  const files = [...Map.groupBy(copies, ({ file }) => file)]
+  const files = [...Map.groupBy(copies, ({ file }) => file && isOwnRecord(file) ? null : file)]
     .sort(([, one], [, other]) => other.length - one.length);
   const blocksIn = (some: typeof copies) => new Set(some.map(({ cid }) => cid)).size;
   const isSample = blocksIn(copies) < (pool.health.blocksShort ?? Infinity) ||
@@ -189,6 +190,7 @@ function waitWords(node: NodeSnapshot, { from }: WantedRow): string {
 }
 
 function FileLink({ name }: { readonly name: string }) {
+  if (isOwnRecord(name)) return <span class="quiet">an internal record</span>;
   return <a href={`/ui/file?${new URLSearchParams({ name })}`} title={name}>{name}</a>;
 }
 
