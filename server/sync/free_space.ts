@@ -46,7 +46,7 @@ export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOu
         command.signal.throwIfAborted();
         if (isFailureOfPool(error) || error instanceof StateFailure) throw error;
         const isUnsent = error instanceof ChangedMeanwhile || hasCode(error, "not_found");
-        kept.push(`${name} (${isUnsent ? "not in the pool" : reasonOf(error)})`);
+        kept.push(`${name} (${isUnsent ? "unsent" : reasonOf(error)})`);
       }
     });
     removeEmptyFolders(pass, names.filter((name) => isFolder(name) && isInPlace(pass, name)));

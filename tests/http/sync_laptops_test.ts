@@ -16,7 +16,7 @@ Deno.test("the terminal and the dashboard name a colleague's pattern that stops 
     assert.match((await once()).complaints, note);
     const [name] = await computersOf(browser);
     assert.match(await textOn(browser, `/ui/computer?name=${name}`), note);
-    assert.match(await textOn(browser, "/ui/computers"), /needs attention.*ignores files that/s);
+    assert.match(await textOn(browser, "/ui/computers"), /needs attention.*no longer syncs/s);
     assert.equal((await run("sync", "--all", "--once", "--exclude=sub/", root)).complaints, "");
     assert.match(await textOn(browser, "/ui/computers"), /is up to date/);
   }));

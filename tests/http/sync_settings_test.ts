@@ -79,6 +79,7 @@ Deno.test("a freed share stays in the pool, and asks before it returns to a smal
     await submit(browser, "computer/answer", { name, question, choice: "deselect" });
     await once();
     assert.match(await pageOf(bench), /team\/offers 20.* kB, not synced/);
+    assert.match(await pageOf(bench, "team/offers/"), /To choose subfolders, first sync team/);
     await select();
     assert.deepEqual(filesIn(shared), {});
     await run("sync", "--all", "--deselect=team/offers/films", root);

@@ -317,8 +317,8 @@ function notesOn(
     }
     if (isSelected && offered.includes(folder)) return [];
     const why = offered.includes(folder) ? "is deselected" : "is no longer shared with you";
-    return `${folder} ${why}. Your copy in ${container}/${name} is kept, with any unsent edits, ` +
-      "but is not synced";
+    return `${folder} ${why}. Any files in ${container}/${name}, including unsent edits, ` +
+      "are kept but not synced";
   });
 }
 

@@ -103,7 +103,7 @@ export function ComputerStatus({ computer, now }: StatusView) {
         </TextNotice>
       )}
       {details?.questions.map((question) => <Question computer={computer} question={question} />)}
-      {!isAway && details?.progress && <Progress {...details.progress} />}
+      {!isAway && state !== "paused" && details?.progress && <Progress {...details.progress} />}
       {details && <Problems details={details} failed={report.failed} />}
     </>
   );

@@ -47,7 +47,7 @@ export const stateLooks: Readonly<
   silent: { text: "has stopped syncing", sign: "suspect", tone: "wanted" },
   stalled: { text: "is making no progress", sign: "suspect", tone: "wanted" },
   failing: { text: "cannot sync some files", sign: "suspect", tone: "wanted" },
-  ignoring: { text: "ignores files that it used to sync", sign: "suspect", tone: "wanted" },
+  ignoring: { text: "no longer syncs some of its files", sign: "suspect", tone: "wanted" },
   paused: { text: "is paused", sign: "looking", tone: "off" },
   offline: { text: "is offline", sign: "looking", tone: "off" },
   syncing: { text: "is syncing", sign: "looking", tone: "held" },
