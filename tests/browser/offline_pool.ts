@@ -1,4 +1,4 @@
-// What the tests of offline files share: a member's folder, and a Chromium that can be restarted.
+// Fixtures for offline files: a member's folder, and a Chromium that can be restarted.
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";

@@ -1,4 +1,4 @@
-// What a client knows about one address. An unplugged machine closes no connections, so the monitor
+// Tracks whether one address responds. An unplugged machine closes no connections, so the monitor
 // checks a node that has gone silent, and then fails all requests to it at once. It has a timer
 // only while a request is waiting.
 

@@ -1,4 +1,4 @@
-// What both nodes and the dashboard's scripts know about browser sessions.
+// The rules of browser sessions that both nodes and the dashboard's scripts need.
 
 /** Marks a request that no user action caused, so that it does not extend an idle session. */
 export const backgroundHeader = "skyring-background";

@@ -35,6 +35,7 @@ import {
 } from "./content_walk.ts";
 import { addUnused, addUse, dropRoot, dropUse, putRoot, type Root } from "./reference_rows.ts";
 import type { References } from "./references.ts";
+import { reportedNameOf } from "./wanted.ts";
 
 export interface FeedPorts extends WalkPorts {
   readonly catalog: Pick<
@@ -205,7 +206,7 @@ export class ReferenceFeed {
     const left = new Map<number, Root>();
     for (const root of atPoint) if (root.record === record) left.set(root.content, root);
     const walks: { readonly root: Root; readonly needed: NeededContent }[] = [];
-    const file = entry.key.kind === "file" ? entry.key.name : null;
+    const file = reportedNameOf(entry.key);
     // All roots of a record are in one commit, so that a root with its mark stands for all.
     for (const [content, needed] of contentsByHash(contents)) {
       const old = left.get(content);

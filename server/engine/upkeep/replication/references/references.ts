@@ -33,7 +33,7 @@ import {
 import { SlotDuties } from "./slot_duties.ts";
 import { holdingOf } from "./stored_forms.ts";
 import { Unlisted } from "./unlisted.ts";
-import { WantedBlocks } from "./wanted.ts";
+import { reportedNameOf, WantedBlocks } from "./wanted.ts";
 
 export interface ReferencesPorts {
   readonly store: BlockStore;
@@ -374,7 +374,7 @@ export class References {
   fileOf({ root }: Use): string | null {
     const mark = this.rows.root(root);
     const [entry] = mark === undefined ? [] : this.#ports.catalog.marked([mark]);
-    return entry?.key.kind === "file" ? entry.key.name : null;
+    return entry === undefined ? null : reportedNameOf(entry.key);
   }
 
   #owns(cid: Cid, replicas: number): boolean {

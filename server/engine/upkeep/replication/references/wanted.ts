@@ -6,6 +6,8 @@
 import type { Cid } from "../../../../../shared/base/ids.ts";
 import { repairRetryMs } from "../../../../../shared/base/limits.ts";
 import type { BlockKind } from "../../../../../shared/blocks/block_store.ts";
+import type { RecordKey } from "../../../../../shared/cluster/consensus/value.ts";
+import { isSecretName } from "../../../../../shared/names/own_names.ts";
 
 /** The numbers of missing and surplus blocks. */
 export interface WantedView {
@@ -146,4 +148,9 @@ export class WantedBlocks {
       return [{ cid, kind, replicas, bytes, file, triedAt: tried, lost }];
     });
   }
+}
+
+/** The file name that reports show for a record's blocks; null for secrets, sets and keys. */
+export function reportedNameOf({ kind, name }: RecordKey): string | null {
+  return kind === "file" && !isSecretName(name) ? name : null;
 }

@@ -15,6 +15,7 @@ import { createPool } from "../../../../../../server/engine/files/pool_service.t
 import { saveRecords } from "../../../../../../server/engine/files/own/own_backup.ts";
 import { restoreRecord } from "../../../../../../server/engine/upkeep/rescue/own_restore.ts";
 import { filesWith } from "../../../../../../server/engine/upkeep/replication/losses.ts";
+import { reportedNameOf } from "../../../../../../server/engine/upkeep/replication/references/wanted.ts";
 import { createPoolRecords } from "../../../../../../server/engine/upkeep/rescue/pool_records.ts";
 import { createPoolPorts, withPoolPorts } from "../real_pool.ts";
 import { sortedById } from "../../../../../../server/engine/files/own/record_index.ts";
@@ -188,3 +189,8 @@ Deno.test("a peeked record is decoded once, and follows changes, deletion and a 
       assert.equal(await peek(), undefined);
     }
   }));
+
+Deno.test("a wanted block names its file, unless that is a secret", () => {
+  const names = ["a", `${accountFolder}a`].map((name) => reportedNameOf({ kind: "file", name }));
+  assert.deepEqual(names, ["a", null]);
+});
