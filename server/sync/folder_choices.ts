@@ -62,6 +62,12 @@ export async function applyChoices(
   { held, isHolding }: { readonly held: Survey["held"]; readonly isHolding: boolean },
 ): Promise<boolean> {
   const { host, state, state: { database } } = pass;
+  const only = host.onlyFolder?.read();
+  if (only !== undefined) {
+    changeSelection(state, { name: only, isSelected: true, isOnly: true });
+    pass.commit();
+    if (!pass.store.isUnsaved) host.onlyFolder?.clear();
+  }
   protectMissingFiles(pass);
   for (const choice of host.choices?.() ?? []) {
     const [{ action, folder }, name] = [choice, innerName(pass, choice)];
@@ -98,7 +104,7 @@ function innerName({ folder }: Pass, choice: FolderChoice): string | undefined {
 
 function changeSelection(
   state: SyncState,
-  { name, isSelected }: { readonly name: string; readonly isSelected: boolean },
+  { name, isSelected, isOnly }: { name: string; isSelected: boolean; isOnly?: boolean },
 ): void {
   const [{ database }, before] = [state, deselectedOf(state)];
   const subfoldersOf = (parent: string) =>
@@ -110,7 +116,7 @@ function changeSelection(
       ...rangeOf(parent),
     );
   const after = isSelected
-    ? selectFolder(before, { folder: name, subfoldersOf })
+    ? selectFolder(isOnly ? subfoldersOf("") : before, { folder: name, subfoldersOf })
     : deselectFolder(before, name);
   for (const one of new Set(before).symmetricDifference(new Set(after))) database.markAllDirty(one);
   state.deselected = after

@@ -12,6 +12,7 @@ import { type Progress, startProgress } from "../command/progress.ts";
 import { ReaderGone } from "../command/terminal.ts";
 import { pathFinder } from "../transfer/local/local_disk.ts";
 import { entryAt, reasonOf } from "../transfer/local/local_entry.ts";
+import { usableBytes } from "../transfer/local/space_budget.ts";
 import { recordPlan } from "./interrupted_steps.ts";
 import { DownloadSources } from "./local_content.ts";
 import type { Pass } from "./sync_pass.ts";
@@ -161,8 +162,31 @@ function recordFailure(round: Round, { step, cause }: { step: Step; cause: unkno
   const count = isFailureOfPool(error) ? 0 : (round.failures.get(step.name)?.count ?? 0) + 1;
   const waitMs = count === 0 ? 0 : backoffMs(count - 1, { firstMs: retryMsMin, maxMs: retryMsMax });
   const retryAt = round.command.now() + waitMs;
-  round.failures.set(step.name, { error, facts: factsOf(step, round.survey), retryAt, count });
+  let neededBytes: number | undefined;
+  if (/no space left/i.test(reasonOf(cause))) {
+    const [size, usable] = [round.survey.there.get(step.name)?.size ?? 0, knownSpace(round.root)];
+    // A file that seems to fit but fails repeatedly, as on an inner disk, must not retry in a loop.
+    neededBytes = count === 1 || usable <= size ? size : usable + size;
+  }
+  const facts = factsOf(step, round.survey);
+  round.failures.set(step.name, { error, facts, retryAt, count, neededBytes });
   return error;
+}
+
+/** Cancels the retry delay of the downloads that now fit. @returns whether there are any */
+export function retryWhatFits({ root, failures }: Pick<Pass, "root" | "failures">): boolean {
+  const usable = knownSpace(root);
+  const fitting = [...failures].filter(([, { neededBytes = Infinity }]) => neededBytes < usable);
+  for (const [name, failure] of fitting) {
+    failures.set(name, { ...failure, retryAt: -Infinity, neededBytes: undefined });
+  }
+  return fitting.length > 0;
+}
+
+/** Like usableBytes(), but a disk that reports no free space counts as full. */
+function knownSpace(root: string): number {
+  const usable = usableBytes(root);
+  return usable === Infinity ? 0 : usable;
 }
 
 /** Reports transfer progress in a terminal progress bar and through `host.onStatus`. */

@@ -73,7 +73,7 @@ export class SyncControls {
   /** The pending choices, in order. Those from flags have an empty ID. */
   #pending: SyncRequest[] = [];
   readonly #received = new Set<string>();
-  readonly #outcomes = new Map<string, ChoiceOutcome & { readonly at: number }>();
+  readonly #outcomes = new Map<string, ChoiceOutcome & { at: number }>();
   #queued: readonly string[] = [];
   #interrupt = new AbortController();
   #saved: Saved;
@@ -150,6 +150,11 @@ export class SyncControls {
     if (outcome.error !== undefined) terminal.warn(outcome.error);
     else if (!terminal.quiet) terminal.say(outcome.note ?? `${action}ed ${folder}`);
     this.onChange?.({ isInterrupt: false });
+  }
+
+  /** Removes the outcomes for the matching pool folders from the dashboard. */
+  expireOutcomes(matches: (folder: string) => boolean): void {
+    for (const [folder, one] of this.#outcomes) if (matches(folder.normalize("NFC"))) one.at = 0;
   }
 
   /** @throws {CliFailure} if sync is paused */

@@ -11,6 +11,7 @@ import {
 } from "../command/command.ts";
 import type { LocalEntry } from "../transfer/local/local_entry.ts";
 import { OutwardLink } from "../transfer/local/local_files.ts";
+import { retryWhatFits } from "./step_runner.ts";
 import type { SyncHost, SyncStatus } from "./sync_host.ts";
 import { createSession, type SyncedFolder, type SyncSession } from "./sync_pass.ts";
 import { createRoot, requireItsDisk, requirePresent } from "./sync_root.ts";
@@ -175,7 +176,8 @@ function pauseAfter(
   { session, now }: { readonly session: SyncSession; readonly now: number },
 ): number {
   if (awaitsRename || failed.some(({ error }) => isFailureOfPool(error))) return retryMs;
-  const idleMs = failed.length > 0 ? scanEveryMsMax : passEveryMsMax;
+  const failingMs = session.store.isUnsaved ? scanEveryMsMin : scanEveryMsMax;
+  const idleMs = failed.length > 0 ? failingMs : passEveryMsMax;
   return session.failures.values().filter(({ error }) => !(error instanceof OutwardLink))
     .reduce((ms, { retryAt }) => Math.min(ms, Math.max(retryMs, retryAt - now)), idleMs);
 }
@@ -187,9 +189,14 @@ async function awaitChange(
 ): Promise<void> {
   const { now, signal } = command;
   const scanAt = () => nextScanAt(session, watch);
+  // No event reports that space was freed, so it is polled while a download is waiting for it.
+  const needsSpace = session.failures.values().some((one) => one.neededBytes !== undefined);
   for (const end = now() + msMax; !signal.aborted;) {
-    if (await watch.changed(Math.min(end - now(), Math.max(retryMs, scanAt() - now())))) break;
+    if (needsSpace && retryWhatFits(session)) break;
+    const waitMs = needsSpace ? retryMs : Math.max(retryMs, scanAt() - now());
+    if (await watch.changed(Math.min(end - now(), waitMs))) break;
     if (signal.aborted || now() + gatherMs >= end) break;
+    if (needsSpace && now() < scanAt()) continue;
     watch.mayHaveOverflowed = false;
     if (await scanForChanges(command, session)) break;
   }

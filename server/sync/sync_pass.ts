@@ -26,6 +26,8 @@ export interface StepFailure {
   readonly facts: string;
   readonly retryAt: number;
   readonly count: number;
+  /** If the disk was full, the usable space above which the step is retried without delay. */
+  readonly neededBytes?: number | undefined;
 }
 
 /** What one process remembers from pass to pass. */

@@ -79,11 +79,78 @@ Deno.test("a freed share stays in the pool, and asks before it returns to a smal
     await submit(browser, "computer/answer", { name, question, choice: "deselect" });
     await once();
     assert.match(await pageOf(bench), /team\/offers 20.* kB, not synced/);
-    assert.match(await pageOf(bench, "team/offers/"), /To choose subfolders, first sync team/);
     await select();
     assert.deepEqual(filesIn(shared), {});
     await run("sync", "--all", "--deselect=team/offers/films", root);
     assert.deepEqual([filesIn(shared), await office.names()], [small, names]);
+  }));
+
+Deno.test("a subfolder of a deselected share syncs without its siblings, even after a failure", () =>
+  withComputer(async (bench) => {
+    const { once, run, root, shared, office } = bench;
+    const local = join(shared, "offers (team)");
+    const files = ["a/x/1", "a/y/2", "b/3"];
+    for (const name of files) await office.order(`PUT /api/files/team/offers/${name}`, name);
+    await once();
+    const names = await office.names();
+    const present = () => files.filter((name) => fs.existsSync(join(local, name)));
+    await request(bench, { action: "select", folder: "team/offers/b/" });
+    await request(bench, { action: "deselect", folder: "team/offers/" });
+    await once();
+    for (const name of files) Deno.removeSync(join(local, name));
+    const select = (name: string) => ["sync", "--all", `--select=team/offers/${name}`, root];
+    assert.match(await failureOf(bench, ...select("typo")), /no such folder/);
+    // The command ends after it has selected the share, and before the share's first pass.
+    const state = join(local, ".skyring-sync");
+    Deno.renameSync(state, `${state}-aside`);
+    change(state, "obstacle", "");
+    await failureOf(bench, ...select("a/x"));
+    assert.deepEqual(present(), []);
+    Deno.removeSync(state, { recursive: true });
+    Deno.renameSync(`${state}-aside`, state);
+    await once();
+    assert.deepEqual(present(), ["a/x/1"]);
+    await run(...select("b"));
+    assert.deepEqual(present(), ["a/x/1", "b/3"]);
+    Deno.removeSync(local, { recursive: true });
+    await once();
+    await request(bench, { action: "select", folder: "team/offers/a/y/" });
+    await once();
+    assert.deepEqual([present(), await office.names()], [["a/y/2"], names]);
+  }));
+
+Deno.test("a running sync explains its limit, and drops outdated notes and disk-full errors", () =>
+  withComputer(async (bench) => {
+    const { once, run, root, office, warnings } = bench;
+    change(root, "video/a", "a");
+    await once();
+    change(root, "video/a", "unsent");
+    await request(bench, { action: "deselect", folder: "dora/video/" });
+    await once();
+    await request(bench, { action: "free", folder: "dora/video/" });
+    await office.order("PUT /api/files/dora/big", "x".repeat(20_000));
+    const [{ statfsSync }, disk] = [fs, { bsize: 1, blocks: 100_000, bavail: 15_000 }];
+    const measure = (path: string) => path.startsWith(root) ? disk : statfsSync(path);
+    const hook = mock.method(fs, "statfsSync", measure);
+    const running = run("sync", "--all", "--limit-rate=2MB/s", root);
+    const shows = async (text: string) => (await pageOf(bench)).includes(text);
+    try {
+      await until("both problems", async () => await shows("no space") && shows("kept 1 file"));
+      assert.match(warnings.join(), /limits only that one/);
+      disk.bavail = 90_000;
+      // The ordinary retry would take a minute.
+      await until("the retry", async () => !await shows("no space"), { withinMs: 45_000 });
+      assert.ok(fs.existsSync(join(root, "big")) && await shows("kept 1 file"));
+      await run("sync", "--all", "--select=dora/video", root);
+      // Only the running sync reports this failure, so the page then shows its notes.
+      await office.order("PUT /api/files/dora/huge", "x".repeat(95_000));
+      await until("its next report", () => shows("no space"));
+      assert.equal(await shows("kept 1 file"), false);
+    } finally {
+      bench.interrupt();
+      await running;
+      hook.mock.restore();
+    }
   }));
 
 Deno.test("a choice without the usual arguments uploads nothing", () =>

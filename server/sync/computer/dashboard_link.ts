@@ -12,6 +12,7 @@ import { type Overview, questionIdOf, reportOf } from "./status_report.ts";
 import { SyncReporter } from "./sync_reporter.ts";
 import { Wakeup } from "./wakeup.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
+import { isInAny } from "../../../shared/sync/folder_selection.ts";
 import { shareKey } from "../../../shared/team/computers/shares.ts";
 import { reportLimits, type SyncReport } from "../../../shared/team/computers/sync_report.ts";
 import type { SyncControls } from "../sync_controls.ts";
@@ -167,7 +168,7 @@ export class DashboardLink implements AsyncDisposable {
     const choosing: SyncHost = {
       controls,
       choices: () => controls.choices,
-      onSelection: (deselected) => linked.deselected = deselected,
+      onSelection: (deselected) => this.#recordSelection(linked, deselected),
       beforeDeleting: async (signal) =>
         void await this.checkBeforeDeleting(linked.status.folder, signal),
     };
@@ -209,6 +210,14 @@ export class DashboardLink implements AsyncDisposable {
     this.#stop.abort(workIsOver);
     await this.#polling;
     await this.#reporter.close();
+  }
+
+  /** Also drops the notes about folders that are selected again, even by another process. */
+  #recordSelection(linked: LinkedFolder, deselected: readonly string[]): void {
+    const inPool = (name: string) => `${linked.status.folder}/${name}`;
+    const [before, after] = [(linked.deselected ?? [""]).map(inPool), deselected.map(inPool)];
+    this.#options.controls.expireOutcomes((one) => isInAny(one, before) && !isInAny(one, after));
+    linked.deselected = deselected;
   }
 
   #report(): SyncReport {

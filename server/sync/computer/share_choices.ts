@@ -46,10 +46,21 @@ export async function applyShareChoices(
     const share = shareOf(shares, folder);
     if (share === undefined) continue;
     const [inner, isOffered] = [folder.slice(share.folder.length), offered.includes(share.folder)];
-    if (inner !== "" && share.isSelected && isOffered) continue;
+    // Left pending, this choice would undo a later deselection of its share.
+    const isOverridden = action === "select" && inner !== "" &&
+      controls.choices.slice(controls.choices.indexOf(choice))
+        .some((one) => one.folder === share.folder && one.action !== "select");
+    if (isOverridden) controls.finish(choice, {});
+    if (isOverridden || inner !== "" && share.isSelected && isOffered) continue;
     const path = join(root, container, share.name ?? "");
     let outcome: ChoiceOutcome = action === "free" ? { note: `${folder} has no local files` } : {};
-    if (!isOffered || inner !== "" && action !== "free") {
+    if (isOffered && inner !== "" && action === "select") {
+      if (await existsInPool(command, folder)) {
+        await engines.stop((plan) => plan.root === path);
+        arrange({ key: shareKey(share.folder), isSelected: true, only: inner.normalize("NFC") });
+        outcome = { note: `selected ${folder}, and any files directly in its parent folders` };
+      } else outcome = { error: `Cannot select ${folder}: there is no such folder` };
+    } else if (!isOffered || inner !== "" && action !== "free") {
       const why = isOffered ? `select ${share.folder} first` : "it is no longer shared with you";
       outcome = { error: `Cannot ${action} ${folder}: ${why}` };
     } else if (action === "free" && isShareFolder(path, share.id)) {
@@ -67,4 +78,9 @@ export async function applyShareChoices(
     }
     controls.finish(choice, outcome);
   }
+}
+
+async function existsInPool({ client }: Command, folder: string): Promise<boolean> {
+  for await (const _ of client.files.list(folder, { copies: false })) return true;
+  return false;
 }

@@ -40,6 +40,8 @@ const shareShape = v.object({
    */
   namedAt: v.number(),
   isSelected: v.boolean(),
+  /** The only subfolder to sync, until the share's own state has stored that selection. */
+  only: v.optional(v.string()),
   /** The name of the share's local folder, if it has one. */
   name: v.optional(v.string()),
   /** The local folder's inode and creation time, which distinguish a rename from a copy. */
@@ -85,7 +87,7 @@ export interface Offer {
   readonly writable: readonly string[];
   readonly selection?: Selection | undefined;
   /** A further change of the selection, for the share with this shareKey(). */
-  readonly chosen?: { readonly key: string; readonly isSelected: boolean } | undefined;
+  readonly chosen?: { readonly key: string } & Pick<LocalShare, "isSelected" | "only"> | undefined;
   readonly now: number;
   /**
    * The new pool path of each renamed share, by share ID. The value is null if the share's local
@@ -187,7 +189,8 @@ export function arrangeShares(root: string, offer: Offer): ViewState {
     const wasSuspended = old?.wasSuspended ||
       writable.some((folder) => old?.writable?.every((outer) => !folder.startsWith(outer)));
     const base = old ?? { id: newId(), namedAt: offer.now };
-    return { ...base, ...share, isCovered, writable, wasSuspended };
+    const only = offer.chosen?.key === shareKey(share.folder) ? offer.chosen.only : old?.only;
+    return { ...base, ...share, only, isCovered, writable, wasSuspended };
   });
   const revoked = known.filter(({ folder }) => !offer.shares.includes(folder));
   for (const share of [...revoked, ...offered.filter(({ isSelected }) => !isSelected)]) {

@@ -213,6 +213,10 @@ function planOf(view: View, { share, active, container }: {
       restoresMissing,
       namedAt,
       choices: () => choicesFor(view, id),
+      onlyFolder: {
+        read: () => readView(view.root).shares.find((one) => one.id === id)?.only,
+        clear: () => void editShare(view.root, id, () => ({ only: undefined })),
+      },
       deselect: () => {
         editShare(view.root, id, () => ({ isSelected: false, wasSuspended: true }));
         view.link.describe({ shares: selectionOf(view.root, readView(view.root)) });

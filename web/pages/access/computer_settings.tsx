@@ -76,9 +76,6 @@ function Folders(props: SettingsProps) {
   const { computer: { id }, page: { roots, open, rows, next } } = props;
   const hrefOf = (folder: string, from = 0) =>
     `${computerHref(id)}&${new URLSearchParams({ open: folder, from: String(from) })}#folders`;
-  // A computer cannot select a subfolder of a share that it does not sync.
-  const enclosing = roots.filter((root) => open.startsWith(root));
-  const stoppedShare = enclosing.some((root) => isSelected(root, props)) ? undefined : enclosing[0];
   return (
     <Section
       id="folders"
@@ -91,13 +88,6 @@ function Folders(props: SettingsProps) {
             <b>{bare(open)}</b>
             {rows.length === 0 && " has no subfolders"} ·{" "}
             <a href={hrefOf(roots.includes(open) ? "" : parentFolder(open))}>Up one level</a>
-          </p>
-        )}
-        {stoppedShare && (
-          <p>
-            To choose subfolders, first{" "}
-            <a href={hrefOf("")}>sync {bare(stoppedShare)}</a>. If it does not fit, the computer
-            asks before downloading it.
           </p>
         )}
         {rows.map(({ prefix, bytes, isReadOnly }) => {
@@ -121,7 +111,6 @@ function Folders(props: SettingsProps) {
                     class="btn"
                     name="action"
                     value={action}
-                    disabled={action === "select" && stoppedShare !== undefined}
                     aria-label={`${labels[action]}: ${bare(prefix)}`}
                   >
                     {labels[action]}

@@ -94,6 +94,12 @@ async function sync(command: Command): Promise<ExitCode | void> {
   }
   const controls = new SyncControls(command, root);
   const hasChoices = controls.choices.length > 0;
+  if (flags.has("limit-rate") && !flags.has("once") && !hasChoices && hasState(root)) {
+    terminal.remark(
+      "--limit-rate starts a new sync, and limits only that one. To limit a sync that is already " +
+        'running, press Ctrl-C and set the limit in the dashboard, under "Computers"',
+    );
+  }
   using _turn = hasChoices ? borrowFolder(root) : undefined;
   const once = hasChoices && { args: { ...args, flags: new Map(flags).set("once", "") } };
   const code = await syncRoot({ ...command, ...once }, { root, controls });
