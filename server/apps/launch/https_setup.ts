@@ -27,13 +27,15 @@ export function managedHttpsOf(config: Config, { folder, port, ownsPublicPorts, 
 }): ManagedHttps | undefined {
   const publicUrl = httpsUrlOf(config);
   if (publicUrl === undefined && !config.httpsLan) return undefined;
+  // The pool's name is added to the configuration later, so the first certificate may lack it.
+  const ownNames = configuredNames(config);
   const certificate = new ManagedCertificate({
     acme: publicUrl ? { directory: config.acmeDirectory, email: config.acmeEmail } : undefined,
     names: () => publicUrl ? config.https : lanNames(config),
     cachePath: join(folder, "https.json"),
     log,
     onReady(fingerprint) {
-      const url = publicUrl ?? localUrl({ host: lanHost(config), port, isSecure: true });
+      const url = publicUrl ?? localUrl({ host: lanHost(config, ownNames), port, isSecure: true });
       if (!isForPerson(config)) return log.info("https_ready", { url, fingerprint });
       // Print from only one process, since the nodes of a cluster or of several disks share a
       // terminal.
@@ -46,7 +48,7 @@ export function managedHttpsOf(config: Config, { folder, port, ownsPublicPorts, 
       );
     },
   });
-  const skipped = publicUrl ? [] : configuredNames(config).filter((name) => !isPrivateName(name));
+  const skipped = publicUrl ? [] : ownNames.filter((name) => !isPrivateName(name));
   if (skipped.length > 0) {
     const why = "the pool CA signs only private addresses, and names such as nas.local or nas.lan";
     log.warn("certificate_omits_names", { names: skipped.join(), why });
@@ -70,9 +72,9 @@ export function isPrimaryNode(): boolean {
 }
 
 /** The host name or address by which other devices are most likely to reach this server. */
-function lanHost(config: Config): string {
+function lanHost(config: Config, ownNames: readonly string[]): string {
   if (!["0.0.0.0", "::"].includes(config.host)) return config.host;
-  return [...configuredNames(config), ...Deno.networkInterfaces().map(({ address }) => address)]
+  return [...ownNames, ...Deno.networkInterfaces().map(({ address }) => address)]
     .find((name) => isPrivateName(name) && !isLoopback(name)) ?? config.host;
 }
 
