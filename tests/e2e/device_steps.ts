@@ -140,10 +140,13 @@ export async function connectComputer(visit: Visit, approveAt = visit.origin): P
 export async function mountDrive(visit: Visit): Promise<void> {
   const page = await browserOf(visit)("/ui/devices", { label: "Drive" });
   const mount = copied(page, /rclone mount/).replace("5G", "1M --vfs-cache-poll-interval 1s");
+  // This host has no mDNS resolver, so it needs a node's address instead of the pool's name.
+  const configure = copied(page, /rclone config/)
+    .replace("skyring.local", new URL(visit.origin).hostname);
   // Each command of a lab host has its own mounts, so one script does everything.
   await mustRun(
     visit.host,
-    `echo ${copied(page, /^sky_/)} | (${copied(page, /rclone config/)})
+    `echo ${copied(page, /^sky_/)} | (${configure})
     (${mount}) &
     trap 'umount Skyring-drive' EXIT
     until grep -qs hi Skyring-drive/anna/a.txt; do kill -0 $! || exit 1; sleep 0.2; done

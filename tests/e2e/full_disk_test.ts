@@ -135,7 +135,8 @@ Deno.test({
         assert.equal(database.read("SELECT n FROM item").length, 1);
         await assert.rejects(insert(), { code: "metadata_full" });
         await database.check();
-        await command("btrfs", ["qgroup", "limit", "48M", folder]);
+        // Raising an exceeded limit can itself fail with "Disk quota exceeded".
+        await command("btrfs", ["quota", "disable", folder]);
         await insert();
         assert.equal((await database.readAsync("SELECT n FROM item")).length, 2);
       } finally {
