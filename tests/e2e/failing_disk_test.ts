@@ -51,7 +51,9 @@ Deno.test({
       await drive.cutPower(() => node.end());
       await start();
       for (const { path, body } of uploads) {
-        assertSameBytes(await (await node.request(path)).bytes(), body, path);
+        const response = await node.request(path);
+        if (!response.ok) assert.fail(`${await response.text()}\n${node.output()}`);
+        assertSameBytes(await response.bytes(), body, path);
       }
 
       // Check that the node refuses to start on an aborted ext4 file system, where opening a file

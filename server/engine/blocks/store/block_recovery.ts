@@ -69,9 +69,10 @@ export async function recoverBlocks(recovery: StoreDisk): Promise<SegmentEnd> {
       // After a failed fsync, the end of a segment may exist only in the page cache, so write it to
       // disk again. Older segments need this too, since an earlier recovery may have left one
       // unflushed. When the whole index is rebuilt, only the newest two segments are rewritten.
-      const trustsCache = isLost && !segments.slice(-2).includes(segment) ||
-        await rewriteLastGroup(paths.segment(segment), from);
-      if (!trustsCache) removable.delete(segment); // a later start may read its skipped records
+      const trustsCache = isLost && !segments.slice(-2).includes(segment);
+      if (!trustsCache && !await rewriteLastGroup(paths.segment(segment), from)) {
+        removable.delete(segment); // a later start may read its skipped records
+      }
       last = await enterRecords(recovery, { segment, end: from, trustsCache });
     }
   }
@@ -87,7 +88,7 @@ export async function recoverBlocks(recovery: StoreDisk): Promise<SegmentEnd> {
 /**
  * Rewrites and flushes the unindexed end of a segment, which a failed fsync may have left only in
  * the page cache. The writer stops at such a failure, so only its last group commit is affected.
- * @returns whether the data is now durable
+ * @returns false if the disk is too full for that
  */
 async function rewriteLastGroup(path: string, indexedBytes: number): Promise<boolean> {
   const { size } = await Deno.stat(path);
@@ -153,7 +154,10 @@ async function enterRecords(
   const enter = () => database.write([...rows.splice(0), markIndexed(placeAt(segment, end))]);
   const reader = new DirectReader(blockBytesMax);
   for (const record of scanRecords(file, from)) {
-    if (!trustsCache && !await isOnDisk(reader, paths.segment(segment), record)) continue;
+    // On ext4, rejected pages can stay unwritten even after a rewrite. Skipping their record also
+    // closes the segment, so that no new block shares such a page.
+    const isSuspect = !trustsCache && record.end > size - syncGroupBytesMax;
+    if (isSuspect && !await isOnDisk(reader, paths.segment(segment), record)) continue;
     const entry = entryOf(record, { file, segment, at: now() });
     rows.push(...countPoints([entry]), ...replaceBlock(entry));
     end = record.end;
