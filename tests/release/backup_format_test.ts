@@ -64,7 +64,7 @@ Deno.test({
       Deno.writeFileSync(join(pool.folder, name), Buffer.from(String(text), "base64"));
     }
     const restored = await run("backup --restore --key-file key vault");
-    assert.match(restored, /^restored 4 files, 1 deleted file, 1 key.*added user anna/s);
+    assert.match(restored, /^restored 4 files, 1 deleted file, 1 key.*added user anna/ms);
     const large = randomBytes(1_500_000).toString("hex");
     await send("PUT /api/files/large", large);
     await run("backup --check --keep 1 --key-file key vault");
