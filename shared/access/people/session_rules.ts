@@ -4,7 +4,9 @@
 export const backgroundHeader = "skyring-background";
 
 /** Whether a URL is a folder's page, which opens whether or not the folder exists. */
-export function isFolderPage({ pathname, search }: URL): boolean {
+export function isFolderPage(
+  { pathname, search }: { readonly pathname: string; readonly search: string },
+): boolean {
   return pathname === "/ui/files" &&
     /^\?prefix=[^&]*(\/|%2F)(&(order|look|from)=\w+)*$/.test(search);
 }
