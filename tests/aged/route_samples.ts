@@ -25,7 +25,8 @@ export const targets: Readonly<Record<string, string>> = {
   "for a long folder": "name=office/scans/&prefix=office/scans/&folder=office/scans/",
   "for a file": "name=office/small/1.txt&key=k",
   "for the past": "name=office/small/1.txt&prefix=office/small/&folder=office/small/&at=$start",
-  "for a search for short words": "q=qz&words=qz",
+  // Any two letters occur in generated IDs at some times, such as in a link's expiry in base 36.
+  "for a search for short words": "q=q!&words=q!",
   "for a search": "q=small&words=small",
 };
 
