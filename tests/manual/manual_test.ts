@@ -9,7 +9,7 @@ import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { settingFlags } from "../../server/apps/launch/config.ts";
 import { isProgramName } from "../../server/platform/program/program.ts";
 import { anchorsOf, codeSpansOf, commandsOf, linksOf, readPages, root } from "./pages.ts";
-import { makeReferencePages } from "./reference_pages.ts";
+import { helpOf, makeReferencePages } from "./reference_pages.ts";
 
 const pages = readPages();
 const textOf = (path: string) => pages.find((page) => page.path === path)?.text ?? "";
@@ -80,9 +80,9 @@ Deno.test("every source file and folder that a document names is there", () => {
   assert.deepEqual(missing, []);
 });
 
-Deno.test("commands that no test runs have verbs and flags that exist", () => {
-  const programHelp = /## Programs.*?\n## /s.exec(textOf("docs/commands.md"))?.[0] ?? "";
-  const programFlags = [...Object.keys(settingFlags), ...flagsIn(programHelp), "help"];
+Deno.test("commands that no test runs have verbs and flags that exist", async () => {
+  const helps = await Promise.all(["cluster", "gateway", "edge", "service"].map(helpOf));
+  const programFlags = [...Object.keys(settingFlags), ...helps.flatMap(flagsIn), "help"];
   const wrong = pages.flatMap(({ path, text }) =>
     [...codeSpansOf(text), ...commandsOf(text, "text")].flatMap((line) => {
       const [, name, rest = ""] = /^(?:sudo )?skyring ([a-z]+)\b([^|;]*)/.exec(line) ?? [];

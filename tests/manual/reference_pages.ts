@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { commonFlagHelp, type VerbUsage } from "../../server/command/cli_arguments.ts";
 import { exitCodes } from "../../server/command/cli_failure.ts";
-import { withoutAliases } from "../../server/apps/cli/base/cli_help.ts";
+import { programHelp, withoutAliases } from "../../server/apps/cli/base/cli_help.ts";
 import { verbGroups } from "../../server/command/command.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { type Setting, settingTable } from "../../server/apps/launch/setting_table.ts";
@@ -26,36 +26,33 @@ const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
 /** All generated pages, as `deno fmt` writes them. */
 export function makeReferencePages(): Promise<Page[]> {
   return Promise.all([
-    commandsPage().then((text) => finished("docs/commands.md", text)),
+    finished("docs/commands.md", commandsPage()),
     finished("docs/settings.md", settingsPage()),
     finished("docs/problems.md", problemsPage()),
   ]);
 }
 
-async function commandsPage(): Promise<string> {
-  const all = withoutAliases(verbs).toSorted(([left], [right]) => left < right ? -1 : 1);
-  const [cluster, ...others] = await Promise.all(
-    ["cluster", "gateway", "edge", "service"].map(helpOf),
-  );
+function commandsPage(): string {
+  const all = withoutAliases(verbs);
   const groups = verbGroups.flatMap((heading) => [
     `## ${heading}`,
-    ...all.filter(([, { group }]) => group === heading).map(([name, verb]) =>
-      verbSection(name, verb)
-    ),
+    all.filter(([, { group }]) => group === heading).map(([name, verb]) => verbItem(name, verb))
+      .join("\n"),
   ]);
   return `# Commands
 
-This page lists the commands. For all flags of one, with examples, run \`skyring COMMAND --help\`.
+For a command's arguments and flags, with examples, run \`skyring COMMAND --help\`.
+[Settings](settings.md) lists the flags of a node.
 
 ## Programs
 
-\`skyring node\` runs one node; see [Settings](settings.md) for its flags. The other programs are:
+${helpList(programHelp)}
 
-${block([cluster?.split("\n\n")[0], ...others].join("\n\n"))}
+${groups.join("\n\n")}
 
 ## Global flags
 
-${flagList(commonFlagHelp)}
+${helpList(commonFlagHelp)}
 
 ## Exit codes
 
@@ -68,27 +65,15 @@ ${
       ]),
     )
   }
-
-${groups.join("\n\n")}
 `;
 }
 
-function verbSection(name: string, verb: VerbUsage): string {
-  const { usage, help, aliases = [] } = verb;
-  const forms = usage.slice(name.length).split(` | ${name} `).map((form) =>
-    `${name} ${form.trim()}`.trim()
-  );
-  return [
-    `### ${name}`,
-    forms.map((form) => `\`skyring ${form}\``).join("\\\n"),
-    [`${sentence(help)}.`, ...aliases.map((alias) => `Also: \`${alias}\`.`)].join(
-      " ",
-    ),
-  ].join("\n\n");
+function verbItem(name: string, { help, aliases = [] }: VerbUsage): string {
+  return `- ${[name, ...aliases].map((word) => `\`${word}\``).join(", ")}: ${marked(help)}`;
 }
 
-function flagList(help: Readonly<Record<string, string>>): string {
-  return Object.entries(help).map(([flag, meaning]) => `- \`${flag}\`: ${marked(meaning)}`)
+function helpList(help: Readonly<Record<string, string>>): string {
+  return Object.entries(help).map(([name, meaning]) => `- \`${name}\`: ${marked(meaning)}`)
     .join("\n");
 }
 
@@ -164,10 +149,6 @@ function limitOf(takes: string, allowed: string): string {
   return range === undefined || takes === "PORT" ? "" : ` Allowed: ${range}.`;
 }
 
-function sentence(text: string): string {
-  return marked(text.charAt(0).toUpperCase() + text.slice(1));
-}
-
 /** Help text as Markdown: flags become code, and nothing becomes HTML or emphasis. */
 function marked(text: string): string {
   return text.split(/(`[^`]*`)/).map((part, index) =>
@@ -177,17 +158,14 @@ function marked(text: string): string {
   ).join("");
 }
 
-function block(text: string): string {
-  return ["```text", text, "```"].join("\n");
-}
-
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   return [head, head.map(() => "---"), ...rows]
     .map((cells) => `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |`)
     .join("\n");
 }
 
-function helpOf(program: string): Promise<string> {
+/** The output of `skyring PROGRAM --help`. */
+export function helpOf(program: string): Promise<string> {
   const command = join(root, "server/skyring_main.ts");
   return deno(["run", "--quiet", "-A", "--no-check", command, program, "--help"]);
 }
