@@ -58,7 +58,8 @@ export function roomForWrite(
 
 /**
  * What an entry adds to its folder's sum. A renamed file has two names for a while, and with
- * versioning for good. Such versions are in `renamed`, and each of their contents counts once.
+ * versioning permanently. Such versions are in `renamed`, and each of their contents counts once,
+ * until newer versions push them out of the record into a page, which stores only a total.
  * `spareBytes` are those of earlier versions and the trash, which have a separate limit.
  */
 export function countedIn(

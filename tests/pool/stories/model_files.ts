@@ -211,7 +211,7 @@ export function expireFiles(model: Model): string[] {
 
 /**
  * The bytes that count for the quota of a top folder. `least` has each present file, and each other
- * content of a kept version once. Identical renamed files count once (docs/internals/files.md).
+ * content of a kept version once. Identical renamed files count once (shared/files/quota.ts).
  * `most` has every version and every open upload.
  */
 export function usage(model: Model, top: string): { least: number; most: number } {
