@@ -27,7 +27,8 @@ const restartMs = 10_000;
 const mountLookMs = 1_000;
 /** A node cannot report this signal itself. See connect() in database_worker.ts. */
 const busErrorMessage = "the node was stopped by SIGBUS, usually because its disk or btrfs quota " +
-  "is full. Free some space; if there is enough, check the system log for disk errors";
+  "is full. Free some space or raise the quota, then start the node again. If there is enough " +
+  "space, check the system log for disk errors";
 
 /** What a new node needs to join one that runs. */
 interface Sibling {
