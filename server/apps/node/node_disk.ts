@@ -28,7 +28,6 @@ import {
 } from "../../platform/disk/last_run.ts";
 import { emptyIfDeparted } from "../../engine/cluster/membership/departed.ts";
 import { blocksFolder, freeBytes } from "../../platform/disk/disk_space.ts";
-import { rewriteDurably } from "../../platform/disk/durable_file.ts";
 import { type Identity, readStarts } from "../../platform/disk/identity.ts";
 import { closeToOthers, exposesSecrets, privacyAdvice } from "../../platform/disk/secret_file.ts";
 import {
@@ -169,9 +168,6 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
     check?.damaged();
     options.onFailed(error);
   };
-  // After a failed fsync, some commits in SQLite's write-ahead log may exist only in the page
-  // cache. Rewrite the log to make them durable before opening the database.
-  await rewriteDurably(`${path}-wal`);
   const awake = createAwakeClock();
   const database = await openDatabase({
     path,

@@ -13,6 +13,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { checkBytesMax, commitMemoryBytes } from "../../../shared/base/disk_limits.ts";
 import { knownFeatures } from "../../../shared/base/version.ts";
 import { WorkerClient } from "../work/worker_client.ts";
+import { rewriteDatabase } from "./cache_recovery.ts";
 import { CommitQueue, type WriteOptions } from "./commit_queue.ts";
 import type {
   DatabaseSizes,
@@ -123,6 +124,7 @@ const pageRowsDefault = 500;
  * @throws {SkyringError} corrupt (data.file), conflict (written by a newer program), disk_failed
  */
 export async function openDatabase(options: DatabaseOptions): Promise<Database> {
+  await rewriteDatabase(options.path);
   const readAhead = new ReadAhead(options.path);
   const checksAnySize = options.checkAll === true || options.checksLarge === "always";
   await readAhead.load(checksAnySize ? Infinity : checkBytesMax);

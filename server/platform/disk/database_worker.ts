@@ -55,6 +55,7 @@ class Writer {
         .serve((question) => this.#answer(question), () => this.#database !== undefined);
     } catch (thrown) {
       const failure = thrown instanceof Refusal ? thrown.failure : this.#judged(thrown);
+      if (failure.kind === "disk") this.#closeKeepingLog();
       scope.postMessage({ kind: "refused", failure } satisfies Opened);
     }
   }
@@ -66,6 +67,7 @@ class Writer {
       return this.#close();
     } catch (thrown) {
       const { kind, message } = failureOf(thrown);
+      if (kind === "disk") this.#closeKeepingLog();
       return ["failed", kind, message];
     }
   }
@@ -231,6 +233,23 @@ class Writer {
     this.#database?.close();
     this.#database = undefined;
     return ["stopped"];
+  }
+
+  /**
+   * Closes the database after a disk error. When the last connection closes, even because its
+   * thread ends, SQLite retries the checkpoint and deletes the log, which may be the only durable
+   * copy (cache_recovery.ts). A read-only connection cannot do that, so one is closed last.
+   */
+  #closeKeepingLog(): void {
+    let reader: DatabaseSync | undefined;
+    try {
+      reader = new DatabaseSync(this.#path, { readOnly: true });
+      reader.exec("PRAGMA schema_version");
+    } catch {
+      // The caller reports the original error.
+    }
+    this.#close();
+    reader?.close();
   }
 
   #sizes(): DatabaseSizes {

@@ -19,7 +19,7 @@ const stagingBytes = 16_384;
 /** Bytes for the end of a file. */
 export interface Appended {
   readonly path: string;
-  /** The length of the file. */
+  /** The length of the file, or an earlier offset to overwrite it. */
   readonly offset: number;
   readonly pieces: readonly Uint8Array[];
   /** Writes at `offset` through the page cache. */
@@ -32,6 +32,7 @@ export class DirectWriter {
   readonly #staging: Uint8Array = new Uint8Array(stagingBytes + wordBytes);
   #state: "unused" | "starting" | "ready" | "over" = hasDirectIo ? "unused" : "over";
   #worker: WorkerClient<DirectWrite | "ping", DirectAnswer> | undefined;
+  #started: Promise<DirectAnswer> | undefined;
   #buffer: Uint8Array = new Uint8Array(0);
   #idleTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -52,8 +53,15 @@ export class DirectWriter {
     if (buffer === undefined) return false;
     this.#buffer = buffer;
     this.#worker = new WorkerClient(new URL("./direct_worker.ts", import.meta.url));
-    void this.#ask("ping");
+    this.#started = this.#ask("ping");
     return false;
+  }
+
+  /** Like start(), but waits for the thread. */
+  async whenReady(path: string): Promise<boolean> {
+    this.start(path);
+    await this.#started;
+    return this.#state === "ready";
   }
 
   /** Writes all pieces, without a sync. Call it only after start() was true. @throws as `write` */

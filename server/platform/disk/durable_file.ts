@@ -3,8 +3,7 @@
 
 import { basename, dirname, join } from "node:path";
 import { undefinedIf } from "../../../shared/base/errors.ts";
-import { MiB } from "../../../shared/base/limits.ts";
-import { ifExists, isDiskFull, isMissingFile } from "./disk_errors.ts";
+import { ifExists, isMissingFile } from "./disk_errors.ts";
 import { diskFailure } from "./disk_failure.ts";
 import { syncFile, syncFolder, whenReleased } from "../work/system.ts";
 
@@ -29,30 +28,6 @@ export async function writeDurably(
     await syncFolder(dirname(path));
   } catch (cause) {
     throw diskFailure(cause, { action: "write", path });
-  }
-}
-
-/**
- * Writes a file's content from an offset onward again, and syncs it. After a failed fsync, Linux
- * marks the unwritten pages as clean: they stay readable, and a second fsync succeeds without
- * writing them. No other process may be writing the file.
- * @returns false if the file is missing, or a copy-on-write disk is too full to rewrite it
- * @throws {SkyringError} disk_failed
- */
-export async function rewriteDurably(path: string, from = 0): Promise<boolean> {
-  try {
-    using file = await Deno.open(path, { read: true, write: true });
-    const buffer = new Uint8Array(4 * MiB);
-    await file.seek(from, Deno.SeekMode.Start);
-    for (let count = await file.read(buffer); count !== null; count = await file.read(buffer)) {
-      await file.seek(-count, Deno.SeekMode.Current);
-      await writeAll(file, buffer.subarray(0, count));
-    }
-    await file.syncData();
-    return true;
-  } catch (thrown) {
-    if (isMissingFile(thrown) || isDiskFull(thrown)) return false;
-    throw diskFailure(thrown, { action: "write", path });
   }
 }
 

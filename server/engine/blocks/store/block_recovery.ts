@@ -5,7 +5,8 @@
 import { syncGroupBytesMax } from "../../../../shared/base/disk_limits.ts";
 import { codecOf } from "../../../../shared/blocks/cid.ts";
 import { isShardId } from "../../../../shared/blocks/shard_id.ts";
-import { readAt, rewriteDurably } from "../../../platform/disk/durable_file.ts";
+import { rewriteTail } from "../../../platform/disk/cache_recovery.ts";
+import { readAt } from "../../../platform/disk/durable_file.ts";
 import { syncFolder } from "../../../platform/work/system.ts";
 import { pointOfShard, shardHeaderBytes } from "../shards/shard_format.ts";
 import {
@@ -93,7 +94,7 @@ export async function recoverBlocks(recovery: StoreDisk): Promise<SegmentEnd> {
 async function rewriteLastGroup(path: string, indexedBytes: number): Promise<boolean> {
   const { size } = await Deno.stat(path);
   return size <= indexedBytes ||
-    await rewriteDurably(path, Math.max(indexedBytes, size - syncGroupBytesMax));
+    await rewriteTail(path, Math.min(size - indexedBytes, syncGroupBytesMax));
 }
 
 /** Verifies a block on disk with direct I/O. Returns true if direct I/O is unavailable. */
@@ -154,8 +155,8 @@ async function enterRecords(
   const enter = () => database.write([...rows.splice(0), markIndexed(placeAt(segment, end))]);
   const reader = new DirectReader(blockBytesMax);
   for (const record of scanRecords(file, from)) {
-    // On ext4, rejected pages can stay unwritten even after a rewrite. Skipping their record also
-    // closes the segment, so that no new block shares such a page.
+    // Rejected pages stay unwritten if the disk was too full for the rewrite. Skipping their record
+    // also closes the segment, so that no new block shares such a page.
     const isSuspect = !trustsCache && record.end > size - syncGroupBytesMax;
     if (isSuspect && !await isOnDisk(reader, paths.segment(segment), record)) continue;
     const entry = entryOf(record, { file, segment, at: now() });

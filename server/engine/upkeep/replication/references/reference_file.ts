@@ -5,11 +5,7 @@
 // A small table moves into memory when the disk has no room for it, until the next start.
 
 import { type Migrations, openDatabase } from "../../../../platform/disk/database.ts";
-import {
-  removeIfThere,
-  rewriteDurably,
-  statIfThere,
-} from "../../../../platform/disk/durable_file.ts";
+import { removeIfThere, statIfThere } from "../../../../platform/disk/durable_file.ts";
 import {
   inMemoryBytesMax,
   type Tables,
@@ -59,6 +55,5 @@ export function referenceFileAt(path: string): ReferenceFile {
 /** Only this user may read it, since a CID opens its block. SQLite gives its log the same mode. */
 async function openFile(path: string, migrations: Migrations): Promise<Tables> {
   (await Deno.open(path, { write: true, create: true, mode: 0o600 })).close();
-  await rewriteDurably(`${path}-wal`);
   return await openDatabase({ path, migrations: [migrations], isDerived: true });
 }

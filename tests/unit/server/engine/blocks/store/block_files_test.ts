@@ -29,6 +29,7 @@ import {
 } from "../../../../../../server/engine/blocks/store/verified_store.ts";
 import { type ErrorCode, hasCode } from "../../../../../../shared/base/errors.ts";
 import { type TestBlock, testBlock } from "../../../../../contract/block_fixture.ts";
+import { DirectWriter } from "../../../../../../server/platform/disk/direct_writer.ts";
 import { needing } from "../../../../../gate/needs.ts";
 import { Drive, driveNeeds } from "../../../../../lab/drive.ts";
 import { failureMarker } from "../../../../../lab/drive_state.ts";
@@ -420,6 +421,8 @@ Deno.test({
     const { write } = Deno.FsFile.prototype;
     const full = Object.assign(new Error("No space left on device"), { code: "ENOSPC" });
     Deno.FsFile.prototype.write = () => Promise.reject(full);
+    const { append } = DirectWriter.prototype;
+    DirectWriter.prototype.append = () => Promise.reject(full);
     const restart = () =>
       during(drive.path, async ({ store }) => {
         assert.deepEqual([1, 2, 3].filter((seed) => store.has(large(seed).cid)), [1, 2]);
@@ -431,6 +434,7 @@ Deno.test({
       (await Deno.create(`${drive.path}/blocks/segments/2`)).close();
       await restart();
     } finally {
+      DirectWriter.prototype.append = append;
       Deno.FsFile.prototype.write = write;
     }
   },
