@@ -43,6 +43,13 @@ const changes = [
     path.replace(/^server(.*)\.ts$/, '".$1.js"'),
   ]),
   [/"\.\.\/\.\.\/\.\.\/built\/tab_bundle\.json"/g, '"./tab_bundle.json"'],
+  // Every script imports the bundler's require(). Loading node:module for it would cost each worker
+  // thread about 0.1 s and 3 MiB, although few of them call it.
+  [
+    /import \{ createRequire as (\w+) \} from "node:module";\s+var __require = \1.*/g,
+    'var __require = (name) => globalThis.process.getBuiltinModule("node:module")' +
+    ".createRequire(import.meta.url)(name);",
+  ],
   [/deno task cli\b/g, "skyring"],
   [/deno task (node|cluster|gateway|edge)\b/g, "skyring $1"],
 ] as const;
