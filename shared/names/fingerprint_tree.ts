@@ -17,6 +17,7 @@ export const treeDepth = 4;
 const fanoutBits = 4;
 /** Children of one range. */
 export const treeFanout = 1 << fanoutBits;
+const childNumbers: readonly number[] = [...Array(treeFanout).keys()];
 const pointBits = 48;
 const words = 5; // four for the sum, one for the count
 
@@ -74,8 +75,7 @@ export class FingerprintTree {
     assert(level !== undefined && index * words < level.length, "range outside the tree");
     const start = index * words;
     const sum = new Uint8Array(entryIdBytes);
-    const view = new DataView(sum.buffer);
-    for (let word = 0; word < 4; word++) view.setUint32(word * 4, level[start + word] ?? 0, true);
+    for (let word = 0; word < 4; word++) setWord(sum, word * 4, level[start + word] ?? 0);
     return { count: level[start + 4] ?? 0, sum };
   }
 
@@ -98,13 +98,12 @@ export class FingerprintTree {
 /** Computes the fingerprint of some entries from their concatenated IDs. */
 export function fingerprintOf(ids: Uint8Array): Fingerprint {
   const sum = new Uint8Array(entryIdBytes);
-  const view = new DataView(sum.buffer);
   for (let at = 0; at < entryIdBytes; at += 4) {
     let total = 0;
     for (let word = at; word < ids.length; word += entryIdBytes) {
       total = total + wordOf(ids, word) | 0;
     }
-    view.setUint32(at, total, true);
+    setWord(sum, at, total);
   }
   return { count: ids.length / entryIdBytes, sum };
 }
@@ -112,6 +111,10 @@ export function fingerprintOf(ids: Uint8Array): Fingerprint {
 /** Four bytes as a number, the lowest first. A DataView would give each id a buffer of its own. */
 function wordOf(id: Uint8Array, at: number): number {
   return (id[at] ?? 0) | (id[at + 1] ?? 0) << 8 | (id[at + 2] ?? 0) << 16 | (id[at + 3] ?? 0) << 24;
+}
+
+function setWord(id: Uint8Array, at: number, word: number): void {
+  for (let byte = 0; byte < 4; byte++) id[at + byte] = word >>> 8 * byte;
 }
 
 /** The range of `depth` in which a point lies. */
@@ -128,10 +131,7 @@ export function pointsOfRange({ depth, index }: TreeRange): { from: number; to: 
 /** The 16 parts of a range; none for a leaf. */
 export function childrenOfRange({ depth, index }: TreeRange): TreeRange[] {
   if (depth >= treeDepth) return [];
-  return Array.from(
-    { length: treeFanout },
-    (_, child) => ({ depth: depth + 1, index: index * treeFanout + child }),
-  );
+  return childNumbers.map((child) => ({ depth: depth + 1, index: index * treeFanout + child }));
 }
 
 /** Whether two fingerprints are equal. */

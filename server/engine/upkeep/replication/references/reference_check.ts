@@ -83,7 +83,6 @@ export async function judgeHeld(
   const list = () => store.listByPlace(after ?? undefined, pageBlocks);
   await store.preload?.([after], list);
   const page = list();
-  await references.rows.preload(page, ({ cid }) => references.rows.useOf(cid));
-  if (page.length > 0) references.rejudgeHeld(page.map(({ cid }) => cid));
+  await references.rejudgeHeld(page.map(({ cid }) => cid));
   return { after: page.at(-1)?.place ?? after, isEnd: page.length < pageBlocks };
 }

@@ -13,7 +13,8 @@
 import { deflateSync, inflateSync } from "node:zlib";
 import { hasCode, messageOf, SkyringError } from "../../../../../shared/base/errors.ts";
 import type { Cid, Slot } from "../../../../../shared/base/ids.ts";
-import { cidToBytes } from "../../../../../shared/blocks/cid.ts";
+import { joined } from "../../../../../shared/base/bytes.ts";
+import { cidBytes, cidToBytes } from "../../../../../shared/blocks/cid.ts";
 import { needOf, parseBlockId } from "../../../../../shared/blocks/shard_id.ts";
 import type { EntryMark } from "../../../../../shared/names/catalog_entry.ts";
 import type { Form } from "../../../../../shared/upkeep/replication/shard_rule.ts";
@@ -235,6 +236,18 @@ export class ReferenceRows {
       ORDER BY replicas DESC LIMIT 1`;
     const [row] = this.#read<Omit<Use, "cid">>(sql, slotOfCid(cid), cidToBytes(cid));
     return row && { cid, ...row };
+  }
+
+  /** The most copies that any use of each block wants. It makes one query, off the main thread. */
+  async wantedCopies(cids: readonly Cid[]): Promise<Map<Cid, number | undefined>> {
+    if (cids.length === 0) return new Map();
+    const sql = `SELECT json_group_array((SELECT replicas FROM uses
+      WHERE slot = value AND block = substr(?2, key * ${cidBytes} + 1, ${cidBytes})
+      ORDER BY replicas DESC LIMIT 1) ORDER BY key) AS copies FROM json_each(?1)`;
+    const params = [JSON.stringify(cids.map(slotOfCid)), joined(cids.map(cidToBytes))];
+    const [row] = await this.#run((tables) => tables.readAsync<{ copies: string }>(sql, ...params));
+    const copies: (number | null)[] = JSON.parse(row?.copies ?? "[]");
+    return new Map(cids.map((cid, at) => [cid, copies[at] ?? undefined]));
   }
 
   hasUse({ cid, replicas, root }: Use): boolean {

@@ -157,13 +157,15 @@ export class References {
   }
 
   /** Judges blocks that the store has just listed. Most of them need no second look there. */
-  rejudgeHeld(cids: readonly Cid[]): void {
-    const uses = this.rows.together(() => cids.map((cid) => this.rows.useOf(cid)));
-    cids.forEach((cid, at) => {
-      const use = uses[at];
-      const isKept = use !== undefined && !isShardId(cid) && this.#owns(cid, use.replicas);
-      if (!isKept || this.wanted.has(cid)) this.#judge(cid, use);
+  async rejudgeHeld(cids: readonly Cid[]): Promise<void> {
+    const wantedCopies = await this.rows.wantedCopies(cids.filter((cid) => !isShardId(cid)));
+    const open = cids.filter((cid) => {
+      const replicas = wantedCopies.get(cid);
+      return replicas === undefined || !this.#owns(cid, replicas) || this.wanted.has(cid);
     });
+    if (open.length === 0) return;
+    await this.rows.preload(open, (cid) => this.rows.useOf(cid));
+    this.rejudge(open);
   }
 
   /** Notes that a wanted block has arrived, by repair or by a push. */
