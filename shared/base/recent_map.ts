@@ -15,6 +15,8 @@ export class RecentMap<Key, Item> {
   /** Uses since `#eldest` moved. V8 keeps all tables that a map has outgrown since then. */
   #uses = 0;
   #size = 0;
+  /** Its entry is already last. Moving it again would make V8 rebuild the map often. */
+  #newest: Key | undefined;
 
   /** @param sizeMax in the unit of the sizes given to set(); by default a number of entries */
   constructor(sizeMax: number) {
@@ -29,9 +31,9 @@ export class RecentMap<Key, Item> {
   /** The entry under a key, which counts as used now. */
   get(key: Key): Item | undefined {
     const kept = this.#kept.get(key);
-    if (kept === undefined) return undefined;
+    if (kept === undefined || key === this.#newest) return kept?.item;
     this.#kept.delete(key);
-    this.#kept.set(key, kept);
+    this.#kept.set(this.#newest = key, kept);
     this.#noteUse();
     return kept.item;
   }
@@ -39,7 +41,7 @@ export class RecentMap<Key, Item> {
   /** Keeps an entry, and drops others until all fit. */
   set(key: Key, item: Item, size = 1): void {
     this.delete(key);
-    this.#kept.set(key, { item, size });
+    this.#kept.set(this.#newest = key, { item, size });
     this.#size += size;
     this.#noteUse();
     while (this.#size > this.#sizeMax) {

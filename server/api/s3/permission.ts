@@ -74,12 +74,16 @@ export async function runIfAllowed(
     ? await chooseSource(asker, { request, ports })
     : { headers: request.headers };
   if (caller.keyId !== undefined) ports.noteUse(caller.keyId);
-  const checked = { ...request, ...signer, headers };
-  const acting = isOwn ? caller : publicCaller(checked, { operation, isCopy });
+  const acting = isOwn ? caller : publicCaller({ ...request, headers }, { operation, isCopy });
+  const checked = { ...request, headers, caller: acting, claim: signer?.claim, seal: signer?.seal };
   // Each public request has another caller, which would push the keys' pools out of the cache.
-  const pool = isOwn ? ports.poolOf(acting) : guardedPool(ports.pool, acting).pool;
-  const answer = operation.run({ ...checked, caller: acting }, { ...ports, pool });
+  const answer = operation.run(checked, isOwn ? ports.guardedFor(acting) : guarded(ports, acting));
   return await (operation.mayBeSlow ? keptAlive(answer) : answer);
+}
+
+/** The same ports, with a pool that checks the caller's permissions. */
+export function guarded(ports: S3Ports, caller: Caller): S3Ports {
+  return { ...ports, pool: guardedPool(ports.pool, caller).pool };
 }
 
 /** The caller of a request that a policy has allowed. It has grants only on the checked names. */

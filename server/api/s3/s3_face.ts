@@ -7,7 +7,6 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { BucketSettings } from "../../../shared/files/buckets/bucket_settings.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
-import { guardedPool } from "../../engine/access/people/guarded_pool.ts";
 import { perCaller } from "../../engine/access/people/per_caller.ts";
 import { knownSettings } from "../../engine/files/buckets/settings.ts";
 import type { WantedBuckets } from "../../engine/files/buckets/wanted_buckets.ts";
@@ -17,7 +16,7 @@ import { hostCheckedHeader, hostCheckedSeal, isServedHost, isSigned } from "../h
 import { adminTokens } from "../http/auth.ts";
 import { corsHeaders, preflight } from "./cors.ts";
 import { answerForm, isForm } from "./forms.ts";
-import { runIfAllowed } from "./permission.ts";
+import { guarded, runIfAllowed } from "./permission.ts";
 import { asS3Error, errorAnswer } from "./s3_answers.ts";
 import { S3Error } from "./s3_error.ts";
 import { type Place, placeOf, withQueryHeaders } from "./s3_place.ts";
@@ -26,7 +25,8 @@ import { headerOf, queryOf, type SigningKeys } from "./signature.ts";
 import { signerOf } from "./signer.ts";
 import { answerSite } from "./website.ts";
 
-export interface S3FaceOptions extends SignerPorts, Omit<S3Ports, "held" | "poolOf" | "noteUse"> {
+export interface S3FaceOptions
+  extends SignerPorts, Omit<S3Ports, "held" | "guardedFor" | "noteUse"> {
   readonly wanted?: WantedBuckets;
 }
 
@@ -39,7 +39,7 @@ const signingCharactersMax = 100_000;
 export function createS3Face(options: S3FaceOptions): S3Handler {
   const ports: FacePorts = {
     ...options,
-    poolOf: perCaller((caller) => guardedPool(options.pool, caller).pool),
+    guardedFor: perCaller((caller): S3Ports => guarded(ports, caller)),
     noteUse: (id) => options.accounts.noteUse(id),
     held: { bytes: 0 },
     signingKeys: new RecentMap(signingCharactersMax),

@@ -33,8 +33,8 @@ export interface UncheckedRequest extends RawRequest {
 /** Who has signed. Only version 4 has a claim and a seal, which say how the body is signed. */
 export interface Signer {
   readonly caller: Caller;
-  readonly claim?: Claim;
-  readonly seal?: Seal;
+  readonly claim?: Claim | undefined;
+  readonly seal?: Seal | undefined;
 }
 
 /** An allowed request. If only a policy allows it, its caller is a stranger with grants for it. */
@@ -60,8 +60,8 @@ export interface S3Ports {
   readonly hosts: S3Hosts;
   /** Without them, all sums are made on the main thread. */
   readonly threads?: SumThreads | undefined;
-  /** The pool as the key of a request has it. */
-  readonly poolOf: (caller: Caller) => Pool;
+  /** These ports with the permissions of a key. The result is cached. */
+  readonly guardedFor: (caller: Caller) => S3Ports;
   readonly noteUse: (keyId: string) => void;
   /** Ends the rights and links on the name of a bucket that was deleted. */
   readonly releaseBucket?: (bucket: string, caller: Caller) => Promise<void>;
