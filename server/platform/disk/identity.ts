@@ -4,16 +4,19 @@
 // new identity.
 
 import {
-  generateKeyPairFromSeed,
   privateKeyFromProtobuf,
+  privateKeyFromRaw,
   privateKeyToProtobuf,
 } from "@libp2p/crypto/keys";
 import type { PrivateKey } from "@libp2p/interface";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
+import { Buffer } from "node:buffer";
+import { createPrivateKey } from "node:crypto";
 import { join } from "node:path";
 import { fromString } from "uint8arrays/from-string";
 import { toString } from "uint8arrays/to-string";
 import * as v from "valibot";
+import { joined } from "../../../shared/base/bytes.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { toHex } from "../../../shared/base/hash.ts";
 import { asNodeId, type NodeId } from "../../../shared/base/ids.ts";
@@ -24,6 +27,9 @@ import { flushNames } from "./flush.ts";
 
 const identityFile = "identity";
 const bootsMax = 2 ** 32 - 1;
+
+/** What precedes the seed in an encoded Ed25519 private key. Source: RFC 8410, section 7 */
+const pkcs8Prefix = "302e020100300506032b657004220420";
 
 const schema = v.strictObject({
   version: v.literal(1),
@@ -88,10 +94,17 @@ export async function disownDatabase(folder: string): Promise<void> {
 export async function renewIdentity(folder: string): Promise<Identity> {
   // A new data folder survives a power failure only if its parent is flushed too.
   await flushNames([folder]);
-  const privateKey = await generateKeyPairFromSeed("Ed25519", randomBytes(32));
-  const identity = identityOf(privateKey, 1);
+  const identity = identityOf(keyFromSeed(randomBytes(32)), 1);
   await save(folder, identity);
   return identity;
+}
+
+/** As libp2p's generateKeyPairFromSeed(), but without its 1 MiB table of curve points. */
+export function keyFromSeed(seed: Uint8Array): PrivateKey {
+  const key = Buffer.concat([Buffer.from(pkcs8Prefix, "hex"), seed]);
+  const { x = "" } = createPrivateKey({ key, format: "der", type: "pkcs8" })
+    .export({ format: "jwk" });
+  return privateKeyFromRaw(joined([seed, fromString(x, "base64url")]));
 }
 
 function identityOf(privateKey: PrivateKey, boot: number): Identity {

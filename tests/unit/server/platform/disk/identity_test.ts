@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { hasCode } from "../../../../../shared/base/errors.ts";
-import { openIdentity, renewIdentity } from "../../../../../server/platform/disk/identity.ts";
+import { generateKeyPairFromSeed } from "@libp2p/crypto/keys";
+import {
+  keyFromSeed,
+  openIdentity,
+  renewIdentity,
+} from "../../../../../server/platform/disk/identity.ts";
 import {
   ensureSecret,
   readSecret,
@@ -89,4 +94,11 @@ Deno.test("ensureSecret() makes a secret once, private to its owner", async () =
     assert.equal(await readSecret(folder, "token"), "given");
     assert.notEqual(await readSecret(folder, "secret"), "given");
   });
+});
+
+Deno.test("keyFromSeed() derives the same key as libp2p", async () => {
+  const seed = crypto.getRandomValues(new Uint8Array(32));
+  const [key, expected] = [keyFromSeed(seed), await generateKeyPairFromSeed("Ed25519", seed)];
+  assert.deepEqual([...key.raw], [...expected.raw]);
+  assert.ok(await expected.publicKey.verify(seed, await key.sign(seed)));
 });
