@@ -24,8 +24,8 @@ const nodes = 3;
 const clients = 32;
 const smallBytes = 4_096;
 const readsPerFile = 4;
-const startRuns = 3;
-const commandRuns = 3;
+const startRuns = 5;
+const commandRuns = 9;
 /** Long enough for the batches of references and of the file index that follow a write. */
 const deferredWorkMs = 6_000;
 
