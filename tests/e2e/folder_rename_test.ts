@@ -74,7 +74,8 @@ Deno.test("a rename that kill -9 interrupts opens nothing, and the same order fi
 
         assert.equal(await count(anna, "team", "crew"), names.length);
         assert.deepEqual([await count(carl, "team"), await count(carl, "crew")], [0, 0]);
-        assert.equal(await (await fetch(`${link.address}399`)).text(), "offers/399");
+        const shared = await (await fetch(`${link.address}399`)).text();
+        assert.equal(shared, "offers/399", `${shared}\n${gateway.output()}`);
         const { versioning, quota } = (await admin("GET /api/buckets/crew")).json;
         assert.deepEqual([versioning, quota], ["Enabled", 9_000]);
         // On a fast machine, the rename may have ended before the signal came.

@@ -369,10 +369,12 @@ export class NodeSet {
     const overdue = AbortSignal.timeout(this.#lanTimeoutMs + entry.deadline.allowanceMs);
     const response = this.#challenge(entry.base, gatewayGonePolls * this.#lanTimeoutMs);
     // A response that misses the poll's deadline still shows that the node is overloaded rather
-    // than frozen, so requests that are waiting for the node must not be aborted.
+    // than frozen, so requests that are waiting for the node must not be aborted. The node
+    // becomes a last resort even if it was considered offline: it may never meet the deadline.
     const acceptLateResponse = async () => {
-      if (await this.#believes(entry, await response)) entry.failures = 0;
-      else entry.isLate = false;
+      const isNode = await this.#believes(entry, await response);
+      entry.isLate = isNode && !entry.answers;
+      if (isNode) this.#resetFailures(entry);
     };
     try {
       const answer = await orAborted(response, overdue);
@@ -380,10 +382,7 @@ export class NodeSet {
       entry.answers = await this.#believes(entry, answer);
       entry.isLate = false;
       entry.ready = answer.status === 200;
-      if (!entry.answers) return;
-      entry.failures = 0;
-      if (entry.silence.signal.aborted) entry.silence = new AbortController();
-      if (entry.leaving.signal.aborted) entry.leaving = new AbortController();
+      if (entry.answers) this.#resetFailures(entry);
     } catch (error) {
       const failure = unreachable(entry.base, error);
       // Nobody listens while a node starts. Any other failure may need the operator.
@@ -424,6 +423,12 @@ export class NodeSet {
     if (!entry.isDoubted) this.#log("gateway_node_not_believed", entry, new Error(why));
     entry.isDoubted = true;
     return false;
+  }
+
+  #resetFailures(entry: Entry): void {
+    entry.failures = 0;
+    if (entry.silence.signal.aborted) entry.silence = new AbortController();
+    if (entry.leaving.signal.aborted) entry.leaving = new AbortController();
   }
 
   /** Its connections stay: one may carry a download, and idle ones end by themselves. */

@@ -261,6 +261,8 @@ Deno.test("NodeSet keeps waiting for an overloaded LAN node whose responses arri
     for (const release of releases) release();
     assert.ok(gone.aborted, "a node that never responds is given up");
     assert.equal(chosen(set), undefined);
+    await until("a late response to restore the node", () => chosen(set) === node);
+    assert.deepEqual([node.quiet.aborted, node.gone.aborted], [false, false]);
   }, onlyManualPolls);
 });
 
