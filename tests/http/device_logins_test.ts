@@ -1,7 +1,7 @@
 // The approval of a computer in the browser, and the command that asks for it.
 
 import assert from "node:assert/strict";
-import { readLogin, writeLogin } from "../../server/command/login_file.ts";
+import { loginPath, readLogin, writeLogin } from "../../server/command/login_file.ts";
 import {
   decideDeviceLogin,
   pollDeviceLogin,
@@ -46,6 +46,9 @@ Deno.test("an approval creates one audited key, which the computer can fetch unt
     const clicks = [decide(anna, started), decide(anna, started, { code })];
     assert.deepEqual(await Promise.all(clicks), [303, 303]);
     assert.equal(await decide(bob, started), 409);
+    const used = (await anna(`GET ${started.url}`)).text;
+    assert.match(used, /already been used: the request was approved/);
+    assert.doesNotMatch(used, /name="code"/);
     assert.equal((await order("GET /api/users/anna/keys")).items.length, 2);
     assert.match(JSON.stringify(await order("GET /api/audit")), /key\.create[^}]*desk/);
     const { secret } = await poll(office, started);
@@ -159,6 +162,10 @@ Deno.test("connect handles an old node, a denial, a lost response and a saved lo
       assert.equal(items.length, 2);
       await office.order(`DELETE /api/users/anna/keys/${items[1].id}`);
       assert.equal((await connect()).said, "logged in as anna");
+      const [, previous] = (await office.order("GET /api/users/anna/keys")).items;
+      assert.match((await connect("--force")).complaints, RegExp(`key revoke ${previous.id}`));
+      await Deno.writeTextFile(loginPath(folder), "damaged");
+      assert.doesNotMatch((await connect("--force")).complaints, /previous key/);
     }, forge).finally(() =>
       home ? Deno.env.set("SKYRING_HOME", home) : Deno.env.delete("SKYRING_HOME")
     );

@@ -1,6 +1,6 @@
 // The page that asks a user for the code that `skyring connect` shows.
 
-import type { DeviceRequest } from "../../../shared/api/login_answers.ts";
+import type { DeviceLoginState, DeviceRequest } from "../../../shared/api/login_answers.ts";
 import { Hidden, TextField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
@@ -8,7 +8,7 @@ import { TextNotice } from "../base/picture.tsx";
 
 interface ApprovalView extends FormOutcome {
   readonly request: DeviceRequest;
-  readonly isCurrent: boolean;
+  readonly state: DeviceLoginState["state"];
   /** Undefined for the admin token. */
   readonly user: string | undefined;
 }
@@ -24,8 +24,11 @@ export function ApprovalPage({ view, frame }: PageProps<ApprovalView>) {
   );
 }
 
-function Question({ request, isCurrent, user }: ApprovalView) {
-  if (!isCurrent) return <p>This link has expired or is incomplete. Run the command again.</p>;
+function Question({ request, state, user }: ApprovalView) {
+  if (state === "expired") {
+    return <p>This link has expired or is incomplete. Run the command again.</p>;
+  }
+  if (state !== "pending") return <p>This link has already been used: the request was {state}.</p>;
   if (user === undefined) {
     return <p>The admin token has no files to sync. Log in as a user, and open this link again.</p>;
   }

@@ -2,7 +2,10 @@
 
 import type { DeviceRequest } from "../../../../shared/api/login_answers.ts";
 import { ApprovalPage } from "../../../../web/pages/access/device_approval.tsx";
-import { decideDeviceLogin, isCurrentId } from "../../../engine/access/people/device_logins.ts";
+import {
+  decideDeviceLogin,
+  readRequestState,
+} from "../../../engine/access/people/device_logins.ts";
 import type { App } from "../../app/routes.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
@@ -18,10 +21,10 @@ export function routeDeviceApproval(app: App, ui: Ui): void {
       approved: "Approved. Return to the terminal, where the setup continues.",
       denied: "Denied. The computer has no access.",
     },
-    render({ frame, outcome, ...asked }) {
+    async render({ frame, outcome, ...asked }) {
       const request = requestIn(asked);
-      const isCurrent = isCurrentId(request.id, services.now());
-      const view = { ...outcome, request, isCurrent, user: services.caller.name };
+      const state = await readRequestState(services, request.id);
+      const view = { ...outcome, request, state, user: services.caller.name };
       return ApprovalPage({ frame, view });
     },
   });

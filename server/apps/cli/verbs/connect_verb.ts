@@ -2,6 +2,7 @@
 // as a service. It keeps a working login, so it can be repeated after any step has failed.
 
 import { createHash, X509Certificate } from "node:crypto";
+import { keyIdIn } from "../../../../shared/access/people/account_forms.ts";
 import { hasCode, undefinedIf } from "../../../../shared/base/errors.ts";
 import { SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { connect as connectTo } from "../../../../web/client/connection.ts";
@@ -131,8 +132,26 @@ async function logIn(
   const safe = urls.filter((url) => !/^http:.*\.local(:\d+)?$/.test(url));
   const operands = safe.length > 0 ? safe : urls;
   const args = { verb: "login", operands, flags: new Map([["token", token]]) };
+  const previousIds = savedKeyIds();
   await loginVerb.run({ ...command, args, terminal: { ...command.terminal, report: () => {} } });
+  // Revoking a key would also revoke its links, and other programs may still use it.
+  for (const id of previousIds) {
+    command.terminal.warn(
+      `connect does not revoke the previous key; if it is still valid and no longer needed, ` +
+        `revoke it as its owner or an admin: skyring key revoke ${id}`,
+    );
+  }
   return new SkyringClient(operands, { token, signal });
+}
+
+/** The IDs of the user keys in the saved login. */
+function savedKeyIds(): Set<string> {
+  try {
+    const tokens = Object.values(readLogin(homeFolder())?.tokens ?? {});
+    return new Set(tokens.flatMap((token) => keyIdIn(token ?? "") ?? []));
+  } catch {
+    return new Set(); // --force must also replace a login file that cannot be read.
+  }
 }
 
 async function installSync({ terminal }: Command, root: string): Promise<ExitCode> {

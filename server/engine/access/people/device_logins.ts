@@ -93,8 +93,19 @@ export async function decideDeviceLogin(
   throw new SkyringError("conflict", `Cannot use this request: it has already been ${state}`);
 }
 
+/** The state of a request as this node knows it, for the approval page. */
+export async function readRequestState(
+  { own, now }: DevicePorts,
+  id: string,
+): Promise<DeviceLoginState["state"]> {
+  if (!isCurrentId(id, now())) return "expired";
+  const decision = (await own.peek(decisionRecords, id))?.value;
+  if (decision === undefined) return "pending";
+  return decision.keyId === undefined ? "denied" : "approved";
+}
+
 /** Whether a request ID is well-formed and unexpired. It allows for a node with a faster clock. */
-export function isCurrentId(id: string, now: number): boolean {
+function isCurrentId(id: string, now: number): boolean {
   const leftMs = parseInt(id, 36) - now;
   return /^\w{1,10}\.[\w-]{16}$/.test(id) && leftMs > 0 && leftMs < 2 * lifetimeMs;
 }
