@@ -337,6 +337,7 @@ function tokenServices(
 /** Stubs for the services that need a real node, which this fixture does not run. */
 const absentServices: Pick<Services, "callNode" | "thumbnails" | "fingers" | "poolSettings"> = {
   poolSettings: {
+    get: () => 3,
     list: () =>
       Promise.resolve([{ name: "away", value: "7d", source: "node" as const, differing: [] }]),
     change: () => Promise.resolve(),

@@ -40,6 +40,21 @@ simulatedTest("the pages list the files that wait for a dead node", async () => 
   assert.match(await pageOf(node, "/ui/part/overview"), /href="\/ui\/wanted"/);
 });
 
+simulatedTest("the node dialogues use the pool's number of copies", async () => {
+  await using pool = await LocalPool.start({ nodes: 2 });
+  const node = pool.node(0);
+  const response = await node.fetch("/api/settings/replicas", {
+    method: "PUT",
+    body: JSON.stringify({ value: "4" }),
+    headers: { "content-type": "application/json" },
+  });
+  assert.equal(response.status, 200, await response.text());
+  for (const kind of ["kill", "stop", "leave"]) {
+    const path = `/ui/node?order=${kind}&node=${pool.node(1).running.id}`;
+    assert.match(await pageOf(node, path), /1 node, 1 of 4 copies/);
+  }
+});
+
 simulatedTest("a resumed backup has not failed, unless it is interrupted again", async () => {
   await using pool = await LocalPool.start({ nodes: 1 });
   const report = async (id: string, state: string, error?: string) => {

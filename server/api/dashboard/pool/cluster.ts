@@ -2,7 +2,6 @@
 // run such orders (cluster_routes.ts), so only its visitors see this page.
 
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
-import { replicasDefault } from "../../../../shared/base/limits.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import {
   ClusterOrderPage,
@@ -55,7 +54,7 @@ async function viewOf(ui: Ui, request: Request, query: URLSearchParams): Promise
     node,
     pool,
     ...(parting.has(order) ? await planOf(ui.services, node) : { plan: null, unknown: null }),
-    replicas: replicasDefault,
+    replicas: ui.services.poolSettings.get("replicas"),
   };
 }
 

@@ -124,7 +124,7 @@ async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
     kind,
     node,
     ring: ui.views.pool().ring,
-    replicas: replicasDefault,
+    replicas: ui.services.poolSettings.get("replicas"),
     stopHref,
     cutsOthers: (kind === "stop" || kind === "leave") &&
       isOnlyRelay(ui.services.health.report(), node.id),
@@ -191,6 +191,7 @@ function sharesAfter(
   if (kind === "stop" || rest.length === 0) return null;
   const placed = placementOf(rest, { id, bytes });
   const before = new Map(nodes.map(({ id, share }) => [id, share]));
+  // The netmap calculates `before` with the default too, whatever the pool's setting is.
   return { before, all: placed.shares(replicasDefault) };
 }
 

@@ -27,6 +27,8 @@ export interface SettingChange {
 }
 
 export interface PoolSettings {
+  /** The value in effect on this node. Unlike list(), it contacts no other node. */
+  get(flag: PoolFlag): number;
   list(): Promise<PoolSetting[]>;
   /** @throws {SkyringError} not_found, bad_setting, forbidden, conflict; as OwnRecords */
   change(change: SettingChange): Promise<void>;
@@ -53,7 +55,11 @@ interface Survey {
 
 /** Creates the service behind the API, the command and the dashboard. */
 export function createPoolSettings(ports: SettingPorts): PoolSettings {
-  return { list: () => list(ports), change: (wanted) => change(ports, wanted) };
+  return {
+    get: (flag) => ports.live.get(flag),
+    list: () => list(ports),
+    change: (wanted) => change(ports, wanted),
+  };
 }
 
 async function askNodes({ nodes, callNode }: SettingPorts): Promise<(flag: PoolFlag) => Survey> {
