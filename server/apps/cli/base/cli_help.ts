@@ -9,7 +9,7 @@ import { type Verb, verbGroups } from "../../../command/command.ts";
 export const programHelp = {
   node: "runs a node, which stores files and serves the dashboard",
   cluster: "runs a test pool of several nodes on this machine",
-  service: "runs a node or a sync at boot or login",
+  service: "runs a node, sync or backup as a service",
   gateway: "serves the pool at a single address",
   edge: "runs an in-memory cache of the pool",
 } as const;

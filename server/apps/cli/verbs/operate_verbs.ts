@@ -153,7 +153,8 @@ async function order(
   if (plan.success) return terminal.table(rowsOf(plan.output), answer);
   const { job } = answer;
   if (typeof job === "string" && !args.flags.has("detach")) return await followJob(command, job);
-  terminal.say(typeof job === "string" ? job : `${args.operands[0]} stops`);
+  const outcome = verb === "kill" ? "is being killed, as if it had crashed" : "stops";
+  terminal.say(typeof job === "string" ? job : `${args.operands[0]} ${outcome}`);
   terminal.give(answer);
 }
 
