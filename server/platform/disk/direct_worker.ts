@@ -5,23 +5,32 @@
 import { closeSync, constants, openSync, writeSync } from "node:fs";
 import { threadMain } from "../work/thread.ts";
 import { pageBytes, wholePages } from "./direct_io.ts";
+import { ThreadMemory } from "./thread_memory.ts";
 
-/** Write `bytes`, which lie in shared memory, at `offset` of an existing file. */
-export interface DirectWrite {
-  readonly path: string;
-  readonly offset: number;
-  readonly bytes: Uint8Array;
+/** The thread's only message: the shared memory for requests, and for the bytes to write. */
+export interface DirectMemory {
+  readonly requests: SharedArrayBuffer;
+  readonly buffer: Uint8Array;
 }
 
-/** "ready" is the response to "ping". "unsupported": later writes would fail, too. */
+/** A write to an existing file. In the buffer, its bytes start at `offset` modulo the page size. */
+export type DirectWrite = readonly [path: string, offset: number, length: number];
+
+/** "ready" is the response to an empty request. "unsupported": later writes would fail, too. */
 export type DirectAnswer = "ready" | "written" | "failed" | "unsupported";
 
 threadMain((scope) => {
-  scope.onmessage = ({ data }) => scope.postMessage(data === "ping" ? "ready" : write(data));
+  scope.onmessage = ({ data: { requests, buffer } }: MessageEvent<DirectMemory>) =>
+    new ThreadMemory(requests).serve(
+      (request) => [request.length === 0 ? "ready" : write(request as DirectWrite, buffer)],
+      () => true,
+    );
 });
 
-function write({ path, offset, bytes }: DirectWrite): DirectAnswer {
-  const end = offset + bytes.length;
+/** Leaves no handle open: closing one later would release SQLite's locks on a rewritten file. */
+function write([path, offset, length]: DirectWrite, buffer: Uint8Array): DirectAnswer {
+  const bytes = buffer.subarray(offset % pageBytes);
+  const end = offset + length;
   const pagesStart = Math.min(end, wholePages(offset));
   const pagesEnd = Math.max(pagesStart, end - end % pageBytes);
   const parts = [

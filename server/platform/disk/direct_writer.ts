@@ -6,12 +6,14 @@
 // If the thread fails, the caller writes everything again, which exposes any disk error.
 
 import { assert } from "../../../shared/base/assert.ts";
-import { WorkerClient } from "../work/worker_client.ts";
 import { alignedMemory, hasDirectIo, pageBytes } from "./direct_io.ts";
-import type { DirectAnswer, DirectWrite } from "./direct_worker.ts";
+import type { DirectAnswer, DirectMemory, DirectWrite } from "./direct_worker.ts";
 import { hasSpareHandles } from "./disk_errors.ts";
+import { ThreadMemory } from "./thread_memory.ts";
 
 const idleMs = 10_000;
+/** Fits a request with the longest path that Linux allows. */
+const requestBytesMax = 16_384;
 const wordBytes = 8;
 /** Small enough to stay in the processor's cache. */
 const stagingBytes = 16_384;
@@ -31,7 +33,9 @@ export class DirectWriter {
   readonly #bytesMax: number;
   readonly #staging: Uint8Array = new Uint8Array(stagingBytes + wordBytes);
   #state: "unused" | "starting" | "ready" | "over" = hasDirectIo ? "unused" : "over";
-  #worker: WorkerClient<DirectWrite | "ping", DirectAnswer> | undefined;
+  #worker: Worker | undefined;
+  #requests: ThreadMemory | undefined;
+  #pending: PromiseWithResolvers<DirectAnswer> | undefined;
   #started: Promise<DirectAnswer> | undefined;
   #buffer: Uint8Array = new Uint8Array(0);
   #idleTimer: ReturnType<typeof setTimeout> | undefined;
@@ -52,8 +56,15 @@ export class DirectWriter {
     this.#state = buffer === undefined ? "over" : "starting";
     if (buffer === undefined) return false;
     this.#buffer = buffer;
-    this.#worker = new WorkerClient(new URL("./direct_worker.ts", import.meta.url));
-    this.#started = this.#ask("ping");
+    const requests = new SharedArrayBuffer(requestBytesMax);
+    this.#requests = new ThreadMemory(requests);
+    this.#worker = new Worker(new URL("./direct_worker.ts", import.meta.url), { type: "module" });
+    this.#worker.onerror = (event) => {
+      event.preventDefault();
+      this.stop();
+    };
+    this.#worker.postMessage({ requests, buffer } satisfies DirectMemory);
+    this.#started = this.#ask([]);
     return false;
   }
 
@@ -76,7 +87,7 @@ export class DirectWriter {
       end += piece.length;
     }
     const bytes = this.#buffer.subarray(start, end);
-    if (await this.#ask({ path, offset, bytes }) !== "written") await write(bytes);
+    if (await this.#ask([path, offset, bytes.length]) !== "written") await write(bytes);
   }
 
   /** Ends the thread. Call it only while nothing is being written. @throws never */
@@ -88,7 +99,9 @@ export class DirectWriter {
     clearTimeout(this.#idleTimer);
     this.#state = state;
     this.#buffer = new Uint8Array(0);
-    this.#worker?.stop();
+    this.#worker?.terminate();
+    // A failed thread never responds, so the caller must write through the page cache.
+    this.#pending?.resolve("unsupported");
   }
 
   /** V8 copies into shared memory byte by byte, unless both sides have the same word alignment. */
@@ -102,9 +115,10 @@ export class DirectWriter {
     }
   }
 
-  async #ask(request: DirectWrite | "ping"): Promise<DirectAnswer> {
-    // If the thread fails, direct I/O is turned off, and the caller writes through the page cache.
-    const answer = await this.#worker?.request(request).catch(() => undefined) ?? "unsupported";
+  async #ask(request: DirectWrite | []): Promise<DirectAnswer> {
+    const { promise, resolve, reject } = this.#pending = Promise.withResolvers<DirectAnswer>();
+    this.#requests?.ask(request).then(([reply]) => resolve(reply as DirectAnswer), reject);
+    const answer = await promise;
     if (answer === "ready" && this.#state === "starting") this.#state = "ready";
     if (answer === "unsupported") this.stop();
     if (this.#state === "ready") {

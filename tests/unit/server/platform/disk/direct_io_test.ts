@@ -66,6 +66,28 @@ test("DirectWriter tries again after an error that may pass", async (path) => {
   assert.deepEqual([cached, goesOn], [all.length, true]);
 });
 
+test("DirectWriter writes through the cache if its thread crashes", async (path) => {
+  await Deno.writeTextFile(path, "");
+  const writer = new DirectWriter(bytesMax);
+  const RealWorker = Worker;
+  const workers: Worker[] = [];
+  globalThis.Worker = class extends RealWorker {
+    number = workers.push(this);
+  };
+  try {
+    assert.ok(await writer.whenReady(path));
+    const write = (bytes: Uint8Array) => Deno.writeFile(`${path}-cached`, bytes);
+    const appended = writer.append({ path, offset: 0, pieces: [Buffer.from("a")], write });
+    workers[0]?.dispatchEvent(new ErrorEvent("error"));
+    await appended;
+    assert.equal(await Deno.readTextFile(`${path}-cached`), "a");
+    assert.equal(writer.start(path), false);
+  } finally {
+    globalThis.Worker = RealWorker;
+    writer.stop();
+  }
+});
+
 test("DirectWriter ends an idle thread, and starts another on demand", async (path) => {
   await Deno.writeTextFile(path, "");
   const writer = new DirectWriter(bytesMax);
