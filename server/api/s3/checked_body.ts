@@ -55,13 +55,9 @@ export function checkedBody(
     isHashed,
     threads,
     length,
+    onEnd: verify,
   });
-  async function* bytes(): AsyncGenerator<Uint8Array, void, void> {
-    let received = 0;
-    for await (const piece of summed.bytes) {
-      received += piece.length;
-      yield piece;
-    }
+  function verify(received: number): void {
     if (length !== undefined && received !== length) {
       throw new S3Error(
         "IncompleteBody",
@@ -76,17 +72,19 @@ export function checkedBody(
       throw wrong("payload", "XAmzContentSHA256Mismatch");
     }
   }
-  return { ...summed, bytes: bytes(), length };
+  return { ...summed, length };
 }
 
 /** Bytes that are summed as they pass. The first algorithm gives their checksum. */
 export function summedBytes(
   source: AsyncIterable<Uint8Array>,
-  { algorithms, isHashed = false, threads, length }: Pick<BodyOptions, "threads"> & {
+  { algorithms, isHashed = false, threads, length, onEnd }: Pick<BodyOptions, "threads"> & {
     readonly algorithms: readonly SumName[];
     /** Their SHA-256 is needed, whatever their checksum is. */
     readonly isHashed?: boolean;
     readonly length?: number | undefined;
+    /** Gets the byte count once the sums are known. If it throws, reading the bytes fails. */
+    readonly onEnd?: (received: number) => void;
   },
 ): Omit<CheckedBody, "length"> & { base64Of(name: SumName): string } {
   const kinds = [...new Set<SumName>([...algorithms, "md5", isHashed ? "sha256" : "md5"])];
@@ -94,8 +92,10 @@ export function summedBytes(
   async function* bytes(): AsyncGenerator<Uint8Array, void, void> {
     const sums = threads?.begin(kinds, length) ?? sumsHere(kinds);
     let digests: readonly Uint8Array[];
+    let received = 0;
     try {
       for await (const piece of source) {
+        received += piece.length;
         await sums.update(piece);
         yield piece;
       }
@@ -105,6 +105,7 @@ export function summedBytes(
     kinds.forEach((kind, at) =>
       values.set(kind, Buffer.from(digests[at] ?? []).toString("base64"))
     );
+    onEnd?.(received);
   }
   const base64Of = (name: string) => {
     const value = values.get(name);

@@ -2,7 +2,7 @@
 // as all else that the main thread does for an upload. A body's bytes are gathered in a few
 // buffers, which go to one thread and come back. A thread ends when it has been idle for a while.
 
-import { KiB, MiB } from "../../../shared/base/limits.ts";
+import { MiB } from "../../../shared/base/limits.ts";
 import { WorkerClient } from "../../platform/work/worker_client.ts";
 import { createSum, type SumName } from "./checksums.ts";
 import type { SumAnswer, SumOrder } from "./sum_worker.ts";
@@ -10,9 +10,9 @@ import type { SumAnswer, SumOrder } from "./sum_worker.ts";
 /** A smaller body is summed sooner than a thread starts. */
 const asideBytesMin = 2 * MiB;
 /** Large enough that the messages cost little beside the sums. */
-const bufferBytes = 512 * KiB;
+const bufferBytes = MiB;
 /** Buffers of one body at its thread. Then its client waits. */
-const sentMax = 3;
+const sentMax = 2;
 /** Further bodies are summed on the main thread, so that the buffers take 32 MiB at most. */
 const bodiesMax = 16;
 /** Each takes some 15 MB. Two are faster than the main thread can bring bytes. */
