@@ -13,10 +13,10 @@ import {
   StreamAbortEvent,
 } from "@libp2p/interface";
 import { TypedEventEmitter } from "@libp2p/interface";
-import { setImmediate as turn } from "node:timers/promises";
 import type { Uint8ArrayList } from "uint8arraylist";
 import { joinedFramesBytesMax, KiB } from "../../../shared/base/limits.ts";
 import type { ByteStream, StreamListener } from "../../../shared/peer/link.ts";
+import { nextTurn } from "../work/clock.ts";
 
 /** Deno returns one TLS record a call, of 16 KiB. Those of a large frame are used together. */
 const pieceBytesMax = 128 * KiB;
@@ -26,7 +26,7 @@ const pieceBytesMax = 128 * KiB;
  */
 const gatherMsMax = 100;
 /** Calls that need not wait end at once. After so many bytes, other work gets its turn. */
-const turnBytes = 256 * KiB;
+const turnBytes = 512 * KiB;
 
 /** The connections of a stream. It closes them at its end. */
 export interface TlsConnections {
@@ -122,7 +122,7 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
           if (got === null) throw new Error("Closing stream: the peer closed it");
           bytes += got;
           this.#onRead?.(got);
-          if (this.#isTurnOver(got)) await turn();
+          if (this.#isTurnOver(got)) await nextTurn();
         } while (
           bytes < Math.min(this.#expected, buffer.length) && performance.now() < gatherUntil
         );
@@ -151,7 +151,7 @@ export class TlsStream extends TypedEventEmitter<MessageStreamEvents> implements
         for (let at = 0; at < piece.length;) {
           const bytes = await this.#connections.outgoing.write(piece.subarray(at));
           at += bytes;
-          if (this.#isTurnOver(bytes)) await turn();
+          if (this.#isTurnOver(bytes)) await nextTurn();
         }
         this.#onWritten?.(piece);
       }
