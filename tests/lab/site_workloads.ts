@@ -31,15 +31,16 @@ export async function uploadAtOnce(
   // Count bytes at the two receiving hosts, because one may forward the third copy to the other.
   const received = async () =>
     await sites.host(1).receivedBytes() + await sites.host(2).receivedBytes();
-  const [before, startedAt] = [await received(), performance.now()];
-  await Promise.all(
-    Array.from(
-      { length: count },
-      () =>
-        sites.s3("PUT", `/${crypto.randomUUID()}`, { body: randomBytes(bytes) })
-          .catch((error) => failures.push(messageOf(error))),
-    ),
+  const before = await received();
+  const uploads = Array.from(
+    { length: count },
+    () =>
+      sites.s3("PUT", `/${crypto.randomUUID()}`, { body: randomBytes(bytes) })
+        .catch((error) => failures.push(messageOf(error))),
   );
+  // Generating and signing the bodies is synchronous client work, during which no body is sent.
+  const startedAt = performance.now();
+  await Promise.all(uploads);
   const remoteBytes = 2 * (count - failures.length) * bytes;
   await until("the third copies", async () => await received() - before >= remoteBytes);
   const { total, endedAt } = await untilQuiet(received);
