@@ -182,6 +182,7 @@ class Push {
       hash: createHash(algorithm.replace("-", "")),
     }));
     let received = 0;
+    let adding: Promise<void> | undefined;
     const iterator = this.#body = body[Symbol.asyncIterator]();
     for (let next = await iterator.next(); !next.done; next = await iterator.next()) {
       this.signal.throwIfAborted();
@@ -193,8 +194,15 @@ class Push {
       for (const { hash } of hashes) hash.update(piece);
       const chunks = chunker.push(piece);
       freeBehind(piece);
-      for (const chunk of chunks) await this.#leaf(chunk);
+      for (const chunk of chunks) {
+        await adding;
+        adding = this.#leaf(chunk);
+        adding.catch((cause) => this.#copies.fail(cause));
+        // Read the next leaf while another thread hashes this one, unless memory is short.
+        if (this.#placing.size + 1 >= this.#windowBlocks()) await adding;
+      }
     }
+    await adding;
     if (received < contentLength && contentLength !== Infinity) {
       throw failure("short_body", `received ${received} of ${contentLength} bytes`, {
         received,

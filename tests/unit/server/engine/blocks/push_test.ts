@@ -6,6 +6,7 @@ import { SkyringError } from "../../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../../shared/base/ids.ts";
 import { createMemoryStore } from "../../../shared/blocks/memory_store.ts";
 import { slotOfCid } from "../../../../../shared/cluster/ring/slot.ts";
+import { hashBlock } from "../../../../../server/engine/blocks/block_hash.ts";
 import { openDag } from "../../../../../server/engine/blocks/pull.ts";
 import { type BytesPushOptions, pushBytes } from "../../../../../server/engine/blocks/push.ts";
 import {
@@ -357,4 +358,28 @@ Deno.test("pushBytes() sends a block that repeats once", () =>
     const file = await openDag(pool.ports(1), result.root);
     const bytes = await gathered(file.read({ start: 0, end: file.size }));
     assert.ok(bytes.length === 5 * MiB && bytes.every((byte) => byte === 0));
+  }));
+
+Deno.test("pushBytes() reads one leaf ahead of a slow hash, and reports its failure", () =>
+  inVirtualTime(async (clock) => {
+    const pool = createTestPool({ nodes: 3, clock });
+    const options = { chunkBytes: 256 * KiB };
+    let leavesRead = 0;
+    async function* leaves(): AsyncGenerator<Uint8Array> {
+      for (let at = 0; at < content.length; at += options.chunkBytes) {
+        leavesRead++;
+        yield content.subarray(at, at + options.chunkBytes);
+      }
+    }
+    const readWhenHashed: number[] = [];
+    const hash = async (bytes: Uint8Array) => {
+      await clock.sleep(10, new AbortController().signal);
+      readWhenHashed.push(leavesRead);
+      return hashBlock(bytes);
+    };
+    const { root } = await pushBytes({ ...pool.ports(0), hash }, leaves(), options);
+    assert.deepEqual(readWhenHashed.slice(0, 3), [2, 3, 4]);
+    assert.equal(root, (await push(pool)).root);
+    const failing = { ...pool.ports(0), hash: () => Promise.reject(new Error("no thread")) };
+    await assert.rejects(pushBytes(failing, leaves(), options), /no thread/);
   }));
