@@ -25,6 +25,12 @@ Deno.test("a folder of pictures is a grid in the order of people, and all can be
     assert.equal((await send("GET /api/files/ab.txt")).status, 200);
   }));
 
+Deno.test("a file's page names the node that accepted the upload", () =>
+  withRealFixture(async ({ send }) => {
+    await send("PUT /api/files/notes.txt", { body: "draft" });
+    assert.match((await send("GET /ui/file?name=notes.txt")).text, / through a<\/dd>/);
+  }));
+
 Deno.test("Markdown runs nothing, and loads pictures only from the pool", async () => {
   const cases: [string, string][] = [
     ["<img src=x onerror=1>", "<p>&lt;img src=x onerror=1&gt;</p>"],

@@ -299,8 +299,8 @@ function About({ view }: { readonly view: FileView }) {
         {file.mtime !== undefined && <Term name="Changed">{exactTime(file.mtime)}</Term>}
         <Term name="Stored">
           <Ago at={file.modifiedAt} now={view.now} />
-          {file.by && ` by ${authorText(file.by, view.people)}`} through{" "}
-          {nodes.get(file.writer)?.name ?? "a former node"}
+          {file.by && ` by ${authorText(file.by, view.people)}`}
+          {file.writer && ` through ${file.writer}`}
         </Term>
         <Term name="Root">
           <code>
