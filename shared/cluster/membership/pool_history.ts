@@ -146,7 +146,8 @@ export class PoolHistory {
         ...(arrival && { arrival }),
       });
     } else {
-      same.count++;
+      // A file that is saved several times in a row is still one file.
+      if (name !== same.name) same.count++;
       same.name = name;
       same.until = now;
     }

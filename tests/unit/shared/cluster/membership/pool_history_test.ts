@@ -95,6 +95,7 @@ Deno.test("PoolHistory counts files by folder, and keeps news of nodes beside th
   assert.ok(history.incidents().length <= 101);
   history.file("last/a", { deleted: false, now: start + 9_000 });
   history.file("last/b", { deleted: false, now: start + 9_001 });
+  history.file("last/b", { deleted: false, now: start + 9_002 });
   history.file("last/", { deleted: false, now: start + 9_002 });
   const [last] = history.incidents();
   assert.ok(last?.kind === "files");
