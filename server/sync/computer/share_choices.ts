@@ -73,8 +73,10 @@ export async function applyShareChoices(
       });
     }
     if (inner === "" && isOffered) {
-      if (action !== "select") await engines.stop((plan) => plan.root === path);
-      arrange({ key: shareKey(folder), isSelected: action === "select" });
+      const isSelected = action === "select";
+      await engines.stop((plan) => plan.root === path);
+      // As with any folder, selecting a share also selects its deselected subfolders.
+      arrange({ key: shareKey(folder), isSelected, only: isSelected ? "" : undefined });
     }
     controls.finish(choice, outcome);
   }

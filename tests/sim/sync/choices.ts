@@ -1,21 +1,51 @@
 // A user who deselects, frees and selects folders. The loss and sole writer invariants then prove
 // that this deleted nothing in the pool and lost no edit, once everything is selected again.
 
-import { isFolder } from "../../../shared/sync/sides.ts";
+import { isFolder, parentFolder } from "../../../shared/sync/sides.ts";
 import type { Computer } from "./computer.ts";
 import { bytesOf, poolFolder } from "./ledger.ts";
 import type { Office } from "./office.ts";
+import { ignoreFile, isIgnored } from "./user.ts";
 
-/** Restarts sync with a random choice. */
+/** Runs a command with a random choice, to which a running sync must yield. */
 export function chooseRandomly(computer: Computer): void {
   const { ledger, ledger: { world: { prng } }, place } = computer;
   const action = prng.pick(["deselect", "free", "free", "select"]) ?? "free";
   const folders = action === "select" ? computer.chosen : place.contents().keys().filter(isFolder);
-  const folder = prng.pick([...folders]);
-  if (folder === undefined) return;
+  const subfolder = prng.pick([...folders]);
+  if (subfolder === undefined || computer.isChoosing) return;
+  const folder = computer.setup.syncsAll && prng.chance(0.3) ? "" : subfolder;
   ledger.count(action);
   computer.chosen.add(folder);
-  void computer.sync("--once", `--${action}=${poolFolder}${folder}`);
+  computer.isChoosing = true;
+  void computer.syncConcurrently("--once", `--${action}=${poolFolder}${folder}`)
+    .then(() => computer.isChoosing = false);
+}
+
+/** Frees a settled share, and selects one subfolder. Not even a crash may download its siblings. */
+export async function selectPartOfShare(office: Office, computer: Computer): Promise<void> {
+  const { ledger, ledger: { world: { prng } }, colleague } = office;
+  const names = [...(await colleague.contents()).keys()].sort();
+  const folder = prng.pick(names.filter(isFolder)) ?? "";
+  const isFreeable = (name: string) => !isFolder(name) && !isIgnored(name) && name !== ignoreFile;
+  const present = () => [...computer.place.contents().keys()].filter(isFreeable).sort();
+  const wanted = names.filter(isFreeable)
+    .filter((name) => name.startsWith(folder) || folder.startsWith(parentFolder(name)));
+  ledger.count("part of share");
+  computer.onEvent = undefined;
+  await computer.sync("--once", `--free=${poolFolder}`);
+  // Otherwise a power failure could bring the freed files back.
+  computer.machine.disk.flushAll();
+  let eventsLeft = prng.int(120);
+  computer.onEvent = () => {
+    if (eventsLeft-- === 0) computer[prng.chance(0.5) ? "kill" : "cutPower"]();
+  };
+  await computer.syncUntilExit(`--select=${poolFolder}${folder}`);
+  computer.onEvent = undefined;
+  await computer.sync("--once");
+  if (present().length === 0) await computer.sync("--once", `--select=${poolFolder}${folder}`);
+  if (`${present()}` !== `${wanted}`) ledger.violate(`choice: ${folder} gives [${present()}]`);
+  await selectEverything(office);
 }
 
 /** Leaves space for one large file at most. */
@@ -31,7 +61,8 @@ export async function selectEverything({ ledger, computers }: Office): Promise<v
   ledger.faults = [];
   for (const computer of computers) {
     computer.machine.disk.freeBytes = undefined;
-    const { text } = await computer.sync("--once", `--select=${poolFolder}`);
+    while (computer.isChoosing) await ledger.world.root.sleep(200);
+    const { text } = await computer.syncConcurrently("--once", `--select=${poolFolder}`);
     if (!text.includes(`selected ${poolFolder}`)) ledger.violate(`choice: ${text}`);
   }
 }

@@ -1,7 +1,8 @@
 // A simulated computer on a slow connection, which runs the real `sync` command.
 
-import { relative } from "node:path";
+import { join, relative } from "node:path";
 import type { Verb } from "../../../server/command/command.ts";
+import { bare } from "../../../shared/sync/sides.ts";
 import { runVerb } from "../../pool/local_verbs.ts";
 import { currentProcess, type Machine, type Process } from "../world/world.ts";
 import { type Ledger, poolFolder } from "./ledger.ts";
@@ -17,6 +18,8 @@ interface Setup {
   readonly token: string;
   readonly verb: Verb;
   readonly hasBirthTimes: boolean;
+  /** Whether it runs `sync --all`, for which the pool folder is a share. */
+  readonly syncsAll: boolean;
 }
 
 export class Computer {
@@ -36,14 +39,15 @@ export class Computer {
   readonly takenNames = new Set<string>();
   /** The folders that the user has deselected at some time. */
   readonly chosen = new Set<string>();
-  /** Whether a running sync notices the settings that another command saves. */
-  reloadsSettings = false;
-  #process: Process | undefined;
+  /** Whether the user is waiting for a command that chooses folders. */
+  isChoosing = false;
+  readonly #processes = new Set<Process>();
 
   constructor(readonly ledger: Ledger, readonly setup: Setup) {
-    const [{ world }, { name, root }] = [ledger, setup];
+    const [{ world }, { name, syncsAll }] = [ledger, setup];
+    const root = syncsAll ? join(setup.root, "Shared with me", bare(poolFolder)) : setup.root;
     const { disk } = this.machine = world.addMachine(name);
-    Deno.mkdirSync(root);
+    Deno.mkdirSync(setup.root);
     this.place = onDisk(this.machine, root);
     world.network.uplinks.set(this.machine, { megabits: 10, delayMs: world.prng.between(5, 50) });
     disk.fsyncMs = world.prng.pick([1, 10, 50]) ?? 1;
@@ -58,15 +62,21 @@ export class Computer {
   }
 
   get isRunning(): boolean {
-    return this.#process?.isAlive === true;
+    return this.#processes.values().some(({ isAlive }) => isAlive);
+  }
+
+  /** Kills any running `sync`, and starts another. */
+  sync(...flags: string[]): Promise<{ code: number; text: string }> {
+    this.kill();
+    return this.syncConcurrently(...flags);
   }
 
   /** Runs `sync` in a new process. The promise never settles if that is killed. */
-  async sync(...flags: string[]): Promise<{ code: number; text: string }> {
-    const { ledger, setup: { name, root, ...login } } = this;
-    this.kill();
+  async syncConcurrently(...flags: string[]): Promise<{ code: number; text: string }> {
+    const { ledger, setup: { name, root, syncsAll, ...login } } = this;
     ledger.trace(`${name} starts sync ${flags}`);
-    const process = this.#process = this.machine.spawn();
+    const process = this.machine.spawn();
+    this.#processes.add(process);
     process.fetch = (input, init) => this.#request(process, new URL(String(input)), init);
     const onText = (text: string) => {
       if (!process.isAlive || text === "") return;
@@ -76,8 +86,8 @@ export class Computer {
       const isFailure = /trying again|internal error|is damaged/.test(text);
       if (isFailure && !text.includes("Cannot reach")) ledger.violate(`error: ${text}`);
     };
-    const words = ["sync", "--force", ...flags, root, poolFolder];
-    const options = { ...login, folder: root, onText, reconnects: this.reloadsSettings };
+    const words = ["sync", "--force", ...flags, root, syncsAll ? "--all" : poolFolder];
+    const options = { ...login, folder: root, onText, reconnects: true };
     const result = await process.run(() => runVerb(words, options));
     await process.sleep(0);
     if (!flags.includes("--once")) ledger.violate(`error: sync has ended: ${result.text}`);
@@ -95,7 +105,9 @@ export class Computer {
   kill(): void {
     if (this.isRunning) this.ledger.trace(`${this.setup.name} is killed`);
     this.takenNames.clear();
-    this.#process?.kill();
+    for (const process of this.#processes) process.kill();
+    this.#processes.clear();
+    this.isChoosing = false;
   }
 
   /** Edits that were neither flushed nor uploaded may be lost, since sync could not save them. */
@@ -103,6 +115,7 @@ export class Computer {
     const { ledger, place } = this;
     const before = new Set(place.contents().values());
     this.machine.cutPower();
+    this.isChoosing = false;
     const after = place.contents();
     const lost = before.difference(new Set(after.values()));
     ledger.trace(`${place.owner} loses power, and keeps ${[...after].map((one) => one.join(" "))}`);
@@ -110,7 +123,8 @@ export class Computer {
   }
 
   #emit(event: string): void {
-    if (currentProcess() !== this.#process || !this.isRunning) return;
+    const process = currentProcess();
+    if (!process?.isAlive || !this.#processes.has(process)) return;
     this.ledger.world.root.run(() => this.onEvent?.(event));
   }
 

@@ -46,7 +46,7 @@ const settleMsMax = 300_000;
 export async function openOffice(
   ledger: Ledger,
   verbs: readonly Verb[],
-  { hasBirthTimes = true } = {},
+  { hasBirthTimes = true, lastSyncsAll = false } = {},
 ): Promise<Office> {
   const pool = await LocalPool.start({ nodes: 1 });
   const { url } = pool.node(0);
@@ -81,6 +81,7 @@ export async function openOffice(
       token,
       verb,
       hasBirthTimes,
+      syncsAll: lastSyncsAll && at === verbs.length - 1,
     });
   });
   await Promise.all(computers.map((computer) => computer.sync("--once")));
@@ -113,7 +114,7 @@ export async function settle(office: Office, writer?: Place): Promise<void> {
   }
   for (const computer of computers) {
     const { code, text } = await syncAndCheckStates(computer, () => colleague.contents());
-    if (code === 0 && text.includes('"changes":0')) continue;
+    if (code === 0 && text.includes('"changes":0') && !/"changes":[1-9]/.test(text)) continue;
     ledger.violate(`convergence: a further pass on ${computer.place.owner} reports ${text}`);
   }
 }

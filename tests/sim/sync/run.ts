@@ -12,7 +12,7 @@ import { syncInSmallBatches, syncMutant } from "./mutants.ts";
 import { differenceOf, type Office, openOffice, settle } from "./office.ts";
 import { playScenario } from "./scenarios.ts";
 import { act, allActs, chainActs, mirrored, type Place, renameActs } from "./user.ts";
-import { chooseRandomly, selectEverything, shrinkDisk } from "./choices.ts";
+import { chooseRandomly, selectEverything, selectPartOfShare, shrinkDisk } from "./choices.ts";
 
 interface Options {
   /** The name of a bug to inject. */
@@ -59,7 +59,9 @@ export async function simulateSync(seed: number, options: Options = {}): Promise
     const length = scenario || isAboutIds ? 1 : world.prng.chance(0.3) ? 3 : 2;
     const chosen = Array.from({ length }, () => world.prng.pick(verbs) as Verb);
     const playRandomly = isAboutIds ? playIdentities : playPhases;
-    const run = openOffice(ledger, chosen, { hasBirthTimes: !isAboutIds || seed % 9 !== 0 })
+    const lastSyncsAll = scenario?.startsWith("all-") ?? seed % 6 === 5;
+    const hasBirthTimes = !isAboutIds || seed % 9 !== 0;
+    const run = openOffice(ledger, chosen, { hasBirthTimes, lastSyncsAll })
       .then((office) => scenario ? playScenario(office, scenario) : playRandomly(office));
     const text = await Promise.race([ledger.violation.promise, run]);
     const violation = text ? `${text}\n  repeat with: ${command}` : undefined;
@@ -94,6 +96,10 @@ async function playPhases(office: Office): Promise<void> {
     const difference = differenceOf(writer, await colleague.contents());
     if (difference !== "") ledger.violate(`sole writer: ${difference}`);
     await ids?.check();
+  }
+  for (const computer of computers.filter(({ setup }) => setup.syncsAll)) {
+    await selectPartOfShare(office, computer);
+    await settle(office);
   }
 }
 

@@ -1,5 +1,6 @@
 // Races that are provoked on purpose. Each waits for an event of sync, so it happens with any seed.
 // They start from the files in office.ts, where a/ is shared, and end with the usual invariants.
+// Those whose names start with "all-" run `sync --all`.
 
 import { saveSettings } from "../../../server/sync/sync_controls.ts";
 import type { Computer } from "./computer.ts";
@@ -8,7 +9,7 @@ import { syncAndCheckStates } from "./file_states.ts";
 import { bytesOf, type Ledger, poolFolder } from "./ledger.ts";
 import { type Office, settle } from "./office.ts";
 import { ignoreFile, mirrored, recording } from "./user.ts";
-import { expectFiles, selectEverything } from "./choices.ts";
+import { expectFiles, selectEverything, selectPartOfShare } from "./choices.ts";
 
 type User = ReturnType<typeof recording>;
 
@@ -258,6 +259,9 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     expectFiles(computer, "d/z/", ["d/z/f", "d/z/y/g"]);
     await selectEverything(office);
   },
+  async "all-with-part-of-share"({ office, computer }) {
+    await selectPartOfShare(office, computer);
+  },
   async "delete-around-deselected"({ office, computer, user }) {
     await computer.sync("--once", "--deselect=home/b/x/y");
     user.remove("b/x/f");
@@ -298,7 +302,6 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     await colleague(({ write }) => write("c/theirs", theirs));
     user.write("c/mine", mine);
     await world.root.sleep(5_000);
-    computer.reloadsSettings = true;
     void computer.sync("--limit-rate=200kB/s");
     // Each transfer takes 15 seconds.
     await world.root.sleep(6_000);
