@@ -73,7 +73,13 @@ export class Ledger {
 
 /** The content of a file with this text. */
 export function bytesOf(text: string): Uint8Array {
-  return text.endsWith("large") ? Buffer.alloc(largeBytes, `${text}\n`) : Buffer.from(text);
+  if (!text.endsWith("large")) return Buffer.from(text);
+  // Deno's Buffer.fill() repeats a pattern byte by byte, which is much slower.
+  const bytes = Buffer.allocUnsafe(largeBytes);
+  for (let end = bytes.write(`${text}\n`); end < largeBytes; end *= 2) {
+    bytes.copyWithin(end, 0, end);
+  }
+  return bytes;
 }
 
 /** The inverse of bytesOf(). Damaged content gives a text that nobody wrote. */
