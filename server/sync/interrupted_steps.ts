@@ -75,8 +75,17 @@ export function recordPlan(
   }
 }
 
-/** Removes a round's plan from the state. */
-export function clearPlan({ state }: Pass, { isNested = false } = {}): void {
+/**
+ * Removes a round's plan from the state, unless the pool may have applied a step whose response was
+ * lost to a pause, a shutdown or an outage.
+ */
+export function finishPlan(pass: Pass, { isNested }: { readonly isNested: boolean }): void {
+  // The save lane's next round would overwrite its plan without recovering it.
+  const hasOutage = !isNested && pass.failures.values().some(({ error }) => isFailureOfPool(error));
+  if (!hasOutage && !pass.command.signal.aborted) clearPlan(pass, { isNested });
+}
+
+function clearPlan({ state }: Pass, { isNested = false } = {}): void {
   state.database.settings.deleteWhere(...within(isNested ? lanePrefix : planPrefix));
   if (!isNested) state.hasPlan = false;
 }

@@ -15,7 +15,7 @@ import { infoAt } from "../transfer/local/local_entry.ts";
 import { OutwardLink } from "../transfer/local/local_files.ts";
 import { isPartName } from "../transfer/local/local_name.ts";
 import { evictionError, holdEvicted } from "./evicted_files.ts";
-import { clearPlan, recoverSteps } from "./interrupted_steps.ts";
+import { finishPlan, recoverSteps } from "./interrupted_steps.ts";
 import { reportedMax } from "./local_scanner.ts";
 import { followPoolRenames } from "./pool_renames.ts";
 import { type LaneRound, SaveLane } from "./save_lane.ts";
@@ -274,7 +274,7 @@ async function runRound(
     return false;
   } finally {
     await storeResults();
-    clearPlan(rounds, { isNested: run !== undefined });
+    finishPlan(rounds, { isNested: run !== undefined });
     rounds.commit();
   }
 }

@@ -30,7 +30,7 @@ export class Computer {
    * "after fsync f", "list a/x" or "PUT /api/files/home/a/f".
    */
   onEvent: ((event: string) => void) | undefined;
-  /** Delays a request until the returned promise resolves. */
+  /** Delays a request, or the "response to" one, until the returned promise resolves. */
   stall: ((event: string) => Promise<void> | undefined) | undefined;
   /** Makes the node reject the next cursor with which a pass reads the feed. */
   isCursorExpired = false;
@@ -170,7 +170,9 @@ export class Computer {
     const sent = fetch(url.href, init);
     process.fetch = own;
     const response = await sent;
+    await this.stall?.(`response to ${event}`);
     await linger();
+    init.signal?.throwIfAborted();
     travel();
     if (!ledger.allowsTransfers) await inspect(response.clone());
     return response;

@@ -312,6 +312,36 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
       if (done.includes(isPaused)) ledger.violate(`delay: paused ${isPaused}, transferred ${done}`);
     }
   },
+  async "edit-after-paused-upload"({ office, ledger, ledger: { world }, computer, user }) {
+    const answered = Promise.withResolvers<void>();
+    user.write("b/x/y/g", ledger.newText("secret"));
+    computer.stall = (event) => {
+      if (!event.startsWith("response to PUT")) return undefined;
+      computer.stall = undefined;
+      saveSettings(computer.setup.root, { isPaused: true });
+      return world.root.sleep(3_000).then(answered.resolve);
+    };
+    void computer.sync();
+    await answered.promise;
+    await world.root.sleep(1_000);
+    user.write("b/x/y/g", ledger.newText("secret"));
+    saveSettings(computer.setup.root, { isPaused: false });
+    await settle(office);
+    expectFiles(computer, "b/x/y/", ["b/x/y/g"]);
+  },
+  async "edit-after-lost-response"({ ledger, computer, user }) {
+    let isOffline = false;
+    user.write("b/x/y/g", ledger.newText("secret"));
+    computer.stall = (event) => {
+      isOffline ||= event.startsWith("response to PUT");
+      return isOffline ? Promise.reject(new TypeError("fetch failed")) : undefined;
+    };
+    await computer.sync("--once");
+    computer.stall = undefined;
+    user.write("b/x/y/g", ledger.newText("secret"));
+    await computer.sync("--once");
+    expectFiles(computer, "b/x/y/", ["b/x/y/g"]);
+  },
   async "lowest-rate"({ ledger, ledger: { world }, computer, user, colleague }) {
     for (
       const write of [
