@@ -5,7 +5,7 @@
 // saved state is emptied instead, and is rewritten from memory once there is space. After a crash
 // in between, sync merges both sides, which deletes nothing.
 
-import { hasCode, undefinedIf } from "../../shared/base/errors.ts";
+import { undefinedIf } from "../../shared/base/errors.ts";
 import { lastSegment } from "../../shared/base/name.ts";
 import { formatCount, formatSize } from "../../shared/base/units.ts";
 import { type Content, foldersAbove, isFolder } from "../../shared/sync/sides.ts";
@@ -19,7 +19,7 @@ import { requireContent } from "../transfer/same_content.ts";
 import { isEvicted } from "./evicted_files.ts";
 import { isReplaced, removeEmptyFolders } from "./local_folders.ts";
 import { pathOfRow } from "./local_scanner.ts";
-import { rangeOf, StateFailure, within } from "./state_database.ts";
+import { conditions, rangeOf, StateFailure, within } from "./state_database.ts";
 import type { ChoiceOutcome } from "./sync_controls.ts";
 import { createSession, type Pass, type SyncedFolder } from "./sync_pass.ts";
 import { lockRoot, requireSameRoot, seeRoot } from "./sync_root.ts";
@@ -34,27 +34,37 @@ export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOu
   database.markAllDirty(inner);
   commitState(state);
   const names = database.local.names(...within(inner));
-  const [freed, kept] = [{ files: 0, bytes: 0 }, new Array<string>()];
+  const [freed, kept] = [{ names: new Array<string>(), bytes: 0 }, new Array<string>()];
   try {
     await forEachConcurrent(names.filter((one) => !isFolder(one)), changesAtOnce, async (name) => {
       try {
         const bytes = await freeFile(pass, name);
         if (bytes === undefined) return;
-        freed.files++;
+        freed.names.push(name);
         freed.bytes += bytes;
       } catch (error) {
         command.signal.throwIfAborted();
         if (isFailureOfPool(error) || error instanceof StateFailure) throw error;
-        const isUnsent = error instanceof ChangedMeanwhile || hasCode(error, "not_found");
+        const isUnsent = error instanceof ChangedMeanwhile;
         kept.push(`${name} (${isUnsent ? "unsent" : reasonOf(error)})`);
       }
     });
     removeEmptyFolders(pass, names.filter((name) => isFolder(name) && isInPlace(pass, name)));
+    // A kept file that stayed flagged would be uploaded again after its deletion in the pool.
+    database.run(
+      `UPDATE synced SET wasIgnored = NULL WHERE name IN (
+        SELECT name FROM local
+        WHERE name >= ? AND name < ? AND skipped IS NULL AND NOT ${conditions.isFolder}
+        EXCEPT SELECT value FROM json_each(?))`,
+      ...rangeOf(inner),
+      JSON.stringify(freed.names),
+    );
+    commitState(state);
   } finally {
     pass.scanner.invalidate();
     if (store.isUnsaved) store.open()[Symbol.dispose]();
   }
-  const note = `freed ${formatSize(freed.bytes)} (${formatCount(freed.files, "file")}) in ` +
+  const note = `freed ${formatSize(freed.bytes)} (${formatCount(freed.names.length, "file")}) in ` +
     `${pass.folder}/${inner}`;
   if (kept.length === 0) return { note };
   return { error: `${note}, but kept ${formatCount(kept.length, "file")}: ${someOf(kept.sort())}` };
@@ -112,7 +122,9 @@ async function fetchConfirmedContent(
   }
   if (base !== undefined) {
     if (base.cid === file?.cid) return base;
-    if ((await files.versions(pooled)).items.some(({ cid }) => cid === base.cid)) return base;
+    const versions = await undefinedIf("not_found", files.versions(pooled));
+    if (versions?.items.some(({ cid }) => cid === base.cid)) return base;
+    if (file === undefined) throw new Error("renamed or deleted in the pool");
   }
   if (file === undefined) throw changedMeanwhile(name);
   return file;

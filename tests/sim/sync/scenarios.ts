@@ -262,6 +262,13 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
   async "all-with-part-of-share"({ office, computer }) {
     await selectPartOfShare(office, computer);
   },
+  async "all-freed-after-rename"({ office, ledger, computer, colleague }) {
+    await colleague(({ rename }) => rename(["b/x/y/g", "b/x/y/h"]));
+    const { text } = await computer.sync("--once", "--free=home");
+    if (!text.includes("b/x/y/g (renamed or deleted")) ledger.violate(`state: ${text}`);
+    await selectEverything(office);
+    expectFiles(computer, "b/x/y/", ["b/x/y/h"]);
+  },
   async "delete-around-deselected"({ office, computer, user }) {
     await computer.sync("--once", "--deselect=home/b/x/y");
     user.remove("b/x/f");
