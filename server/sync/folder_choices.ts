@@ -62,6 +62,8 @@ export async function applyChoices(
   { held, isHolding }: { readonly held: Survey["held"]; readonly isHolding: boolean },
 ): Promise<boolean> {
   const { host, state, state: { database } } = pass;
+  // An interrupted --free leaves flags on existing files, which must not outlast the deselection.
+  if (!isHolding) settleDeselected(state, held);
   const only = host.onlyFolder?.read();
   if (only !== undefined) {
     changeSelection(state, { name: only, isSelected: true, isOnly: true });

@@ -114,10 +114,14 @@ export function recoverLostWrites(
   { here, there, held, common }: Sides & Pick<SyncState, "common">,
 ): void {
   const damaged: string[] = [];
+  const empty = Map.groupBy(common.values().filter(({ size }) => size === 0), ({ inode }) => inode);
   for (const [name, local] of here) {
     const remote = there.get(name);
     const damage = remote && lostWriteOf({ local, remote, base: common.get(name) });
     if (damage === undefined || topOf(name, held) !== undefined) continue;
+    // The user has renamed an empty file over one with the same mtime, as from the same archive.
+    const wasEmpty = (one: CommonFile) => isSameIdentity(one, local) && one.mtime === local.mtime;
+    if (empty.get(local.inode)?.some(wasEmpty)) continue;
     damaged.push(name);
     // Forget that a truncated file was synced, so sync keeps it as a conflict copy. Record an
     // emptied file as having no local edit, so sync overwrites it with the pool's version.

@@ -162,6 +162,14 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     await computer.sync("--once");
     if (place.contents().get("b/x/f") !== saved) ledger.violate("loss: a save was reverted");
   },
+  async "empty-file-with-same-mtime"({ ledger, computer, user }) {
+    user.write("c/log", ledger.newText("secret"));
+    user.write("c/blank", "");
+    await computer.sync("--once");
+    user.rename(["c/blank", "c/log"]);
+    const { text } = await computer.sync("--once");
+    if (computer.place.contents().get("c/log") !== "") ledger.violate(`sole writer: ${text}`);
+  },
   async "copy-in-pool"({ ledger, computer, colleague }) {
     ledger.allowsTransfers = false;
     await colleague(({ write }) => write("c/f", computer.place.contents().get("b/x/f") ?? ""));
@@ -268,6 +276,14 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     if (!text.includes("b/x/y/g (renamed or deleted")) ledger.violate(`state: ${text}`);
     await selectEverything(office);
     expectFiles(computer, "b/x/y/", ["b/x/y/h"]);
+  },
+  async "select-after-interrupted-free"({ office, computer, colleague }) {
+    await colleague(({ remove }) => remove("b/x/y/g"));
+    computer.onEvent = (event) => void (event.endsWith("home/b/x/y/g") && computer.kill());
+    await computer.syncUntilExit("--free=home/b/x/y");
+    computer.onEvent = undefined;
+    await selectEverything(office);
+    expectFiles(computer, "b/x/y/", []);
   },
   async "delete-around-deselected"({ office, computer, user }) {
     await computer.sync("--once", "--deselect=home/b/x/y");
