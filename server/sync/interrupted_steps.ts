@@ -85,7 +85,8 @@ export function finishPlan(pass: Pass, { isNested }: { readonly isNested: boolea
   if (!hasOutage && !pass.command.signal.aborted) clearPlan(pass, { isNested });
 }
 
-function clearPlan({ state }: Pass, { isNested = false } = {}): void {
+/** Removes a plan unconditionally. */
+export function clearPlan({ state }: Pass, { isNested = false } = {}): void {
   state.database.settings.deleteWhere(...within(isNested ? lanePrefix : planPrefix));
   if (!isNested) state.hasPlan = false;
 }
