@@ -87,8 +87,10 @@ export class SumThreads {
           [at, filled] = [at + part.length, filled + part.length];
           if (filled < bufferBytes) return;
           sent.push(send(false));
+          // The buffer is detached now, and end() needs a valid one even if the thread fails.
+          [room, filled] = [new Uint8Array(0), 0];
           const back = sent.length >= sentMax ? await sent.shift() : undefined;
-          [room, filled] = [new Uint8Array(back?.buffer ?? new ArrayBuffer(bufferBytes)), 0];
+          room = new Uint8Array(back?.buffer ?? new ArrayBuffer(bufferBytes));
         }
       },
       end: async () => {

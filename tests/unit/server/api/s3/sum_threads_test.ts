@@ -48,3 +48,12 @@ Deno.test("checkedBody() checks the signed hash of a large body on another threa
     threads.stop();
   }
 });
+
+Deno.test("SumThreads reports why a thread stopped while it had all buffers of a body", async () => {
+  const threads = new SumThreads();
+  const sums = threads.begin(["md5"], undefined);
+  const updated = sums.update(bytes);
+  threads.stop();
+  await assert.rejects(updated, /the node is stopping/);
+  await assert.rejects(sums.end(), /the node is stopping/);
+});
