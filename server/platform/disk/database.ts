@@ -120,7 +120,8 @@ export interface Database {
 const pageRowsDefault = 500;
 
 /**
- * Opens or creates a database and brings its tables to the newest version.
+ * Opens or creates a database and brings its tables to the newest version. No other connection may
+ * have it open, because recovery rewrites its files without SQLite's locks.
  * @throws {SkyringError} corrupt (data.file), conflict (written by a newer program), disk_failed
  */
 export async function openDatabase(options: DatabaseOptions): Promise<Database> {

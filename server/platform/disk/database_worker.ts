@@ -56,6 +56,8 @@ class Writer {
     } catch (thrown) {
       const failure = thrown instanceof Refusal ? thrown.failure : this.#judged(thrown);
       if (failure.kind === "disk") this.#closeKeepingLog();
+      // Closing runs a checkpoint, which must finish before a retry rewrites the file.
+      else if (failure.kind === "full") this.#close();
       scope.postMessage({ kind: "refused", failure } satisfies Opened);
     }
   }

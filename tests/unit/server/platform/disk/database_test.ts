@@ -291,3 +291,21 @@ Deno.test(
       assert.equal(new TextDecoder().decode(stdout), "ok\nok\nmetadata_full\nok\n");
     }),
 );
+
+Deno.test("openDatabase() closes the file before it reports a full disk", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/skyring.db`;
+    const steps = ["PRAGMA max_page_count = 1", ...facts.steps];
+    const { terminate } = Worker.prototype;
+    const slowToExit: Worker[] = [];
+    Worker.prototype.terminate = function (this: Worker) {
+      slowToExit.push(this);
+    };
+    try {
+      await assert.rejects(openDatabase({ path, migrations: [{ ...facts, steps }] }), /is full/);
+      assert.throws(() => Deno.statSync(`${path}-wal`), Deno.errors.NotFound);
+    } finally {
+      Worker.prototype.terminate = terminate;
+      for (const worker of slowToExit) worker.terminate();
+    }
+  }));
