@@ -179,7 +179,12 @@ Deno.test({
     }),
 });
 
-Deno.test("skyring node explains a SIGBUS of its node", () =>
+Deno.test("skyring node explains a signal that ends its node", async () => {
+  await assertExplained("SIGBUS", 135, /SIGBUS, usually because its disk or btrfs quota is full/);
+  await assertExplained("SIGKILL", 137, /SIGKILL\..* out of memory/);
+});
+
+const assertExplained = (signal: Deno.Signal, code: number, message: RegExp) =>
   inFolder(async (folder) => {
     const flags = [
       `--data=${folder}/node`,
@@ -200,14 +205,14 @@ Deno.test("skyring node explains a SIGBUS of its node", () =>
     const errors = new Response(launcher.stderr).text();
     await until("the node's start", () => existsSync(`${folder}/node/node.json`));
     const { pid } = JSON.parse(Deno.readTextFileSync(`${folder}/node/node.json`));
-    // Deno survives the first signal. A real fault repeats it, too.
+    // Deno survives the first SIGBUS. A real fault repeats it, too.
     await until("the node's exit", () => {
-      ifExists(() => Deno.kill(pid, "SIGBUS"));
+      ifExists(() => Deno.kill(pid, signal));
       return !existsSync(`/proc/${pid}`);
     });
-    assert.equal((await launcher.status).code, 135);
-    assert.match(await errors, /SIGBUS, usually because its disk or btrfs quota is full/);
-  }));
+    assert.equal((await launcher.status).code, code);
+    assert.match(await errors, message);
+  });
 
 /** All files but the first. */
 async function reads(node: NodeChild, count: number): Promise<void> {

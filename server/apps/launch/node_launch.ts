@@ -29,6 +29,8 @@ const mountLookMs = 1_000;
 const busErrorMessage = "the node was stopped by SIGBUS, usually because its disk or btrfs quota " +
   "is full. Free some space or raise the quota, then start the node again. If there is enough " +
   "space, check the system log for disk errors";
+const killedMessage = "the node was stopped by SIGKILL. If you did not kill it, the machine may " +
+  "have run out of memory: check the system log";
 
 /** What a new node needs to join one that runs. */
 interface Sibling {
@@ -93,6 +95,7 @@ function startNode(
   const child = startDeno([...program, ...args], { isSupervised: true, environment });
   const ended = child.ended.then((code) => {
     if (code === 128 + constants.signals.SIGBUS) say(busErrorMessage, config);
+    if (code === 128 + constants.signals.SIGKILL) say(killedMessage, config);
     return code;
   });
   return { ...child, ended };
