@@ -23,6 +23,8 @@ const listingsMax = 3;
 
 /** Maintains the local copy of the pool's file list during a pass. Methods throw SkyringError. */
 export class RemoteTree {
+  /** How many changes of files it has recorded. */
+  changes = 0;
   readonly #command: Command;
   readonly #prefix: string;
   readonly #state: SyncState;
@@ -113,6 +115,7 @@ export class RemoteTree {
         hasChanged = remote.set(key, { ...file, mode: modeInTree(key, file), spelling });
       } else if (remote.has(key)) remote.deleteWhere("name = ? AND spelling = ?", key, spelling);
     }
+    if (hasChanged) this.changes++;
     for (const rename of hasChanged ? this.#state.renames : []) {
       const isInside = [rename.from, rename.to].some((one) => one && inner.startsWith(one));
       // Record progress of the pool's folder rename only if a file was deleted or copied, as a move

@@ -136,9 +136,10 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
     rounds.failed.clear();
     rounds.refusal = undefined;
     let after = await runBatch(rounds, "");
-    const { busyRounds } = rounds;
+    const { busyRounds, remote: { changes } } = rounds;
     while (after !== undefined) after = await runBatch(rounds, after);
-    isFinished = rounds.busyRounds === busyRounds;
+    // A later batch may read a change to an earlier name, which the feed will not report again.
+    isFinished = rounds.busyRounds === busyRounds && rounds.remote.changes === changes;
   }
   restores.finish();
   for (const name of pass.failures.keys()) {

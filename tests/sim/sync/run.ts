@@ -50,6 +50,8 @@ export async function simulateSync(seed: number, options: Options = {}): Promise
   const { mutant, scenario, print } = options;
   const verbs = mutant
     ? [await syncMutant(mutant)]
+    : scenario?.startsWith("batches-")
+    ? [await syncInSmallBatches()]
     : [syncVerb, syncVerb, syncVerb, await syncInSmallBatches()];
   const command = `deno task sim:sync --seed ${seed} --trace` +
     (mutant ? ` --mutant ${mutant}` : "") + (scenario ? ` --scenario ${scenario}` : "");

@@ -1,6 +1,6 @@
 // Races that are provoked on purpose. Each waits for an event of sync, so it happens with any seed.
 // They start from the files in office.ts, where a/ is shared, and end with the usual invariants.
-// Those whose names start with "all-" run `sync --all`.
+// The name prefix "all-" selects `sync --all`, and "batches-" very small batches.
 
 import { saveSettings } from "../../../server/sync/sync_controls.ts";
 import type { Computer } from "./computer.ts";
@@ -169,6 +169,18 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     user.rename(["c/blank", "c/log"]);
     const { text } = await computer.sync("--once");
     if (computer.place.contents().get("c/log") !== "") ledger.violate(`sole writer: ${text}`);
+  },
+  async "batches-miss-a-change"({ ledger, computer, colleague }) {
+    // The pass only rechecks its recent downloads, and reads the feed once for each batch.
+    let reads = 0;
+    computer.stall = (event) => {
+      if (event !== "GET /api/changes" || ++reads !== 2) return undefined;
+      return ledger.world.root.run(() =>
+        colleague(({ write }) => write("a/0/f", ledger.newText("public")))
+      );
+    };
+    await computer.sync("--once");
+    expectFiles(computer, "a/0/", ["a/0/f"]);
   },
   async "copy-in-pool"({ ledger, computer, colleague }) {
     ledger.allowsTransfers = false;
