@@ -173,7 +173,10 @@ async function renameInPool(pass: Pass, rename: FolderRename): Promise<void> {
       const between = temporaryName(rename.to, takenInPool(database));
       return await renameInPool(pass, { ...rename, to: between });
     }
-    const isReplaced = database.synced.hasWithin(rename.to);
+    // A freed folder is missing locally too, but the user has not removed it to make way.
+    const [isInside, ...bounds] = within(rename.to);
+    const isReplaced =
+      database.synced.names(`${isInside} AND wasIgnored IS NULL LIMIT 1`, ...bounds).length > 0;
     refused.set(rename.from, await reasonToWait(command, { from, to, error, isReplaced }));
   }
 }

@@ -297,6 +297,15 @@ export const scenarios: Readonly<Record<string, (scene: Scene) => Promise<void> 
     await selectEverything(office);
     expectFiles(computer, "b/x/y/", []);
   },
+  async "rename-onto-freed-folder"({ office, computer, user }) {
+    computer.onEvent = (event) => {
+      if (event === "GET /api/changes" && !computer.place.contents().has("a/")) computer.kill();
+    };
+    await computer.syncUntilExit("--free=home/a");
+    computer.onEvent = undefined;
+    user.rename(["c/", "a/"]);
+    await selectEverything(office);
+  },
   async "delete-around-deselected"({ office, computer, user }) {
     await computer.sync("--once", "--deselect=home/b/x/y");
     user.remove("b/x/f");
