@@ -2,7 +2,7 @@
 // pools run at the same time under the same requests, so other load on the machine affects both
 // alike, and the ratios are more repeatable than the figures.
 //
-//   deno task bench --only release --files 3000 --mib 256 --rest 160    repeatable ratios
+//   deno task bench --only release --files 3000 --mib 256 --rest 200    repeatable ratios
 //   deno task bench --only release --files 300 --mib 32 --rest 20       a quick look
 //
 // Idle threads end about three minutes after the start, so a shorter rest overstates memory.
