@@ -62,7 +62,8 @@ export async function applyChoices(
   { held, isHolding }: { readonly held: Survey["held"]; readonly isHolding: boolean },
 ): Promise<boolean> {
   const { host, state, state: { database } } = pass;
-  // An interrupted --free leaves flags on existing files, which must not outlast the deselection.
+  // An interrupted --free leaves files that are marked as freed but still exist. Correct those
+  // marks before their folder can be selected again.
   if (!isHolding) settleDeselected(state, held);
   const only = host.onlyFolder?.read();
   if (only !== undefined) {

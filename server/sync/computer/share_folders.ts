@@ -40,7 +40,7 @@ const shareShape = v.object({
    */
   namedAt: v.number(),
   isSelected: v.boolean(),
-  /** The only subfolder to sync, or "" for all, until the share's own state has stored that. */
+  /** A selection that the share's sync has yet to save: one subfolder, or "" for all of them. */
   only: v.optional(v.string()),
   /** The name of the share's local folder, if it has one. */
   name: v.optional(v.string()),
