@@ -50,7 +50,8 @@ export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOu
       }
     });
     removeEmptyFolders(pass, names.filter((name) => isFolder(name) && isInPlace(pass, name)));
-    // A kept file that stayed flagged would be uploaded again after its deletion in the pool.
+    // Files that could not be freed must not stay marked as freed. Otherwise sync would upload them
+    // again after someone deletes them in the pool.
     database.run(
       `UPDATE synced SET wasIgnored = NULL WHERE name IN (
         SELECT name FROM local
