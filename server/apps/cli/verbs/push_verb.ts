@@ -271,6 +271,7 @@ function requireDistinct(sources: readonly Source[]): void {
     const other = paths.get(name);
     paths.set(name, path);
     if (other === undefined) continue;
+    if (other === path) throw misuse(`Cannot upload ${printable(path)}: it was given twice`);
     const why = other.normalize("NFC") === path.normalize("NFC")
       ? "; their names differ only in their Unicode form: rename one"
       : "";

@@ -19,6 +19,7 @@ Deno.test("push refuses two files that would get one name, and names both", asyn
     await Deno.writeTextFile(join(folder, "other", "x"), "1");
     await Deno.writeTextFile(join(folder, "x"), "2");
     await assert.rejects(run("push", "x", "other/x"), /\/x and .*other\/x: both .* stored as x$/);
+    await assert.rejects(run("push", "x", "x"), /\/x: it was given twice$/);
     assert.equal(pool.files().size, 0);
   });
 });
