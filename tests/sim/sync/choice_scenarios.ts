@@ -1,0 +1,84 @@
+// The scenarios in which a user deselects, frees and selects folders. See scenarios.ts.
+
+import { expectFiles, selectEverything, selectPartOfShare } from "./choices.ts";
+import type { Scenarios } from "./scene.ts";
+
+export const choiceScenarios: Scenarios = {
+  async "free-and-rename"({ office, ledger, computer, user, colleague }) {
+    await computer.sync("--once", "--deselect=home/b/x");
+    user.write("b/x/f", ledger.newText("secret"));
+    const { code, text } = await computer.sync("--once", "--free=home/b/x");
+    if (code === 0 || !text.includes("1 unsent file: b/x/f")) ledger.violate(`state: ${text}`);
+    user.rename(["b/", "d/"]);
+    await computer.sync("--once", "--free=home/c");
+    await colleague(({ rename }) => rename(["d/x/", "d/z/"], ["c/", "e/"]));
+    computer.isCursorExpired = true;
+    await computer.sync("--once");
+    expectFiles(computer, "d/", ["d/anchor-1", "d/z/f"]);
+    expectFiles(computer, "e/", []);
+    await computer.sync("--once", "--select=home/d/z/y");
+    expectFiles(computer, "d/z/", ["d/z/f", "d/z/y/g"]);
+    await selectEverything(office);
+  },
+  async "all-with-part-of-share"({ office, computer }) {
+    await selectPartOfShare(office, computer);
+  },
+  async "all-freed-after-rename"({ office, ledger, computer, colleague }) {
+    await colleague(({ rename }) => rename(["b/x/y/g", "b/x/y/h"]));
+    const { text } = await computer.sync("--once", "--free=home");
+    if (!text.includes("b/x/y/g (renamed or deleted")) ledger.violate(`state: ${text}`);
+    await selectEverything(office);
+    expectFiles(computer, "b/x/y/", ["b/x/y/h"]);
+  },
+  async "select-after-interrupted-free"({ office, computer, colleague }) {
+    await colleague(({ remove }) => remove("b/x/y/g"));
+    computer.onEvent = (event) => void (event.endsWith("home/b/x/y/g") && computer.kill());
+    await computer.syncUntilExit("--free=home/b/x/y");
+    computer.onEvent = undefined;
+    await selectEverything(office);
+    expectFiles(computer, "b/x/y/", []);
+  },
+  async "rename-onto-freed-folder"({ office, computer, user }) {
+    computer.onEvent = (event) => {
+      if (event === "GET /api/changes" && !computer.place.contents().has("a/")) computer.kill();
+    };
+    await computer.syncUntilExit("--free=home/a");
+    computer.onEvent = undefined;
+    user.rename(["c/", "a/"]);
+    await selectEverything(office);
+  },
+  async "delete-around-deselected"({ office, computer, user }) {
+    await computer.sync("--once", "--deselect=home/b/x/y");
+    user.remove("b/x/f");
+    computer.place.remove("b/x/");
+    await selectEverything(office);
+  },
+  async "free-on-full-disk"({ office, computer, computer: { machine: { disk } } }) {
+    for (const folder of ["a/x/", "b/x/"]) {
+      disk.isFull = true;
+      computer.onEvent = () => {
+        if (computer.place.contents().has(`${folder}f`)) return;
+        disk.isFull = false;
+        if (folder === "b/x/") computer.kill();
+      };
+      await computer.syncUntilExit(`--free=home/${folder}`);
+      computer.onEvent = undefined;
+      await computer.sync("--once");
+      if (folder === "a/x/") expectFiles(computer, folder, []);
+    }
+    await selectEverything(office);
+  },
+  async "crash-while-freeing"({ office, computer, computer: { machine: { disk }, setup } }) {
+    await computer.sync("--once", "--free=home/a/x");
+    disk.isFull = true;
+    computer.onEvent = () => {
+      if (Deno.statSync(`${setup.root}/.skyring-sync`).size === 0) disk.isFull = false;
+      if (!computer.place.contents().has("b/x/f")) computer.kill();
+    };
+    await computer.syncUntilExit("--free=home/b/x");
+    computer.onEvent = undefined;
+    await computer.sync("--once");
+    expectFiles(computer, "a/x/", []);
+    await selectEverything(office);
+  },
+};

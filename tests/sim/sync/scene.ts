@@ -1,0 +1,25 @@
+// What a scenario of the sync simulator works with.
+
+import type { Computer } from "./computer.ts";
+import type { Ledger } from "./ledger.ts";
+import type { Office } from "./office.ts";
+import type { recording } from "./user.ts";
+
+type User = ReturnType<typeof recording>;
+
+export interface Scene {
+  readonly office: Office;
+  readonly ledger: Ledger;
+  readonly computer: Computer;
+  readonly user: User;
+  colleague(change: (user: User) => void): Promise<void>;
+  /** Runs `sync --once`, and calls `action` at the first event that matches. */
+  syncWith(event: RegExp, action: () => unknown): Promise<void>;
+}
+
+export type Scenarios = Readonly<Record<string, (scene: Scene) => Promise<void> | void>>;
+
+/** Exchanges the names of the shared folder and a private one. */
+export function swap({ rename }: User): void {
+  rename(["a/", "t/"], ["b/", "a/"], ["t/", "b/"]);
+}
