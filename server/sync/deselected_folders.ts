@@ -36,7 +36,10 @@ export function flagMissingFiles({ deselected, database }: SyncState): void {
 /** Makes the deselected folders follow a rename in the pool. */
 export function renameDeselected(state: SyncState, rename: FolderRename): void {
   const before = deselectedOf(state);
-  state.deselected = state.deselected.map((one) => ({ ...one, name: renamed(one.name, rename) }));
+  state.deselected = state.deselected.map((one) =>
+    // At the old time, the new name may have belonged to another folder.
+    one.name.startsWith(rename.from) ? { name: renamed(one.name, rename), namedAt: 0 } : one
+  );
   if (before.some((one) => one.startsWith(rename.from)) || isInAny(rename.from, before)) {
     for (const folder of [rename.from, rename.to]) state.database.markAllDirty(folder);
   }

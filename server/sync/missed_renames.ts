@@ -3,7 +3,7 @@
 
 import { renamed } from "../../shared/jobs/folders/attachment.ts";
 import { type FolderRename, inSequence } from "../../shared/sync/folder_renames.ts";
-import { bare, foldersAbove, parentFolder } from "../../shared/sync/sides.ts";
+import { bare, foldersAbove, parentFolder, topOf } from "../../shared/sync/sides.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { ifKnown } from "../command/folder_reports.ts";
 import { takenInPool } from "./local_folders.ts";
@@ -74,12 +74,14 @@ async function lookUpMoves(pass: Pass): Promise<FolderRename[]> {
   const { command, folder, state: { database, hidesNames, deselected } } = pass;
   // With --hide-names, the pool cannot rename folders: a file's encrypted name depends on its path.
   if (hidesNames) return [];
+  // The entry of an ignored file may be long outdated. A freed file has the same flag, but counts.
+  const skipped = new Set(database.local.names("skipped IS NOT NULL"));
   const changed = database.rows(
-    `SELECT name, modifiedAt FROM dirty CROSS JOIN synced USING (name)
-    WHERE wasMoved IS NULL AND wasIgnored IS NULL AND NOT EXISTS (
+    `SELECT name, modifiedAt, wasIgnored FROM dirty CROSS JOIN synced USING (name)
+    WHERE wasMoved IS NULL AND NOT EXISTS (
       SELECT 1 FROM remote WHERE remote.name = synced.name AND remote.cid = synced.cid
       AND coalesce(remote.modifiedAt = synced.modifiedAt, 1))`,
-  );
+  ).filter(({ name, wasIgnored }) => !wasIgnored || topOf(String(name), skipped) === undefined);
   // A freed folder has no synced files that would reveal its rename.
   for (const { name, namedAt } of deselected) {
     if (namedAt) changed.push({ name, modifiedAt: namedAt });

@@ -1,7 +1,7 @@
 // The scenarios in which a user deselects, frees and selects folders. See scenarios.ts.
 
 import { expectFiles, selectEverything, selectPartOfShare } from "./choices.ts";
-import type { Scenarios } from "./scene.ts";
+import { type Scenarios, swap } from "./scene.ts";
 
 export const choiceScenarios: Scenarios = {
   async "free-and-rename"({ office, ledger, computer, user, colleague }) {
@@ -20,6 +20,20 @@ export const choiceScenarios: Scenarios = {
     expectFiles(computer, "d/z/", ["d/z/f", "d/z/y/g"]);
     await selectEverything(office);
   },
+  async "kill-after-freed-folder-moves"({ office, ledger, computer, user, colleague }) {
+    user.write("b/new", ledger.newText("secret"));
+    await computer.sync("--once", "--free=home/b");
+    await colleague(swap);
+    computer.onEvent = (event) => {
+      const isSwapped = computer.place.contents().has("b/x/f");
+      if (isSwapped && event.startsWith("after commit")) computer.kill();
+    };
+    await computer.syncUntilExit();
+    [computer.onEvent, computer.isCursorExpired] = [undefined, true];
+    await computer.sync("--once");
+    expectFiles(computer, "a/", ["a/new"]);
+    await selectEverything(office);
+  },
   async "all-with-part-of-share"({ office, computer }) {
     await selectPartOfShare(office, computer);
   },
@@ -29,6 +43,19 @@ export const choiceScenarios: Scenarios = {
     if (!text.includes("b/x/y/g (renamed or deleted")) ledger.violate(`state: ${text}`);
     await selectEverything(office);
     expectFiles(computer, "b/x/y/", ["b/x/y/h"]);
+  },
+  async "all-freed-before-missed-swap"({ office, ledger, computer, user, colleague }) {
+    user.write("b/new", ledger.newText("secret"));
+    await computer.sync("--once", "--free=home");
+    await colleague(swap);
+    computer.stall = (event) => {
+      // The home folder's pass reads the feed first, so expire every saved cursor.
+      if (event === "GET /api/status") computer.isCursorExpired = true;
+      return undefined;
+    };
+    await selectEverything(office);
+    computer.stall = undefined;
+    expectFiles(computer, "a/n", ["a/new"]);
   },
   async "select-after-interrupted-free"({ office, computer, colleague }) {
     await colleague(({ remove }) => remove("b/x/y/g"));
