@@ -35,6 +35,19 @@ export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOu
   commitState(state);
   const names = database.local.names(...within(inner));
   const [freed, kept] = [{ names: new Array<string>(), bytes: 0 }, new Array<string>()];
+  // Files that could not be freed must not stay marked as freed. Otherwise sync would upload them
+  // again after someone deletes them in the pool.
+  const unmarkKept = () => {
+    database.run(
+      `UPDATE synced SET wasIgnored = NULL WHERE name IN (
+        SELECT name FROM local
+        WHERE name >= ? AND name < ? AND skipped IS NULL AND NOT ${conditions.isFolder}
+        EXCEPT SELECT value FROM json_each(?))`,
+      ...rangeOf(inner),
+      JSON.stringify(freed.names),
+    );
+    commitState(state);
+  };
   try {
     await forEachConcurrent(names.filter((one) => !isFolder(one)), changesAtOnce, async (name) => {
       try {
@@ -48,19 +61,8 @@ export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOu
         const isUnsent = error instanceof ChangedMeanwhile;
         kept.push(`${name} (${isUnsent ? "unsent" : reasonOf(error)})`);
       }
-    });
+    }).finally(unmarkKept);
     removeEmptyFolders(pass, names.filter((name) => isFolder(name) && isInPlace(pass, name)));
-    // Files that could not be freed must not stay marked as freed. Otherwise sync would upload them
-    // again after someone deletes them in the pool.
-    database.run(
-      `UPDATE synced SET wasIgnored = NULL WHERE name IN (
-        SELECT name FROM local
-        WHERE name >= ? AND name < ? AND skipped IS NULL AND NOT ${conditions.isFolder}
-        EXCEPT SELECT value FROM json_each(?))`,
-      ...rangeOf(inner),
-      JSON.stringify(freed.names),
-    );
-    commitState(state);
   } finally {
     pass.scanner.invalidate();
     if (store.isUnsaved) store.open()[Symbol.dispose]();

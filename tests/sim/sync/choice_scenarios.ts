@@ -57,6 +57,15 @@ export const choiceScenarios: Scenarios = {
     computer.stall = undefined;
     expectFiles(computer, "a/n", ["a/new"]);
   },
+  async "all-freed-during-outage"({ computer, colleague }) {
+    await colleague(({ remove }) => remove("b/x/y/g"));
+    computer.stall = (event) =>
+      event.endsWith("b/x/y/g") ? Promise.reject(new TypeError("fetch failed")) : undefined;
+    await computer.sync("--once", "--free=home");
+    computer.stall = undefined;
+    await computer.sync("--once");
+    expectFiles(computer, "b/x/y/", []);
+  },
   async "select-after-interrupted-free"({ office, computer, colleague }) {
     await colleague(({ remove }) => remove("b/x/y/g"));
     computer.onEvent = (event) => void (event.endsWith("home/b/x/y/g") && computer.kill());
