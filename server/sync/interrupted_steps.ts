@@ -1,6 +1,7 @@
 // Recovers the results of steps that finished just before a crash. A round commits its plan before
 // it starts, but its results only at the end. Without those results, a file that changes again
 // before the next pass would look new on both sides, and become a duplicate or a conflict copy.
+// The same applies to a step that failed, because the pool may have applied it nevertheless.
 //
 // Invariant: a result is recovered only if the local file still exists. A file that a power failure
 // has lost must not count as deleted.
@@ -47,18 +48,22 @@ type PlannedStep = v.InferOutput<typeof stepShape>;
 
 /**
  * Key prefixes in the settings table. Each step has its own row, so that commits do not rewrite the
- * plan. The save lane's steps sort after those of the outer round.
+ * plan. They sort in the order of recovery: the outer round, the save lane, and failed steps.
  */
-const [planPrefix, lanePrefix] = ["plan/", "plan/lane/"];
+const prefixes = { all: "plan/", outer: "plan/0/", lane: "plan/1/", failed: "plan/2/" };
 /** Deno truncates ctime to whole seconds. */
 const ctimeStepMs = 1_000;
 
-/** Adds transfers and moves of files to the state. `steps` must be in the order of execution. */
+/**
+ * Adds transfers and moves of files to the state. `steps` must be in the order of execution.
+ * @returns a function that keeps a failed step for recovery, even after clearPlan()
+ */
 export function recordPlan(
   { state }: Pass,
   steps: readonly Step[],
   { survey, isNested }: { readonly survey: Survey; readonly isNested: boolean },
-): void {
+): (name: string) => void {
+  const [{ settings }, outgoing] = [state.database, new Map<string, { json: string }>()];
   state.hasPlan = true;
   for (const [at, { deed, name, from = name }] of steps.entries()) {
     const isIncoming = deed === "pull" || deed === "keep both" || deed === "move here";
@@ -70,33 +75,25 @@ export function recordPlan(
     const hasWriteTime = file !== undefined && file.mtime !== base?.mtime &&
       Math.abs(file.ctime - file.mtime) <= ctimeStepMs;
     const step = v.parse(stepShape, { name, from, baseCid: base?.cid, hasWriteTime, ...source });
-    const key = (isNested ? lanePrefix : planPrefix) + String(at).padStart(9, "0");
-    state.database.settings.set(key, { json: JSON.stringify(step) });
+    const row = { json: JSON.stringify(step) };
+    settings.set(prefixes[isNested ? "lane" : "outer"] + String(at).padStart(9, "0"), row);
+    if (!isIncoming) outgoing.set(name, row);
   }
+  return (name) => {
+    const row = outgoing.get(name);
+    if (row !== undefined) settings.set(prefixes.failed + name, row);
+  };
 }
 
-/**
- * Removes a round's plan from the state, unless the pool may have applied a step whose response was
- * lost to a pause, a shutdown or an outage.
- */
-export function finishPlan(pass: Pass, { isNested }: { readonly isNested: boolean }): void {
-  // The save lane's next round would overwrite its plan without recovering it.
-  const hasOutage = !isNested && pass.failures.values().some(({ error }) => isFailureOfPool(error));
-  if (!hasOutage && !pass.command.signal.aborted) clearPlan(pass, { isNested });
+/** Removes the plan of a round whose results are stored. */
+export function clearPlan({ state }: Pass, { isNested }: { readonly isNested: boolean }): void {
+  state.database.settings.deleteWhere(...within(prefixes[isNested ? "lane" : "outer"]));
 }
 
-/** Removes a plan unconditionally. */
-export function clearPlan({ state }: Pass, { isNested = false } = {}): void {
-  state.database.settings.deleteWhere(...within(isNested ? lanePrefix : planPrefix));
-  if (!isNested) state.hasPlan = false;
-}
-
-/** Removes the saved plan. @returns its steps, unless it is outdated or damaged */
-function takePlan(pass: Pass): PlannedStep[] {
-  const [range, ...bounds] = within(planPrefix);
-  const { hasPlan, database } = pass.state;
+/** Returns the saved steps with a key prefix, unless they are outdated or damaged. */
+function readPlan({ state: { hasPlan, database } }: Pass, prefix: string): PlannedStep[] {
+  const [range, ...bounds] = within(prefix);
   const rows = hasPlan ? database.settings.where(`${range} ORDER BY name`, ...bounds) : [];
-  clearPlan(pass);
   try {
     return rows.map(([, { json }]) => v.parse(stepShape, JSON.parse(json)));
   } catch {
@@ -108,9 +105,11 @@ function takePlan(pass: Pass): PlannedStep[] {
  * Records the finished steps of an interrupted round as synced. Call it after both trees are
  * updated, and before folder renames are applied. @throws as storeSyncedVersions()
  */
-export async function recoverSteps(pass: Pass): Promise<void> {
+export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promise<void> {
   const { root, state, state: { database } } = pass;
-  const steps = takePlan(pass);
+  const steps = readPlan(pass, isNested ? prefixes.failed : prefixes.all);
+  // The save lane removes nothing, since a step may have failed after it read the change feed.
+  if (!isNested) database.settings.deleteWhere(...within(prefixes.all));
   if (steps.length === 0 || state.isCopy || state.isUnbound || state.isUnproven) return;
   const names = JSON.stringify(steps.flatMap(({ name, from }) => [name, from]));
   const inodes = JSON.stringify(steps.flatMap(({ local }) => local?.inode || []));

@@ -75,6 +75,8 @@ export async function runSteps(
     patternChanges: patternChanges(steps, survey),
   };
   const unfinished = new Set(steps.map(({ name }) => name));
+  const planned = sized.toSorted((a, b) => a.turn - b.turn);
+  const keepForRecovery = recordPlan(pass, planned, { survey, isNested });
   const work = async (step: Step) => {
     // Downloads do not wait for the check for folder renames, which would stall them for a round
     // trip every second. A download fails by itself if its name no longer has the planned content.
@@ -88,6 +90,7 @@ export async function runSteps(
       if (line !== undefined && !command.terminal.quiet) command.terminal.say(line);
     } catch (cause) {
       if (cause instanceof ReaderGone) throw cause;
+      if (!(cause instanceof SkyringError && isMeanwhile(cause))) keepForRecovery(step.name);
       // A transfer that a pause interrupts has not failed, and must resume without a retry delay.
       command.signal.throwIfAborted();
       if (!isMeanwhile(cause) && hasSameFolders(round, step.name)) {
@@ -102,14 +105,12 @@ export async function runSteps(
       progress.finishStep();
     }
   };
-  recordPlan(pass, sized.toSorted((a, b) => a.turn - b.turn), { survey, isNested });
   try {
     // Save the sync state before changing files, so folder inodes and the user's answers survive a
     // crash. A first sync skips this write, so that it can start uploading even from a failing
     // disk.
     if (database.synced.hasWithin("")) pass.commit();
-    const turns = [...Map.groupBy(sized, ({ turn }) => turn)].sort(([a], [b]) => a - b);
-    for (const [turn, some] of turns) {
+    for (const [turn, some] of Map.groupBy(planned, ({ turn }) => turn)) {
       const { size } = round.created;
       createFolders(round, some);
       if (round.created.size > size) pass.commit();

@@ -15,7 +15,7 @@ import { infoAt } from "../transfer/local/local_entry.ts";
 import { OutwardLink } from "../transfer/local/local_files.ts";
 import { isPartName } from "../transfer/local/local_name.ts";
 import { evictionError, holdEvicted } from "./evicted_files.ts";
-import { finishPlan, recoverSteps } from "./interrupted_steps.ts";
+import { clearPlan, recoverSteps } from "./interrupted_steps.ts";
 import { reportedMax } from "./local_scanner.ts";
 import { followPoolRenames } from "./pool_renames.ts";
 import { type LaneRound, SaveLane } from "./save_lane.ts";
@@ -194,6 +194,7 @@ async function runLaneRound(outer: Rounds, { pass, names, held, run }: LaneRound
   await requireNotRenamed(rounds, { isForbidden: false });
   await rounds.restores.update();
   if (rounds.restores.isHolding) return;
+  await recoverSteps(rounds, { isNested: true }).catch(flushErrorHandler(rounds));
   const context = namesToPlan(rounds, { batch: { after: "", through: "" }, held });
   await runRound(rounds, { names: [...names, ...context], held, isLast: false, run });
   outer.flushError ??= rounds.flushError;
@@ -275,7 +276,7 @@ async function runRound(
     return false;
   } finally {
     await storeResults();
-    finishPlan(rounds, { isNested: run !== undefined });
+    clearPlan(rounds, { isNested: run !== undefined });
     rounds.commit();
   }
 }

@@ -32,6 +32,8 @@ export class Computer {
   onEvent: ((event: string) => void) | undefined;
   /** Delays a request, or the "response to" one, until the returned promise resolves. */
   stall: ((event: string) => Promise<void> | undefined) | undefined;
+  /** Replaces the response to a request that the node has applied, if it returns one. */
+  intercept: ((event: string) => Response | undefined) | undefined;
   /** Makes the node reject the next cursor with which a pass reads the feed. */
   isCursorExpired = false;
   lostEventAt = -Infinity;
@@ -175,6 +177,6 @@ export class Computer {
     init.signal?.throwIfAborted();
     travel();
     if (!ledger.allowsTransfers) await inspect(response.clone());
-    return response;
+    return this.intercept?.(event) ?? response;
   }
 }

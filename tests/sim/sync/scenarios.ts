@@ -299,6 +299,27 @@ export const scenarios: Scenarios = {
     await computer.sync("--once");
     expectFiles(computer, "b/x/y/", ["b/x/y/g"]);
   },
+  async "edit-after-upload-error"({ ledger, computer, user }) {
+    user.write("b/x/y/g", ledger.newText("secret"));
+    failResponse(computer, "b/x/y/g", () => user.write("b/x/y/g", ledger.newText("secret")));
+    await computer.sync("--once");
+    expectFiles(computer, "b/x/y/", ["b/x/y/g"]);
+  },
+  async "edits-after-errors-during-upload"(scene) {
+    const { ledger, computer, user } = scene;
+    const save = () => user.write("b/x/y/g", ledger.newText("secret"));
+    for (const name of ["b/x/y/g", "c/film"]) {
+      user.write(name, ledger.newText("secret", { isLarge }));
+    }
+    // The first upload belongs to the busy round, and the second to the save lane.
+    const saved = Promise.withResolvers<void>();
+    failResponse(computer, "b/x/y/g", () => {
+      save();
+      failResponse(computer, "b/x/y/g", () => saved.resolve(save()));
+    });
+    await saveDuring(uploading, scene, () => saved.promise);
+    expectFiles(computer, "b/x/y/", ["b/x/y/g"]);
+  },
   async "lowest-rate"({ ledger, ledger: { world }, computer, user, colleague }) {
     for (
       const write of [
@@ -324,6 +345,17 @@ export const scenarios: Scenarios = {
     place.recreate(...files.map((name) => [name, name] as const));
   },
 };
+
+/** Makes the next upload of a file report an error, although the pool has stored it. */
+function failResponse(computer: Computer, name: string, onFailure: () => void): void {
+  computer.intercept = (event) => {
+    if (!uploading.test(event) || !event.endsWith(name)) return undefined;
+    computer.intercept = undefined;
+    computer.ledger.world.root.run(onFailure);
+    const problem = { code: "unavailable", detail: "no response in time" };
+    return Response.json(problem, { status: 503 });
+  };
+}
 
 /** Stalls the transfer of c/film, and requires that saves on both sides arrive meanwhile. */
 async function saveDuring(transfer: RegExp, scene: Scene, first?: () => Promise<void>) {
