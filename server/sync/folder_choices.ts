@@ -66,11 +66,13 @@ export async function applyChoices(
   // marks before their folder can be selected again.
   if (!isHolding) settleDeselected(state, held);
   const only = host.onlyFolder?.read();
-  if (only !== undefined) {
-    changeSelection(state, { name: only, isSelected: true, isOnly: true });
+  // A full disk keeps the request pending. Applying it twice would undo later choices.
+  if (only !== undefined && only.id !== state.selectionId) {
+    changeSelection(state, { name: only.name, isSelected: true, isOnly: true });
+    state.selectionId = only.id;
     pass.commit();
-    if (!pass.store.isUnsaved) host.onlyFolder?.clear();
   }
+  if (only !== undefined && !pass.store.isUnsaved) host.onlyFolder?.clear();
   protectMissingFiles(pass);
   for (const choice of host.choices?.() ?? []) {
     const [{ action, folder }, name] = [choice, innerName(pass, choice)];
@@ -78,7 +80,7 @@ export async function applyChoices(
       host.controls?.finish(choice, { error: `Cannot ${action} ${folder}: ${why}` });
     if (name === undefined || name === "" && action !== "select") {
       refuse(`expected the pool's name of a synced subfolder, such as ${pass.folder}/Videos`);
-    } else if (!database.remote.hasWithin(name) && !database.local.hasWithin(name)) {
+    } else if (name !== "" && !database.remote.hasWithin(name) && !database.local.hasWithin(name)) {
       refuse("there is no such folder; it may have been renamed");
     } else if (name !== "" && isBeingRenamed(name, held)) {
       refuse("it is being renamed; try again afterwards");
@@ -124,7 +126,7 @@ function changeSelection(
   for (const one of new Set(before).symmetricDifference(new Set(after))) database.markAllDirty(one);
   state.deselected = after
     .map((name) => state.deselected.find((one) => one.name === name) ?? { name, namedAt: 0 });
-  if (!isSelected) return;
+  if (!isSelected || before.every((one) => after.includes(one))) return;
   state.needsSpaceCheck = true;
   // The pool may have been rolled back while nobody compared this folder with it.
   state.bootId = undefined;

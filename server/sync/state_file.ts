@@ -110,7 +110,8 @@ export class StateStore {
         file.syncSync();
       }
       using database = new StateDatabase(path);
-      commitState({ ...loadState(database), deselected: loadState(unsaved.database).deselected });
+      const { deselected, selectionId } = loadState(unsaved.database);
+      commitState({ ...loadState(database), deselected, selectionId });
       unsaved.hasSavedChoices = true;
     } catch (error) {
       // If the disk is still full, the next call tries again.

@@ -59,7 +59,7 @@ export interface SyncHost {
   /** Receives the deselected subfolders, relative to the synced folder. */
   onSelection?(deselected: readonly string[]): void;
   /** A saved request to deselect all but one subfolder. The engine clears it once it is stored. */
-  readonly onlyFolder?: { read(): string | undefined; clear(): void };
+  readonly onlyFolder?: { read(): { id: string; name: string } | undefined; clear(): void };
   /** Stops syncing this share. Only with it does sync ask before downloads that do not fit. */
   deselect?(): void;
   /** The disk space that the engines of one process share. */

@@ -86,6 +86,8 @@ export const settingsShape = v.object({
    * this name in the pool, from which a rename that the change feed has missed is looked up.
    */
   deselected: list(v.object({ name: v.string(), namedAt: v.number() })),
+  /** The ID of the host's last `onlyFolder` request that `deselected` reflects. */
+  selectionId: text,
   /** The --exclude patterns of the last pass. 0.7.0 drops this field. */
   excludes: v.optional(v.array(v.string())),
   /** Whether folders were selected, and sync has yet to check that they fit on the disk. */

@@ -184,6 +184,20 @@ Deno.test("a deselection protects the pool even if it is undone before sync sees
     assert.deepEqual([filesIn(root), await office.names()], before);
   }));
 
+Deno.test("the choices about a share and its subfolders apply in their order", () =>
+  withComputer(async (bench) => {
+    const { once, shared, office } = bench;
+    await office.order("PUT /api/files/team/offers/films/a", "a");
+    await once();
+    const before = filesIn(shared);
+    for (const actions of [["select"], ["deselect", "select"]]) {
+      await request(bench, { action: "free", folder: "team/offers/films/" });
+      for (const action of actions) await request(bench, { action, folder: "team/offers/" });
+      await once();
+      assert.deepEqual(filesIn(shared), before);
+    }
+  }));
+
 Deno.test("a running sync obeys the dashboard, and a command that deselects a share", () =>
   withComputer(async (bench) => {
     const { once, run, root, shared, office, warnings } = bench;

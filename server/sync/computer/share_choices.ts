@@ -1,5 +1,5 @@
-// Routes the folder choices of `sync --all`. A running engine applies those about its subfolders.
-// Choices about a whole share, or about a share that is not synced, are applied here.
+// Routes the folder choices of `sync --all`. A share's engine applies them while it keeps running.
+// If the share is not synced, or a pending choice stops it, they are applied here, in their order.
 
 import { join } from "node:path";
 import { shareKey } from "../../../shared/team/computers/shares.ts";
@@ -29,7 +29,7 @@ export function shareOf(shares: readonly LocalShare[], folder: string): LocalSha
 export function choicesFor({ root, controls }: ChoicePorts, id?: string): FolderChoice[] {
   return controls.choices.filter(({ folder }) => {
     const share = shareOf(readView(root).shares, folder);
-    return share?.id === id && share?.folder !== folder;
+    return share?.id === id && !(share && willStop(share, controls.choices));
   });
 }
 
@@ -46,40 +46,43 @@ export async function applyShareChoices(
     const share = shareOf(shares, folder);
     if (share === undefined) continue;
     const [inner, isOffered] = [folder.slice(share.folder.length), offered.includes(share.folder)];
-    // Left pending, this choice would undo a later deselection of its share.
-    const isOverridden = action === "select" && inner !== "" &&
-      controls.choices.slice(controls.choices.indexOf(choice))
-        .some((one) => one.folder === share.folder && one.action !== "select");
-    if (isOverridden) controls.finish(choice, {});
-    if (isOverridden || inner !== "" && share.isSelected && isOffered) continue;
-    const path = join(root, container, share.name ?? "");
+    const isStopping = willStop(share, controls.choices);
+    if (share.isSelected && isOffered && !isStopping) continue;
+    const [path, key] = [join(root, container, share.name ?? ""), shareKey(share.folder)];
     let outcome: ChoiceOutcome = action === "free" ? { note: `${folder} has no local files` } : {};
-    if (isOffered && inner !== "" && action === "select") {
-      if (await existsInPool(command, folder)) {
+    const refuse = (why: string) => ({ error: `Cannot ${action} ${folder}: ${why}` });
+    try {
+      if (!isOffered) outcome = refuse("it is no longer shared with you");
+      else if (action === "select" && !isStopping) {
+        if (inner === "" || await existsInPool(command, folder)) {
+          await engines.stop((plan) => plan.root === path);
+          const only = { id: crypto.randomUUID(), name: inner.normalize("NFC") };
+          arrange({ key, isSelected: true, only });
+          const note = `selected ${folder}, and any files directly in its parent folders`;
+          if (inner !== "") outcome = { note };
+        } else outcome = refuse("there is no such folder");
+      } else if (action === "deselect" && !isStopping) {
+        outcome = refuse(`select ${share.folder} first`);
+      } else if (action === "free" && isShareFolder(path, share.id)) {
         await engines.stop((plan) => plan.root === path);
-        arrange({ key: shareKey(share.folder), isSelected: true, only: inner.normalize("NFC") });
-        outcome = { note: `selected ${folder}, and any files directly in its parent folders` };
-      } else outcome = { error: `Cannot select ${folder}: there is no such folder` };
-    } else if (!isOffered || inner !== "" && action !== "free") {
-      const why = isOffered ? `select ${share.folder} first` : "it is no longer shared with you";
-      outcome = { error: `Cannot ${action} ${folder}: ${why}` };
-    } else if (action === "free" && isShareFolder(path, share.id)) {
-      await engines.stop((plan) => plan.root === path);
-      const freed = { root: path, folder: share.folder.slice(0, -1), inner };
-      outcome = await freeStoppedFolder(command, freed).catch((error) => {
-        if (command.signal.aborted || isFailureOfPool(error)) throw error;
-        // Retrying a local failure forever would keep all other folders from starting.
-        return { error: `Cannot free ${folder}: ${reasonOf(error)}` };
-      });
+        const freed = { root: path, folder: share.folder.slice(0, -1), inner };
+        outcome = await freeStoppedFolder(command, freed);
+      }
+    } catch (error) {
+      if (command.signal.aborted || isFailureOfPool(error)) throw error;
+      // Retrying a local failure forever would block later choices, and all other folders.
+      outcome = refuse(reasonOf(error));
     }
-    if (inner === "" && isOffered) {
-      const isSelected = action === "select";
+    if (inner === "" && isOffered && action !== "select") {
       await engines.stop((plan) => plan.root === path);
-      // As with any folder, selecting a share also selects its deselected subfolders.
-      arrange({ key: shareKey(folder), isSelected, only: isSelected ? "" : undefined });
+      arrange({ key, isSelected: false });
     }
     controls.finish(choice, outcome);
   }
+}
+
+function willStop(share: LocalShare, choices: readonly FolderChoice[]): boolean {
+  return choices.some(({ action, folder }) => folder === share.folder && action !== "select");
 }
 
 async function existsInPool({ client }: Command, folder: string): Promise<boolean> {

@@ -41,7 +41,7 @@ const shareShape = v.object({
   namedAt: v.number(),
   isSelected: v.boolean(),
   /** A selection that the share's sync has yet to save: one subfolder, or "" for all of them. */
-  only: v.optional(v.string()),
+  only: v.optional(v.object({ id: v.string(), name: v.string() })),
   /** The name of the share's local folder, if it has one. */
   name: v.optional(v.string()),
   /** The local folder's inode and creation time, which distinguish a rename from a copy. */

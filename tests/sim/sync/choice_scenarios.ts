@@ -66,6 +66,21 @@ export const choiceScenarios: Scenarios = {
     await computer.sync("--once");
     expectFiles(computer, "b/x/y/", []);
   },
+  async "all-selected-before-disk-fills"({ office, computer, computer: { machine: { disk } } }) {
+    await computer.sync("--once", "--deselect=home");
+    disk.isFull = true;
+    const { text } = await computer.sync("--once", "--select=home");
+    if (!text.includes("Cannot select home/")) office.ledger.violate(`choice: ${text}`);
+    disk.isFull = false;
+    computer.onEvent = (event) => void (event === "GET /api/changes" && computer.kill());
+    await computer.syncUntilExit("--select=home");
+    disk.isFull = true;
+    computer.onEvent = () => void (disk.isFull &&= computer.place.contents().has("b/x/f"));
+    await computer.sync("--once", "--free=home/b/x");
+    await computer.sync("--once");
+    expectFiles(computer, "b/x/", []);
+    await selectEverything(office);
+  },
   async "select-after-interrupted-free"({ office, computer, colleague }) {
     await colleague(({ remove }) => remove("b/x/y/g"));
     computer.onEvent = (event) => void (event.endsWith("home/b/x/y/g") && computer.kill());
