@@ -277,6 +277,11 @@ export class LocalScanner {
     const { inner: name, path, device } = entry;
     const folded = folder.habits.ignoresCase ? foldCase(bare(name)) : undefined;
     if (!isFolder(name)) {
+      // The file that had this name may be a renamed one, which has now moved again.
+      const old = scan.isFull ? undefined : scan.database.local.get(name);
+      if (old && old.inode !== entry.inode) {
+        scan.sawMove ||= isKnownElsewhere(scan, { ...old, inner: name });
+      }
       const mode = folder.habits.fakesModes && kindOf(entry) === "file" ? undefined : entry.mode;
       return this.#store(scan, { ...entry, folded, mode, device: undefined });
     }

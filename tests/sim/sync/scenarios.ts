@@ -252,6 +252,22 @@ export const scenarios: Scenarios = {
     await settle(office);
     await ids.check();
   },
+  async "second-rename-unreported"({ office, ledger, ledger: { world }, computer }) {
+    const ids = new FileIds(office, mirrored(ledger, computer.place));
+    const { rename, write } = recording(ledger, ids.place);
+    await ids.check();
+    void computer.sync();
+    await world.root.sleep(5_000);
+    // The edit makes sync postpone the first rename after it has scanned it.
+    rename(["b/x/f", "b/h"]);
+    write("b/h", ledger.newText("secret"));
+    await world.root.sleep(1_500);
+    computer.machine.disk.losesEvent = () => true;
+    rename(["b/h", "c/h"]);
+    write("b/h", ledger.newText("secret"));
+    await settle(office);
+    await ids.check();
+  },
   ...choiceScenarios,
   async "pause-during-transfers"({ ledger, ledger: { world }, computer, user, colleague }) {
     const mine = ledger.newText("secret", { isLarge });
