@@ -150,7 +150,7 @@ export class BlockFetcher {
    * @throws {SkyringError} unavailable, disk_failed, stopped
    */
   async get(cid: Cid, hints: readonly NodeId[] = []): Promise<Uint8Array> {
-    return await this.#local(wholeCidOf(cid)) ?? await this.#remote(cid, hints);
+    return await localBlock(this.#ports, cid) ?? await this.getRemote(cid, hints);
   }
 
   /** Whether the leaves come as shards, as far as that is known. */
@@ -167,23 +167,8 @@ export class BlockFetcher {
     await Promise.allSettled(this.#running);
   }
 
-  async #local(cid: Cid): Promise<Uint8Array | undefined> {
-    const store = this.#ports.unchecked ?? this.#ports.store;
-    try {
-      const bytes = await store.get(cid);
-      if (bytes === undefined) return undefined;
-      if (equals(await (this.#ports.hash ?? hashBlock)(bytes), digestOf(cid))) {
-        store.noteHashed?.(cid, bytes);
-        return bytes;
-      }
-    } catch (cause) {
-      if (!hasCode(cause, "corrupt")) throw cause;
-    }
-    await store.quarantine(cid);
-    return undefined;
-  }
-
-  #remote(cid: Cid, hints: readonly NodeId[]): Promise<Uint8Array> {
+  /** As get(), for a block that localBlock() did not find. */
+  getRemote(cid: Cid, hints: readonly NodeId[] = []): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       this.#begin({ tried: [], resolve, reject }, { id: this.#firstForm(cid), hints });
     });
@@ -417,6 +402,27 @@ export class BlockFetcher {
     }).finally(() => this.#running.delete(owned));
     this.#running.add(owned);
   }
+}
+
+/**
+ * Reads and verifies this node's whole copy of a block. A damaged copy is quarantined.
+ * @throws {SkyringError} disk_failed, stopped
+ */
+export async function localBlock(ports: FetchPorts, id: Cid): Promise<Uint8Array | undefined> {
+  const store = ports.unchecked ?? ports.store;
+  const cid = wholeCidOf(id);
+  try {
+    const bytes = await store.get(cid);
+    if (bytes === undefined) return undefined;
+    if (equals(await (ports.hash ?? hashBlock)(bytes), digestOf(cid))) {
+      store.noteHashed?.(cid, bytes);
+      return bytes;
+    }
+  } catch (cause) {
+    if (!hasCode(cause, "corrupt")) throw cause;
+  }
+  await store.quarantine(cid);
+  return undefined;
 }
 
 /** A member that joined again may have the same shard as another one. */

@@ -15,7 +15,7 @@ import { codecOf } from "../../../shared/blocks/cid.ts";
 import { type DagStep, DagWalk, leafPart } from "../../../shared/blocks/dag_reader.ts";
 import type { FileNodeOutcome } from "../../../shared/blocks/unixfs.ts";
 import { workIsOver } from "../../../shared/peer/wait.ts";
-import { BlockFetcher, type FetchOptions, type FetchPorts } from "./block_fetcher.ts";
+import { BlockFetcher, type FetchOptions, type FetchPorts, localBlock } from "./block_fetcher.ts";
 import type { BufferPool } from "./buffer_pool.ts";
 import { decodedBlock, keptBlock } from "./decoded_blocks.ts";
 import { isSmallPart, type LeafParts } from "./leaf_parts.ts";
@@ -108,9 +108,11 @@ export async function fetchBlock(
   cid: Cid,
   options: FetchOptions & { readonly signal?: AbortSignal | undefined } = {},
 ): Promise<Uint8Array> {
+  const local = await orAborted(localBlock(ports, cid), options.signal);
+  if (local !== undefined) return local;
   const fetcher = new BlockFetcher(ports, options);
   try {
-    return await orAborted(fetcher.get(cid), options.signal);
+    return await orAborted(fetcher.getRemote(cid), options.signal);
   } finally {
     await fetcher.stop();
   }

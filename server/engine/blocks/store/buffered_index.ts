@@ -61,10 +61,12 @@ export class BufferedIndex {
   readonly #groups: Group[] = [];
   readonly #rows = new BusyMap<Cid, NewRow>();
   /**
-   * The most recently stored blocks. The reference table checks for each new block a moment after
-   * its upload, which would otherwise cost a query on a reader thread.
+   * The rows that were stored or read last. Repeated downloads need no query, and neither does the
+   * reference table, which checks for each new block a moment after its upload.
    */
-  readonly #recent = new RecentMap<Cid, true>(recentBlocksMax);
+  readonly #recent = new RecentMap<Cid, BlockRow>(recentBlocksMax);
+  /** Changes in progress. A row that is read meanwhile may be outdated, so it is not cached. */
+  #changes = 0;
   /** Lets find() do without the database for most blocks that are not held. Made when needed. */
   #known: { readonly filter: TableFilter; addsLeft: number } | undefined;
   #entering: Promise<void> | undefined;
@@ -86,7 +88,8 @@ export class BufferedIndex {
     this.#groups.push({ rows, end });
     for (const row of rows) {
       this.#rows.set(row.cid, row);
-      if (!row.moved) this.#recent.set(row.cid, true);
+      if (row.moved) this.#recent.delete(row.cid);
+      else this.#recent.set(row.cid, blockRowOf(row));
       this.#known?.filter.add(row.cid);
     }
     if (this.#known !== undefined && (this.#known.addsLeft -= rows.length) < 0) {
@@ -98,12 +101,15 @@ export class BufferedIndex {
   }
 
   has(cid: Cid): boolean {
-    return this.#recent.get(cid) ?? this.find(cid) !== undefined;
+    return this.find(cid) !== undefined;
   }
 
   find(cid: Cid): BlockRow | undefined {
-    if (!this.#filter().mayHave(cid)) return undefined;
-    return this.#rows.get(cid) ?? findBlock(this.#options.database, cid);
+    const known = this.#recent.get(cid) ?? this.#rows.get(cid);
+    if (known !== undefined || !this.#filter().mayHave(cid)) return known;
+    const row = findBlock(this.#options.database, cid);
+    if (row !== undefined && this.#changes === 0) this.#recent.set(cid, row);
+    return row;
   }
 
   /** Like find(), but does not block the main thread on the disk. */
@@ -158,8 +164,13 @@ export class BufferedIndex {
   /** Changes the rows of these blocks, durably. */
   async change(cids: readonly Cid[], statements: readonly Statement[]): Promise<void> {
     for (const cid of cids) this.#recent.delete(cid);
-    if (cids.some((cid) => this.#rows.get(cid) !== undefined)) await this.enter();
-    await this.#options.commit(statements, true);
+    this.#changes++;
+    try {
+      if (cids.some((cid) => this.#rows.get(cid) !== undefined)) await this.enter();
+      await this.#options.commit(statements, true);
+    } finally {
+      this.#changes--;
+    }
     // Invalidate the cached block totals only if rows were deleted. Keep them otherwise, because
     // reading them again may block on the disk.
     if (statements.some(({ sql }) => sql.startsWith("DELETE"))) this.#totals = undefined;
@@ -212,6 +223,11 @@ export class BufferedIndex {
     for (const row of rows) if (this.#rows.get(row.cid) === row) this.#rows.take(row.cid);
     if (isMove) this.#totals = undefined; // a loose block may have left the database
   }
+}
+
+/** Omits the checksums, which would keep a larger shared buffer in memory. */
+function blockRowOf({ bytes, kind, place, point }: NewRow): BlockRow {
+  return point === undefined ? { bytes, kind, place } : { bytes, kind, place, point };
 }
 
 function withRows(totals: BlockTotals, rows: readonly NewRow[]): BlockTotals {

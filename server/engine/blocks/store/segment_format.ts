@@ -41,12 +41,11 @@ export const placeAt = (segment: number, offset: number): bigint =>
 
 /** The header of a block's record. @throws {AssertionError} when the CID is not canonical */
 export function headerOf(block: { cid: Cid; bytes: Uint8Array }): Uint8Array {
-  const header = new Uint8Array(recordHeaderBytes);
-  const view = new DataView(header.buffer);
-  view.setUint32(0, magic);
-  view.setUint32(4, block.bytes.length);
+  const header = Buffer.allocUnsafe(recordHeaderBytes);
+  header.writeUInt32BE(magic, 0);
+  header.writeUInt32BE(block.bytes.length, 4);
   header.set(cidToBytes(block.cid), 8);
-  view.setUint32(crcAt, crc32(header.subarray(0, crcAt)));
+  header.writeUInt32BE(crc32(header.subarray(0, crcAt)), crcAt);
   return header;
 }
 

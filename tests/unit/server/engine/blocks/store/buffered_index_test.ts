@@ -102,3 +102,25 @@ Deno.test("BufferedIndex does not bring back a block that was removed while its 
     assert.equal(index.totals().blocks, 0);
     assert.equal(readIndexed(database), placeAt(1, 100));
   }));
+
+Deno.test("BufferedIndex queries a row once, and forgets it when the block moves or goes", () =>
+  withIndex(async ({ index, database }) => {
+    const row = add(index, 1);
+    await index.enter();
+    const place = placeAt(2, 0);
+    index.add([{ ...row, place, moved: true }], place + 100n);
+    assert.equal(index.find(row.cid)?.place, place);
+    await index.enter();
+    const readOne = database.readOne;
+    let queries = 0;
+    database.readOne = (...query) => {
+      queries++;
+      return readOne(...query);
+    };
+    for (let read = 0; read < 3; read++) assert.equal(index.find(row.cid)?.place, place);
+    assert.equal(queries, 1);
+    const deleting = index.change([row.cid], [deleteBlock(row.cid)]);
+    assert.ok(index.has(row.cid), "the deletion is not committed yet");
+    await deleting;
+    assert.equal(index.find(row.cid), undefined);
+  }));
