@@ -4,6 +4,7 @@
 
 import * as v from "valibot";
 import { isText, isWhole } from "../base/cbor.ts";
+import type { Mutable } from "../base/mutable.ts";
 import { needMax, needMin } from "../base/code_limits.ts";
 import { asCid, type Cid } from "../base/ids.ts";
 import { blockBytesMax, replicasMax } from "../base/limits.ts";
@@ -201,32 +202,35 @@ export function wireOfFile(file: FileRecord): WireFile {
 export function fileOfWire(read: unknown): FileRecord | undefined {
   if (!isFile(read)) return undefined;
   const { c, s, b, k, r, n, w, d, t, m, e, h, a, i, j, l, g, u, f, x, y, sa, co } = read;
-  const lock = l === undefined ? undefined : v.parse(retention, l);
-  return {
+  const file: Mutable<FileRecord> = {
     cid: c,
     size: s,
     blocks: b,
     chunkBytes: k,
     replicas: r,
     writer: w,
-    ...(n === undefined ? {} : { need: n }),
-    ...(d === undefined ? {} : { sha256: d }),
-    ...knownAttributes({ mtime: t, mode: m }),
-    ...(e === undefined ? {} : { etag: e }),
-    ...(h === undefined ? {} : { headers: v.parse(headers, h) }),
-    ...(a === undefined ? {} : { writtenAt: a }),
-    ...(i === undefined ? {} : { versionId: i }),
-    ...(isText(j, 64) && { fileId: j }),
-    ...(lock && { retention: { mode: lock[0], until: lock[1] } }),
-    ...(g === undefined ? {} : { legalHold: g }),
-    ...(isText(u, 64) && { by: u }),
-    ...(typeof f === "string" && { author: f }),
-    ...(x !== undefined && v.is(choice, x) && { choice: { despite: x[0], need: x[1] } }),
-    ...(y === true && { isRenamed: true }),
-    ...(isWhole(sa, 0) && { storedAt: sa }),
-    ...(Array.isArray(co) &&
-      { copyOf: { name: String(co[0]), fileId: String(co[1]), targetId: String(co[2]) } }),
   };
+  const lock = l === undefined ? undefined : v.parse(retention, l);
+  if (n !== undefined) file.need = n;
+  if (d !== undefined) file.sha256 = d;
+  if (t !== undefined) file.mtime = t;
+  if (m !== undefined) file.mode = m;
+  if (e !== undefined) file.etag = e;
+  if (h !== undefined) file.headers = v.parse(headers, h);
+  if (a !== undefined) file.writtenAt = a;
+  if (i !== undefined) file.versionId = i;
+  if (isText(j, 64)) file.fileId = j;
+  if (lock) file.retention = { mode: lock[0], until: lock[1] };
+  if (g !== undefined) file.legalHold = g;
+  if (isText(u, 64)) file.by = u;
+  if (typeof f === "string") file.author = f;
+  if (x !== undefined && v.is(choice, x)) file.choice = { despite: x[0], need: x[1] };
+  if (y === true) file.isRenamed = true;
+  if (isWhole(sa, 0)) file.storedAt = sa;
+  if (Array.isArray(co)) {
+    file.copyOf = { name: String(co[0]), fileId: String(co[1]), targetId: String(co[2]) };
+  }
+  return file;
 }
 
 /** A list checks a thousand records at once. A schema would take longer than all else. */

@@ -1,13 +1,13 @@
 // What callers learn of a file, from its record.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
+import type { Mutable } from "../../../shared/base/mutable.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
 import type { Value } from "../../../shared/cluster/consensus/value.ts";
 import { notFound } from "../../../shared/files/entry_changes.ts";
 import { decodeCurrent, type FileEntry } from "../../../shared/files/file_entry.ts";
 import { fileIdOf } from "../../../shared/files/file_ids.ts";
 import { isImplied } from "../../../shared/files/file_labels.ts";
-import { knownAttributes } from "../../../shared/files/file_attributes.ts";
 import { contentAuthorOf, type FileRecord } from "../../../shared/files/file_record.ts";
 import { isOwnName } from "../../../shared/names/own_names.ts";
 import { type Formed, nodesOfForm } from "../../../shared/upkeep/policies/form.ts";
@@ -90,7 +90,7 @@ export function infoOf(
 ): FileInfo {
   const { file, value, stale, copies } = of;
   const replicas = { wanted: file.replicas, least: copies.least, zones: copies.zones };
-  return { ...knownOf(name, { file, value }), replicas, stale };
+  return Object.assign(knownOf(name, { file, value }), { replicas, stale });
 }
 
 /** What the record alone says of a file. @throws never */
@@ -98,40 +98,23 @@ export function knownOf(
   name: string,
   { file, value }: { readonly file: FileRecord; readonly value: Pick<Value, "stamp"> | undefined },
 ): KnownFile {
-  const {
-    cid,
-    size,
-    chunkBytes,
-    writer,
-    etag,
-    headers,
-    writtenAt,
-    versionId,
-    retention,
-    legalHold,
-  } = file;
+  const { cid, size, chunkBytes, writer } = file;
   const blocks = codecOf(cid) === "raw" ? 1 : file.blocks;
   const [modifiedAt, by] = [value?.stamp[0] ?? 0, contentAuthorOf(file)];
   // If no file ID is stored, derive one, but only for the current version of a user's file. A kept
   // version, an internal record or content requested by CID gets no derived ID.
   const hasId = file.fileId !== undefined || !("kind" in file || writer === "" || isOwnName(name));
-  return {
-    name,
-    ...(hasId && { id: fileIdOf(name, file, modifiedAt) }),
-    cid,
-    size,
-    blocks,
-    chunkBytes,
-    writer,
-    modifiedAt,
-    ...(file.need === undefined ? {} : { need: file.need }),
-    ...(writtenAt === undefined ? {} : { writtenAt }),
-    ...(by === undefined ? {} : { by }),
-    ...(versionId === undefined ? {} : { versionId }),
-    ...(retention === undefined ? {} : { retention }),
-    ...(legalHold === undefined ? {} : { legalHold }),
-    ...knownAttributes(file),
-    ...(etag === undefined ? {} : { etag }),
-    ...(headers === undefined ? {} : { headers }),
-  };
+  const known: Mutable<KnownFile> = { name, cid, size, blocks, chunkBytes, writer, modifiedAt };
+  if (hasId) known.id = fileIdOf(name, file, modifiedAt);
+  if (file.need !== undefined) known.need = file.need;
+  if (file.writtenAt !== undefined) known.writtenAt = file.writtenAt;
+  if (by !== undefined) known.by = by;
+  if (file.versionId !== undefined) known.versionId = file.versionId;
+  if (file.retention !== undefined) known.retention = file.retention;
+  if (file.legalHold !== undefined) known.legalHold = file.legalHold;
+  if (file.mtime !== undefined) known.mtime = file.mtime;
+  if (file.mode !== undefined) known.mode = file.mode;
+  if (file.etag !== undefined) known.etag = file.etag;
+  if (file.headers !== undefined) known.headers = file.headers;
+  return known;
 }

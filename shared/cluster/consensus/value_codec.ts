@@ -4,6 +4,7 @@
 import { decode } from "cborg";
 import * as v from "valibot";
 import { ByteReader } from "../../base/byte_reader.ts";
+import type { Mutable } from "../../base/mutable.ts";
 import { ByteWriter } from "../../base/byte_writer.ts";
 import { asNodeId } from "../../base/ids.ts";
 import {
@@ -76,8 +77,6 @@ function readStart(from: ByteReader): ValueStart {
   const stamp = [from.whole(), from.whole()] as const;
   return { version, n, stamp, deleted: from.flag() };
 }
-
-type Mutable<Fields> = { -readonly [Name in keyof Fields]: Fields[Name] };
 
 /** @throws {RangeError} on other bytes */
 export function readValue(from: ByteReader): Value {
