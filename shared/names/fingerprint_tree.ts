@@ -79,6 +79,11 @@ export class FingerprintTree {
     return { count: level[start + 4] ?? 0, sum };
   }
 
+  /** The first 32 bits of a range's fingerprint. Unlike at(), it allocates nothing. */
+  checksum({ depth, index }: TreeRange): number {
+    return this.#levels[depth]?.[index * words] ?? 0;
+  }
+
   #apply(point: number, id: Uint8Array, sign: 1 | -1): void {
     assert(id.length === entryIdBytes, "entry id of a wrong length");
     const terms = [wordOf(id, 0), wordOf(id, 4), wordOf(id, 8), wordOf(id, 12)];

@@ -292,6 +292,10 @@ export class Catalog extends CatalogRows implements CatalogView {
     return this.#ownRevision;
   }
 
+  checksum(range: TreeRange): number {
+    return this.#summary.tree.checksum(range);
+  }
+
   fingerprint(range: TreeRange) {
     return this.#summary.tree.at(range);
   }

@@ -160,7 +160,10 @@ export class CatalogComparison {
     const request: CatalogRequest = { kind: "compare", claims, since };
     const reply = await this.#ask(peer, { request, expect: "answers", signal });
     await catalog.preloadEach(reply.changes ?? [], ({ key }) => catalog.versionOf(key));
-    await catalog.preloadEach(reply.answers, (answer) => followAnswers(catalog, [answer]));
+    await catalog.preloadEach(
+      reply.answers,
+      (one) => one.kind === "list" && catalog.marksIn(one.range),
+    );
     // Most changes have come as news already. They must not make a list wait.
     const changes = (reply.changes ?? []).filter(({ key, value }) =>
       compareBallots(value.version, catalog.versionOf(key) ?? null) > 0

@@ -49,6 +49,8 @@ export interface SecondContents {
 }
 
 const everyMs = 500;
+/** Values rarely reach a spare catalog, and on a busy node each check wakes a reader thread. */
+const spareCheckSteps = 20;
 const pageRows = 500;
 /** Names that wait in memory. With more of them, the loop looks at all keys again. */
 const lateMax = 16_384;
@@ -70,6 +72,7 @@ export function startSecondContents(options: SecondContentsOptions): SecondConte
   let wholeUnder: Roster | undefined;
   let lacking = 0;
   let copied = 0;
+  let stepsUntilCheck = 0;
   catalog.onChange((changes) => {
     if (pass === undefined) return;
     for (const { entry } of changes) if (isBare(entry)) pass.late.add(entry.key.name);
@@ -82,12 +85,13 @@ export function startSecondContents(options: SecondContentsOptions): SecondConte
   const step = async (): Promise<StepReport> => {
     const present = consensus.roster();
     const is = roleOf(options);
-    if (
-      is === "spare" && await database.whenCached(() => hasContents(database)) &&
-      roleOf(options) === is
-    ) {
-      await database.write([dropContents(pageRows)]);
-      return report(true);
+    if (is !== "spare") stepsUntilCheck = 0;
+    else if (--stepsUntilCheck < 0) {
+      if (await database.whenCached(() => hasContents(database)) && roleOf(options) === is) {
+        await database.write([dropContents(pageRows)]);
+        return report(true);
+      }
+      stepsUntilCheck = spareCheckSteps;
     }
     if (is !== "second" || present === undefined) {
       [pass, lacking] = [undefined, 0];

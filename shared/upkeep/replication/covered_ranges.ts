@@ -4,7 +4,6 @@
 
 import {
   childrenOfRange,
-  type Fingerprint,
   rangeOfPoint,
   treeDepth,
   treeFanout,
@@ -13,9 +12,14 @@ import {
 
 /** The present fingerprints of a catalog. */
 export interface Fingerprints {
-  fingerprint(range: TreeRange): Fingerprint;
+  checksum(range: TreeRange): number;
 }
 
+/** The position of each depth's first range: it follows the ranges of all smaller depths. */
+const depthStarts: readonly number[] = Array.from(
+  { length: treeDepth + 2 },
+  (_, depth) => (treeFanout ** depth - 1) / (treeFanout - 1),
+);
 const rangeCount = indexOf({ depth: treeDepth + 1, index: 0 });
 
 /** One number for each range of each depth: 273 KiB. No method throws. */
@@ -34,7 +38,7 @@ export class CoveredRanges {
 
   /** Whether a range of the catalog is as it was when it was covered. */
   covers(range: TreeRange, catalog: Fingerprints): boolean {
-    return this.#sums[indexOf(range)] === sumOf(catalog.fingerprint(range));
+    return this.#sums[indexOf(range)] === catalog.checksum(range);
   }
 
   /**
@@ -46,14 +50,14 @@ export class CoveredRanges {
     for (const leaf of waiting) {
       for (let depth = treeDepth, index = leaf; depth >= 0; depth--) {
         const range = { depth, index };
-        this.#sums[indexOf(range)] = sumOf(catalog.fingerprint(range)) + 1;
+        this.#sums[indexOf(range)] = catalog.checksum(range) + 1;
         index = Math.floor(index / treeFanout);
       }
     }
   }
 
   #adopt(range: TreeRange, catalog: Fingerprints): void {
-    const sum = sumOf(catalog.fingerprint(range));
+    const sum = catalog.checksum(range);
     if (this.#sums[indexOf(range)] === sum) return;
     this.#sums[indexOf(range)] = sum;
     for (const child of childrenOfRange(range)) this.#adopt(child, catalog);
@@ -82,11 +86,6 @@ export function leafAfter({ depth, index }: TreeRange): number {
   return (index + 1) * treeFanout ** (treeDepth - depth);
 }
 
-/** The ranges of one depth follow those of all smaller ones. */
 function indexOf({ depth, index }: TreeRange): number {
-  return (treeFanout ** depth - 1) / (treeFanout - 1) + index;
-}
-
-function sumOf({ sum }: Fingerprint): number {
-  return ((sum[0] ?? 0) | (sum[1] ?? 0) << 8 | (sum[2] ?? 0) << 16 | (sum[3] ?? 0) << 24) >>> 0;
+  return (depthStarts[depth] ?? 0) + index;
 }

@@ -81,8 +81,9 @@ export async function judgeHeld(
   after: string | null,
 ): Promise<{ readonly after: string | null; readonly isEnd: boolean }> {
   const list = () => store.listByPlace(after ?? undefined, pageBlocks);
-  await store.preload?.([after], list);
-  const page = list();
+  let page: ReturnType<typeof list> | undefined;
+  await store.preload?.([after], () => page = list());
+  page ??= list();
   await references.rejudgeHeld(page.map(({ cid }) => cid));
   return { after: page.at(-1)?.place ?? after, isEnd: page.length < pageBlocks };
 }

@@ -40,7 +40,7 @@ import { reportedNameOf } from "./wanted.ts";
 export interface FeedPorts extends WalkPorts {
   readonly catalog: Pick<
     Catalog,
-    "fingerprint" | "marksIn" | "marked" | "rebuilding" | "whenCached"
+    "checksum" | "fingerprint" | "marksIn" | "marked" | "rebuilding" | "whenCached"
   >;
   readonly references: References;
 }
@@ -84,6 +84,8 @@ export class ReferenceFeed {
   readonly #ports: FeedPorts;
   #lastRoot = 0;
   #unknownFiles = 0;
+  /** While it is false, the count of unknown files is zero and needs no query. */
+  #mayHavePartialRoots = true;
   #corrected = 0;
 
   constructor(ports: FeedPorts) {
@@ -105,6 +107,7 @@ export class ReferenceFeed {
     const { rows } = this.#ports.references;
     this.#lastRoot = rows.lastRoot();
     this.#unknownFiles = rows.partialRecords();
+    this.#mayHavePartialRoots = true;
   }
 
   /** Makes the roots of these records match them. Each key may come once. */
@@ -216,7 +219,7 @@ export class ReferenceFeed {
       const isWhole = only === undefined ? old?.isWhole ?? 0 : 1;
       const replacedAt = needed.replacedAt ?? null;
       const root = { root: number, point, id, record, content, replacedAt, isWhole } as const;
-      if (old === undefined || !isSame(old, root)) work.statements.push(putRoot(root));
+      if (old === undefined || !isSame(old, root)) this.#putRoot(root, work);
       if (old?.isWhole === 1 && !work.checks) continue;
       if (only === undefined) walks.push({ root, needed });
       else this.#use(only, { root: old ?? { ...root, isWhole: 0 }, needed, file, work });
@@ -229,10 +232,15 @@ export class ReferenceFeed {
         visit: (block) => this.#use(block, { root, needed, file, work }),
         onTurn: () => this.#commitWhenFull(work),
       });
-      if (isWhole && !root.isWhole) work.statements.push(putRoot({ ...root, isWhole: 1 }));
+      if (isWhole && !root.isWhole) this.#putRoot({ ...root, isWhole: 1 }, work);
       await this.#commitWhenFull(work);
     }
     return left.values();
+  }
+
+  #putRoot(root: Root, work: Work): void {
+    if (!root.isWhole) this.#mayHavePartialRoots = true;
+    work.statements.push(putRoot(root));
   }
 
   #use(
@@ -269,7 +277,7 @@ export class ReferenceFeed {
       let page = await rows.whenCached(() =>
         rows.blocksOfRoot(root.root, undefined, statementsAtOnce)
       );
-      if (page.length === statementsAtOnce) work.statements.push(putRoot({ ...root, isWhole: 0 }));
+      if (page.length === statementsAtOnce) this.#putRoot({ ...root, isWhole: 0 }, work);
       for (;;) {
         await store.preload?.(page, ({ cid }) => store.sizeOf(cid));
         work.statements.push(...page.map(dropUse));
@@ -285,7 +293,9 @@ export class ReferenceFeed {
       await this.#commitWhenFull(work);
     }
     while (work.statements.length > 0) await this.#commit(work);
+    if (!this.#mayHavePartialRoots) return;
     this.#unknownFiles = await rows.whenCached(() => rows.partialRecords());
+    this.#mayHavePartialRoots = this.#unknownFiles > 0;
   }
 
   async #commitWhenFull(work: Work): Promise<void> {

@@ -78,6 +78,10 @@ export class MemoryCatalog {
     return this.entries.get(name);
   }
 
+  checksum(range: TreeRange): number {
+    return this.#tree.checksum(range);
+  }
+
   fingerprint(range: TreeRange) {
     return this.#tree.at(range);
   }
