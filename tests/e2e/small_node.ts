@@ -5,6 +5,7 @@
 
 import { runNodeProcess } from "../../server/apps/node/node_process.ts";
 import { tlsOf } from "../../server/apps/launch/process_config.ts";
+import { IdleScheduler } from "../../server/platform/work/idle_scheduler.ts";
 import { databaseFile } from "../../server/platform/disk/renewal.ts";
 
 const code = await runNodeProcess(({ config, seat }) => {
@@ -37,6 +38,7 @@ const code = await runNodeProcess(({ config, seat }) => {
     invite: () => "sky1",
     p2p: [`/ip4/127.0.0.1/tcp/${seat.p2pPort}/p2p/id-${seat.name}`],
     line: null,
+    scheduler: new IdleScheduler(),
     look: () => ({ isReady: true, nodes: [], health: { summary: "", problems: [] } }),
     exited: exited.promise,
     stop: async () => {

@@ -25,7 +25,8 @@ import { ServedCertificate, type TlsSource } from "./served_certificate.ts";
 import { type ManagedHttps, markAsRemote } from "./managed_https.ts";
 import { managePorts } from "./server_ports.ts";
 
-const headerCheckMs = 500;
+/** Overdue headers are looked for this often per timeout. Each check wakes an idle node. */
+const headerChecks = 4;
 
 /** Parser errors that have an HTTP status of their own. */
 const clientErrors: ReadonlyMap<string, string> = new Map([
@@ -79,9 +80,10 @@ export function createHttpServer(handler: FetchHandler, options: HttpServerOptio
   const { limits = {}, log, s3, version, onWritten, https } = options;
   const certificate = options.tls && new ServedCertificate(options.tls, log);
   const encrypted = certificate !== undefined;
+  const headersTimeout = limits.headersMs ?? httpHeadersTimeoutMs;
   const settings = {
-    connectionsCheckingInterval: headerCheckMs,
-    headersTimeout: limits.headersMs ?? httpHeadersTimeoutMs,
+    connectionsCheckingInterval: Math.ceil(headersTimeout / headerChecks),
+    headersTimeout,
     requestTimeout: 0,
     // The inactivity timeout is enough. Another one would start and stop a timer for each request.
     keepAliveTimeout: 0,
@@ -160,12 +162,13 @@ function closeIfIdle(
  */
 function skipLateHeaderChecks(node: Server): void {
   const { headersTimeout } = node;
+  const lateMs = headersTimeout / headerChecks + timeoutRecheckMs;
   let checkedAt = performance.now();
   Object.defineProperty(node, "headersTimeout", {
     get() {
       const previous = checkedAt;
       checkedAt = performance.now();
-      return checkedAt - previous > headerCheckMs + timeoutRecheckMs ? 0 : headersTimeout;
+      return checkedAt - previous > lateMs ? 0 : headersTimeout;
     },
   });
 }

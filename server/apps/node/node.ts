@@ -90,7 +90,7 @@ interface NodeParts extends Omit<NodeFacesOptions, "http"> {
   readonly again: () => void;
 }
 
-const viewDelay = { ms: 500, idleMs: 2_000 };
+const viewDelay = { ms: 500, idleMs: 5_000 };
 /** A change of a file is news for so long. */
 const newsMs = 60_000;
 /** A stop that takes longer counts as finished. */
@@ -163,8 +163,8 @@ export async function startNode(
     health: health.report(),
   });
   const running = { id, bootId, http: local, dashboard, invite, p2p, line, look, stop };
-  const { features, http: { certificate } } = network;
-  return { ...running, features, certificate, exited: exit.promise };
+  const { features, scheduler, http: { certificate } } = network;
+  return { ...running, features, scheduler, certificate, exited: exit.promise };
 }
 
 function withSavedSettings(given: NodeOptions): StartOptions {

@@ -6,13 +6,14 @@ import { printable } from "../../../shared/base/visible.ts";
 import { type PoolLook, PoolNews } from "../../../shared/upkeep/health/pool_news.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
+import { idlePollMs, type IdleScheduler } from "../../platform/work/idle_scheduler.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { Config } from "../launch/config.ts";
 import { banner, isForPerson, isRelayed, newsMark, tellPerson } from "../launch/process_output.ts";
 import { supervisedVariable } from "../launch/supervisor.ts";
 import type { Seat } from "./seat.ts";
 
-const newsEveryMs = 1_000;
+const newsDelay = { ms: 1_000, idleMs: idlePollMs };
 
 /** What a running node can tell of itself. */
 export interface NodeFace {
@@ -28,6 +29,7 @@ export interface NodeFace {
   readonly p2p: readonly string[];
   /** Line protocol address, when it listens. */
   readonly line: string | null;
+  readonly scheduler: Pick<IdleScheduler, "every">;
   /** The pool as it sees it now. */
   readonly look: () => Omit<PoolLook, "now" | "nodes"> & {
     readonly nodes: readonly NodeSnapshot[];
@@ -62,7 +64,7 @@ export function announce(node: NodeFace, place: Place & { readonly log: Log }): 
 
 function tellNews(node: NodeFace, { seat }: Place): () => void {
   const news = new PoolNews();
-  const timer = setInterval(() => {
+  return node.scheduler.every(newsDelay, () => {
     const look = node.look();
     const items = news.of({ ...look, now: performance.now() });
     // The nodes of a cluster share one terminal, so only the first that answers speaks.
@@ -72,8 +74,7 @@ function tellNews(node: NodeFace, { seat }: Place): () => void {
       if (!isRelayed()) tellPerson(printable(text));
       else if (kind === "change" && first === seat.name) tellPerson(newsMark + printable(text));
     }
-  }, newsEveryMs);
-  return () => clearInterval(timer);
+  });
 }
 
 function nodeBanner(node: NodeFace, { seat, config }: Place): string {

@@ -227,8 +227,8 @@ function onTick(core: SwimCore, now: number): void {
   core.tickedAt = now;
   // Send both probes now, even if early, so that the next rest can last a whole period.
   if (core.restUntil !== undefined) core.due.probe = core.due.neighbour = core.clock;
-  core.restUntil = undefined;
   runProbes(core);
+  core.restUntil = undefined;
   if (core.pausedAt === undefined) endSuspicions(core);
   runExchanges(core);
   if (core.clock < core.due.gossip) return;

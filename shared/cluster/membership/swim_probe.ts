@@ -32,6 +32,8 @@ import { suspect } from "./swim_table.ts";
 
 /** A helper sends its nack after this part of its own wait, so that it arrives in time. */
 const nackAfterMs = swimProbeTimeoutMs * 0.6;
+/** A message shows only that one direction works, so it replaces probes for a limited time. */
+const unprobedMsMax = 10_000;
 
 /** Advances all probes and relays, and starts those that are due. @throws never */
 export function runProbes(core: SwimCore): void {
@@ -51,13 +53,25 @@ export function runProbes(core: SwimCore): void {
   }
   if (core.clock >= core.due.probe) {
     core.due.probe = core.clock + swimPeriodMs;
-    probeRoutinely(core, nextTarget(core));
+    const target = nextTarget(core);
+    if (!isRedundant(core, target)) probeRoutinely(core, target);
   }
   if (core.clock >= core.due.neighbour) {
     core.due.neighbour = core.clock + swimPeriodMs;
     probeRoutinely(core, neighbour(core));
   }
   if (core.clock >= core.due.deadProbe) probeTheDead(core);
+}
+
+/**
+ * Whether a resting node can skip its random probe, because the target has just sent a message. The
+ * target's predecessor still probes it in this period.
+ */
+function isRedundant(core: SwimCore, target: NodeId | undefined): boolean {
+  const member = target && core.members.get(target);
+  if (!member || core.restUntil === undefined) return false;
+  return core.clock - member.heardClock < swimPeriodMs &&
+    core.clock - member.probedClock < unprobedMsMax;
 }
 
 function probeRoutinely(core: SwimCore, target: NodeId | undefined): void {

@@ -435,6 +435,25 @@ Deno.test("rest() does not delay the detection of a kill", () => {
   }
 });
 
+Deno.test("rest() probes a member that has just sent a message less often", () => {
+  const world = new World({ nodes: 3, seed: 1, isIdle: true });
+  world.run(20_000);
+  const { swim } = world.node(at(world, 0));
+  const { step } = swim;
+  const pinged: string[] = [];
+  swim.step = (input, now) => {
+    const outputs = step(input, now);
+    for (const output of outputs) {
+      if (output.kind === "send" && output.message.body.kind === "ping") pinged.push(output.to);
+    }
+    return outputs;
+  };
+  world.run(60_000);
+  const [next, previous] = [1, 2].map((to) => pinged.filter((id) => id === at(world, to)).length);
+  strictEqual(next, 60);
+  ok(previous >= 4 && previous <= 8, `${previous} probes`);
+});
+
 Deno.test("rest() neither counts as a pause nor hides one", () => {
   for (const [stoppedMs, isPause] of [[1_800, false], [3_000, true]] as const) {
     for (const seed of seeds(10)) {
