@@ -116,8 +116,11 @@ async function measureUploads(sites: Sites, cases: readonly UploadCase[]): Promi
     for (const failure of failures.slice(0, 1)) console.error(failure);
     figures.push([name, failures.length, "failed"]);
     if (loss > 0) continue;
-    const share = rate / await plainTcpRate(sites.host(0), sites.host(1));
-    figures.push([name, 100 * share, "% of TCP"], [name, bytesPerByte, "bytes per byte"]);
+    const tcpRate = await plainTcpRate(sites.host(0), sites.host(1));
+    figures.push([name, 100 * rate / tcpRate, "% of TCP"], [name, bytesPerByte, "bytes per byte"]);
+    if (upMbit < 100) continue;
+    const netcatShare = await netcatRate(sites, count * bytes) / tcpRate;
+    figures.push([`${name}, by netcat`, 100 * netcatShare, "% of TCP"]);
   }
   await sites.setRoundTrip(100);
   return figures;
@@ -132,6 +135,22 @@ async function plainTcpRate(from: LabHost, to: LabHost): Promise<number> {
   await waitFor(3_000);
   const bytes = await to.receivedBytes() - before;
   return payloadPerFrame * bytes / (performance.now() - startedAt) * 1_000;
+}
+
+/**
+ * Bytes per second when two new TCP connections each carry one copy. On a fast connection, their
+ * slow start and their recovery from losses take a large part of the time.
+ */
+async function netcatRate(sites: Sites, bytes: number): Promise<number> {
+  const [holders, port] = [[sites.host(1), sites.host(2)], 7_311];
+  const received = Promise.all(holders.map((host) => host.run(`nc -l ${port} | wc -c`)));
+  await waitFor(1_000);
+  const startedAt = performance.now();
+  const send = ({ address }: LabHost) =>
+    sites.host(0).run(`head -c ${bytes} /dev/zero | nc -N ${address} ${port}`);
+  await Promise.all(holders.map(send));
+  for (const { text } of await received) assert.equal(Number(text), bytes);
+  return 2 * bytes / (performance.now() - startedAt) * 1_000;
 }
 
 async function measureFullQueue(sites: Sites): Promise<Figures> {
