@@ -5,7 +5,6 @@
 import { pathToFileURL } from "node:url";
 import process from "node:process";
 import { parseAhead, requireNewDeno, startDeno } from "./apps/launch/deno_program.ts";
-import { sayFailure } from "./apps/launch/plain_or_json.ts";
 import {
   askedPart,
   isPackage,
@@ -17,7 +16,6 @@ import {
   programFile,
   userDataFolder,
 } from "./platform/program/program.ts";
-import { bypassProxy } from "./apps/launch/proxy_bypass.ts";
 import { variableValue } from "./platform/program/typed_values.ts";
 
 const isDeno = "Deno" in globalThis;
@@ -49,6 +47,7 @@ async function run(): Promise<number | void> {
   const { machineZone, machineZoneVariable } = await import("./apps/launch/machine.ts");
   const { memoryVariable, nodeMemory } = await import("./apps/launch/machine_memory.ts");
   const { runNodes } = await import("./apps/launch/node_launch.ts");
+  const { bypassProxy } = await import("./apps/launch/proxy_bypass.ts");
   const rightsOf = {
     node: rightsOfNode,
     gateway: rightsOfGateway,
@@ -88,6 +87,7 @@ try {
   const code = await run();
   if (code !== undefined) process.exit(code);
 } catch (error) {
+  const { sayFailure } = await import("./apps/launch/plain_or_json.ts");
   sayFailure(error, args);
   process.exit(2);
 }

@@ -67,7 +67,8 @@ export function createTerminal(options: { json: boolean; quiet: boolean }): Term
       give(value);
     },
     table: (rows, value) => {
-      for (const line of tableLines(rows)) say(line);
+      const lines = options.json ? [] : tableLines(rows);
+      writeSync(Deno.stdout, encoder.encode(lines.map((line) => `${printable(line)}\n`).join("")));
       give(value);
     },
     writeBytes: async (bytes) => {

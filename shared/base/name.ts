@@ -109,6 +109,12 @@ export function folderOf(name: string): string {
   return name.slice(0, name.lastIndexOf("/") + 1);
 }
 
+/** The top folder of a name, without its slash; undefined for a name outside of folders. */
+export function topFolderOf(name: string): string | undefined {
+  const end = name.indexOf("/");
+  return end > 0 ? name.slice(0, end) : undefined;
+}
+
 /** The part of a name after its last slash. @throws never */
 export function lastSegment(name: string): string {
   return name.slice(name.lastIndexOf("/") + 1);

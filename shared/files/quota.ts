@@ -3,16 +3,11 @@
 // those that it frees, are left. Earlier versions and the trash do not count; they have a limit of
 // the same size, and the oldest make room (engine/files/spare_versions.ts).
 
+import { topFolderOf } from "../base/name.ts";
 import { isOwnName, ownFolders } from "../names/own_names.ts";
 import { type FileEntry, historyOf } from "./file_entry.ts";
 import type { FileRecord } from "./file_record.ts";
 import { spareVersions } from "./file_versions.ts";
-
-/** The top folder of a name, without its slash; undefined for a name outside of folders. */
-export function topFolderOf(name: string): string | undefined {
-  const end = name.indexOf("/");
-  return end > 0 ? name.slice(0, end) : undefined;
-}
 
 /** The top folder whose quota a name counts for. A part counts for the folder of its upload. */
 export function quotaFolderOf(name: string): string | undefined {

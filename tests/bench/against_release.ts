@@ -114,7 +114,13 @@ async function compareCommand(comparison: Comparison): Promise<void> {
   const runs = comparison.sides.map((): number[] => []);
   for (let run = 0; run < commandRuns; run++) {
     for (const [at, { packageFolder: cwd, fleet }] of comparison.sides.entries()) {
-      const env = { SKYRING_NODE: fleet.nodes[0].url, SKYRING_TOKEN: testToken, SKYRING_HOME: cwd };
+      const env = {
+        SKYRING_NODE: fleet.nodes[0].url,
+        SKYRING_TOKEN: testToken,
+        SKYRING_HOME: cwd,
+        // Reading extra certificates can double the time that Node.js needs to start.
+        NODE_EXTRA_CA_CERTS: "",
+      };
       const before = childrenCpuSeconds();
       await succeed(program, [...flags, "skyring.js", "ls"], { cwd, env });
       runs[at].push(childrenCpuSeconds() - before);

@@ -17,7 +17,6 @@ import { readTextFile } from "../../platform/disk/text_file.ts";
 import { readLogin, savedCaPath } from "../../command/login_file.ts";
 import { readLearned, saveLearned } from "../../command/learned_addresses.ts";
 import { answeringFirst, chooseNode, waitForNode } from "./base/node_choice.ts";
-import { asOnWindows } from "../../transfer/local/windows_words.ts";
 import { loadCommand } from "./command_loader.ts";
 import { readPassphrase } from "../../command/secrets.ts";
 import { createTerminal, ReaderGone } from "../../command/terminal.ts";
@@ -47,9 +46,12 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
     console.log(verb === undefined ? "" : verbHelp(verb));
     return exitCodes.done;
   }
+  let args = typed;
   // With `--`, a name that has a backslash can still be reached.
-  const isLiteral = Deno.build.os !== "windows" || Deno.args.includes("--");
-  const args = isLiteral ? typed : asOnWindows(typed, { verb, userFolder: userFolder() });
+  if (Deno.build.os === "windows" && !Deno.args.includes("--")) {
+    const { asOnWindows } = await import("../../transfer/local/windows_words.ts");
+    args = asOnWindows(typed, { verb, userFolder: userFolder() });
+  }
   const terminal = createTerminal({ json: args.flags.has("json"), quiet: args.flags.has("quiet") });
   const choose = () => connect(args, { verb, signal });
   const { urls, tokens, advice, client } = verb.waitsForNode?.(args)

@@ -2,6 +2,7 @@
 // environment variable and the key in skyring.json: `p2p-port` is SKYRING_P2P_PORT and "p2p-port".
 // Only config.ts reads this table.
 
+import { isIP } from "node:net";
 import { readAddressRange } from "../../platform/net/address_ranges.ts";
 import { Buffer } from "node:buffer";
 import {
@@ -32,7 +33,6 @@ import { isNewBucketName, newBucketRule } from "../../../shared/names/bucket_nam
 import {
   itemsOf,
   readBoolean,
-  readHost,
   readOrigin,
   readPort,
   readWhole,
@@ -466,4 +466,11 @@ export type SettingKey = keyof typeof settingTable;
 /** Environment variable of a setting. */
 export function environmentName(flag: string): string {
   return `SKYRING_${flag.toUpperCase().replaceAll("-", "_")}`;
+}
+
+/** A host name or an IP address; IPv6 may be in brackets. */
+function readHost(text: string): string | undefined {
+  const hostPattern = /^[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/;
+  const bare = text.replace(/^\[(.*:.*)\]$/, "$1");
+  return isIP(bare) !== 0 || hostPattern.test(bare) ? bare : undefined;
 }

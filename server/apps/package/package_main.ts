@@ -50,6 +50,8 @@ const changes = [
     'var __require = (name) => globalThis.process.getBuiltinModule("node:module")' +
     ".createRequire(import.meta.url)(name);",
   ],
+  // Importing node:process makes Node.js open all standard streams, which a launcher never uses.
+  [/import (process\d*) from "node:process";/g, "var $1 = globalThis.process;"],
   [/deno task cli\b/g, "skyring"],
   [/deno task (node|cluster|gateway|edge)\b/g, "skyring $1"],
 ] as const;

@@ -7,7 +7,7 @@
 // after a conversion, and when this node takes over, it only collects for a while.
 
 import { spareVersions } from "../../../shared/files/file_versions.ts";
-import { topFolderOf } from "../../../shared/files/quota.ts";
+import { topFolderOf } from "../../../shared/base/name.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import type { ExpiringVersion } from "../../../shared/files/file_record.ts";
 import {

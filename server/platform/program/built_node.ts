@@ -2,9 +2,9 @@
 // the same code from its two thousand files. The script's name holds a stamp of the sources, so one
 // of earlier sources is never run. server/apps/package/bundle_main.ts makes it.
 
-import { createHash } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import process from "node:process";
 
 /** Where the script of a checkout's present sources lies, once it is made. @throws system errors */
 export function builtNodeOf(checkout: string): string {
@@ -17,7 +17,8 @@ export function builtNodeOf(checkout: string): string {
  * @throws system errors
  */
 export function stampOf(checkout: string, folders: readonly string[]): string {
-  const hash = createHash("sha256");
+  // Every command imports this file, but only a checkout needs node:crypto, which is slow to load.
+  const hash = process.getBuiltinModule("node:crypto").createHash("sha256");
   const note = (path: string): void => {
     const { size, mtimeMs } = statSync(join(checkout, path));
     hash.update(`${path} ${size} ${mtimeMs}\n`);

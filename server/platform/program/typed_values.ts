@@ -1,13 +1,11 @@
 // Reads values as people type them in flags, variables and files. Sizes and durations are in
 // shared/base/units.ts. Each reader returns undefined for a text that it does not understand.
 
-import { isIP } from "node:net";
 import { isAbsolute, join, resolve } from "node:path";
 import { controlCharacter } from "../../../shared/base/visible.ts";
 import { unquoted } from "../../../shared/base/pasted.ts";
 
 const portsMax = 65_535;
-const hostPattern = /^[A-Za-z0-9](?:[A-Za-z0-9.-]{0,251}[A-Za-z0-9])?$/;
 
 /** The value of an environment variable. An empty one is not set. */
 export function variableValue(text: string | undefined): string | undefined {
@@ -32,12 +30,6 @@ export function readWhole(
 /** A port, also as `:8080`; 0 is any free one. */
 export function readPort(text: string): number | undefined {
   return readWhole(text.replace(/^:/, ""), { min: 0, max: portsMax });
-}
-
-/** A host name or an IP address; IPv6 may be in brackets. */
-export function readHost(text: string): string | undefined {
-  const bare = text.replace(/^\[(.*:.*)\]$/, "$1");
-  return isIP(bare) !== 0 || hostPattern.test(bare) ? bare : undefined;
 }
 
 /** The origin of a URL, or of `host:port`, which means HTTP unless the port is that of HTTPS. */

@@ -2,7 +2,7 @@
 // bucket settings and storage policies. This file has their common type, and says who may see and
 // who may end each.
 
-import { topFolderOf } from "../../files/quota.ts";
+import { topFolderOf } from "../../base/name.ts";
 import {
   type Access,
   type Caller,

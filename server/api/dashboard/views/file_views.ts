@@ -20,7 +20,7 @@ import { freshCopies, takesChanges } from "../../../../web/pages/pool/health.ts"
 import type { PieceRow } from "../../../../web/pages/base/pool_view.ts";
 import { sharesOfRows } from "../../../../shared/jobs/folders/row_shares.ts";
 import type { Attachment } from "../../../../shared/jobs/folders/attachment.ts";
-import { topFolderOf } from "../../../../shared/files/quota.ts";
+import { topFolderOf } from "../../../../shared/base/name.ts";
 import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
 import { attachmentsOfRows, knownAttachments } from "../../../engine/jobs/folders/folder_view.ts";
 import { allInOrder } from "../../../platform/work/all_in_order.ts";

@@ -17,8 +17,7 @@ import {
 } from "../../../../shared/api/part_answers.ts";
 import { hasCode, isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import { chunkBytesLarge } from "../../../../shared/base/limits.ts";
-import { checkOldName } from "../../../../shared/base/name.ts";
-import { topFolderOf } from "../../../../shared/files/quota.ts";
+import { checkOldName, topFolderOf } from "../../../../shared/base/name.ts";
 import { ownFolder } from "../../../../shared/names/own_names.ts";
 import type { FileInfo, NameOptions, Pool, PushOptions } from "../pool.ts";
 import { openIfThere } from "../pool_reads.ts";
