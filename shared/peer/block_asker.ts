@@ -54,6 +54,8 @@ interface Ask extends Subject {
   readonly id: number;
   readonly options: BlockAskOptions;
   cancelDeadline: (() => void) | undefined;
+  /** The total of block bytes sent on the stream up to this put's end; Infinity until then. */
+  sentUpTo: number;
   readonly settle: (answer: Answer) => void;
 }
 
@@ -75,6 +77,8 @@ export interface BlockAskOptions {
   readonly signal: AbortSignal | undefined;
   /** Called when the first byte arrives, for the caller's ratings. */
   readonly onFirstByte?: () => void;
+  /** Called if the peer is known to have received a put that it has not stored yet. */
+  readonly onReceived?: (() => void) | undefined;
 }
 
 interface Arriving {
@@ -109,6 +113,9 @@ export class BlockAsker {
   readonly #options: AskerOptions;
   #nextId = 1;
   #putCredit = 0;
+  #putBytesSent = 0;
+  /** Undefined until the initial credit. The peer renews credit only for bytes that it received. */
+  #putBytesReceived: number | undefined;
   /** Block bytes that the peer may still send, and bytes taken since the last grant. */
   #granted: number;
   #taken = 0;
@@ -219,6 +226,7 @@ export class BlockAsker {
       put: what.put,
       options,
       cancelDeadline: undefined,
+      sentUpTo: Infinity,
       settle: (answer) => {
         ask.cancelDeadline?.();
         options.signal?.removeEventListener("abort", giveUp);
@@ -288,6 +296,7 @@ export class BlockAsker {
       if (bytes.length > this.#putCredit) return;
       this.#puts.shift();
       this.#putCredit -= bytes.length;
+      ask.sentUpTo = this.#putBytesSent += bytes.length;
       const head = encodePutHeader(ask.put);
       const header = encodeFrameHeader({
         kind: blockFrame.put,
@@ -394,10 +403,19 @@ export class BlockAsker {
     return true;
   }
 
+  #reportReceived(credit: number): void {
+    const before = this.#putBytesReceived ?? -credit;
+    const received = this.#putBytesReceived = before + credit;
+    for (const { sentUpTo, options } of this.#asks.items()) {
+      if (sentUpTo > before && sentUpTo <= received) options.onReceived?.();
+    }
+  }
+
   #takeCredit(id: number, payload: Uint8Array): boolean {
     const bytes = decodeCredit(payload);
     if (bytes === undefined) return false;
     if (bytes === 0) this.#getsParts = true;
+    else this.#reportReceived(bytes);
     if (id === progressId) this.#progressAt = performance.now();
     this.#putCredit = Math.min(this.#putCredit + bytes, 2 ** 32);
     this.#sendPuts();

@@ -197,7 +197,8 @@ export class BlockDriver implements BlockExchange, TabExchange {
   ): Promise<OfferOutcome> {
     const answer = await this.#move(
       { peer, ...ask, bytes: block.bytes.length },
-      (link) => link.put(block, { timeoutMs: ask.timeoutMs, signal: ask.signal }),
+      (link, onReceived) =>
+        link.put(block, { timeoutMs: ask.timeoutMs, signal: ask.signal, onReceived }),
     );
     return offerOutcome(answer);
   }
@@ -257,11 +258,14 @@ export class BlockDriver implements BlockExchange, TabExchange {
    * Sends or fetches a block. Transfers to or from another machine are queued, to limit the bytes
    * in flight on that connection.
    */
-  #move(block: QueuedBlock, use: (link: BlockAsker) => Promise<Answer>): Promise<Answer> {
+  #move(
+    block: QueuedBlock,
+    use: (link: BlockAsker, onReceived?: () => void) => Promise<Answer>,
+  ): Promise<Answer> {
     const { peer } = block;
-    const move = () => this.#withLink(block, use);
     const hop = this.#tabs.has(peer) ? undefined : this.#options.streams.firstHop?.(peer);
-    if (hop === undefined) return move();
+    if (hop === undefined) return this.#withLink(block, use);
+    const move = (onReceived: () => void) => this.#withLink(block, (link) => use(link, onReceived));
     const roundTripMs = () => this.#options.streams.timing.roundTrip(hop)?.minMs ?? 0;
     const line = this.#lines.get(hop) ??
       { up: new LineQueue(roundTripMs), down: new LineQueue(roundTripMs) };

@@ -52,14 +52,23 @@ export class LineQueue {
     this.#window = new LineWindow(roundTripMs);
   }
 
-  /** Queues a block, and calls `move` to transfer it when its turn comes. Never rejects. */
-  async run(block: QueuedBlock, move: () => Promise<Answer>): Promise<Answer> {
+  /**
+   * Queues a block, and calls `move` to transfer it when its turn comes. `onReceived` frees its
+   * place early, so that a hard disk can collect many blocks for one fsync. Never rejects.
+   */
+  async run(
+    block: QueuedBlock,
+    move: (onReceived: () => void) => Promise<Answer>,
+  ): Promise<Answer> {
     const ticket = this.#ticketOf(block);
     const transfer = (this.#waiting.size === 0 && this.#waitMs(block) === 0)
       ? this.#start(block)
       : await this.#turn(block, ticket);
     if (transfer === undefined) return { kind: "timeout" };
-    const answer = await move();
+    const answer = await move(() => {
+      this.#window.end(transfer, { bytes: transfer.bytes, now: performance.now() });
+      this.#next();
+    });
     const came = answer.kind === "block" ? answer.bytes.length : 0;
     if (came > 0) this.#likelyBytes = Math.max(came, Math.ceil(this.#likelyBytes * 3 / 4));
     const bytes = answer.kind === "stored" ? transfer.bytes : came;

@@ -33,7 +33,7 @@ import { headerOf, placeAt, recordHeaderBytes } from "./segment_format.ts";
  */
 const openGroupLimits = {
   silence: { gaps: 2.5, msMin: 60, msMax: 200 },
-  age: { gaps: 16, msMin: 750, msMax: 1_000 },
+  age: { gaps: 20, msMin: 750, msMax: 1_000 },
 };
 /** The weight of the latest gap in their moving average. */
 const gapWeight = 0.4;

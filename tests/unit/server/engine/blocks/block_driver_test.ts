@@ -8,6 +8,7 @@ import { cidToBytes } from "../../../../../shared/blocks/cid.ts";
 import { createMemoryStore } from "../../../shared/blocks/memory_store.ts";
 import { blockFrame, encodeCredit } from "../../../../../shared/peer/block_message.ts";
 import { encodeFrame } from "../../../../../shared/peer/frame.ts";
+import { waitFor } from "../../../../../shared/peer/wait.ts";
 import {
   BlockDriver,
   type BlockDriverOptions,
@@ -104,6 +105,33 @@ Deno.test("shards cross the line by their CRC, and have() can ask for any point"
       ok: false,
       code: "bad_block",
     });
+  }));
+
+Deno.test("put() keeps sending to another machine while its blocks wait for one fsync", () =>
+  withNodes(async (make) => {
+    const [groupBlocks, fsync] = [16, Promise.withResolvers<void>()];
+    let [arrived, stored] = [0, 0];
+    const wrap = (store: BlockStore): BlockStore => ({
+      ...store,
+      wantsMorePuts: () => true,
+      async put(...block) {
+        // A slow first response limits the sender to about two blocks in flight.
+        await (arrived++ === 0 ? waitFor(200) : fsync.promise);
+        return store.put(...block);
+      },
+    });
+    const [a, b] = [await make(), await make({ wrap })];
+    a.host.streams.firstHop = (peer) => peer;
+    await a.host.dial(addressOf(b.host));
+    const puts = Array.from({ length: 1 + groupBlocks }, async (_, seed) => {
+      const block = { ...makeBlock(MiB, seed), kind: "leaf" } as const;
+      assert.deepEqual(await a.driver.put(b.host.self, block, options), { ok: true });
+      stored++;
+    });
+    await until(() => arrived === 1 + groupBlocks, { what: "all blocks of the group" });
+    assert.equal(stored, 1, "a block that has only arrived is not acknowledged");
+    fsync.resolve();
+    await Promise.all(puts);
   }));
 
 Deno.test("wantPart() gets a range, and does not ask a peer that serves no parts", () =>
