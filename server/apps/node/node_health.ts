@@ -37,7 +37,7 @@ type HealthParts = CommonParts & {
 
 /** Files that a problem names. */
 const filesNamedMax = 10;
-/** In a small pool, each member is probed within this time. */
+/** In a small pool, a node that is not idle probes each member within this time. */
 const probedMs = 5_000;
 const monotonic = () => performance.now();
 

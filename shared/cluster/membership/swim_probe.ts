@@ -2,7 +2,7 @@
 // second is the next living member in order of id. So every member is probed in every period, which
 // random rounds alone do not ensure. Each gossip round also probes one suspected member. Without an
 // answer after half a period, a few helpers probe too. Without one at its end, the member becomes a
-// suspect.
+// suspect. A resting node skips some of the random probes.
 //
 // Lifeguard: a helper says so (nack) when it cannot reach the target. If helpers are silent, this
 // node itself may be slow or cut off, so its health falls and it waits longer. Two changes help
@@ -65,11 +65,11 @@ export function runProbes(core: SwimCore): void {
 
 /**
  * Whether a resting node can skip its random probe, because the target has just sent a message. The
- * target's predecessor still probes it in this period.
+ * target's predecessor still probes it in this period, unless the target is distant.
  */
 function isRedundant(core: SwimCore, target: NodeId | undefined): boolean {
   const member = target && core.members.get(target);
-  if (!member || core.restUntil === undefined) return false;
+  if (!member || core.restUntil === undefined || isHealthyAndDistant(core, member)) return false;
   return core.clock - member.heardClock < swimPeriodMs &&
     core.clock - member.probedClock < unprobedMsMax;
 }
