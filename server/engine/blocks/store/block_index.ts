@@ -1,5 +1,5 @@
 // The rows of the block store: which blocks it holds, how large they are, where they lie, and since
-// when. The newest rows are in memory (buffered_index.ts). No others are cached.
+// when. New and recently used rows are also in memory (buffered_index.ts).
 //
 //   blocks.place: segment and offset in one number (segment_format.ts); places below the first
 //   segment belong to loose blocks of earlier versions (loose_blocks.ts). It is read as

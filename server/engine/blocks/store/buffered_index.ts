@@ -61,7 +61,7 @@ export class BufferedIndex {
   readonly #groups: Group[] = [];
   readonly #rows = new BusyMap<Cid, NewRow>();
   /**
-   * The rows that were stored or read last. Repeated downloads need no query, and neither does the
+   * The most recently stored or read rows. Repeated downloads need no query, and neither does the
    * reference table, which checks for each new block a moment after its upload.
    */
   readonly #recent = new RecentMap<Cid, BlockRow>(recentBlocksMax);

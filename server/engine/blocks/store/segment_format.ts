@@ -99,7 +99,7 @@ export function nextMagic(
 
 /** The block that a header announces; undefined for other bytes. */
 export function parseHeader(header: Uint8Array): Pick<FoundRecord, "cid" | "bytes"> | undefined {
-  const view = new DataView(header.buffer);
+  const view = new DataView(header.buffer, header.byteOffset, header.length);
   const bytes = view.getUint32(4);
   if (view.getUint32(0) !== magic || bytes > blockBytesMax) return undefined;
   if (view.getUint32(crcAt) !== crc32(header.subarray(0, crcAt))) return undefined;

@@ -103,7 +103,7 @@ Deno.test("BufferedIndex does not bring back a block that was removed while its 
     assert.equal(readIndexed(database), placeAt(1, 100));
   }));
 
-Deno.test("BufferedIndex queries a row once, and forgets it when the block moves or goes", () =>
+Deno.test("BufferedIndex queries a row again only after its block is moved or deleted", () =>
   withIndex(async ({ index, database }) => {
     const row = add(index, 1);
     await index.enter();
