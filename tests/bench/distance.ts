@@ -118,7 +118,7 @@ async function measureUploads(sites: Sites, cases: readonly UploadCase[]): Promi
     if (loss > 0) continue;
     const tcpRate = await plainTcpRate(sites.host(0), sites.host(1));
     figures.push([name, 100 * rate / tcpRate, "% of TCP"], [name, bytesPerByte, "bytes per byte"]);
-    if (upMbit < 100) continue;
+    if (upMbit < 100 || (await sites.host(0).run("command -v nc")).code !== 0) continue;
     const netcatShare = await netcatRate(sites, count * bytes) / tcpRate;
     figures.push([`${name}, by netcat`, 100 * netcatShare, "% of TCP"]);
   }

@@ -25,7 +25,7 @@ import { ServedCertificate, type TlsSource } from "./served_certificate.ts";
 import { type ManagedHttps, markAsRemote } from "./managed_https.ts";
 import { managePorts } from "./server_ports.ts";
 
-/** Overdue headers are looked for this often per timeout. Each check wakes an idle node. */
+/** The number of checks for overdue headers per timeout period. Each wakes an idle node. */
 const headerChecks = 4;
 
 /** Parser errors that have an HTTP status of their own. */

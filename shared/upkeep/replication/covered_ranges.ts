@@ -10,7 +10,7 @@ import {
   type TreeRange,
 } from "../../names/fingerprint_tree.ts";
 
-/** The present fingerprints of a catalog. */
+/** The current checksums of a catalog's ranges. */
 export interface Fingerprints {
   checksum(range: TreeRange): number;
 }

@@ -84,7 +84,7 @@ export class ReferenceFeed {
   readonly #ports: FeedPorts;
   #lastRoot = 0;
   #unknownFiles = 0;
-  /** While it is false, the count of unknown files is zero and needs no query. */
+  /** False if no partial root exists, so the count needs no query. Calls must not overlap. */
   #mayHavePartialRoots = true;
   #corrected = 0;
 

@@ -262,9 +262,13 @@ Deno.test("Collector goes on after a clock that was years ahead", async () => {
 Deno.test("A file whose inner block nobody gives stops the collector until it is replaced", async () => {
   const world = await settledWorld(0);
   await world.hold(world.blocksOf(world.content([2], copied)));
+  world.write("complete", world.content([4], copied));
+  await world.run();
+  assert.equal(world.node.sweep.unknownFiles, 0);
   world.hasInner = false;
   world.write("a", world.content([1, 2], copied));
   await world.run();
+  assert.equal(world.node.sweep.unknownFiles, 1, "before a restart");
   world.start();
   await world.run();
   assert.equal(world.node.sweep.unknownFiles, 1);
