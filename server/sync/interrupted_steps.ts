@@ -3,8 +3,8 @@
 // before the next pass would look new on both sides, and become a duplicate or a conflict copy.
 // The same applies to a step that failed, because the pool may have applied it nevertheless.
 //
-// Invariant: a result is recovered only if the local file still exists. A file that a power failure
-// has lost must not count as deleted.
+// Invariant: a result is recovered only if the local file still exists, or was flushed. A file that
+// a power failure has lost must not count as deleted.
 
 import * as v from "valibot";
 import { kindOf } from "../../shared/files/file_attributes.ts";
@@ -22,7 +22,7 @@ import { hasContent } from "../transfer/same_content.ts";
 import { isEvicted } from "./evicted_files.ts";
 import { pathOfRow } from "./local_scanner.ts";
 import { within } from "./state_database.ts";
-import { flushMovedFiles, storeSyncedVersions } from "./sync_durability.ts";
+import { flushFile, flushMovedFiles, storeSyncedVersions } from "./sync_durability.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { Survey } from "./sync_survey.ts";
 
@@ -38,6 +38,8 @@ const stepShape = v.object({
   local: v.optional(v.object({ ...attributes, mtime: v.number(), inode: number, born: number })),
   /** Whether the local mtime is the time of the last write, and was not set by a program. */
   hasWriteTime: v.boolean(),
+  /** Whether the local file was flushed, so that only the user can have removed or replaced it. */
+  isFlushed: v.optional(v.boolean()),
   /** The pool's file, if the step changes the disk. */
   remote: v.optional(
     v.object({ ...attributes, id: text, cid: v.string(), chunkBytes: number, modifiedAt: number }),
@@ -59,11 +61,13 @@ const ctimeStepMs = 1_000;
  * @returns a function that keeps a failed step for recovery, even after clearPlan()
  */
 export function recordPlan(
-  { state }: Pass,
+  pass: Pass,
   steps: readonly Step[],
   { survey, isNested }: { readonly survey: Survey; readonly isNested: boolean },
-): (name: string) => void {
-  const [{ settings }, outgoing] = [state.database, new Map<string, { json: string }>()];
+): (name: string) => Promise<void> {
+  const [{ state }, outgoing] = [pass, new Map<string, PlannedStep>()];
+  const save = (key: string, step: PlannedStep) =>
+    state.database.settings.set(key, { json: JSON.stringify(step) });
   state.hasPlan = true;
   for (const [at, { deed, name, from = name }] of steps.entries()) {
     const isIncoming = deed === "pull" || deed === "keep both" || deed === "move here";
@@ -75,13 +79,14 @@ export function recordPlan(
     const hasWriteTime = file !== undefined && file.mtime !== base?.mtime &&
       Math.abs(file.ctime - file.mtime) <= ctimeStepMs;
     const step = v.parse(stepShape, { name, from, baseCid: base?.cid, hasWriteTime, ...source });
-    const row = { json: JSON.stringify(step) };
-    settings.set(prefixes[isNested ? "lane" : "outer"] + String(at).padStart(9, "0"), row);
-    if (!isIncoming) outgoing.set(name, row);
+    save(prefixes[isNested ? "lane" : "outer"] + String(at).padStart(9, "0"), step);
+    if (!isIncoming) outgoing.set(name, step);
   }
-  return (name) => {
-    const row = outgoing.get(name);
-    if (row !== undefined) settings.set(prefixes.failed + name, row);
+  return async (name) => {
+    const [step, file] = [outgoing.get(name), survey.here.get(name)];
+    if (step === undefined || file === undefined) return;
+    const isFlushed = await flushFile(pass, [name, file]).then(() => true, () => false);
+    save(prefixes.failed + name, { ...step, isFlushed });
   };
 }
 
@@ -131,13 +136,13 @@ export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promi
       local ? byInode.get(local.inode ?? 0) : byName.get(name),
     ];
     // The save lane may have stored this result already, or a later one.
-    if (found === undefined || base?.cid !== step.baseCid || base?.isUnflushed) continue;
+    if (base?.cid !== step.baseCid || base?.isUnflushed) continue;
     const result = remote
-      ? await matches(pass, found, remote) && commonOf(found, remote)
+      ? found && await matches(pass, found, remote) && commonOf(found, remote)
       : await sentVersion(pass, step, found);
     if (!result) continue;
     // A move to another disk downloads the file first, and may not have deleted the old one.
-    if (local || !byName.has(from) || isSameIdentity(found, base)) common.delete(from);
+    if (local || !byName.has(from) || isSameIdentity(result, base)) common.delete(from);
     common.set(name, result);
   }
   await flushMovedFiles(pass, await storeSyncedVersions(pass, stored));
@@ -146,25 +151,28 @@ export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promi
 /** Returns the synced version after an upload or a move in the pool, if that has finished. */
 async function sentVersion(
   pass: Pass,
-  { name, from, local, hasWriteTime }: PlannedStep,
-  found: LocalEntry,
+  { name, from, local, hasWriteTime, isFlushed }: PlannedStep,
+  candidate: LocalEntry | undefined,
 ): Promise<CommonFile | undefined> {
   const { common, database: { remote, local: scanned } } = pass.state;
   const [base, file] = [common.get(from), remote.get(name)];
-  if (!file || !local || !isSameIdentity(found, local)) return undefined;
+  if (!file || !local?.inode || !local.born) return undefined;
+  const found = isSameIdentity(local, candidate) ? candidate : undefined;
+  if (found === undefined && !isFlushed) return undefined;
   if (from !== name) {
     if (!base?.id || file.id !== base.id || remote.get(from)?.id === base.id) return undefined;
     // A power failure may have undone the local rename.
-    if (found.inner === from || file.cid !== base.cid) return undefined;
+    if (found?.inner === from || file.cid !== base.cid) return undefined;
     return { ...base, ctime: undefined, modifiedAt: file.modifiedAt };
   }
   const isUploaded = file.cid !== base?.cid && file.size === local.size &&
     file.mtime === local.mtime;
   if (!isUploaded) return undefined;
   // A power failure may have undone the rename with which an editor replaced the synced file.
-  if (found.inner !== name && base && isSameIdentity(base, scanned.get(name))) return undefined;
+  if (found?.inner !== name && base && isSameIdentity(base, scanned.get(name))) return undefined;
   // After an edit, only size and mtime identify the upload. If a program preserves the mtime,
   // another user's version can match both, and must not be overwritten.
+  if (found === undefined) return hasWriteTime ? commonOf(local, file) : undefined;
   const isEdited = hasWriteTime && found.mtime > local.mtime && found.size > 0;
   return isEdited || await matches(pass, found, file) ? commonOf(local, file) : undefined;
 }

@@ -90,7 +90,7 @@ export async function runSteps(
       if (line !== undefined && !command.terminal.quiet) command.terminal.say(line);
     } catch (cause) {
       if (cause instanceof ReaderGone) throw cause;
-      if (!(cause instanceof SkyringError && isMeanwhile(cause))) keepForRecovery(step.name);
+      if (!(cause instanceof SkyringError && isMeanwhile(cause))) await keepForRecovery(step.name);
       // A transfer that a pause interrupts has not failed, and must resume without a retry delay.
       command.signal.throwIfAborted();
       if (!isMeanwhile(cause) && hasSameFolders(round, step.name)) {

@@ -9,6 +9,7 @@ import { lostWriteOf } from "../../shared/sync/lost_writes.ts";
 import {
   bare,
   type CommonFile,
+  type FileIdentity,
   isSameIdentity,
   type Sides,
   topOf,
@@ -24,7 +25,7 @@ import { pathOfRow } from "./local_scanner.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
 
-type Entry = readonly [name: string, file: CommonFile];
+type Entry<File = FileIdentity> = readonly [name: string, file: File];
 
 /**
  * Flushes newly synced local files to disk, and then records them in the database and in the map
@@ -50,7 +51,7 @@ export async function storeSyncedVersions(
   );
   const pathOf = pathFinder(root);
   const errors: unknown[] = [];
-  const markUnflushed = (entries: readonly Entry[]) => (error: unknown) => {
+  const markUnflushed = (entries: readonly Entry<CommonFile>[]) => (error: unknown) => {
     errors.push(error);
     for (const [name, file] of entries) {
       correct(name, { ...file, ctime: undefined, isUnflushed: true });
@@ -86,6 +87,14 @@ export function isDurableDownload({ root, seen, scanner }: Pass, placed: LocalEn
   if (Deno.build.os === "windows" || placed.device !== seen.device) return false;
   // A read-only file gets its permissions after the flush.
   return ((placed.mode ?? 0) & 0o600) === 0o600 && !scanner.habitsAt(root, seen.device).fakesModes;
+}
+
+/** Flushes a local file and its name, even if the user has moved it. */
+export async function flushFile(pass: Pass, entry: Entry): Promise<void> {
+  const pathOf = pathFinder(pass.root);
+  await flushContents(pathsOf([entry], pathOf));
+  await flushNames(pathsOf([entry], pathOf));
+  if (hasLeftPath(entry, pathOf)) await flushMovedFiles(pass, [entry]);
 }
 
 /** Finds synced files that the user moved before they were flushed, and flushes them. */

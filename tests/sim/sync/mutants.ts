@@ -147,6 +147,13 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     invariant: "loss",
     scenario: "free-on-full-disk",
   },
+  "recover-freed-upload": {
+    file: "free_space.ts",
+    from: "state.hasPlan = false;",
+    to: "",
+    invariant: "loss",
+    scenario: "all-freed-after-upload-error",
+  },
   "upload-before-patterns": {
     file: "sync_rounds.ts",
     from: "patterns.length > 0 ? patterns : open",

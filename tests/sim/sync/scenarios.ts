@@ -303,23 +303,38 @@ export const scenarios: Scenarios = {
     expectFiles(computer, "b/x/y/", ["b/x/y/g"]);
   },
   async "edit-after-lost-response"({ ledger, computer, user }) {
-    let isOffline = false;
     user.write("b/x/y/g", ledger.newText("secret"));
-    computer.stall = (event) => {
-      isOffline ||= event.startsWith("response to PUT");
-      return isOffline ? Promise.reject(new TypeError("fetch failed")) : undefined;
-    };
-    await computer.sync("--once");
-    computer.stall = undefined;
+    await syncUntilOutage(computer);
     user.write("b/x/y/g", ledger.newText("secret"));
     await computer.sync("--once");
     expectFiles(computer, "b/x/y/", ["b/x/y/g"]);
   },
-  async "edit-after-upload-error"({ ledger, computer, user }) {
-    user.write("b/x/y/g", ledger.newText("secret"));
-    failResponse(computer, "b/x/y/g", () => user.write("b/x/y/g", ledger.newText("secret")));
-    await computer.sync("--once");
-    expectFiles(computer, "b/x/y/", ["b/x/y/g"]);
+  async "changes-after-upload-errors"({ ledger, computer, user }) {
+    const write = (name = "b/x/y/g") => user.write(name, ledger.newText("secret"));
+    const replace = () => {
+      write("b/draft");
+      user.rename(["b/draft", "b/x/y/g"]);
+    };
+    const remove = () => user.remove("b/x/y/g");
+    for (const change of [write, replace, remove]) {
+      write();
+      failResponse(computer, "b/x/y/g", change);
+      await computer.sync("--once");
+      expectFiles(computer, "b/x/y/", change === remove ? [] : ["b/x/y/g"]);
+    }
+  },
+  async "power-failure-after-upload-error"({ ledger, computer, user }) {
+    // Each folder may survive by chance, but hardly all of them.
+    user.write("b/1/2/3/4/5/f", ledger.newText("secret"));
+    await syncUntilOutage(computer);
+    computer.cutPower();
+  },
+  async "all-freed-after-upload-error"({ ledger, computer, user }) {
+    user.write("b/new", ledger.newText("secret"));
+    await syncUntilOutage(computer);
+    computer.onEvent = () => void (computer.place.contents().has("b/new") || computer.kill());
+    await computer.syncUntilExit("--free=home");
+    computer.onEvent = undefined;
   },
   async "edits-after-errors-during-upload"(scene) {
     const { ledger, computer, user } = scene;
@@ -361,6 +376,17 @@ export const scenarios: Scenarios = {
     place.recreate(...files.map((name) => [name, name] as const));
   },
 };
+
+/** Runs a pass that loses its connection just before the response to its first upload. */
+async function syncUntilOutage(computer: Computer): Promise<void> {
+  let isOffline = false;
+  computer.stall = (event) => {
+    isOffline ||= event.startsWith("response to PUT");
+    return isOffline ? Promise.reject(new TypeError("fetch failed")) : undefined;
+  };
+  await computer.sync("--once");
+  computer.stall = undefined;
+}
 
 /** Makes the next upload of a file report an error, although the pool has stored it. */
 function failResponse(computer: Computer, name: string, onFailure: () => void): void {
