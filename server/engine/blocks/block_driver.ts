@@ -164,7 +164,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
     this.#links.count(peer, ask.repair?.bytes || heavyBytes); // an unknown size may be large
     const block = { peer, ...ask };
     const answer = (ask.repair && await this.#fetchPaced({ ...block, cid }, request)) ??
-      await this.#move(block, request);
+      await this.#move(block, (link) => request(link));
     const endMs = performance.now();
     if (askedMs === undefined) return wantOutcome(answer);
     if (answer.kind === "block") {
