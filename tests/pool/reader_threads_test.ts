@@ -34,5 +34,7 @@ simulatedTest("reader threads end at rest, even if a client polls for changes", 
   }
   assert.equal(readers.size, 0);
   assert.equal(await (await node.fetch("/api/files/a/file")).text(), "content");
+  assert.equal(readers.size, 0, "a recent block needs no query");
+  assert.equal((await node.json("/api/files?prefix=a/")).items.length, 1);
   assert.equal(readers.size, 1);
 });
