@@ -3,6 +3,7 @@
 
 import { syncVerb } from "../../../server/apps/cli/verbs/sync_verb.ts";
 import type { Verb } from "../../../server/command/command.ts";
+import { saveMsMax } from "../../../shared/files/renames.ts";
 import { simulate } from "../world/simulate.ts";
 import type { Computer } from "./computer.ts";
 import { FileIds } from "./file_ids.ts";
@@ -89,6 +90,8 @@ async function playPhases(office: Office): Promise<void> {
     const mirror = mirrored(ledger, (computers[0] as Computer).place);
     const ids = kind === "sole writer" ? undefined : new FileIds(office, mirror);
     const writer = ids?.place ?? mirror;
+    // An earlier phase may have renamed f to f~. Until that expires, a rename to f is a save.
+    if (ids && ledger.counts["backup"]) await ledger.world.root.sleep(saveMsMax);
     await ids?.check();
     ledger.allowsTransfers = kind !== "renames";
     const acts = actsOfOneUser[kind];

@@ -260,6 +260,7 @@ export function recording(ledger: Ledger, place: Place): Omit<Place, "owner" | "
         !pairs.some(([from]) => from === to)
       );
       note(pairs.map((pair) => `mv ${pair.join(" ")}`).join("; "), replaced);
+      if (pairs.some(([, to]) => to.endsWith("~"))) ledger.count("backup");
       place.rename(...pairs);
     },
     recreate(...pairs) {
