@@ -2,7 +2,7 @@
 // before the patterns may change. It leaves when it is gone, or when a pattern matches it again.
 
 import { basename, dirname, join, resolve } from "node:path";
-import { bare, foldersAbove, topOf } from "../../../shared/sync/sides.ts";
+import { bare, foldersAbove, isFolder, topOf } from "../../../shared/sync/sides.ts";
 import type { Command } from "../../command/command.ts";
 import { ignoreFileName, type IgnoreRules, ignoreRulesOf } from "./ignore_rules.ts";
 import { infoAt, reasonOf } from "./local_entry.ts";
@@ -11,6 +11,8 @@ import { readUnsent, type UnsentList, writeUnsent } from "./unsent_list.ts";
 
 /** Linux follows no more links in a row. */
 const linksMax = 40;
+/** The limit on repeated scans, so that listIgnored() ends even if folders keep changing. */
+const scansMax = 8;
 
 /** The file names whose change may change the ignore file at a path: it may be a link to a link. */
 export function patternSources(ignoreFile: string): string[] {
@@ -31,7 +33,17 @@ export function patternSources(ignoreFile: string): string[] {
  * `away` or cannot be read is listed as a whole, because it may have ignored files.
  * @throws the system's error; {CliFailure}
  */
-export function listIgnored(
+export function listIgnored(...given: Parameters<typeof listOnce>): void {
+  // A scan misses a folder that is moved meanwhile, so repeat it until two scans agree.
+  for (let scans = 1, previous = listOnce(...given); scans < scansMax; scans++) {
+    const latest = listOnce(...given);
+    if (latest === previous) return;
+    previous = latest;
+  }
+}
+
+/** Scans once, and extends the lists. @returns a fingerprint of the folders and ignored names */
+function listOnce(
   { args }: Pick<Command, "args">,
   { root, folders, away = [], earlierRules }: {
     readonly root: string;
@@ -40,7 +52,7 @@ export function listIgnored(
     /** The rules before a series of changes. What is ignored only in between is not listed. */
     readonly earlierRules?: IgnoreRules;
   },
-): void {
+): string {
   // --exclude must hide nothing here, since the next command may lack it.
   const rules = ignoreRulesOf({ args: { ...args, flags: new Map() } }, { hasLitter: true });
   const excluded = ignoreRulesOf({ args }, { hasLitter: false });
@@ -60,7 +72,9 @@ export function listIgnored(
   const write = (above: string, some: readonly string[]) => {
     const path = paths.get(above) ?? root;
     try {
-      writeUnsent(path, [...readUnsent(path), ...some.map((name) => name.slice(above.length))]);
+      const listed = new Set(readUnsent(path));
+      const all = listed.union(new Set(some.map((name) => name.slice(above.length))));
+      if (all.size > listed.size) writeUnsent(path, [...all]);
     } catch (error) {
       if (above === "") throw error;
       write(parentOf(above), some);
@@ -68,6 +82,7 @@ export function listIgnored(
   };
   // In its own folder's list, a name stays covered when that folder is moved or uploaded alone.
   for (const [above, some] of Map.groupBy(names, parentOf)) write(above, some);
+  return JSON.stringify([...paths.keys().filter(isFolder), ...names].sort());
 }
 
 /**

@@ -195,6 +195,19 @@ export const scenarios: Scenarios = {
     await colleague(({ write }) => write(ignoreFile, "*.other"));
     await syncWith(downloading, () => user.write("b/x/1.env", ledger.newText("ignored")));
   },
+  async "rename-while-pattern-changes"({ ledger, computer, user, colleague }) {
+    user.write("b/x/1.env", ledger.newText("ignored"));
+    await colleague(({ write }) => write(ignoreFile, "*.other"));
+    let hasDownloaded = false;
+    computer.onEvent = (event) => {
+      hasDownloaded ||= downloading.test(event);
+      if (!hasDownloaded || event !== "list b") return;
+      computer.onEvent = undefined;
+      user.rename(["b/", "d/"]);
+    };
+    await computer.sync("--once");
+    expectFiles(computer, "b/", []);
+  },
   async "pattern-stops-synced-file"({ ledger, computer, user, colleague }) {
     user.remove(ignoreFile);
     user.write("b/1.env", ledger.newText("secret"));
