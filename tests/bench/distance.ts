@@ -139,7 +139,7 @@ async function plainTcpRate(from: LabHost, to: LabHost): Promise<number> {
 
 /**
  * Bytes per second when two new TCP connections each carry one copy. On a fast connection, their
- * slow start and their recovery from losses take a large part of the time.
+ * slow start and their recovery from losses can take a large part of the time.
  */
 async function netcatRate(sites: Sites, bytes: number): Promise<number> {
   const [holders, port] = [[sites.host(1), sites.host(2)], 7_311];
