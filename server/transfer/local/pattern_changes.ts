@@ -5,13 +5,13 @@ import { basename, dirname, join, resolve } from "node:path";
 import { bare, foldersAbove, isFolder, topOf } from "../../../shared/sync/sides.ts";
 import type { Command } from "../../command/command.ts";
 import { ignoreFileName, type IgnoreRules, ignoreRulesOf } from "./ignore_rules.ts";
-import { infoAt, reasonOf } from "./local_entry.ts";
+import { changedMeanwhile, infoAt, reasonOf } from "./local_entry.ts";
 import { type LeftOut, readTree } from "./local_tree.ts";
 import { readUnsent, type UnsentList, writeUnsent } from "./unsent_list.ts";
 
 /** Linux follows no more links in a row. */
 const linksMax = 40;
-/** The limit on repeated scans, so that listIgnored() ends even if folders keep changing. */
+/** If folders still change after this many scans, the search for ignored files fails. */
 const scansMax = 8;
 
 /** The file names whose change may change the ignore file at a path: it may be a link to a link. */
@@ -40,6 +40,7 @@ export function listIgnored(...given: Parameters<typeof listOnce>): void {
     if (latest === previous) return;
     previous = latest;
   }
+  throw changedMeanwhile(given[1].root);
 }
 
 /** Scans once, and extends the lists. @returns a fingerprint of the folders and ignored names */
