@@ -32,7 +32,8 @@ export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOu
   const { command, store, state, state: { database } } = pass;
   database.run("UPDATE synced SET wasIgnored = 1 WHERE name >= ? AND name < ?", ...rangeOf(inner));
   database.markAllDirty(inner);
-  // Recovering the upload of a freed file would record it without that flag.
+  // Discard the saved sync plan. Crash recovery would otherwise clear a file's mark as freed, and
+  // its absence could then count as a deletion.
   state.hasPlan = false;
   commitState(state);
   const names = database.local.names(...within(inner));

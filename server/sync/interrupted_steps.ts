@@ -1,7 +1,7 @@
 // Recovers the results of steps that finished just before a crash. A round commits its plan before
 // it starts, but its results only at the end. Without those results, a file that changes again
 // before the next pass would look new on both sides, and become a duplicate or a conflict copy.
-// The same applies to a step that failed, because the pool may have applied it nevertheless.
+// Failed steps are recovered too, because the pool may have applied a request whose reply was lost.
 //
 // Invariant: a result is recovered only if the local file still exists, or was flushed. A file that
 // a power failure has lost must not count as deleted.

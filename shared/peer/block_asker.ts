@@ -54,7 +54,7 @@ interface Ask extends Subject {
   readonly id: number;
   readonly options: BlockAskOptions;
   cancelDeadline: (() => void) | undefined;
-  /** The total of block bytes sent on the stream up to this put's end; Infinity until then. */
+  /** Where this block ends among all block bytes sent on the stream; Infinity until it is sent. */
   sentUpTo: number;
   readonly settle: (answer: Answer) => void;
 }
@@ -114,7 +114,7 @@ export class BlockAsker {
   #nextId = 1;
   #putCredit = 0;
   #putBytesSent = 0;
-  /** Undefined until the initial credit. The peer renews credit only for bytes that it received. */
+  /** The block bytes that the peer confirmed by renewing credit; undefined before any credit. */
   #putBytesReceived: number | undefined;
   /** Block bytes that the peer may still send, and bytes taken since the last grant. */
   #granted: number;

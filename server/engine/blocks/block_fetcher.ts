@@ -167,7 +167,7 @@ export class BlockFetcher {
     await Promise.allSettled(this.#running);
   }
 
-  /** As get(), for a block that localBlock() did not find. */
+  /** Fetches a block from other peers, without looking for a local copy. @throws as get() */
   getRemote(cid: Cid, hints: readonly NodeId[] = []): Promise<Uint8Array> {
     return new Promise((resolve, reject) => {
       this.#begin({ tried: [], resolve, reject }, { id: this.#firstForm(cid), hints });

@@ -49,7 +49,7 @@ export interface SecondContents {
 }
 
 const everyMs = 500;
-/** Values rarely reach a spare catalog, and on a busy node each check wakes a reader thread. */
+/** The steps between checks for unneeded copies of values. Each check may wake a reader thread. */
 const spareCheckSteps = 20;
 const pageRows = 500;
 /** Names that wait in memory. With more of them, the loop looks at all keys again. */

@@ -32,7 +32,7 @@ import { suspect } from "./swim_table.ts";
 
 /** A helper sends its nack after this part of its own wait, so that it arrives in time. */
 const nackAfterMs = swimProbeTimeoutMs * 0.6;
-/** A message shows only that one direction works, so it replaces probes for a limited time. */
+/** How long a member's messages may replace probes of it. They test only one direction. */
 const unprobedMsMax = 10_000;
 
 /** Advances all probes and relays, and starts those that are due. @throws never */

@@ -1,4 +1,4 @@
-// What a scenario of the sync simulator works with.
+// Defines the types and helpers that the sync simulator's scenarios share.
 
 import type { Computer } from "./computer.ts";
 import type { Ledger } from "./ledger.ts";

@@ -84,7 +84,7 @@ export class ReferenceFeed {
   readonly #ports: FeedPorts;
   #lastRoot = 0;
   #unknownFiles = 0;
-  /** False if no partial root exists, so the count needs no query. Calls must not overlap. */
+  /** False if every file's list of blocks is known, so that `unknownFiles` needs no query. */
   #mayHavePartialRoots = true;
   #corrected = 0;
 
