@@ -20,14 +20,9 @@ const isInside = "name >= ?1 AND name < ?2";
 const hasChanged = `name IN (SELECT name FROM dirty WHERE ${isInside})`;
 const isMissing = "name NOT IN (SELECT name FROM local)";
 
-/** The deselected folders, relative to the synced folder. */
-export function deselectedOf({ deselected }: Pick<SyncState, "deselected">): string[] {
-  return deselected.map(({ name }) => name);
-}
-
 /** Flags the files that have vanished from deselected folders. Call it after a scan. */
 export function flagMissingFiles({ deselected, database }: SyncState): void {
-  for (const { name } of deselected) {
+  for (const name of deselected) {
     const sql = `UPDATE synced SET wasIgnored = 1 WHERE ${hasChanged} AND ${isMissing}`;
     database.run(sql, ...rangeOf(name));
   }
@@ -35,11 +30,8 @@ export function flagMissingFiles({ deselected, database }: SyncState): void {
 
 /** Makes the deselected folders follow a rename in the pool. */
 export function renameDeselected(state: SyncState, rename: FolderRename): void {
-  const before = deselectedOf(state);
-  state.deselected = state.deselected.map((one) =>
-    // At the old time, the new name may have belonged to another folder.
-    one.name.startsWith(rename.from) ? { name: renamed(one.name, rename), namedAt: 0 } : one
-  );
+  const before = state.deselected;
+  state.deselected = before.map((name) => renamed(name, rename));
   if (before.some((one) => one.startsWith(rename.from)) || isInAny(rename.from, before)) {
     for (const folder of [rename.from, rename.to]) state.database.markAllDirty(folder);
   }
@@ -56,8 +48,8 @@ export function isBeingRenamed(folder: string, held: Survey["held"]): boolean {
  */
 export function settleDeselected(state: SyncState, held: Survey["held"]): void {
   const { database } = state;
-  state.deselected = state.deselected.flatMap(({ name, namedAt }) => {
-    if (state.hasFeedGap || isBeingRenamed(name, held)) return { name, namedAt };
+  state.deselected = state.deselected.filter((name) => {
+    if (state.hasFeedGap || isBeingRenamed(name, held)) return true;
     const range = rangeOf(name);
     for (const tree of [database.synced, database.folders]) {
       tree.deleteWhere(`${hasChanged} AND ${isMissing}`, ...range);
@@ -70,21 +62,18 @@ export function settleDeselected(state: SyncState, held: Survey["held"]): void {
       `UPDATE synced SET wasIgnored = NULL WHERE ${hasChanged} AND wasIgnored`,
       ...range,
     );
-    const at = database.number(`SELECT max(modifiedAt) FROM remote WHERE ${hasChanged}`, ...range);
     database.run(`DELETE FROM dirty WHERE ${isInside}`, ...range);
-    const exists = database.remote.hasWithin(name) || database.local.hasWithin(name);
-    return exists ? { name, namedAt: Math.max(namedAt, at) } : [];
+    return database.remote.hasWithin(name) || database.local.hasWithin(name);
   });
 }
 
 /** Hides the deselected folders from the planner. */
 export function withoutDeselected({ deselected, database }: SyncState, sides: Listing): Listing {
   if (deselected.length === 0) return sides;
-  const folders = deselectedOf({ deselected });
   const visible = <Value>(all: ReadonlyMap<string, Value>) =>
-    new Map([...all].filter(([name]) => !isInAny(name, folders)));
+    new Map([...all].filter(([name]) => !isInAny(name, deselected)));
   const held = visible(sides.held);
-  for (const name of folders.map(bare)) {
+  for (const name of deselected.map(bare)) {
     const why = "a deselected folder has this name; select that folder, or rename the file";
     held.set(name, { why, isFault: sides.here.has(name) });
   }
@@ -98,15 +87,15 @@ export function withoutDeselected({ deselected, database }: SyncState, sides: Li
     here: visible(sides.here),
     there: visible(sides.there),
     common: visible(sides.common),
-    scope: new Set(sides.scope.values().filter((name) => !isInAny(name, folders))),
+    scope: new Set(sides.scope.values().filter((name) => !isInAny(name, deselected))),
     unplanned: unplanned &&
-      { ...unplanned, files: Math.max(0, unplanned.files - folders.reduce(countHidden, 0)) },
+      { ...unplanned, files: Math.max(0, unplanned.files - deselected.reduce(countHidden, 0)) },
   };
 }
 
 /** Reports the files that were created or edited in deselected folders. */
 export function remarksOnDeselected({ folder, state: { deselected, database } }: Pass): string[] {
-  return deselected.flatMap(({ name }) => {
+  return deselected.flatMap((name) => {
     const unsent = database.local.names(
       `${isInside} AND skipped IS NULL AND NOT ${conditions.isFolder} AND NOT EXISTS (
         SELECT 1 FROM synced WHERE name = local.name AND size = local.size AND mtime = local.mtime

@@ -2,12 +2,7 @@
 
 import { deselectFolder, selectFolder } from "../../shared/sync/folder_selection.ts";
 import { folderActions, type FolderChoice } from "../../shared/team/computers/sync_settings.ts";
-import {
-  deselectedOf,
-  flagMissingFiles,
-  isBeingRenamed,
-  settleDeselected,
-} from "./deselected_folders.ts";
+import { flagMissingFiles, isBeingRenamed, settleDeselected } from "./deselected_folders.ts";
 import { freeFolder } from "./free_space.ts";
 import { rangeOf } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
@@ -48,7 +43,7 @@ export function requireUsualArguments(
 export function protectMissingFiles(pass: Pass): void {
   const pending = (pass.host.choices?.() ?? []).flatMap((choice) => {
     const name = innerName(pass, choice);
-    return name && choice.action !== "select" ? [{ name, namedAt: 0 }] : [];
+    return name && choice.action !== "select" ? [name] : [];
   });
   flagMissingFiles({ ...pass.state, deselected: [...pass.state.deselected, ...pending] });
 }
@@ -111,7 +106,7 @@ function changeSelection(
   state: SyncState,
   { name, isSelected, isOnly }: { name: string; isSelected: boolean; isOnly?: boolean },
 ): void {
-  const [{ database }, before] = [state, deselectedOf(state)];
+  const { database, deselected: before } = state;
   const subfoldersOf = (parent: string) =>
     database.names(
       `SELECT DISTINCT
@@ -124,8 +119,7 @@ function changeSelection(
     ? selectFolder(isOnly ? subfoldersOf("") : before, { folder: name, subfoldersOf })
     : deselectFolder(before, name);
   for (const one of new Set(before).symmetricDifference(new Set(after))) database.markAllDirty(one);
-  state.deselected = after
-    .map((name) => state.deselected.find((one) => one.name === name) ?? { name, namedAt: 0 });
+  state.deselected = after;
   if (!isSelected || before.every((one) => after.includes(one))) return;
   state.needsSpaceCheck = true;
   // The pool may have been rolled back while nobody compared this folder with it.

@@ -51,6 +51,7 @@ export async function queueMissedRenames(pass: Pass): Promise<boolean> {
       activeAt: 0,
     })),
   ];
+  if (!state.hasFeedGap) state.filesBeforeGap = [];
   return !state.hasFeedGap;
 }
 
@@ -71,7 +72,7 @@ function hasOldNames(database: StateDatabase, { from, to }: FolderRename): boole
  * omits subfolders that only moved along with their parent.
  */
 async function lookUpMoves(pass: Pass): Promise<FolderRename[]> {
-  const { command, folder, state: { database, hidesNames, deselected } } = pass;
+  const { command, folder, state: { database, hidesNames, filesBeforeGap } } = pass;
   // With --hide-names, the pool cannot rename folders: a file's encrypted name depends on its path.
   if (hidesNames) return [];
   // The entry of an ignored file may be long outdated. A freed file has the same flag, but counts.
@@ -82,9 +83,8 @@ async function lookUpMoves(pass: Pass): Promise<FolderRename[]> {
       SELECT 1 FROM remote WHERE remote.name = synced.name AND remote.cid = synced.cid
       AND coalesce(remote.modifiedAt = synced.modifiedAt, 1))`,
   ).filter(({ name, wasIgnored }) => !wasIgnored || topOf(String(name), skipped) === undefined);
-  // A freed folder has no synced files that would reveal its rename.
-  for (const { name, namedAt } of deselected) {
-    if (namedAt) changed.push({ name, modifiedAt: namedAt });
+  for (const file of filesBeforeGap) {
+    if (database.remote.get(file.name)?.modifiedAt !== file.modifiedAt) changed.push(file);
   }
   const lastWrites = new Map<string, number>();
   for (const { name, modifiedAt } of changed) {

@@ -208,7 +208,10 @@ export class RemoteTree {
 
   async #list(): Promise<void> {
     const [state, prefix] = [this.#state, this.#prefix];
-    state.hasFeedGap ||= state.cursor === undefined;
+    if (state.cursor === undefined && !state.hasFeedGap) {
+      state.hasFeedGap = true;
+      state.filesBeforeGap = sampleUnsyncedFiles(state);
+    }
     this.#isDistrusted = false;
     const start = state.cursor ?? (await this.#fetch(undefined))?.cursor;
     const missing = new Set(
@@ -222,6 +225,22 @@ export class RemoteTree {
     for (const name of missing) this.record({ name: prefix + name, file: null });
     state.cursor = start;
   }
+}
+
+/** Returns the newest file of each pool folder, among those whose version is not synced. */
+function sampleUnsyncedFiles({ database, renames }: SyncState): SyncState["filesBeforeGap"] {
+  // During a folder rename, a file has two names. Only the one that the local folder has after the
+  // committed renames counts, or two folders would seem to have moved to the same place.
+  const current = renames.flatMap(({ from, to, isCommitted }) => (isCommitted ? to : from) ?? []);
+  return database.rows(
+    `SELECT name, max(modifiedAt) AS at, rtrim(name, replace(name, '/', '')) AS folder
+    FROM remote AS file
+    WHERE NOT EXISTS (SELECT 1 FROM synced WHERE name = file.name AND modifiedAt = file.modifiedAt)
+    AND (NOT EXISTS (SELECT 1 FROM remote WHERE id = file.id AND name != file.name)
+      OR EXISTS (SELECT 1 FROM json_each(?) WHERE instr(file.name, value) = 1))
+    GROUP BY folder`,
+    JSON.stringify(current),
+  ).map(({ name, at }) => ({ name: String(name), modifiedAt: Number(at) }));
 }
 
 /** A pool entry's file mode, with a default for folders that other programs created without one. */

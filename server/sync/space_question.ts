@@ -5,7 +5,6 @@ import type { Step } from "../../shared/sync/sides.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { confirms } from "../command/question.ts";
 import { usableBytes } from "../transfer/local/space_budget.ts";
-import { deselectedOf } from "./deselected_folders.ts";
 import { rangeOf } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 
@@ -26,7 +25,7 @@ export async function withSpaceConsent(
       WHERE name >= ? AND name < ? AND name NOT IN (SELECT name FROM local)`,
       ...rangeOf(inner),
     );
-  const needed = deselectedOf(state).reduce((sum, one) => sum - missingIn(one), missingIn(""));
+  const needed = state.deselected.reduce((sum, one) => sum - missingIn(one), missingIn(""));
   const usable = usableBytes(root);
   // The text omits the free space, since each change of it would be stored in the pool.
   const text = `The share ${folder}/ needs ${formatSize(needed)}, which does not fit on this ` +

@@ -31,7 +31,6 @@ import {
   resetState,
   type SyncState,
 } from "./sync_state.ts";
-import { deselectedOf } from "./deselected_folders.ts";
 import { requireUsualArguments, StateReopened } from "./folder_choices.ts";
 
 /** The context for retrying a sync pass after a pool folder rename or a state database failure. */
@@ -107,7 +106,7 @@ async function attemptPass(command: Command, attempt: Attempt): Promise<RunResul
     remarks.add(`cannot record which disk ${root} is on: ${reasonOf(error)}`);
   }
   let { changes } = session.scanner;
-  const publishSelection = () => session.host.onSelection?.(deselectedOf(state));
+  const publishSelection = () => session.host.onSelection?.(state.deselected);
   publishSelection();
   const commit = () => {
     requireSameRoot(root, seen);

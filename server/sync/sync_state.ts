@@ -81,11 +81,8 @@ export const settingsShape = v.object({
    * changes. `settled` lists the IDs of the restores that were already handled.
    */
   restores: v.optional(v.object({ next: number, author: text, settled: v.array(v.string()) })),
-  /**
-   * The subfolders that this computer does not sync. `namedAt` is a time at which the folder had
-   * this name in the pool, from which a rename that the change feed has missed is looked up.
-   */
-  deselected: list(v.object({ name: v.string(), namedAt: v.number() })),
+  /** The subfolders that this computer does not sync. */
+  deselected: list(v.string()),
   /** The ID of the host's last `onlyFolder` request that `deselected` reflects. */
   selectionId: text,
   /** The --exclude patterns of the last pass. 0.7.0 drops this field. */
@@ -126,6 +123,11 @@ export const settingsShape = v.object({
    * Whether sync missed part of the change feed, so that `renames` may lack some folder renames.
    */
   hasFeedGap: flag,
+  /**
+   * While `hasFeedGap` is set: one file of each pool folder that was not fully downloaded before
+   * the gap. They reveal the renames of folders that have no synced files, such as freed ones.
+   */
+  filesBeforeGap: list(v.object({ name: v.string(), modifiedAt: v.number() })),
   /** The folder renames in the pool that this computer has yet to repeat, oldest first. */
   renames: list(renameShape),
   /** The renames that this computer has requested since it last read the feed. */

@@ -8,7 +8,6 @@ import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
 import type { Command } from "../../command/command.ts";
 import { tableLines } from "../../command/terminal.ts";
 import { infoAt } from "../../transfer/local/local_entry.ts";
-import { deselectedOf } from "../deselected_folders.ts";
 import { hasState, StateStore } from "../state_file.ts";
 import { borrowFolder } from "../sync_controls.ts";
 import { lockRoot } from "../sync_root.ts";
@@ -57,5 +56,5 @@ async function readDeselected(
   using opened = new StateStore(path).open();
   const state = loadState(opened.database);
   if (!folder.startsWith(`${state.folder}/`)) return [folder];
-  return deselectedOf(state).map((name) => `${state.folder}/${name}`);
+  return state.deselected.map((name) => `${state.folder}/${name}`);
 }

@@ -34,6 +34,26 @@ export const choiceScenarios: Scenarios = {
     expectFiles(computer, "a/", ["a/new"]);
     await selectEverything(office);
   },
+  async "missed-swap-inside-freed-folder"({ office, ledger, computer, user, colleague }) {
+    await colleague(({ rename }) => rename(["a/", "c/a/"], ["b/", "c/b/"]));
+    await computer.sync("--once");
+    user.write("c/b/new", ledger.newText("secret"));
+    await computer.sync("--once", "--free=home/c");
+    await colleague(({ rename }) => rename(["c/b/", "c/d/"], ["c/a/", "c/b/"]));
+    computer.isCursorExpired = true;
+    await selectEverything(office);
+    expectFiles(computer, "c/d/n", ["c/d/new"]);
+  },
+  async "missed-swap-before-download"({ ledger, computer, user, colleague }) {
+    user.write("b/new", ledger.newText("secret"));
+    await computer.sync("--once", "--free=home/a", "--free=home/b");
+    computer.onEvent = (event) => void (/^(PUT|GET) .api.files./.test(event) && computer.kill());
+    await computer.syncUntilExit("--select=home");
+    await colleague(swap);
+    [computer.onEvent, computer.isCursorExpired] = [undefined, true];
+    await computer.sync("--once");
+    expectFiles(computer, "a/n", ["a/new"]);
+  },
   async "all-with-part-of-share"({ office, computer }) {
     await selectPartOfShare(office, computer);
   },

@@ -107,7 +107,7 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
   },
   "overlook-feed-gap": {
     file: "remote_tree.ts",
-    from: "state.hasFeedGap ||= state.cursor === undefined;",
+    from: "state.hasFeedGap = true;",
     to: "",
     invariant: "audience",
     scenario: "swap-with-expired-cursor",
