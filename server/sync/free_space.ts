@@ -23,7 +23,7 @@ import { conditions, rangeOf, StateFailure, within } from "./state_database.ts";
 import type { ChoiceOutcome } from "./sync_controls.ts";
 import { createSession, type Pass, type SyncedFolder } from "./sync_pass.ts";
 import { lockRoot, requireSameRoot, seeRoot } from "./sync_root.ts";
-import { commitState, loadState } from "./sync_state.ts";
+import { commitState, loadState, type SyncState } from "./sync_state.ts";
 
 type Freeing = Pick<Pass, "command" | "root" | "folder" | "seen" | "state" | "scanner" | "store">;
 
@@ -35,22 +35,10 @@ export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOu
   // Discard the saved sync plan. Crash recovery would otherwise clear a file's mark as freed, and
   // its absence could then count as a deletion.
   state.hasPlan = false;
+  state.freed.push(inner);
   commitState(state);
   const names = database.local.names(...within(inner));
   const [freed, kept] = [{ names: new Array<string>(), bytes: 0 }, new Array<string>()];
-  // Files that could not be freed must not stay marked as freed. Otherwise sync would upload them
-  // again after someone deletes them in the pool.
-  const unmarkKept = () => {
-    database.run(
-      `UPDATE synced SET wasIgnored = NULL WHERE name IN (
-        SELECT name FROM local
-        WHERE name >= ? AND name < ? AND skipped IS NULL AND NOT ${conditions.isFolder}
-        EXCEPT SELECT value FROM json_each(?))`,
-      ...rangeOf(inner),
-      JSON.stringify(freed.names),
-    );
-    commitState(state);
-  };
   try {
     await forEachConcurrent(names.filter((one) => !isFolder(one)), changesAtOnce, async (name) => {
       try {
@@ -64,7 +52,10 @@ export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOu
         const isUnsent = error instanceof ChangedMeanwhile;
         kept.push(`${name} (${isUnsent ? "unsent" : reasonOf(error)})`);
       }
-    }).finally(unmarkKept);
+    }).finally(() => {
+      unmarkKeptFiles(state, { inner, removed: freed.names });
+      commitState(state);
+    });
     removeEmptyFolders(pass, names.filter((name) => isFolder(name) && isInPlace(pass, name)));
   } finally {
     pass.scanner.invalidate();
@@ -95,6 +86,24 @@ export async function freeStoppedFolder(
     if (!(error instanceof StateFailure)) throw error;
     return attempt(error);
   });
+}
+
+/**
+ * Clears the "freed" mark of a folder's scanned files, except those `removed` since the scan. Sync
+ * would otherwise upload them again after someone deletes them in the pool.
+ */
+export function unmarkKeptFiles(
+  { database }: SyncState,
+  { inner, removed = [] }: { readonly inner: string; readonly removed?: readonly string[] },
+): void {
+  database.run(
+    `UPDATE synced SET wasIgnored = NULL WHERE name IN (
+      SELECT name FROM local
+      WHERE name >= ? AND name < ? AND skipped IS NULL AND NOT ${conditions.isFolder}
+      EXCEPT SELECT value FROM json_each(?))`,
+    ...rangeOf(inner),
+    JSON.stringify(removed),
+  );
 }
 
 /** @returns the size of the removed file, or undefined if it is not one that sync transfers */

@@ -54,6 +54,14 @@ export const choiceScenarios: Scenarios = {
     await computer.sync("--once");
     expectFiles(computer, "a/n", ["a/new"]);
   },
+  async "all-killed-while-freeing"({ computer, colleague }) {
+    await colleague(({ remove }) => remove("b/x/y/g"));
+    computer.onEvent = (event) => void (event.endsWith("home/b/x/y/g") && computer.kill());
+    await computer.syncUntilExit("--free=home");
+    computer.onEvent = undefined;
+    await computer.sync("--once");
+    expectFiles(computer, "b/x/", ["b/x/f"]);
+  },
   async "all-with-part-of-share"({ office, computer }) {
     await selectPartOfShare(office, computer);
   },
