@@ -5,9 +5,10 @@ import { join } from "node:path";
 import { shareKey } from "../../../shared/team/computers/shares.ts";
 import type { FolderChoice } from "../../../shared/team/computers/sync_settings.ts";
 import { type Command, isFailureOfPool } from "../../command/command.ts";
-import { reasonOf } from "../../transfer/local/local_entry.ts";
+import { infoAt, reasonOf } from "../../transfer/local/local_entry.ts";
 import { freeStoppedFolder } from "../free_space.ts";
 import type { ChoiceOutcome, SyncControls } from "../sync_controls.ts";
+import { lockRoot } from "../sync_root.ts";
 import type { FolderEngines } from "./folder_engines.ts";
 import { isShareFolder, type LocalShare, type Offer, readView } from "./share_folders.ts";
 
@@ -16,6 +17,12 @@ interface ChoicePorts {
   readonly root: string;
   readonly controls: SyncControls;
   readonly engines: FolderEngines;
+}
+
+interface ShareList {
+  readonly offered: readonly string[];
+  /** Saves a change of the selected shares. */
+  readonly arrange: (chosen: Offer["chosen"]) => void;
 }
 
 /** Finds the innermost synced share that contains a pool folder, or else a share that is not. */
@@ -34,55 +41,78 @@ export function choicesFor({ root, controls }: ChoicePorts, id?: string): Folder
 }
 
 /**
- * Applies the choices that no engine handles. `arrange` saves a change of the selected shares. It
- * is called after files are freed, because a full disk cannot save anything.
+ * Applies the choices that no engine handles. A deselection that cannot be saved stays pending,
+ * because the user may already be deleting the local copy.
+ * @returns an error message for each such deselection
  */
-export async function applyShareChoices(
-  { command, root, controls, engines }: ChoicePorts,
-  { offered, arrange }: { offered: readonly string[]; arrange: (chosen: Offer["chosen"]) => void },
-): Promise<void> {
+export async function applyShareChoices(ports: ChoicePorts, list: ShareList): Promise<string[]> {
+  const { command, root, controls, engines } = ports;
+  const unsaved = new Map<string, string>();
   for (const choice of controls.choices) {
     const [{ action, folder }, { shares, container }] = [choice, readView(root)];
     const share = shareOf(shares, folder);
-    if (share === undefined) continue;
-    const [inner, isOffered] = [folder.slice(share.folder.length), offered.includes(share.folder)];
-    const isStopping = willStop(share, controls.choices);
-    if (share.isSelected && isOffered && !isStopping) continue;
-    const [path, key] = [join(root, container, share.name ?? ""), shareKey(share.folder)];
-    let outcome: ChoiceOutcome = action === "free" ? { note: `${folder} has no local files` } : {};
-    const refuse = (why: string) => ({ error: `Cannot ${action} ${folder}: ${why}` });
-    try {
-      if (!isOffered) outcome = refuse("it is no longer shared with you");
-      else if (action === "select" && !isStopping) {
-        if (inner === "" || await existsInPool(command, folder)) {
-          await engines.stop((plan) => plan.root === path);
-          const only = { id: crypto.randomUUID(), name: inner.normalize("NFC") };
-          arrange({ key, isSelected: true, only });
-          const note = `selected ${folder}, and any files directly in its parent folders`;
-          if (inner !== "") outcome = { note };
-        } else outcome = refuse("there is no such folder");
-      } else if (action === "deselect" && !isStopping) {
-        outcome = refuse(`select ${share.folder} first`);
-      } else if (action === "free" && isShareFolder(path, share.id)) {
-        await engines.stop((plan) => plan.root === path);
-        const freed = { root: path, folder: share.folder.slice(0, -1), inner };
-        outcome = await freeStoppedFolder(command, freed);
-      }
-    } catch (error) {
+    // Only "free" overtakes an unsaved deselection, since it makes the space to save it.
+    if (share === undefined || unsaved.has(share.id) && action !== "free") continue;
+    const isOffered = list.offered.includes(share.folder);
+    if (share.isSelected && isOffered && !willStop(share, controls.choices)) continue;
+    const path = join(root, container, share.name ?? "");
+    await engines.stop((plan) => plan.root === path);
+    // Retrying a local failure forever would block later choices.
+    const refuse = (error: unknown) => {
       if (command.signal.aborted || isFailureOfPool(error)) throw error;
-      // Retrying a local failure forever would block later choices, and all other folders.
-      outcome = refuse(reasonOf(error));
-    }
-    if (inner === "" && isOffered && action !== "select") {
-      await engines.stop((plan) => plan.root === path);
-      arrange({ key, isSelected: false });
+      return { error: `Cannot ${action} ${folder}: ${reasonOf(error)}` };
+    };
+    let outcome = await applyChoice(ports, choice, { ...list, share, path }).catch(refuse);
+    if (folder === share.folder && isOffered && action !== "select") {
+      try {
+        list.arrange({ key: shareKey(folder), isSelected: false });
+      } catch (error) {
+        unsaved.set(share.id, `Cannot save the deselection of ${folder}: ${reasonOf(error)}`);
+        continue;
+      }
+      // Wait for another process to end its pass, which could still send local changes.
+      try {
+        if (isShareFolder(path, share.id)) (await lockRoot(path, command.signal))[Symbol.dispose]();
+      } catch {
+        command.signal.throwIfAborted();
+        const error = `${folder} is deselected, but another process is still syncing it; stop it`;
+        outcome = { error, ...outcome };
+      }
     }
     controls.finish(choice, outcome);
   }
+  return [...unsaved.values()];
 }
 
-function willStop(share: LocalShare, choices: readonly FolderChoice[]): boolean {
+/** Whether a pending choice deselects the whole share. */
+export function willStop(share: LocalShare, choices: readonly FolderChoice[]): boolean {
   return choices.some(({ action, folder }) => folder === share.folder && action !== "select");
+}
+
+/** Selects or frees all or part of a stopped share. @throws the reason for a refusal */
+async function applyChoice(
+  { command, controls }: ChoicePorts,
+  { action, folder }: FolderChoice,
+  { offered, arrange, share, path }: ShareList & { share: LocalShare; path: string },
+): Promise<ChoiceOutcome> {
+  const [inner, hasCopy] = [folder.slice(share.folder.length), isShareFolder(path, share.id)];
+  if (!offered.includes(share.folder)) throw new Error("it is no longer shared with you");
+  if (action !== "free" && willStop(share, controls.choices)) return {};
+  if (action === "deselect") throw new Error(`select ${share.folder} first`);
+  const exists = inner === "" || action === "free" && hasCopy && infoAt(join(path, inner)) ||
+    await existsInPool(command, folder);
+  if (!exists) throw new Error("there is no such folder");
+  const name = inner.normalize("NFC");
+  if (action === "free") {
+    const freed = { root: path, folder: share.folder.slice(0, -1), inner: name };
+    return hasCopy
+      ? await freeStoppedFolder(command, freed)
+      : { note: `${folder} has no local files` };
+  }
+  const only = { id: crypto.randomUUID(), name };
+  arrange({ key: shareKey(share.folder), isSelected: true, only });
+  const note = `selected ${folder}, and any files directly in its parent folders`;
+  return inner === "" ? {} : { note };
 }
 
 async function existsInPool({ client }: Command, folder: string): Promise<boolean> {

@@ -37,7 +37,7 @@ import { ShareRemovals } from "./share_removals.ts";
 import { type Overview, syncIdOf } from "./status_report.ts";
 import { Wakeup } from "./wakeup.ts";
 import type { SyncControls } from "../sync_controls.ts";
-import { applyShareChoices, choicesFor } from "./share_choices.ts";
+import { applyShareChoices, choicesFor, willStop } from "./share_choices.ts";
 
 interface View {
   readonly command: Command;
@@ -149,11 +149,13 @@ async function update(view: View): Promise<number> {
   // The first call frees space for saving the list of shares. The second covers new shares.
   await applyShareChoices(view, { offered: latest.shares, arrange });
   arrange();
-  await applyShareChoices(view, { offered: latest.shares, arrange });
+  const unsaved = await applyShareChoices(view, { offered: latest.shares, arrange });
   const state = readView(root);
   const { container, user, shares } = state;
   view.removals.expire(shares);
-  const active = shares.filter((one) => one.isSelected && latest.shares.includes(one.folder));
+  const active = shares.filter((one) =>
+    one.isSelected && latest.shares.includes(one.folder) && !willStop(one, view.controls.choices)
+  );
   const host = { isReadOnly: () => !view.caller.mayWrite, choices: () => choicesFor(view) };
   await engines.run([
     { root, folder: user.name, skipped: [container], label: "", host },
@@ -169,6 +171,7 @@ async function update(view: View): Promise<number> {
   view.applied = latest;
   const undone = await view.removals.undo(shares);
   const errors = [
+    ...unsaved,
     ...undone.errors,
     ...view.clash === undefined ? [] : [view.clash],
     ...strayNames(root, state).map((name) =>

@@ -62,6 +62,39 @@ export const choiceScenarios: Scenarios = {
     await computer.sync("--once");
     expectFiles(computer, "b/x/", ["b/x/f"]);
   },
+  async "all-deselected-on-full-disk"({ office, computer, computer: { machine: { disk } } }) {
+    disk.isFull = true;
+    computer.onEvent = () => void (disk.isFull &&= computer.place.contents().has("b/x/f"));
+    await computer.sync("--once", "--deselect=home", "--free=home/b/x");
+    await computer.sync("--once");
+    expectFiles(computer, "b/x/", []);
+    await selectEverything(office);
+  },
+  async "all-freed-under-wrong-name"({ office, computer }) {
+    const { text } = await computer.sync("--once", "--deselect=home", "--free=home/typo");
+    if (!text.includes("no such folder")) office.ledger.violate(`choice: ${text}`);
+    await selectEverything(office);
+  },
+  async "all-deselected-during-pass"({ office, ledger, computer, user }) {
+    const { root } = ledger.world;
+    const [started, deselected] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+    user.write("c/first", ledger.newText("secret"));
+    await root.sleep(5_000);
+    computer.stall = (event) => {
+      if (event !== "PUT /api/files/home/c/first") return undefined;
+      started.resolve();
+      return Promise.race([deselected.promise, root.sleep(5_000)]);
+    };
+    void computer.sync();
+    await started.promise;
+    await computer.syncConcurrently("--once", "--deselect=home");
+    user.rename(["c/", "d/"]);
+    deselected.resolve();
+    await root.sleep(5_000);
+    const names = await office.colleague.contents();
+    if (names.has("d/anchor-2")) ledger.violate("choice: a deselected share was synced");
+    await selectEverything(office);
+  },
   async "all-with-part-of-share"({ office, computer }) {
     await selectPartOfShare(office, computer);
   },
