@@ -48,7 +48,7 @@ export class FileIds {
       if (/\/$|anchor|^\.|~$/.test(name) || this.#files.some((one) => one.name === name)) continue;
       const isLinked = this.#files.length < linksMax;
       const link = isLinked ? await client.links.followFile(poolFolder + name) : undefined;
-      this.#files.push({ name, id, linkUrl: link?.url });
+      this.#files.push({ name, id, linkUrl: link?.address });
     }
   }
 
