@@ -27,17 +27,15 @@ import type { SyncTimes } from "../../../platform/disk/sync_times.ts";
 import { headerOf, placeAt, recordHeaderBytes } from "./segment_format.ts";
 
 /**
- * A group commit is synced after a `silence` without a new block, or at its `age`. Both are counted
- * in gaps between blocks, so that a slow processor does not cause a sync for each block. The age
- * stays within the sender's window and its grace period (lagging_peers.ts).
+ * A group commit is synced after this long without a new block. The time is counted in gaps between
+ * blocks, so that a slow processor does not cause a sync for each block.
  */
-const openGroupLimits = {
-  silence: { gaps: 2.5, msMin: 60, msMax: 200 },
-  age: { gaps: 20, msMin: 750, msMax: 1_000 },
-};
+const silence = { gaps: 3.5, msMin: 60, msMax: 300 };
+/** How long a group commit may stay open: within the sender's grace period (lagging_peers.ts). */
+const openMsMax = 1_200;
 /** The weight of the latest gap in their moving average. */
 const gapWeight = 0.4;
-const idleGapDecay = 0.9;
+const idleGapDecay = 0.85;
 
 /** The blocks of a large file come one by one. Some of them wait so long for others. */
 const gatherMs = 30;
@@ -234,13 +232,12 @@ export class SegmentWriter {
     if (group.length === 0) return start;
     const path = paths.segment(this.#segment);
     const file = this.#file ??= await Deno.open(path, { write: true, create: true });
-    const openedAt = syncs.areCostly ? performance.now() : -Infinity;
+    const closesAt = syncs.areCostly ? performance.now() + openMsMax : -Infinity;
     let bytes = 0;
     try {
       for (let batch = [...group]; batch.length > 0; group.push(...batch)) {
         bytes += await this.#writeBatch(batch, { file, path, offset: this.#end + bytes });
-        const isOpen = performance.now() - openedAt < this.#limitMs("age");
-        batch = isOpen ? await this.#nextBatch(batch, bytes) : [];
+        batch = performance.now() < closesAt ? await this.#nextBatch(batch, bytes, closesAt) : [];
       }
       // The kernel may have dropped data that it could not write, so a failure here is final.
       const synced = syncs.begin();
@@ -264,8 +261,13 @@ export class SegmentWriter {
    * (`last`) had only small blocks. If `last` had only large blocks and the queue is empty, it may
    * wait briefly for another block.
    */
-  async #nextBatch(last: readonly Waiting[], groupBytes: number): Promise<Waiting[]> {
-    const waitMs = this.#arrivedAt + this.#limitMs("silence") - performance.now();
+  async #nextBatch(
+    last: readonly Waiting[],
+    groupBytes: number,
+    closesAt: number,
+  ): Promise<Waiting[]> {
+    const silenceMs = Math.min(silence.msMax, Math.max(silence.msMin, silence.gaps * this.#gapMs));
+    const waitMs = Math.min(this.#arrivedAt + silenceMs, closesAt) - performance.now();
     if (!last.some(({ block }) => isLarge(block))) return [];
     const mayWait = waitMs > 0 && this.#spaceAfter(groupBytes) > chunkBytesLarge &&
       last.every(({ block }) => isLarge(block));
@@ -281,11 +283,6 @@ export class SegmentWriter {
     else if (this.#running) this.#gapMs += gapWeight * (gapMs - this.#gapMs);
     // If the writer is idle, the sender may have waited for it. Waiting longer would slow both.
     else this.#gapMs *= idleGapDecay;
-  }
-
-  #limitMs(limit: keyof typeof openGroupLimits): number {
-    const { gaps, msMin, msMax } = openGroupLimits[limit];
-    return Math.min(msMax, Math.max(msMin, gaps * this.#gapMs));
   }
 
   /** Writes records without syncing them. @returns their size in bytes */

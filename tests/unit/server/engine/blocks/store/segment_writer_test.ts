@@ -34,7 +34,7 @@ simulatedTest(
         await waitFor(80);
       }
       // A sync takes two flushes, so this is under 200 flushes per GiB.
-      assert.ok(Number(groups.at(-1)) >= 11, `blocks per sync: ${groups}`);
+      assert.ok(Number(groups.at(-1)) >= 15, `blocks per sync: ${groups}`);
       for (let count = 0; count < 14; count++) await writer.write(block);
       const startedAt = world.now;
       await writer.write(block);
