@@ -140,6 +140,8 @@ Deno.test({
         assert.match(denoCalls(), /^cache .* (\S+)$[^]*^run .*\1/m);
         await Deno.writeTextFile(join(folder, "a.txt"), "from anywhere");
         await run("npx", ["skyring", "push", "a.txt"]);
+        const olderNode = "--import=data:text/javascript,delete process.getBuiltinModule";
+        assert.match(await run("node", [olderNode, "node_modules/.bin/skyring", "ls"]), /a\.txt/);
         const script = "node_modules/skyring/skyring_main.js";
         await run(Deno.execPath(), [
           ...["install", "--quiet", "--global", "--allow-all", "--root", folder],

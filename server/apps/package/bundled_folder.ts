@@ -16,15 +16,16 @@ export async function emptyFolder(folder: string): Promise<void> {
 
 /**
  * Bundles the entries, which are paths in the checkout, and writes LICENSE and LICENSES.txt. Parts
- * that are loaded later stay files of their own. Packages inside `others` are named, too.
+ * that are loaded later stay files of their own, and only entries of one group share files.
+ * Packages inside `others` are named, too.
  * @throws when a script cannot be bundled, or a licence is missing
  */
 export async function bundleInto(
   folder: string,
-  entries: readonly string[],
+  groups: readonly (readonly string[])[],
   options: { readonly platform: "browser" | "deno"; readonly others?: readonly string[] },
 ): Promise<void> {
-  await runBundler(folder, entries, options.platform);
+  for (const entries of groups) await runBundler(folder, entries, options.platform);
   const packages = new Map<string, string>();
   await takePackageNames(folder, packages);
   if (options.others !== undefined) {

@@ -11,7 +11,7 @@ const folder = resolve(Deno.args[0] ?? join(checkout, "built/client"));
 const entry = "web/client/skyring_client.ts";
 
 await emptyFolder(folder);
-await bundleInto(folder, [entry], { platform: "browser" });
+await bundleInto(folder, [[entry]], { platform: "browser" });
 await writeTypes(entry);
 await Deno.writeTextFile(
   join(folder, "package.json"),

@@ -8,6 +8,7 @@ import { version } from "../../../shared/base/version.ts";
 import { denoVersion } from "../launch/deno_program.ts";
 import { bundleInto, checkout, emptyFolder } from "./bundled_folder.ts";
 import { bundleEntryOf, bundleNames, bundlePath } from "../../api/app/tab_bundle.ts";
+import { type Change, lazyBuiltins } from "./lazy_builtins.ts";
 import { minify } from "./minify.ts";
 
 const folder = resolve(Deno.args[0] ?? join(checkout, "built/skyring"));
@@ -24,40 +25,36 @@ const workers = [
   "server/backup/scheduled/backup_worker.ts",
   "server/transfer/local/leaf_worker.ts",
 ];
-const entries = [
+// Entries that are bundled together split each other into many small files, which load slowly. Each
+// group needs an entry directly in server/, because output paths start at its common directory.
+const commands = [
   "server/skyring_main.ts",
-  "server/main.ts",
   "server/apps/cli/main.ts",
+  "server/apps/service/main.ts",
+];
+const servers = [
+  "server/main.ts",
   "server/apps/cluster/main.ts",
   "server/apps/cluster/gateway_main.ts",
   "server/apps/gateway/main.ts",
   "server/apps/edge/main.ts",
-  "server/apps/service/main.ts",
   "server/apps/example/main.ts",
   ...workers,
 ];
 /** Files that the program opens, and the commands that it advises. */
-const changes = [
-  ...workers.map((path): [RegExp, string] => [
+const changes: readonly Change[] = [
+  ...workers.map((path): Change => [
     new RegExp(RegExp.escape(`"./${basename(path)}"`), "g"),
-    path.replace(/^server(.*)\.ts$/, '".$1.js"'),
+    () => path.replace(/^server(.*)\.ts$/, '".$1.js"'),
   ]),
-  [/"\.\.\/\.\.\/\.\.\/built\/tab_bundle\.json"/g, '"./tab_bundle.json"'],
-  // Every script imports the bundler's require(). Loading node:module for it would cost each worker
-  // thread about 0.1 s and 3 MiB, although few of them call it.
-  [
-    /import \{ createRequire as (\w+) \} from "node:module";\s+var __require = \1.*/g,
-    'var __require = (name) => globalThis.process.getBuiltinModule("node:module")' +
-    ".createRequire(import.meta.url)(name);",
-  ],
-  // Importing node:process makes Node.js open all standard streams, which a launcher never uses.
-  [/import (process\d*) from "node:process";/g, "var $1 = globalThis.process;"],
-  [/deno task cli\b/g, "skyring"],
-  [/deno task (node|cluster|gateway|edge)\b/g, "skyring $1"],
-] as const;
+  [/"\.\.\/\.\.\/\.\.\/built\/tab_bundle\.json"/g, () => '"./tab_bundle.json"'],
+  ...lazyBuiltins,
+  [/deno task cli\b/g, () => "skyring"],
+  [/deno task (node|cluster|gateway|edge)\b/g, (_, program) => `skyring ${program}`],
+];
 
 await emptyFolder(folder);
-await bundleInto(folder, entries, {
+await bundleInto(folder, [commands, servers], {
   platform: "deno",
   others: bundleNames.map(bundleEntryOf),
 });
@@ -83,7 +80,11 @@ await Deno.writeTextFile(
     2,
   ),
 );
-const start = '#!/usr/bin/env node\nimport "./skyring_main.js";\n';
+const start = `#!/usr/bin/env node
+// Node.js has this function only since 20.16 and 22.3.
+process.getBuiltinModule ??= (await import("node:module")).createRequire(import.meta.url);
+await import("./skyring_main.js");
+`;
 // It comes last: npm_command.js takes a package with this file as complete.
 await Deno.writeTextFile(join(folder, "skyring.js"), start, { mode: 0o755 });
 console.log(`made the package skyring ${version} in ${folder}`);

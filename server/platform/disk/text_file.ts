@@ -41,20 +41,27 @@ const reasons: Readonly<Record<string, string>> = {
  * more than `bytesMax`. @throws the system's error
  */
 export function readStart(path: string, bytesMax: number): Uint8Array {
-  const file = openSync(path, "r");
+  const file = openToRead(path);
   try {
     const pieces: Buffer[] = [];
     for (let total = 0; total <= bytesMax;) {
       const piece = Buffer.alloc(pieceBytes);
-      const count = readSync(file, piece, 0, pieceBytes, null);
-      if (count === 0) break;
+      const count = file.readSync(piece);
+      if (!count) break;
       pieces.push(piece.subarray(0, count));
       total += count;
     }
     return Buffer.concat(pieces);
   } finally {
-    closeSync(file);
+    file.close();
   }
+}
+
+/** Uses node:fs only in Node.js, because Deno is slow to load it. */
+function openToRead(path: string): Pick<Deno.FsFile, "readSync" | "close"> {
+  if ("Deno" in globalThis) return Deno.openSync(path);
+  const file = openSync(path, "r");
+  return { readSync: (buffer) => readSync(file, buffer), close: () => closeSync(file) };
 }
 
 /**

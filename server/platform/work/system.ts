@@ -23,7 +23,11 @@ const releasePausesMs = [20, 100, 400, 1_500];
 
 const thisSystem: System = {
   platform: process.platform,
-  hasTerminal: () => isatty(1) || isatty(2),
+  // Deno is slow to load node:tty.
+  hasTerminal: () =>
+    "Deno" in globalThis
+      ? Deno.stdout.isTerminal() || Deno.stderr.isTerminal()
+      : isatty(1) || isatty(2),
   listen(signal, listener) {
     if (!("Deno" in globalThis)) {
       process.on(signal, listener);
