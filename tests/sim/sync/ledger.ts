@@ -2,6 +2,7 @@
 // identifies one edit wherever it ends up.
 
 import { Buffer } from "node:buffer";
+import { crc32 } from "node:zlib";
 import type { World } from "../world/world.ts";
 
 /** The pool folder that all computers sync. */
@@ -20,6 +21,8 @@ export type Fault = typeof allFaults[number];
 
 /** Such a file takes over two seconds at 10 Mbit/s. */
 const largeBytes = 3_000_000;
+/** The content of files that a power failure has damaged, so that users can copy them. */
+const tornFiles = new Map<string, Uint8Array>();
 
 export class Ledger {
   readonly counts: Record<string, number> = {};
@@ -73,7 +76,7 @@ export class Ledger {
 
 /** The content of a file with this text. */
 export function bytesOf(text: string): Uint8Array {
-  if (!text.endsWith("large")) return Buffer.from(text);
+  if (!text.endsWith("large")) return tornFiles.get(text)?.slice() ?? Buffer.from(text);
   // Deno's Buffer.fill() repeats a pattern byte by byte, which is much slower.
   const bytes = Buffer.allocUnsafe(largeBytes);
   for (let end = bytes.write(`${text}\n`); end < largeBytes; end *= 2) {
@@ -85,5 +88,8 @@ export function bytesOf(text: string): Uint8Array {
 /** The inverse of bytesOf(). Damaged content gives a text that nobody wrote. */
 export function textOf(bytes: Uint8Array): string {
   const [text = ""] = new TextDecoder().decode(bytes.subarray(0, 100)).split("\n");
-  return Buffer.compare(bytesOf(text), bytes) === 0 ? text : `${text}, torn at ${bytes.length}`;
+  if (Buffer.compare(bytesOf(text), bytes) === 0) return text;
+  const torn = `${text}, torn at ${bytes.length} (${crc32(bytes)})`;
+  tornFiles.set(torn, new Uint8Array(bytes));
+  return torn;
 }

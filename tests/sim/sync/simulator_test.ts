@@ -1,6 +1,7 @@
 // `sync` in the whole-node simulator, and proof that the invariants detect each injected bug.
 
 import assert from "node:assert/strict";
+import { bytesOf, textOf } from "./ledger.ts";
 import { syncMutants } from "./mutants.ts";
 import { simulateSync } from "./run.ts";
 import { scenarios } from "./scenarios.ts";
@@ -15,6 +16,11 @@ Deno.test("sync keeps its invariants in random runs, and one seed gives one trac
     traces.add(trace);
   }
   assert.equal(traces.size, 3);
+});
+
+Deno.test("a simulated user's copy of a torn file has the same bytes", () => {
+  const torn = new Uint8Array(bytesOf("secret 1 large").subarray(0, 512));
+  assert.deepEqual(bytesOf(textOf(torn)), torn);
 });
 
 for (const scenario of Object.keys(scenarios)) {
