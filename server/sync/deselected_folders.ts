@@ -9,7 +9,7 @@ import { formatCount } from "../../shared/base/units.ts";
 import { renamed } from "../../shared/jobs/folders/attachment.ts";
 import type { FolderRename } from "../../shared/sync/folder_renames.ts";
 import { isInAny } from "../../shared/sync/folder_selection.ts";
-import { bare, topOf } from "../../shared/sync/sides.ts";
+import { bare, isFolder, topOf } from "../../shared/sync/sides.ts";
 import { someOf } from "../command/question.ts";
 import { conditions, rangeOf } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
@@ -32,6 +32,7 @@ export function flagMissingFiles({ deselected, database }: SyncState): void {
 export function renameDeselected(state: SyncState, rename: FolderRename): void {
   const before = state.deselected;
   state.deselected = before.map((name) => renamed(name, rename));
+  state.freed = state.freed.map((name) => renamed(name, rename));
   if (before.some((one) => one.startsWith(rename.from)) || isInAny(rename.from, before)) {
     for (const folder of [rename.from, rename.to]) state.database.markAllDirty(folder);
   }
@@ -48,6 +49,7 @@ export function isBeingRenamed(folder: string, held: Survey["held"]): boolean {
  */
 export function settleDeselected(state: SyncState, held: Survey["held"]): void {
   const { database } = state;
+  unmarkKeptFiles(state, held);
   state.deselected = state.deselected.filter((name) => {
     if (state.hasFeedGap || isBeingRenamed(name, held)) return true;
     const range = rangeOf(name);
@@ -62,8 +64,34 @@ export function settleDeselected(state: SyncState, held: Survey["held"]): void {
       `UPDATE synced SET wasIgnored = NULL WHERE ${hasChanged} AND wasIgnored`,
       ...range,
     );
+    // A folder that was deleted in the pool is unrelated to a later one with the same name.
+    database.run(
+      `UPDATE folders SET isInPool = NULL, formerAt = NULL
+      WHERE EXISTS (SELECT 1 FROM dirty WHERE ${isInside}) AND ${isInside} AND NOT EXISTS (
+        SELECT 1 FROM remote WHERE name >= folders.name AND name < rtrim(folders.name, '/') || '0'
+      )`,
+      ...range,
+    );
     database.run(`DELETE FROM dirty WHERE ${isInside}`, ...range);
     return database.remote.hasWithin(name) || database.local.hasWithin(name);
+  });
+}
+
+/**
+ * Clears the flag of the files that --free has kept in a share. Sync would otherwise upload them
+ * again if they were deleted in the pool.
+ */
+function unmarkKeptFiles(state: SyncState, held: Survey["held"]): void {
+  const { database } = state;
+  state.freed = state.freed.filter((folder) => {
+    // Until a folder's rename is synced, a kept file can have the name of a freed one.
+    const kept = database.local.names(`${isInside} AND skipped IS NULL`, ...rangeOf(folder))
+      .filter((name) => !isFolder(name) && topOf(name, held) === undefined);
+    database.run(
+      "UPDATE synced SET wasIgnored = NULL WHERE name IN (SELECT value FROM json_each(?))",
+      JSON.stringify(kept),
+    );
+    return isBeingRenamed(folder, held);
   });
 }
 

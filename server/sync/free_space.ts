@@ -19,11 +19,11 @@ import { requireContent } from "../transfer/same_content.ts";
 import { isEvicted } from "./evicted_files.ts";
 import { isReplaced, removeEmptyFolders } from "./local_folders.ts";
 import { pathOfRow } from "./local_scanner.ts";
-import { conditions, rangeOf, StateFailure, within } from "./state_database.ts";
+import { rangeOf, StateFailure, within } from "./state_database.ts";
 import type { ChoiceOutcome } from "./sync_controls.ts";
 import { createSession, type Pass, type SyncedFolder } from "./sync_pass.ts";
 import { lockRoot, requireSameRoot, seeRoot } from "./sync_root.ts";
-import { commitState, loadState, type SyncState } from "./sync_state.ts";
+import { commitState, loadState } from "./sync_state.ts";
 
 type Freeing = Pick<Pass, "command" | "root" | "folder" | "seen" | "state" | "scanner" | "store">;
 
@@ -35,16 +35,15 @@ export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOu
   // Discard the saved sync plan. Crash recovery would otherwise clear a file's mark as freed, and
   // its absence could then count as a deletion.
   state.hasPlan = false;
-  state.freed.push(inner);
   commitState(state);
   const names = database.local.names(...within(inner));
-  const [freed, kept] = [{ names: new Array<string>(), bytes: 0 }, new Array<string>()];
+  const [freed, kept] = [{ files: 0, bytes: 0 }, new Array<string>()];
   try {
     await forEachConcurrent(names.filter((one) => !isFolder(one)), changesAtOnce, async (name) => {
       try {
         const bytes = await freeFile(pass, name);
         if (bytes === undefined) return;
-        freed.names.push(name);
+        freed.files++;
         freed.bytes += bytes;
       } catch (error) {
         command.signal.throwIfAborted();
@@ -52,16 +51,13 @@ export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOu
         const isUnsent = error instanceof ChangedMeanwhile;
         kept.push(`${name} (${isUnsent ? "unsent" : reasonOf(error)})`);
       }
-    }).finally(() => {
-      unmarkKeptFiles(state, { inner, removed: freed.names });
-      commitState(state);
     });
     removeEmptyFolders(pass, names.filter((name) => isFolder(name) && isInPlace(pass, name)));
   } finally {
     pass.scanner.invalidate();
     if (store.isUnsaved) store.open()[Symbol.dispose]();
   }
-  const note = `freed ${formatSize(freed.bytes)} (${formatCount(freed.names.length, "file")}) in ` +
+  const note = `freed ${formatSize(freed.bytes)} (${formatCount(freed.files, "file")}) in ` +
     `${pass.folder}/${inner}`;
   if (kept.length === 0) return { note };
   return { error: `${note}, but kept ${formatCount(kept.length, "file")}: ${someOf(kept.sort())}` };
@@ -80,30 +76,13 @@ export async function freeStoppedFolder(
     const state = loadState(opened.database);
     session.scanner.update(state);
     state.needsSpaceCheck = true;
+    state.freed = [...new Set(state.freed).add(inner)];
     return await freeFolder({ ...session, command, state, seen: seeRoot(session.root) }, inner);
   };
   return await attempt().catch((error) => {
     if (!(error instanceof StateFailure)) throw error;
     return attempt(error);
   });
-}
-
-/**
- * Clears the "freed" mark of a folder's scanned files, except those `removed` since the scan. Sync
- * would otherwise upload them again after someone deletes them in the pool.
- */
-export function unmarkKeptFiles(
-  { database }: SyncState,
-  { inner, removed = [] }: { readonly inner: string; readonly removed?: readonly string[] },
-): void {
-  database.run(
-    `UPDATE synced SET wasIgnored = NULL WHERE name IN (
-      SELECT name FROM local
-      WHERE name >= ? AND name < ? AND skipped IS NULL AND NOT ${conditions.isFolder}
-      EXCEPT SELECT value FROM json_each(?))`,
-    ...rangeOf(inner),
-    JSON.stringify(removed),
-  );
 }
 
 /** @returns the size of the removed file, or undefined if it is not one that sync transfers */

@@ -50,7 +50,6 @@ import {
 import { bringsPatterns, holdUnsent } from "./sync_unsent.ts";
 import { remarksOnDeselected, withoutDeselected } from "./deselected_folders.ts";
 import { applyChoices, protectMissingFiles } from "./folder_choices.ts";
-import { unmarkKeptFiles } from "./free_space.ts";
 import { withSpaceConsent } from "./space_question.ts";
 
 /** How a pass ended. */
@@ -222,7 +221,6 @@ async function updateTrees(rounds: Rounds): Promise<boolean> {
   rounds.scanner.update(state);
   requireSameRoot(root, seen);
   await recoverSteps(rounds).catch(flushErrorHandler(rounds));
-  for (const inner of state.freed.splice(0)) unmarkKeptFiles(state, { inner });
   protectMissingFiles(rounds);
   return await followPoolRenames(rounds);
 }

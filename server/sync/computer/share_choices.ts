@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { shareKey } from "../../../shared/team/computers/shares.ts";
 import type { FolderChoice } from "../../../shared/team/computers/sync_settings.ts";
 import { type Command, isFailureOfPool } from "../../command/command.ts";
-import { infoAt, reasonOf } from "../../transfer/local/local_entry.ts";
+import { reasonOf } from "../../transfer/local/local_entry.ts";
 import { freeStoppedFolder } from "../free_space.ts";
 import type { ChoiceOutcome, SyncControls } from "../sync_controls.ts";
 import { lockRoot } from "../sync_root.ts";
@@ -51,7 +51,7 @@ export async function applyShareChoices(ports: ChoicePorts, list: ShareList): Pr
   for (const choice of controls.choices) {
     const [{ action, folder }, { shares, container }] = [choice, readView(root)];
     const share = shareOf(shares, folder);
-    // Only "free" overtakes an unsaved deselection, since it makes the space to save it.
+    // While a deselection is unsaved, run only --free, which frees space to save it.
     if (share === undefined || unsaved.has(share.id) && action !== "free") continue;
     const isOffered = list.offered.includes(share.folder);
     if (share.isSelected && isOffered && !willStop(share, controls.choices)) continue;
@@ -75,7 +75,7 @@ export async function applyShareChoices(ports: ChoicePorts, list: ShareList): Pr
         if (isShareFolder(path, share.id)) (await lockRoot(path, command.signal))[Symbol.dispose]();
       } catch {
         command.signal.throwIfAborted();
-        const error = `${folder} is deselected, but another process is still syncing it; stop it`;
+        const error = `${folder} is deselected, but still being synced; stop the other process`;
         outcome = { error, ...outcome };
       }
     }
@@ -97,11 +97,11 @@ async function applyChoice(
 ): Promise<ChoiceOutcome> {
   const [inner, hasCopy] = [folder.slice(share.folder.length), isShareFolder(path, share.id)];
   if (!offered.includes(share.folder)) throw new Error("it is no longer shared with you");
+  if (inner !== "" && !await existsInPool(command, folder)) {
+    throw new Error("there is no such folder in the pool");
+  }
   if (action !== "free" && willStop(share, controls.choices)) return {};
   if (action === "deselect") throw new Error(`select ${share.folder} first`);
-  const exists = inner === "" || action === "free" && hasCopy && infoAt(join(path, inner)) ||
-    await existsInPool(command, folder);
-  if (!exists) throw new Error("there is no such folder");
   const name = inner.normalize("NFC");
   if (action === "free") {
     const freed = { root: path, folder: share.folder.slice(0, -1), inner: name };

@@ -47,20 +47,38 @@ export const choiceScenarios: Scenarios = {
   async "missed-swap-before-download"({ ledger, computer, user, colleague }) {
     user.write("b/new", ledger.newText("secret"));
     await computer.sync("--once", "--free=home/a", "--free=home/b");
-    computer.onEvent = (event) => void (/^(PUT|GET) .api.files./.test(event) && computer.kill());
-    await computer.syncUntilExit("--select=home");
+    await computer.syncUntilKilled(/^(PUT|GET) .api.files./, "--select=home");
     await colleague(swap);
-    [computer.onEvent, computer.isCursorExpired] = [undefined, true];
+    computer.isCursorExpired = true;
     await computer.sync("--once");
     expectFiles(computer, "a/n", ["a/new"]);
   },
-  async "all-killed-while-freeing"({ computer, colleague }) {
-    await colleague(({ remove }) => remove("b/x/y/g"));
-    computer.onEvent = (event) => void (event.endsWith("home/b/x/y/g") && computer.kill());
-    await computer.syncUntilExit("--free=home");
-    computer.onEvent = undefined;
+  async "name-reused-in-freed-folder"({ office, ledger, computer, user, colleague }) {
+    user.write("b/x/new", ledger.newText("secret"));
+    await computer.sync("--once", "--free=home/b");
+    await colleague(({ remove }) => remove("b/x/"));
     await computer.sync("--once");
-    expectFiles(computer, "b/x/", ["b/x/f"]);
+    await colleague(({ write }) => write("b/x/h", ledger.newText("public")));
+    await colleague(({ rename }) => rename(["b/x/", "a/z/"]));
+    await selectEverything(office);
+  },
+  async "all-killed-while-freeing"({ computer, user, colleague }) {
+    await colleague(({ remove }) => remove("b/x/y/g"));
+    await computer.syncUntilKilled(/home.b.x.y.g$/, "--free=home");
+    user.rename(["b/", "d/"]);
+    await computer.sync("--once");
+    expectFiles(computer, "d/x/", ["d/x/f"]);
+  },
+  async "all-swapped-after-killed-free"({ ledger, computer, user }) {
+    user.write("b/x/f", ledger.newText("secret"));
+    computer.stall = (event) =>
+      event.endsWith("b/x/f")
+        ? ledger.world.root.sleep(2_000).then(() => computer.kill())
+        : undefined;
+    await computer.syncUntilExit("--free=home");
+    computer.stall = undefined;
+    expectFiles(computer, "a/", []);
+    swap(user);
   },
   async "all-deselected-on-full-disk"({ office, computer, computer: { machine: { disk } } }) {
     disk.isFull = true;
@@ -71,8 +89,10 @@ export const choiceScenarios: Scenarios = {
     await selectEverything(office);
   },
   async "all-freed-under-wrong-name"({ office, computer }) {
-    const { text } = await computer.sync("--once", "--deselect=home", "--free=home/typo");
-    if (!text.includes("no such folder")) office.ledger.violate(`choice: ${text}`);
+    for (const flag of ["--free=home/typo", "--free=home/./b", "--deselect=home/typo"]) {
+      const { text } = await computer.sync("--once", flag, "--deselect=home");
+      if (!text.includes("no such folder")) office.ledger.violate(`choice: ${text}`);
+    }
     await selectEverything(office);
   },
   async "all-deselected-during-pass"({ office, ledger, computer, user }) {

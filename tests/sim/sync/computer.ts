@@ -104,6 +104,17 @@ export class Computer {
     await this.ledger.world.root.sleep(500);
   }
 
+  /** Runs `sync --once`, and kills it at the first event that matches. */
+  async syncUntilKilled(wanted: RegExp, ...flags: string[]): Promise<void> {
+    this.onEvent = (event) => {
+      if (!wanted.test(event)) return;
+      this.onEvent = undefined;
+      this.kill();
+    };
+    await this.syncUntilExit(...flags);
+    if (this.onEvent !== undefined) throw new Error(`No event has matched ${wanted}`);
+  }
+
   kill(): void {
     if (this.isRunning) this.ledger.trace(`${this.setup.name} is killed`);
     this.takenNames.clear();
