@@ -39,6 +39,7 @@ export class FileIds {
       const holders = [...ids.keys()].filter((one) => ids.get(one) === id).join();
       if (holders !== name) ledger.violate(`identity: the ID of ${name} is on [${holders}]`);
       if (linkUrl === undefined) continue;
+      ledger.count("link check");
       const text = textOf(await (await fetch(linkUrl)).bytes());
       if (text !== contents.get(name)) {
         ledger.violate(`identity: the link to ${name} gives ${text}`);
@@ -48,7 +49,7 @@ export class FileIds {
       if (/\/$|anchor|^\.|~$/.test(name) || this.#files.some((one) => one.name === name)) continue;
       const isLinked = this.#files.length < linksMax;
       const link = isLinked ? await client.links.followFile(poolFolder + name) : undefined;
-      this.#files.push({ name, id, linkUrl: link?.address });
+      this.#files.push({ name, id, linkUrl: link && new URL(link.address).href });
     }
   }
 
