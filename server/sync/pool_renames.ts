@@ -227,6 +227,14 @@ function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
     .some((name) => excluded.ignores(name) && !excluded.ignores(renamed(name, rename)));
   if (source === undefined || isBlocked || losesExclusion) return false;
   scanner.report([from, to]);
+  try {
+    // Patterns that name the old folder no longer match its ignored files. This search takes time,
+    // so it must precede the check that the folders are still in place.
+    if (skipped.length + away.length > 0) listIgnored(command, { root, folders: [from], away });
+  } catch (error) {
+    if (error instanceof ChangedMeanwhile) throw error;
+    return false;
+  }
   for (const name of [from, ...foldersAbove(to)]) {
     const folder = here.get(name);
     if (folder !== undefined && isReplaced(folder)) throw changedMeanwhile(folder.path);
@@ -234,8 +242,6 @@ function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
   try {
     const path = pathFinder(root)(bare(to));
     if (infoAt(path) !== undefined) throw changedMeanwhile(path);
-    // Patterns that name the old folder no longer match its ignored files.
-    if (skipped.length + away.length > 0) listIgnored(command, { root, folders: [from], away });
     Deno.mkdirSync(dirname(path), { recursive: true });
     Deno.renameSync(source.path, path);
   } catch {

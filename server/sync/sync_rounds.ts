@@ -7,7 +7,7 @@ import { basename } from "node:path";
 import { hasCode } from "../../shared/base/errors.ts";
 import { lastSegment } from "../../shared/base/name.ts";
 import { isConflictName } from "../../shared/sync/conflict_name.ts";
-import { isFolder, type Step, topOf } from "../../shared/sync/sides.ts";
+import { isFolder, parentFolder, type Step, topOf } from "../../shared/sync/sides.ts";
 import { planRound, type SyncPlan } from "../../shared/sync/sync_plan.ts";
 import type { CliFailure } from "../command/cli_failure.ts";
 import type { FailedFile } from "../command/command.ts";
@@ -306,7 +306,7 @@ async function runPlan(
     plan.faults.map(({ name, why }) => [name, new Error(why)]),
   );
   const fitting = await withSpaceConsent(rounds, consent.allowed);
-  const open = fitting.allowed.filter((step) => {
+  const ready = fitting.allowed.filter((step) => {
     const failure = failures.get(step.name);
     if (failure?.facts === factsOf(step, survey) && failure.retryAt >= rounds.startedAt) {
       failed.set(step.name, failure.error);
@@ -315,6 +315,7 @@ async function runPlan(
     } else return true;
     return false;
   });
+  const open = withoutUncheckedUploads(ready, { plan, survey, failed });
   if (open.length > 0) {
     // Download changed ignore files first, so that nothing that they exclude is uploaded.
     const patterns = open.filter((step) => bringsPatterns(step, survey));
@@ -335,6 +336,22 @@ async function runPlan(
   rounds.refusal = consent.refusal ?? guarded.refusal ?? fitting.refusal ?? rounds.refusal;
   removeOldParts(survey);
   return true;
+}
+
+/** Fails the uploads that an ignore file may exclude, if that file cannot be downloaded now. */
+function withoutUncheckedUploads(
+  ready: readonly Step[],
+  { plan, survey, failed }: { plan: SyncPlan; survey: Survey; failed: Map<string, unknown> },
+): Step[] {
+  const names = new Set(ready.map(({ name }) => name));
+  const missing = plan.steps.filter((step) => bringsPatterns(step, survey)).map(({ name }) => name)
+    .filter((name) => !names.has(name) && !(failed.get(name) instanceof OutwardLink));
+  return ready.filter(({ deed, name }) => {
+    const source = (deed === "push" || deed === "move edited") &&
+      missing.find((one) => name.startsWith(parentFolder(one)));
+    if (source) failed.set(name, new Error(`${source} must be downloaded first`));
+    return !source;
+  });
 }
 
 /**

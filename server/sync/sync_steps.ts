@@ -344,6 +344,7 @@ function withholdIgnored(round: Round, name: string): void {
   const found = entryAt(placeOf(round, name));
   listIgnored(command, { root, folders, away, earlierRules: rules });
   // The caller may have checked the file already, and a large folder takes time to read.
+  requireSameFolders(round, name);
   if (found !== undefined && kindOf(found) !== "folder") requireAsFound(found.path, found);
 }
 

@@ -42,13 +42,14 @@ const unknownCharacter = "\ufffd";
 
 /**
  * Reads a folder, sorted by name, and adds its ignore files to `rules`. `within` limits it to some
- * subfolders, such as "a/b/", and the folders above them.
+ * subfolders, such as "a/b/", and the folders above them. `onVanished` is called if a listed folder
+ * is gone before it can be read.
  * @throws the system's error for the folder itself; {CliFailure} for its ignore file
  */
 export function readTree(
   root: string,
   rules: IgnoreRules,
-  { within = [""] }: { readonly within?: readonly string[] } = {},
+  { within = [""], onVanished }: { within?: readonly string[]; onVanished?: () => void } = {},
 ): LocalTree {
   const entries: LocalEntry[] = [];
   const left: LeftOut[] = [];
@@ -65,14 +66,22 @@ export function readTree(
         above.startsWith(one) || one.startsWith(`${above}${name.normalize("NFC")}/`)
       )
     );
-    for (const child of readChildren(wanted, { folder, above, rules })) {
+    const children = readChildren(wanted, { folder, above, rules });
+    if (children.length < wanted.length) {
+      const paths = new Set(children.map(({ path }) => path));
+      if (wanted.some((one) => one.isDirectory && !paths.has(join(folder, one.name)))) {
+        onVanished?.();
+      }
+    }
+    for (const child of children) {
       try {
         if ("kind" in child) left.push(child);
         else if (kindOf(child) === "folder") walk(child);
         else entries.push(child);
       } catch (error) {
         const place = { path: child.path, inner: bare(child.inner) };
-        if (!isAbsence(error)) left.push({ ...place, kind: "unread", error, isDirectory: true });
+        if (isAbsence(error)) onVanished?.();
+        else left.push({ ...place, kind: "unread", error, isDirectory: true });
       }
     }
     entries.push(entry);

@@ -5,7 +5,7 @@ import { basename, dirname, join, resolve } from "node:path";
 import { bare, foldersAbove, isFolder, topOf } from "../../../shared/sync/sides.ts";
 import type { Command } from "../../command/command.ts";
 import { ignoreFileName, type IgnoreRules, ignoreRulesOf } from "./ignore_rules.ts";
-import { changedMeanwhile, infoAt, reasonOf } from "./local_entry.ts";
+import { changedMeanwhile, entryAt, infoAt, type LocalEntry, reasonOf } from "./local_entry.ts";
 import { type LeftOut, readTree } from "./local_tree.ts";
 import { readUnsent, type UnsentList, writeUnsent } from "./unsent_list.ts";
 
@@ -34,16 +34,20 @@ export function patternSources(ignoreFile: string): string[] {
  * @throws the system's error; {CliFailure}
  */
 export function listIgnored(...given: Parameters<typeof listOnce>): void {
-  // A scan misses a folder that is moved meanwhile, so repeat it until two scans agree.
+  // A scan misses a folder that is moved meanwhile, so repeat it until a scan finds all folders of
+  // the previous one. New names do not count, or a running build would make the search fail.
   for (let scans = 1, previous = listOnce(...given); scans < scansMax; scans++) {
     const latest = listOnce(...given);
-    if (latest === previous) return;
+    if (latest && previous?.isSubsetOf(latest)) return;
     previous = latest;
   }
   throw changedMeanwhile(given[1].root);
 }
 
-/** Scans once, and extends the lists. @returns a fingerprint of the folders and ignored names */
+/**
+ * Scans once, and extends the lists.
+ * @returns the name and identity of each folder, or undefined if one was moved during the scan
+ */
 function listOnce(
   { args }: Pick<Command, "args">,
   { root, folders, away = [], earlierRules }: {
@@ -53,11 +57,13 @@ function listOnce(
     /** The rules before a series of changes. What is ignored only in between is not listed. */
     readonly earlierRules?: IgnoreRules;
   },
-): string {
+): Set<string> | undefined {
   // --exclude must hide nothing here, since the next command may lack it.
   const rules = ignoreRulesOf({ args: { ...args, flags: new Map() } }, { hasLitter: true });
   const excluded = ignoreRulesOf({ args }, { hasLitter: false });
-  const { entries, left } = readTree(root, rules, { within: folders });
+  let isComplete = true;
+  const onVanished = () => void (isComplete = false);
+  const { entries, left } = readTree(root, rules, { within: folders, onVanished });
   const wasIgnored = (name: string) =>
     !earlierRules || earlierRules.ignores(name) || earlierRules.lists(name);
   const paths = new Map(entries.map(({ inner, path }) => [inner === "/" ? "" : inner, path]));
@@ -83,7 +89,11 @@ function listOnce(
   };
   // In its own folder's list, a name stays covered when that folder is moved or uploaded alone.
   for (const [above, some] of Map.groupBy(names, parentOf)) write(above, some);
-  return JSON.stringify([...paths.keys().filter(isFolder), ...names].sort());
+  const scanned = entries.filter(({ inner }) => isFolder(inner) && inner !== "/");
+  // Disks without creation times often have unstable inode numbers.
+  const idOf = (entry?: LocalEntry) => entry && `${entry.born && entry.inode} ${entry.born}`;
+  if (!isComplete || scanned.some((one) => idOf(one) !== idOf(entryAt(one.path)))) return undefined;
+  return new Set(scanned.map((one) => one.inner + idOf(one)));
 }
 
 /**

@@ -12,6 +12,7 @@ import { ignoreFile, mirrored, recording } from "./user.ts";
 import { choiceScenarios } from "./choice_scenarios.ts";
 import { expectFiles } from "./choices.ts";
 import { type Scenarios, type Scene, swap } from "./scene.ts";
+import { searchScenarios } from "./search_scenarios.ts";
 
 const isLarge = true;
 const [downloading, uploading] = [/^GET \/api\/files\//, /^PUT \/api\/files\//];
@@ -282,6 +283,7 @@ export const scenarios: Scenarios = {
     await ids.check();
   },
   ...choiceScenarios,
+  ...searchScenarios,
   async "pause-during-transfers"({ ledger, ledger: { world }, computer, user, colleague }) {
     const mine = ledger.newText("secret", { isLarge });
     const theirs = ledger.newText("secret", { isLarge });
