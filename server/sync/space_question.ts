@@ -7,6 +7,7 @@ import { confirms } from "../command/question.ts";
 import { usableBytes } from "../transfer/local/space_budget.ts";
 import { rangeOf } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
+import { isSmallIgnoreFile } from "./sync_unsent.ts";
 
 const choices = [
   { value: "deselect", label: "Do not sync it here" },
@@ -41,7 +42,10 @@ export async function withSpaceConsent(
     state.needsSpaceCheck = false;
     return { allowed: steps };
   }
-  const allowed = steps.filter(({ deed, name }) => deed !== "pull" || database.local.has(name));
+  const allowed = steps.filter(({ deed, name }) =>
+    deed !== "pull" || database.local.has(name) ||
+    isSmallIgnoreFile(name, database.remote.get(name)?.size)
+  );
   if (answer === undefined) return { allowed, refusal: new CliFailure(exitCodes.failed, text) };
   host.deselect();
   return { allowed };

@@ -37,6 +37,7 @@ import { freeConflictName, isReplaced } from "./local_folders.ts";
 import { isDurableDownload } from "./sync_durability.ts";
 import type { Pass } from "./sync_pass.ts";
 import { requirePresent, requireSameRoot } from "./sync_root.ts";
+import { isSmallIgnoreFile } from "./sync_unsent.ts";
 import type { SyncState } from "./sync_state.ts";
 import type { Survey } from "./sync_survey.ts";
 import type { LinkOptions } from "../../web/client/files.ts";
@@ -287,7 +288,7 @@ async function fetchInto(
     progress,
     claims,
     root,
-    space: round.space,
+    space: isSmallIgnoreFile(name, file.size) ? undefined : round.space,
     throttle: round.host.controls?.throttle,
     source: round.sources.pathFor(name),
     expectsFolder: (target) =>

@@ -10,6 +10,8 @@ import { patternSources, shortenLists } from "../transfer/local/pattern_changes.
 import { whyUnsent } from "../transfer/local/unsent_list.ts";
 import type { Survey } from "./sync_survey.ts";
 
+/** Far more than a handwritten ignore file needs, and far less than the reserve. */
+const smallBytesMax = 65_536;
 const localDeeds: ReadonlySet<Step["deed"]> = new Set(
   ["pull", "keep both", "delete here", "move here", "respell", "set aside"] as const,
 );
@@ -45,6 +47,11 @@ export function bringsPatterns({ deed, name }: Step, { here }: Survey): boolean 
   return ["pull", "keep both", "move here"].includes(deed) &&
     lastSegment(name) === ignoreFileName &&
     !foldersAbove(name).some((folder) => here.has(bare(folder)));
+}
+
+/** Whether a download may use the disk's reserve, because uploads wait for its patterns. */
+export function isSmallIgnoreFile(name: string, size = 0): boolean {
+  return lastSegment(name) === ignoreFileName && size <= smallBytesMax;
 }
 
 /** Holds what must not be sent, and shortens the lists. `remarks` tell what stays here. */

@@ -37,7 +37,7 @@ export interface PullOptions extends Target, Pick<LinkTarget, "expectsFolder"> {
   readonly progress: Progress;
   readonly claims: Claims;
   /** If given, the download must leave a reserve on the disk. */
-  readonly space?: SpaceBudget;
+  readonly space?: SpaceBudget | undefined;
   readonly throttle?: Throttle | undefined;
   /** A local file whose matching blocks need no download; by default, the file being replaced. */
   readonly source?: string | undefined;

@@ -192,6 +192,15 @@ export const scenarios: Scenarios = {
     user.write("b/new/1.env", ledger.newText("ignored"));
     await computer.sync("--once");
   },
+  async "pattern-added-on-small-disk"({ ledger, computer, user, colleague }) {
+    const text = ledger.newText("secret");
+    await colleague(({ write }) => write("b/.skyringignore", "*.env"));
+    user.write("b/work", text);
+    computer.machine.disk.freeBytes = () => 20_000;
+    await computer.syncUntilExit();
+    computer.machine.disk.freeBytes = undefined;
+    if (!ledger.stored.has(text)) ledger.violate("delay: an upload waits for free space");
+  },
   async "save-while-pattern-changes"({ ledger, user, colleague, syncWith }) {
     await colleague(({ write }) => write(ignoreFile, "*.other"));
     await syncWith(downloading, () => user.write("b/x/1.env", ledger.newText("ignored")));
