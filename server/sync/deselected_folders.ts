@@ -11,6 +11,7 @@ import type { FolderRename } from "../../shared/sync/folder_renames.ts";
 import { isInAny } from "../../shared/sync/folder_selection.ts";
 import { bare, isFolder, topOf } from "../../shared/sync/sides.ts";
 import { someOf } from "../command/question.ts";
+import { isTakenByOther } from "./local_folders.ts";
 import { conditions, rangeOf } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
@@ -28,11 +29,23 @@ export function flagMissingFiles({ deselected, database }: SyncState): void {
   }
 }
 
-/** Makes the deselected folders follow a rename in the pool. */
-export function renameDeselected(state: SyncState, rename: FolderRename): void {
+/**
+ * Makes the deselected folders follow a rename in the pool. A local folder that has not moved along
+ * stays deselected under its old name too, so that its unsent files are not uploaded.
+ */
+export function renameDeselected(
+  state: SyncState,
+  rename: FolderRename,
+  { hasMoved }: { readonly hasMoved: boolean },
+): void {
   const before = state.deselected;
-  state.deselected = before.map((name) => renamed(name, rename));
-  state.freed = state.freed.map((name) => renamed(name, rename));
+  const left = hasMoved
+    ? []
+    : before.filter((name) =>
+      state.database.local.has(name) && !isTakenByOther(state, { name, place: name })
+    );
+  state.deselected = [...new Set([...before.map((name) => renamed(name, rename)), ...left])];
+  if (hasMoved) state.freed = state.freed.map((name) => renamed(name, rename));
   if (before.some((one) => one.startsWith(rename.from)) || isInAny(rename.from, before)) {
     for (const folder of [rename.from, rename.to]) state.database.markAllDirty(folder);
   }

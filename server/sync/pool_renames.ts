@@ -55,11 +55,15 @@ export async function followPoolRenames(pass: Pass): Promise<boolean> {
     scanner.update(state);
     flagMissingFiles(state);
     try {
-      next.isBlocked = to !== null && await applyRename(pass, { ...next, to }) === "blocked";
+      const result = to !== null && await applyRename(pass, { ...next, to });
+      next.isBlocked = result === "blocked";
       if (!next.isBlocked) state.renames.splice(at, 1);
-      if (!next.isBlocked && from && to) renameDeselected(state, { from, to });
+      if (!next.isBlocked && from && to) {
+        renameDeselected(state, { from, to }, { hasMoved: result === "moved" });
+      }
     } catch (error) {
-      if (!(error instanceof ChangedMeanwhile) || ++races > racesMax) throw error;
+      if (!(error instanceof ChangedMeanwhile)) throw error;
+      next.isBlocked ||= ++races > racesMax;
     }
     scanner.update(state);
     if (next.isBlocked) return hasApplied;
@@ -85,7 +89,7 @@ function hasBothNames(database: StateDatabase, { from, to }: PoolRename): boolea
 async function applyRename(
   pass: Pass,
   rename: PoolRename & { to: string },
-): Promise<"blocked" | void> {
+): Promise<"moved" | "blocked" | undefined> {
   const { state, state: { database: { local } } } = pass;
   const { from, to, isOwn } = rename;
   // Map a pool path to a local path, allowing for a parent folder that the user has renamed
@@ -111,6 +115,7 @@ async function applyRename(
   await flushNames([source, target].map((name) => join(pass.root, name)));
   renameInState(pass, { from, to });
   if (!isOwn) pass.tally.addChange();
+  return "moved";
 }
 
 /**

@@ -39,9 +39,9 @@ export async function sendLocalRenames(
   const { state, refused } = pass;
   const running = state.renames.flatMap(({ from, to }) => [from ?? [], to ?? []].flat());
   const held = new Map<string, Hold>(running.map((name) => [bare(name), {}]));
-  for (const { to, isBlocked } of state.renames) {
-    const why = "another folder was given this name in the pool, and the local folder cannot be " +
-      "moved out of the way; close the files in it, or rename it";
+  for (const { from, to, isBlocked } of state.renames) {
+    const why = `${from ?? "another folder"} was given this name in the pool, but a local folder ` +
+      "is busy or cannot be moved out of the way; close the programs that use it, or rename it";
     if (isBlocked && to !== null) held.set(bare(to), { why, isFault: true });
   }
   // An encrypted name depends on its folder, so the pool cannot rename such folders.

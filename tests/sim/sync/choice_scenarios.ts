@@ -62,6 +62,17 @@ export const choiceScenarios: Scenarios = {
     await colleague(({ rename }) => rename(["b/x/", "a/z/"]));
     await selectEverything(office);
   },
+  async "freed-folder-stays-behind"({ office, ledger, computer, user, colleague }) {
+    user.write("a/x/new", ledger.newText("secret"));
+    await computer.sync("--once", "--free=home/a/x");
+    await colleague(({ remove }) => remove("a/x/"));
+    await computer.sync("--once");
+    await colleague(({ write }) => write("a/x/h", ledger.newText("public")));
+    await colleague(({ rename }) => rename(["a/x/", "b/z/"]));
+    await computer.sync("--once");
+    user.remove("a/x/");
+    await selectEverything(office);
+  },
   async "all-killed-while-freeing"({ computer, user, colleague }) {
     await colleague(({ remove }) => remove("b/x/y/g"));
     await computer.syncUntilKilled(/home.b.x.y.g$/, "--free=home");

@@ -31,6 +31,17 @@ export const searchScenarios: Scenarios = {
     });
     expectFiles(computer, "b/", []);
   },
+  async "search-blocks-rename"(scene) {
+    const { office, ledger, user, colleague } = scene;
+    user.write("b/x/0/1.env", ledger.newText("ignored"));
+    for (const name of ["b/new", "c/work"]) user.write(name, ledger.newText("secret"));
+    await colleague(swap);
+    await syncDisturbed(scene, /^list b.x$/, (count) => {
+      user.rename([`b/x/${count}/`, `b/x/${count + 1}/`]);
+    });
+    const names = await office.colleague.contents();
+    if (!names.has("c/work")) ledger.violate("delay: an upload waits for another folder");
+  },
   async "search-never-settles"(scene) {
     const { ledger, user, colleague } = scene;
     await colleague(({ write }) => write(ignoreFile, "*.env\n*.key"));
