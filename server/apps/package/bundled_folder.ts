@@ -17,7 +17,7 @@ export async function emptyFolder(folder: string): Promise<void> {
 /**
  * Bundles the entries, which are paths in the checkout, and writes LICENSE and LICENSES.txt. Parts
  * that are loaded later stay files of their own, and only entries of one group share files.
- * Packages inside `others` are named, too.
+ * LICENSES.txt also covers the dependencies of `others`.
  * @throws when a script cannot be bundled, or a licence is missing
  */
 export async function bundleInto(

@@ -13,12 +13,13 @@ export const lazyBuiltins: readonly Change[] = [
   ],
   // Importing node:process makes Node.js open all standard streams, which a launcher never uses.
   [/import (process\d*) from "node:process";/g, (_, name) => `var ${name} = globalThis.process;`],
+  // The proxy supports only reading a property, not listing or replacing one.
   [
     /import (\w+) from "node:(fs|crypto)";/g,
     (_, name, module) =>
       `var ${name} = new Proxy({}, { get: (_, key) => ${builtin(module)}[key] });`,
   ],
-  // Only functions can be wrapped, so an import that includes a class or a constant remains.
+  // Only functions can be wrapped, so an import with a class or a constant is left unchanged.
   [
     /import \{ ((?:(?:\w+Sync|isatty)(?: as \w+)?,? )+)\} from "node:(fs|tty)";/g,
     (_, list, module) =>

@@ -25,7 +25,7 @@ const workers = [
   "server/backup/scheduled/backup_worker.ts",
   "server/transfer/local/leaf_worker.ts",
 ];
-// Entries that are bundled together split each other into many small files, which load slowly. Each
+// Bundling all entries together would produce many small shared files, which load slowly. Each
 // group needs an entry directly in server/, because output paths start at its common directory.
 const commands = [
   "server/skyring_main.ts",

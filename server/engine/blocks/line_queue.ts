@@ -53,8 +53,8 @@ export class LineQueue {
   }
 
   /**
-   * Queues a block, and calls `move` to transfer it when its turn comes. `onReceived` frees its
-   * place early, so that a hard disk can collect many blocks for one fsync. Never rejects.
+   * Queues a block, and calls `move` to transfer it when its turn comes. `onReceived` removes it
+   * from the window before it is stored, so that many blocks can share one fsync. Never rejects.
    */
   async run(
     block: QueuedBlock,
