@@ -168,8 +168,10 @@ export function requireNoneFailed(
 ): void {
   const [first] = failed;
   if (first === undefined) return;
-  if (count === 1) throw new CliFailure(failureOf(first.error).exitCode, failureLine(first));
+  // A failure can also concern a file that `count` omits, such as the sync state.
+  const total = Math.max(count, failed.length);
+  if (total === 1) throw new CliFailure(failureOf(first.error).exitCode, failureLine(first));
   for (const file of failed) terminal.warn(failureLine(file));
-  const message = `Cannot ${verb} ${failed.length} of ${count} files: see above`;
+  const message = `Cannot ${verb} ${failed.length} of ${total} files: see above`;
   throw new CliFailure(failureOf(first.error).exitCode, message);
 }

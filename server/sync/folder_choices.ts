@@ -1,6 +1,6 @@
 // Applies the user's requests to select, deselect or free a subfolder during a sync pass.
 
-import { deselectFolder, selectFolder } from "../../shared/sync/folder_selection.ts";
+import { deselectFolder, isInAny, selectFolder } from "../../shared/sync/folder_selection.ts";
 import { folderActions, type FolderChoice } from "../../shared/team/computers/sync_settings.ts";
 import { flagMissingFiles, isBeingRenamed, settleDeselected } from "./deselected_folders.ts";
 import { freeFolder } from "./free_space.ts";
@@ -74,7 +74,7 @@ export async function applyChoices(
     const refuse = (why: string) =>
       host.controls?.finish(choice, { error: `Cannot ${action} ${folder}: ${why}` });
     if (name === undefined || name === "" && action !== "select") {
-      refuse(`expected the pool's name of a synced subfolder, such as ${pass.folder}/Videos`);
+      refuse(`expected a synced subfolder's full name in the pool, as in ${pass.folder}/NAME`);
     } else if (name !== "" && !database.remote.hasWithin(name) && !database.local.hasWithin(name)) {
       refuse("there is no such folder; it may have been renamed");
     } else if (name !== "" && isBeingRenamed(name, held)) {
@@ -82,6 +82,7 @@ export async function applyChoices(
     } else if (action === "free" && (isHolding || state.suspects.length > 0)) {
       refuse("sync is holding back local changes; answer its question first");
     } else {
+      const addsParents = action === "select" && isInAny(name.slice(0, -1), state.deselected);
       changeSelection(state, { name, isSelected: action === "select" });
       pass.commit();
       if (action === "free") {
@@ -90,11 +91,16 @@ export async function applyChoices(
         if (wasUnsaved) throw new StateReopened();
         return true;
       }
-      host.controls?.finish(choice, {});
+      host.controls?.finish(choice, addsParents ? { note: selectedWithParents(folder) } : {});
     }
   }
   if (!isHolding) settleDeselected(state, held);
   return false;
+}
+
+/** The message for selecting a folder inside a deselected one. */
+export function selectedWithParents(folder: string): string {
+  return `selected ${folder}, and its parent folders' own files and future subfolders`;
 }
 
 function innerName({ folder }: Pass, choice: FolderChoice): string | undefined {

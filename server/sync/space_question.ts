@@ -46,7 +46,10 @@ export async function withSpaceConsent(
     deed !== "pull" || database.local.has(name) ||
     isSmallIgnoreFile(name, database.remote.get(name)?.size)
   );
-  if (answer === undefined) return { allowed, refusal: new CliFailure(exitCodes.failed, text) };
+  if (answer === undefined) {
+    const advice = "Until then, its new files are not downloaded; see --folders and --deselect";
+    return { allowed, refusal: new CliFailure(exitCodes.failed, `${text}. ${advice}`) };
+  }
   host.deselect();
   return { allowed };
 }

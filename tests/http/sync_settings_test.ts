@@ -72,7 +72,7 @@ Deno.test("a freed share stays in the pool, and asks before it returns to a smal
     const hook = mock.method(fs, "statfsSync", measure);
     using _ = { [Symbol.dispose]: () => hook.mock.restore() };
     const select = () => failureOf(bench, "sync", "--all", "--select=team/offers", root);
-    assert.match(await select(), /needs 20.* kB, which does not fit/);
+    assert.match(await select(), /needs 20.* kB, which does not fit.*--deselect/);
     const [name = ""] = await computersOf(browser);
     const [, question = ""] =
       /question-(\w+)/.exec((await browser(`GET /ui/computer?name=${name}`)).text) ?? [];
@@ -110,8 +110,10 @@ Deno.test("a subfolder of a deselected share syncs without its siblings, even af
     Deno.renameSync(`${state}-aside`, state);
     await once();
     assert.deepEqual(present(), ["a/x/1"]);
-    await run(...select("b"));
+    assert.doesNotMatch((await run(...select("b"))).said, /parent folders/);
     assert.deepEqual(present(), ["a/x/1", "b/3"]);
+    await run("sync", "--all", "--deselect=team/offers/a", root);
+    assert.match((await run(...select("a/x"))).said, /a\/x\/, and its parent folders' own files/);
     Deno.removeSync(local, { recursive: true });
     await once();
     await request(bench, { action: "select", folder: "team/offers/a/y/" });

@@ -6,6 +6,7 @@ import { shareKey } from "../../../shared/team/computers/shares.ts";
 import type { FolderChoice } from "../../../shared/team/computers/sync_settings.ts";
 import { type Command, isFailureOfPool } from "../../command/command.ts";
 import { reasonOf } from "../../transfer/local/local_entry.ts";
+import { selectedWithParents } from "../folder_choices.ts";
 import { freeStoppedFolder } from "../free_space.ts";
 import type { ChoiceOutcome, SyncControls } from "../sync_controls.ts";
 import { lockRoot } from "../sync_root.ts";
@@ -111,8 +112,7 @@ async function applyChoice(
   }
   const only = { id: crypto.randomUUID(), name };
   arrange({ key: shareKey(share.folder), isSelected: true, only });
-  const note = `selected ${folder}, and any files directly in its parent folders`;
-  return inner === "" ? {} : { note };
+  return inner === "" ? {} : { note: selectedWithParents(folder) };
 }
 
 async function existsInPool({ client }: Command, folder: string): Promise<boolean> {

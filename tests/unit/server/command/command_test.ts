@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { setImmediate as turn } from "node:timers/promises";
-import { transferEach } from "../../../../server/command/command.ts";
+import { requireNoneFailed, transferEach } from "../../../../server/command/command.ts";
 
 Deno.test("transferEach() starts more than 32 files only if they share requests", async () => {
   const files = Array.from({ length: 300 }, (_, at) => ({ name: `${at}`, size: 1 }));
@@ -18,4 +18,13 @@ Deno.test("transferEach() starts more than 32 files only if they share requests"
     return peak;
   };
   assert.deepEqual([await peakOf(true), await peakOf(false)], [256, 32]);
+});
+
+Deno.test("requireNoneFailed() reports no more failures than files", () => {
+  const state = { name: "state", error: new Error("the disk is full") };
+  const command = { terminal: { warn: () => {} } } as never;
+  const fail = (...failed: typeof state[]) =>
+    requireNoneFailed(command, { verb: "sync", failed, count: 0 });
+  assert.throws(() => fail(state), /the disk is full/);
+  assert.throws(() => fail(state, state), /2 of 2 files/);
 });
