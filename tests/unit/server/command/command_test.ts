@@ -1,4 +1,4 @@
-// How many files a transfer moves at the same time.
+// How many files a transfer moves at the same time, and how it reports their failures.
 
 import assert from "node:assert/strict";
 import { setImmediate as turn } from "node:timers/promises";
