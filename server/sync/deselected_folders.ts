@@ -97,7 +97,8 @@ export function settleDeselected(state: SyncState, held: Survey["held"]): void {
 function unmarkKeptFiles(state: SyncState, held: Survey["held"]): void {
   const { database } = state;
   state.freed = state.freed.filter((folder) => {
-    // Until a folder's rename is synced, a kept file can have the name of a freed one.
+    // Skip folders whose rename is not synced yet. A file there may have taken the path of one
+    // that --free removed, and clearing that path's flag would delete the removed file in the pool.
     const kept = database.local.names(`${isInside} AND skipped IS NULL`, ...rangeOf(folder))
       .filter((name) => !isFolder(name) && topOf(name, held) === undefined);
     database.run(

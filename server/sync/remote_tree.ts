@@ -227,7 +227,10 @@ export class RemoteTree {
   }
 }
 
-/** Returns the newest file of each pool folder, among those whose version is not synced. */
+/**
+ * Picks from each pool folder the newest file that this computer has not downloaded. If that file
+ * later changes or disappears, sync asks the pool whether its folder was renamed.
+ */
 function sampleUnsyncedFiles({ database, renames }: SyncState): SyncState["filesBeforeGap"] {
   // During a folder rename, a file has two names. Only the one that the local folder has after the
   // committed renames counts, or two folders would seem to have moved to the same place.

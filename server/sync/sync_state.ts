@@ -83,7 +83,7 @@ export const settingsShape = v.object({
   restores: v.optional(v.object({ next: number, author: text, settled: v.array(v.string()) })),
   /** The subfolders that this computer does not sync. */
   deselected: list(v.string()),
-  /** The folders that were freed while not synced. The next pass unmarks their kept files. */
+  /** The folders that --free processed while their share was stopped. See unmarkKeptFiles(). */
   freed: list(v.string()),
   /** The ID of the host's last `onlyFolder` request that `deselected` reflects. */
   selectionId: text,

@@ -10,7 +10,7 @@ import { patternSources, shortenLists } from "../transfer/local/pattern_changes.
 import { whyUnsent } from "../transfer/local/unsent_list.ts";
 import type { Survey } from "./sync_survey.ts";
 
-/** Far more than a handwritten ignore file needs, and far less than the reserve. */
+/** The largest ignore file that may be downloaded into the disk space that sync keeps free. */
 const smallBytesMax = 65_536;
 const localDeeds: ReadonlySet<Step["deed"]> = new Set(
   ["pull", "keep both", "delete here", "move here", "respell", "set aside"] as const,

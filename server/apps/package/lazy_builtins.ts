@@ -13,7 +13,7 @@ export const lazyBuiltins: readonly Change[] = [
   ],
   // Importing node:process makes Node.js open all standard streams, which a launcher never uses.
   [/import (process\d*) from "node:process";/g, (_, name) => `var ${name} = globalThis.process;`],
-  // The proxy supports only reading a property, not listing or replacing one.
+  // A default import becomes a Proxy, so scripts can read its exports but not list or replace them.
   [
     /import (\w+) from "node:(fs|crypto)";/g,
     (_, name, module) =>

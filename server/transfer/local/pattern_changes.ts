@@ -90,7 +90,7 @@ function listOnce(
   // In its own folder's list, a name stays covered when that folder is moved or uploaded alone.
   for (const [above, some] of Map.groupBy(names, parentOf)) write(above, some);
   const scanned = entries.filter(({ inner }) => isFolder(inner) && inner !== "/");
-  // Disks without creation times often have unstable inode numbers.
+  // Ignore inode numbers on disks without creation times: they can change without a move.
   const idOf = (entry?: LocalEntry) => entry && `${entry.born && entry.inode} ${entry.born}`;
   if (!isComplete || scanned.some((one) => idOf(one) !== idOf(entryAt(one.path)))) return undefined;
   return new Set(scanned.map((one) => one.inner + idOf(one)));

@@ -82,11 +82,15 @@ export const choiceScenarios: Scenarios = {
   },
   async "all-swapped-after-killed-free"({ ledger, computer, user }) {
     user.write("b/x/f", ledger.newText("secret"));
+    let wasKilled = false;
+    const kill = () => {
+      wasKilled ||= computer.isRunning;
+      computer.kill();
+    };
     computer.stall = (event) =>
-      event.endsWith("b/x/f")
-        ? ledger.world.root.sleep(2_000).then(() => computer.kill())
-        : undefined;
+      event.endsWith("b/x/f") ? ledger.world.root.sleep(2_000).then(kill) : undefined;
     await computer.syncUntilExit("--free=home");
+    if (!wasKilled) throw new Error("--free ended before it was killed");
     computer.stall = undefined;
     expectFiles(computer, "a/", []);
     swap(user);

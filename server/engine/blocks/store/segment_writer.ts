@@ -31,7 +31,10 @@ import { headerOf, placeAt, recordHeaderBytes } from "./segment_format.ts";
  * blocks, so that a slow processor does not cause a sync for each block.
  */
 const silence = { gaps: 3.5, msMin: 60, msMax: 300 };
-/** How long a group commit may stay open: within the sender's grace period (lagging_peers.ts). */
+/**
+ * The longest time that blocks are collected for one fsync. If it were longer, the sending node
+ * would treat this one as slow (lagging_peers.ts).
+ */
 const openMsMax = 1_200;
 /** The weight of the latest gap in their moving average. */
 const gapWeight = 0.4;
