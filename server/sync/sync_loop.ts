@@ -163,7 +163,7 @@ async function awaitResume({ signal, terminal }: Command, session: SyncSession):
   const { host, host: { controls }, scanner } = session;
   while (controls?.isSuspended && !signal.aborted) {
     if (controls.report.isPaused && host.deselect === undefined) terminal.remark(pausedText);
-    // A 0.7.0 node knows nothing of pauses, and must not show the computer as up to date.
+    // A suspended sync misses changes, so it must not report that it is up to date.
     void host.onStatus?.({ ...session.status, phase: "scanning" });
     scanner.invalidate();
     await waitFor(passEveryMsMax, AbortSignal.any([signal, controls.throttle.signal]));

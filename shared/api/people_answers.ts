@@ -299,7 +299,7 @@ export const visitorQuestionShape = v.object({
   /** Users' sessions, not yet verified, and the IDs of verified sessions of the admin token. */
   logout: v.optional(v.object({ sessions: texts, tokenSessions: texts })),
   tokenSessions: v.optional(texts),
-  /** Create or use up the code of a one-time login URL. A node of 0.7.0 ignores both fields. */
+  /** Create or use up the code of a one-time login URL. */
   createCode: v.optional(v.boolean()),
   redeemCode: v.optional(text),
 });

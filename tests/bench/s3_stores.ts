@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { freeBasePort, freePort, gatewayPortOf } from "../e2e/free_port.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
 import {
-  fourthRelease,
+  fifthRelease,
   lastRelease,
   programOf,
   type Release,
@@ -53,7 +53,7 @@ type Ports = Promise<
 const starters = {
   "Skyring": (site: Site) => startSkyring(site, { nodes: 3 }),
   "last release": (site: Site) => startRelease(site, lastRelease),
-  "release before": (site: Site) => startRelease(site, fourthRelease),
+  "release before": (site: Site) => startRelease(site, fifthRelease),
   "Skyring, six nodes": (site: Site) => startSkyring(site, { nodes: 6, code: [4, "bench/coded"] }),
   "Skyring 2+2": (site: Site) => startSkyring(site, { nodes: 4, code: [2, "bench"] }),
   "MinIO": (site: Site) => startMinio(site, { hasTls: false }),

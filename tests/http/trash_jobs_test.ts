@@ -5,16 +5,6 @@ import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { until } from "../e2e/until.ts";
 import { type Office, withOffice } from "./office.ts";
 
-/** Runs a test in a pool whose nodes report this release. */
-function withRelease(version: string, use: (office: Office) => Promise<void>): Promise<void> {
-  return withOffice(async (office) => {
-    const [node] = office.services.nodes();
-    const before = { ...node };
-    Object.assign(node, { version });
-    await use(office).finally(() => Object.assign(node, before));
-  });
-}
-
 async function putInTrash({ bob }: Office, names: string[], operation = "a"): Promise<void> {
   for (const name of names) {
     await bob(`PUT /api/files/${name}`, { body: "x" });
@@ -23,7 +13,7 @@ async function putInTrash({ bob }: Office, names: string[], operation = "a"): Pr
 }
 
 Deno.test("a restore job lists every skipped file, and exposes none without confirmation", () =>
-  withRelease("0.8.0", async (office) => {
+  withOffice(async (office) => {
     const { bob, link, endpoint, ports: { pool } } = office;
     // These names do not fit into the failures of a job's record.
     const secrets = Array.from({ length: 205 }, (_, index) => `bob/d/${"s".repeat(90)}${index}`)
@@ -49,17 +39,17 @@ Deno.test("a restore job lists every skipped file, and exposes none without conf
   }));
 
 Deno.test("a purge job counts the files that its caller may not purge", () =>
-  withRelease("0.8.0", async (office) => {
+  withOffice(async (office) => {
     await putInTrash(office, ["bob/a", "bob/b"]);
     await office.anna("DELETE /api/files/team/offers/a.txt");
     const { json } = await office.bob("DELETE /api/trash?limit=1&wait=15000");
     assert.deepEqual(json, { files: 2, bytes: 2, taken: [], foreign: 1, next: null });
   }));
 
-Deno.test("a pool with a node of 0.7.0 restores one page per request", () =>
-  withRelease("0.7.0", async (office) => {
+Deno.test("a request without `wait` restores one page", () =>
+  withOffice(async (office) => {
     await putInTrash(office, ["bob/a", "bob/b", "bob/c"]);
     assert.equal((await office.bob("POST /api/trash/undo")).status, 422);
-    const { json } = await office.bob("POST /api/trash?operation=a&limit=1&wait=15000");
+    const { json } = await office.bob("POST /api/trash?operation=a&limit=1");
     assert.deepEqual([json.files, typeof json.next], [1, "string"]);
   }));

@@ -113,10 +113,9 @@ export async function flagsOf({ checkout }: Program): Promise<string[]> {
   const code = `
     import { verbs } from "./server/apps/cli/verb_table.ts";
     import { settingTable } from "./server/apps/launch/setting_table.ts";
-    const parser = await import("./server/command/cli_arguments.ts").catch(() => undefined);
+    import { flagsOf } from "./server/command/cli_arguments.ts";
     for (const [verb, usage] of Object.entries(verbs)) {
-      // Up to 0.7.0, a verb lists all of its flags itself.
-      const flags = parser?.flagsOf(usage) ?? usage.flags ?? {};
+      const flags = flagsOf(usage);
       console.log(verb);
       for (const [flag, kind] of Object.entries(flags)) console.log(verb, flag, kind !== "switch");
     }

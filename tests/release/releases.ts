@@ -49,10 +49,17 @@ export const fourthRelease: Release = {
   cli: "server/apps/cli/main.ts",
 };
 
-/** The release before this one, with which nodes must work in one pool. */
-export const lastRelease: Release = {
+/** The last release without atomic renames or pool settings. */
+export const fifthRelease: Release = {
   commit: "fc7917e66c16cb44089eb50a5a46f4ebbdd6891f",
   version: "0.7.0",
+  cli: "server/apps/cli/main.ts",
+};
+
+/** The release before this one, with which nodes must work in one pool. */
+export const lastRelease: Release = {
+  commit: "393670b4a2e3abe1ce8e25e3da7440161d6c63f1",
+  version: "0.8.0",
   cli: "server/apps/cli/main.ts",
 };
 
@@ -62,6 +69,7 @@ export const releases: readonly Release[] = [
   secondRelease,
   thirdRelease,
   fourthRelease,
+  fifthRelease,
   lastRelease,
 ];
 

@@ -9,6 +9,7 @@ import { needing } from "../gate/needs.ts";
 import { useClientLibrary, useCommandLine } from "./earlier_programs.ts";
 import {
   cliOf,
+  fifthRelease,
   firstFormat,
   firstRelease,
   fourthRelease,
@@ -53,6 +54,7 @@ const formats = [
   [thirdRelease, { ...sinceThird, restrictedKey }],
   [fourthRelease, { ...sinceThird, restrictedKey }],
   // Object lock prevents later changes of settings.
+  [fifthRelease, { dashboardSetting, ...sinceThird, restrictedKey, ...sinceFifth }],
   [lastRelease, { dashboardSetting, ...sinceThird, restrictedKey, ...sinceFifth }],
 ] as const;
 

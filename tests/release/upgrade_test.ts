@@ -69,7 +69,6 @@ Deno.test({
       await step("a feature is refused while a member lacks it, also a stopped one", async () => {
         const refusal = new RegExp(`Upgrade and start n2 \\(${lastRelease.version}\\)$`);
         assert.match(await useFeature(pool.node(0)), refusal);
-        await refusesNewCommands(pool.node(0));
         await clients.spare(pool.node(2));
         await pool.node(2).stop();
         assert.match(await useFeature(pool.node(1)), refusal);
@@ -101,17 +100,6 @@ Deno.test({
     });
   },
 });
-
-async function refusesNewCommands(node: NodeChild): Promise<void> {
-  const set = await node.request("/api/settings/away", {
-    method: "PUT",
-    headers: { "content-type": "application/json" },
-    body: '{"value":"9d"}',
-  });
-  assert.match(await set.text(), /Cannot enable pool-settings.*Upgrade and start n2/);
-  const kill = await node.request("/api/nodes/n2/kill?force=1", { method: "POST" });
-  assert.match(await kill.text(), /Cannot kill n2: upgrade it/);
-}
 
 /** The pools of stored_data_test.ts use object lock, which makes this command fail. */
 async function inviteWithEach(user: { url: string; folder: string }): Promise<void> {

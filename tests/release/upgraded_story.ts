@@ -1,4 +1,4 @@
-// The last release runs a rename story, and is killed in the middle of several more renames. After
+// Release 0.7.0 runs a rename story, and is killed in the middle of several more renames. After
 // the upgrade, every user must get the same responses, and those renames must finish.
 
 import assert from "node:assert/strict";
@@ -10,14 +10,14 @@ import { moment, move, names, put } from "../http/past_steps.ts";
 import { type Ask, asking } from "../http/team.ts";
 import { tellRenameStory } from "../pool/stories/rename_story.ts";
 import { addPeople, grantCarl, type People, renameDuringHold } from "./history_steps.ts";
-import { lastRelease, presentProgram, programOf } from "./releases.ts";
+import { fifthRelease, presentProgram, programOf } from "./releases.ts";
 
 interface Story {
   readonly seed: number;
   readonly renames: number;
-  /** A file that the last release wrongly omits from a folder's past, at these pauses. */
+  /** A file that 0.7.0 wrongly omits from a folder's past, at these pauses. */
   readonly omitted?: { readonly folder: string; readonly name: string; readonly pauses: number[] };
-  /** Code that the last release runs before it starts. */
+  /** Code that 0.7.0 runs before it starts. */
   readonly patch?: string;
 }
 
@@ -36,7 +36,7 @@ const stalls = {
   trash: "team/trash/new/deleted 1",
 };
 
-/** The last release's node, in which those writes never finish. */
+/** A node of 0.7.0, in which those writes never finish. */
 const stallingNode = `
   const { Histories } = await import("./server/engine/files/history_changes.ts");
   const [{ change }, counts] = [Histories.prototype, new Map()];
@@ -64,7 +64,7 @@ export function checkUpgradedStory(story: Story): Promise<void> {
 }
 
 /**
- * Fills a node of the last release, and kills it during renames. `upgrade` must start this release
+ * Fills a node of 0.7.0, and kills it during renames. `upgrade` must start this release
  * with the same data and port before it calls `check`, and can do both repeatedly.
  */
 export async function withOldPool(
@@ -72,7 +72,7 @@ export async function withOldPool(
   upgrade: (pool: NodePool, check: () => Promise<void>) => Promise<void>,
   patch = "",
 ): Promise<void> {
-  const { checkout } = await programOf(lastRelease);
+  const { checkout } = await programOf(fifthRelease);
   await using cleanup = new AsyncDisposableStack();
   const entry = await Deno.makeTempFile({ dir: checkout, suffix: ".ts" });
   cleanup.defer(() => Deno.remove(entry));

@@ -1,4 +1,4 @@
-// Upgrades pools that the last release has filled with long rename stories.
+// Upgrades pools that 0.7.0 has filled with long rename stories.
 //
 //   deno task soak tests/soak/history_upgrade_test.ts -- --seed=N --stories=N
 

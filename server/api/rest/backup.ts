@@ -75,7 +75,7 @@ function routeRecords(app: App, { poolRecords, now }: Services): void {
     gives: savedRecordsAnswer,
     handle: async ({ req }) => {
       const { limit, after: text } = pageOf(req.url);
-      // A node of 0.7.0 reads the time as the end of the name, which selects the same next page.
+      // A cursor has the last key, and the time at which the listing began.
       const [, key = text, time = now()] = /^(\w+\0.*)\0(\d+)$/s.exec(text ?? "") ?? [];
       const after = key === undefined ? null : recordKeyOf(key);
       if (after === undefined) throw invalidCursor();

@@ -9,7 +9,6 @@ import {
 } from "../../../shared/api/file_answers.ts";
 import { isOn, type Shaped, text, time } from "../../../shared/api/fields.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { isOlderRelease } from "../../../shared/base/version.ts";
 import { assertNoFailure } from "../../../shared/files/tally.ts";
 import { mtimeMax } from "../../../shared/files/file_attributes.ts";
 import type { Pool, TrashCursor } from "../../engine/files/pool.ts";
@@ -136,17 +135,12 @@ async function changeTrash(services: Services, request: Request) {
   return jsonResponse({ ...done, ...withheld.addTo(done.taken), next: wireCursor(done.next) });
 }
 
-async function usesJob({ pool, nodes }: Services, request: Request): Promise<boolean> {
+async function usesJob({ pool }: Services, request: Request): Promise<boolean> {
   const query = urlOf(request).searchParams;
   if (query.has("job")) return true;
   if (!query.has("wait") || query.has("cursor")) return false;
-  // A node of 0.7.0 would treat a poll as a new request. If it took the job over, it would also
-  // restore the files that need a confirmation.
-  const isUpgraded = nodes().every(({ state, version }) =>
-    state === "left" || isOlderRelease("0.7.0", { than: version })
-  );
   // A single page is not worth a job's record.
-  return isUpgraded && (await pool.deleted({ ...trashPage(request), fresh: true })).next !== null;
+  return (await pool.deleted({ ...trashPage(request), fresh: true })).next !== null;
 }
 
 /** Clients add up the counts, so only the last response has them. */

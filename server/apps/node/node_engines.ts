@@ -1,6 +1,5 @@
 // Makes the engines of a node over its disk and network, and the pool that the API uses.
 
-import { isOlderRelease } from "../../../shared/base/version.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import { createLinkedFiles, linkHooksOf } from "../../engine/access/links/linked_files.ts";
 import { dialAddressesOf } from "../../platform/net/http_address.ts";
@@ -297,7 +296,6 @@ async function makeRepair(
     nameOf: netmap.nameOf,
     roster: netmap.roster,
     stateOf: netmap.stateOf,
-    canLocate: (id) => !isOlderRelease(netmap.profileOf(id)?.version ?? "0.7", { than: "0.8.0" }),
     lacksNothing: netmap.lacksNothing,
     compareWith: (peer, signal) => sync.compareWith(peer, signal),
     fetchRecord: (key) => records.read(key),

@@ -86,7 +86,7 @@ export type NodeSetting = v.InferOutput<typeof setting>;
 const flag = v.boolean();
 const request = v.variant("kind", [
   v.strictObject({ kind: v.literal("leave"), dryRun: flag, force: flag }),
-  /** With `kill`, the node exits without shutting down. Nodes of 0.7.0 reject that field. */
+  /** With `kill`, the node exits without shutting down. */
   v.strictObject({ kind: v.literal("stop"), dryRun: flag, kill: v.exactOptional(v.literal(true)) }),
   v.strictObject({ kind: v.literal("resize"), bytes: whole, dryRun: flag, force: flag }),
   /** Jobs of the asked node; of one id when given. */
@@ -95,14 +95,14 @@ const request = v.variant("kind", [
   /** News about a job of the asker. */
   v.strictObject({ kind: v.literal("told"), job: jobShape }),
   v.strictObject({ kind: v.literal("time") }),
-  /** The time of the newest stamp that the asked node knows. Nodes of 0.7.0 reject it. */
+  /** The time of the newest stamp that the asked node knows. */
   v.strictObject({ kind: v.literal("stamp") }),
   /** What the asked node does now. */
   v.strictObject({ kind: v.literal("look") }),
   /** How the asked node was started. */
   v.strictObject({ kind: v.literal("settings") }),
-  /** Delete unreferenced blocks now. Nodes of 0.7.0 send `tellsKept`, which has no effect. */
-  v.strictObject({ kind: v.literal("collect"), tellsKept: v.exactOptional(v.literal(true)) }),
+  /** Delete unreferenced blocks now. */
+  v.strictObject({ kind: v.literal("collect") }),
   /** Give up blocks that have lost their names. */
   v.strictObject({ kind: v.literal("release") }),
   /** A remote procedure call, as defined in node_calls.ts. */

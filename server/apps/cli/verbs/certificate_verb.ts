@@ -3,9 +3,9 @@
 import { orderMsMax } from "../../../../shared/access/https/renewal.ts";
 import { certificatesAnswer } from "../../../../shared/api/certificate_answers.ts";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
-import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { requireRoute } from "../../../../web/client/old_node.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 
@@ -74,9 +74,6 @@ async function send({ client }: Command, action?: string) {
   const request = action === undefined
     ? client.json("GET", "/api/certificates")
     : client.json("POST", "/api/certificates/actions", { json: { action } });
-  const answer = await request.catch((error) => {
-    if (!hasCode(error, "not_found", "method_not_allowed")) throw error;
-    throw new SkyringError("conflict", "Cannot manage certificates: use a node of 0.8.0 or later");
-  });
+  const answer = await requireRoute("manage certificates", request);
   return readShape(allFieldsOf(certificatesAnswer), answer);
 }

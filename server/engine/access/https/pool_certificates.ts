@@ -184,7 +184,7 @@ export class PoolCertificates {
     if (requests.length === 0) {
       const text = records.length === 0
         ? "Cannot renew: no server uses --https. Certificates for --https-lan renew automatically"
-        : "Cannot renew: no server has used --https in the last day, or its node still runs 0.7.0";
+        : "Cannot renew: no server has used --https in the last day";
       throw new SkyringError("conflict", text);
     }
     for (const request of requests) await this.request(request);

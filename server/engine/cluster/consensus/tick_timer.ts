@@ -99,7 +99,5 @@ export function isRoutine(input: ConsensusInput, outputs: readonly ConsensusOutp
 
 function isHello(one: ConsensusInput | ConsensusOutput): boolean {
   if (one.kind !== "message" && one.kind !== "send") return false;
-  const { body } = one.message;
-  const isEmpty = (body.kind === "settled?" || body.kind === "settled") && body.slots.length === 0;
-  return body.kind === "hello" || isEmpty; // 0.7.0 sends empty queries as keep-alives
+  return one.message.body.kind === "hello";
 }

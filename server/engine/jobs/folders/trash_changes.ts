@@ -31,10 +31,7 @@ export interface TrashRequest extends TrashSelection {
   readonly includesVersions?: boolean | undefined;
   /** Of a restore: whether to continue although a newer link or public access would show files. */
   readonly isConfirmed?: boolean | undefined;
-  /**
-   * Makes a restore skip and list the files that need a confirmation or whose names are in use.
-   * Nodes of 0.7.0 ignore this field, so they must not take such a job over.
-   */
+  /** Makes a restore skip and list files that need a confirmation or whose names are in use. */
   readonly listsSkipped?: boolean | undefined;
 }
 

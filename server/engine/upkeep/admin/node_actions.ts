@@ -1,7 +1,7 @@
 // Carries out an operator's orders about any node of the group. It finds the node, and runs the
 // order here or over the control channel.
 
-import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
 import { asNodeId, endsAs, idEnding, type NodeId } from "../../../../shared/base/ids.ts";
 import {
   type JobSnapshot,
@@ -156,10 +156,7 @@ async function kill(
     if (dryRun) return { kind: "plan", plan: { ...planned.plan, ...refusal && { refusal } } };
     if (refusal) throw new SkyringError("conflict", refusal, { data: { needs: "confirmation" } });
   }
-  return await order(id, { kind: "stop", dryRun, kill: true }).catch((cause) => {
-    if (!hasCode(cause, "bad_message")) throw cause;
-    throw new SkyringError("conflict", `${cannot}: upgrade it to 0.8.0 first`, { cause });
-  });
+  return await order(id, { kind: "stop", dryRun, kill: true });
 }
 
 function refusalOf(...planned: Parameters<typeof assertOrder>): Pick<MovePlan, "refusal"> {

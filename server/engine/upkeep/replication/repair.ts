@@ -46,8 +46,6 @@ import type { StepReport, Workers } from "../../../platform/work/workers.ts";
 export interface RepairOptions extends HoldersPorts {
   readonly references: References;
   readonly talk: RepairTalk;
-  /** Whether a member responds to `locate` requests. Nodes of 0.7.0 ignore them. */
-  readonly canLocate?: (id: NodeId) => boolean;
   readonly activity: Pick<Activity, "busy">;
   readonly workers: Pick<Workers, "start">;
   /** Bytes a second; Infinity for no limit. */
@@ -213,7 +211,7 @@ export class Repair {
 
   /** Runs jobs until the window's time is over or the store is full. */
   async #fetchJobs(jobs: readonly RepairJob[], run: WindowRun): Promise<void> {
-    const { activity, writable, clock, talk, canLocate } = this.#options;
+    const { activity, writable, clock, talk } = this.#options;
     const { signal } = run;
     const endsAt = clock.now() + windowMsMax;
     const bytesInFlight = new Semaphore(() => activity.busy ? busyBytesMax : Infinity);
@@ -225,7 +223,6 @@ export class Repair {
       const remaining = await fetchSmallBlocks(equallyRare, {
         shouldContinue,
         locate: async (source, cids) => {
-          if (!canLocate?.(source)) return undefined;
           const reply = await talk.ask(source, { kind: "locate", cids }, signal);
           return reply?.kind === "located" ? reply.positions : undefined;
         },

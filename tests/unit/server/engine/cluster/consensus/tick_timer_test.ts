@@ -116,7 +116,6 @@ Deno.test("isRoutine() tells greetings from messages that begin something", () =
   assert.ok(isRoutine(hello.heard, []));
   assert.ok(!isRoutine(hello.heard, [get.sent]));
   const ask = (slots: readonly Slot[]) => say({ kind: "settled?", ask: 1, slots }).sent;
-  assert.ok(isRoutine(tick, [ask([])]));
   assert.ok(!isRoutine(tick, [ask([asSlot(1)])]));
   const have = say({ kind: "have", ask: 1, key: "k", sole: false, accepted: null, value: null });
   assert.ok(isRoutine(get.heard, [have.sent]));
