@@ -43,8 +43,7 @@ export class ByteReader {
   whole(most: number = Number.MAX_SAFE_INTEGER): number {
     let value = 0;
     for (let unit = 1;; unit *= 128) {
-      if (this.#at >= this.#end) throw new RangeError("it ends too early");
-      const byte = this.#bytes[this.#at++] as number;
+      const byte = this.byte();
       value += (byte & 127) * unit;
       if (value > most) throw new RangeError(`a number is over ${most}`);
       if (byte < 128) return value;

@@ -26,7 +26,7 @@ export class ByteWriter {
   }
 
   byte(value: number): void {
-    if (this.#length + 1 > this.#bytes.length) this.#grow(1);
+    this.#reserve(1);
     this.#bytes[this.#length++] = value;
   }
 
@@ -36,7 +36,7 @@ export class ByteWriter {
 
   /** A whole number from 0 to 2^53 - 1, in 1 to 8 bytes, low bits first. */
   whole(value: number): void {
-    if (this.#length + 8 > this.#bytes.length) this.#grow(8);
+    this.#reserve(8);
     let rest = value;
     while (rest >= more) {
       this.#bytes[this.#length++] = rest & 127 | more;
@@ -55,7 +55,7 @@ export class ByteWriter {
     const { length } = value;
     const start = this.#length;
     writeLength(this, length);
-    if (this.#length + length > this.#bytes.length) this.#grow(length);
+    this.#reserve(length);
     const bytes = this.#bytes;
     const first = this.#length;
     for (let at = 0; at < length; at++) {
@@ -83,13 +83,15 @@ export class ByteWriter {
   }
 
   #append(value: Uint8Array): void {
-    if (this.#length + value.length > this.#bytes.length) this.#grow(value.length);
+    this.#reserve(value.length);
     this.#bytes.set(value, this.#length);
     this.#length += value.length;
   }
 
-  #grow(bytes: number): void {
-    const grown = allocUnsafe(Math.max(this.#length + bytes, 2 * this.#bytes.length));
+  #reserve(bytes: number): void {
+    const needed = this.#length + bytes;
+    if (needed <= this.#bytes.length) return;
+    const grown = allocUnsafe(Math.max(needed, 2 * this.#bytes.length));
     grown.set(this.#bytes.subarray(0, this.#length));
     this.#bytes = grown;
   }

@@ -5,14 +5,9 @@ import { sha256 as nobleSha256 } from "@noble/hashes/sha2.js";
 import { toString } from "uint8arrays/to-string";
 import { utf8Of } from "./bytes.ts";
 
-/** All calls share these, since a new state takes twice as long as hashing a name. */
-const [fresh, state] = [nobleSha256.create(), nobleSha256.create()];
-const digest = new Uint8Array(32);
-
 /** SHA-256 of bytes. @returns 32 bytes. Source: FIPS 180-4 */
 export function sha256(bytes: Uint8Array): Uint8Array {
-  fresh._cloneInto(state).update(bytes).digestInto(digest);
-  return digest.slice();
+  return nobleSha256(bytes);
 }
 
 /** SHA-256 of the UTF-8 form of a text. @returns 32 bytes */

@@ -33,7 +33,8 @@ export class RecentMap<Key, Item> {
     const kept = this.#kept.get(key);
     if (kept === undefined || key === this.#newest) return kept?.item;
     this.#kept.delete(key);
-    this.#kept.set(this.#newest = key, kept);
+    this.#kept.set(key, kept);
+    this.#newest = key;
     this.#noteUse();
     return kept.item;
   }
@@ -41,7 +42,8 @@ export class RecentMap<Key, Item> {
   /** Keeps an entry, and drops others until all fit. */
   set(key: Key, item: Item, size = 1): void {
     this.delete(key);
-    this.#kept.set(this.#newest = key, { item, size });
+    this.#kept.set(key, { item, size });
+    this.#newest = key;
     this.#size += size;
     this.#noteUse();
     while (this.#size > this.#sizeMax) {

@@ -6,8 +6,6 @@
 //
 // Source: AWS, "Signature Version 4 signing process" and "Authenticating Requests (S3)"
 
-import { hmac } from "@noble/hashes/hmac.js";
-import { sha256 as nobleSha256 } from "@noble/hashes/sha2.js";
 import { Buffer } from "node:buffer";
 import { createHmac, hash } from "node:crypto";
 import type { RecentMap } from "../../../shared/base/recent_map.ts";
@@ -286,16 +284,9 @@ export function signingKey(secret: string, scope: string): Uint8Array {
   );
 }
 
-/** Continuing from a state that has absorbed the key takes half the time of createHmac(). */
-const keyedStates = new WeakMap<Uint8Array, ReturnType<typeof hmac.create>>();
-const scratch = { state: hmac.create(nobleSha256, new Uint8Array()), digest: Buffer.alloc(32) };
-
 /** HMAC-SHA256 as hex, with a signing key. `text` is Latin-1, as headers are. */
 export function sign(key: Uint8Array, text: string): string {
-  let keyed = keyedStates.get(key);
-  if (keyed === undefined) keyedStates.set(key, keyed = hmac.create(nobleSha256, key));
-  keyed._cloneInto(scratch.state).update(Buffer.from(text, "latin1")).digestInto(scratch.digest);
-  return scratch.digest.toString("hex");
+  return createHmac("sha256", key).update(latin1(text)).digest("hex");
 }
 
 /** A hash reads a string as UTF-8, in a third of the time that making a buffer takes. */

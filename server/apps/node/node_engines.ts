@@ -115,11 +115,9 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     replicas: () => options.live.get("replicas"),
     policyReplicas: () => policies.policyFor("")?.replicas,
     async assertReadable() {
-      // A request calls this about five times, so it awaits only what is outstanding.
-      const { netmap } = network;
-      if (netmap.roster() === undefined) await assertRoster(netmap, joinsUntil);
-      if (!named.recovery.hasAttempted) await named.recovery.assertAttempted();
-      if (netmap.paused()) await waitUntilResumed(netmap);
+      await assertRoster(network.netmap, joinsUntil);
+      await named.recovery.assertAttempted();
+      await waitUntilResumed(network.netmap);
     },
     assertWritable: options.assertWritable,
     assertRoom: (contentLength: number | undefined) =>

@@ -107,15 +107,15 @@ export class CopyLedger {
     return count;
   }
 
-  #row(row: number, offset = 0): Uint8Array {
+  #row(row: number): Uint8Array {
     assert(row >= 0 && row < this.#rows, "a row was added before");
     const segment = this.#segments[Math.floor(row / segmentRows)] as Uint8Array;
     const start = (row % segmentRows) * this.#rowBytes;
-    return segment.subarray(start + offset, start + this.#rowBytes);
+    return segment.subarray(start, start + this.#rowBytes);
   }
 
   #holders(row: number): Uint8Array {
-    return this.#row(row, 1 + digestBytes);
+    return this.#row(row).subarray(1 + digestBytes);
   }
 
   #indexOf(peer: NodeId): number {

@@ -18,9 +18,7 @@ const blockedMs = 200;
 
 /** The most bytes that a value takes in the memory. A bigint must fit 64 bits. */
 export function sharedBytesOf(value: SqlValue): number {
-  if (typeof value === "bigint") {
-    assert(value === BigInt.asIntN(64, value), "integers have 64 bits");
-  }
+  assert(typeof value !== "bigint" || value === BigInt.asIntN(64, value), "integers have 64 bits");
   if (typeof value === "string") return 5 + 3 * value.length;
   return value instanceof Uint8Array ? 5 + value.length : 9;
 }

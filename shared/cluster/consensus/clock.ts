@@ -45,7 +45,8 @@ export class HybridClock {
 
   /** Returns the current time. Changes just before and after the call may have the same time. */
   readonly now = (): number => {
-    const [wall, at] = [this.wall(), this.#monotonic()];
+    const wall = this.wall();
+    const at = this.#monotonic();
     // Follow a clock that was set far back, but not to 1970: files that were deleted with such a
     // date would leave the trash as soon as the clock is set.
     if (isFromWrongClock(this.#floorMs(at), wall) && isClockSet(wall)) {

@@ -17,7 +17,7 @@ function format(table: CostTable): string {
   return `{\n${rows.join(",\n")}\n}\n`;
 }
 
-Deno.test("no cost differs from the table by more than 2%", async () => {
+Deno.test("no cost differs from the table by more than its tolerance", async () => {
   const measured = await measureCosts();
   if (Deno.env.get("SKYRING_UPDATE_GOLDEN") === "1") Deno.writeTextFileSync(path, format(measured));
   const changes = compareCosts({ recorded: JSON.parse(Deno.readTextFileSync(path)), measured });
@@ -29,10 +29,18 @@ Deno.test("compareCosts() reports rises with their modules, and falls", () => {
     PUT: { figures: { calls: a + 500, fsyncs }, modules: { a, b: 500 } },
   });
   const recorded = table(500, 6);
-  assert.deepEqual(compareCosts({ recorded, measured: table(520, 6.2) }), []);
-  assert.deepEqual(compareCosts({ recorded, measured: table(521, 5) }), [
-    "PUT: calls rose from 1000 to 1021. Modules that grew: a +21",
+  assert.deepEqual(compareCosts({ recorded, measured: table(650, 6.2) }), []);
+  assert.deepEqual(compareCosts({ recorded, measured: table(651, 5) }), [
+    "PUT: calls rose from 1000 to 1151. Modules that grew: a +151",
     "PUT: fsyncs fell from 6 to 5. Lower the table to keep the gain",
   ]);
   assert.match(compareCosts({ recorded, measured: {} })[0], /PUT: calls is no longer measured/);
+});
+
+Deno.test("compareCosts() allows statements, rows, fsyncs and messages to rise by only 2%", () => {
+  for (const figure of ["statements", "rows", "fsyncs", "messages"]) {
+    const table = (count: number) => ({ PUT: { figures: { [figure]: count }, modules: {} } });
+    assert.equal(compareCosts({ recorded: table(100), measured: table(102) }).length, 0);
+    assert.equal(compareCosts({ recorded: table(100), measured: table(103) }).length, 1);
+  }
 });

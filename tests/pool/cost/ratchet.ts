@@ -3,7 +3,9 @@
 /** For each subject, the checked figures, and each module's share of its calls or bytes. */
 export type CostTable = Record<string, Record<"figures" | "modules", Record<string, number>>>;
 
-const tolerance = 0.02;
+const defaultTolerance = 0.02;
+/** V8 inlines small functions, so a tight limit on calls would only discourage helpers. */
+const callsTolerance = 0.15;
 /** Smaller changes are periodic background work that falls into another request's span of time. */
 const changeMin = 0.5;
 
@@ -21,6 +23,7 @@ export function compareCosts({ recorded, measured }: Record<string, CostTable>):
       .map(({ name, by }) => `${name} +${by}`).join(", ");
     return Object.entries(figures).flatMap(([name, now]) => {
       const was = before.figures[name] ?? 0;
+      const tolerance = name === "calls" ? callsTolerance : defaultTolerance;
       if (Math.abs(now - was) <= Math.max(changeMin, tolerance * was)) return [];
       return now > was
         ? `${subject}: ${name} rose from ${was} to ${now}. Modules that grew: ${grown || "none"}`

@@ -179,9 +179,7 @@ export function createNetmap(options: NetmapOptions): Netmap {
     undecided: undecided.count,
     stateOf,
     alive,
-    aliveOthers: () =>
-      (roster?.members ?? []).filter(({ id }) => id !== self && states.get(id) === "alive")
-        .map(({ id }) => id),
+    aliveOthers: () => alive().filter((id) => id !== self),
     deadFor: (id) => stateOf(id) === "dead" ? goneFor(id) : undefined,
     awayFor: (id) => stateOf(id) === "left" ? goneFor(id) : undefined,
     profileOf,
