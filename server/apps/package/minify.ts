@@ -3,6 +3,8 @@
 // `deno bundle --minify` cannot keep the names without adding a call to every closure.
 //
 // The input must be formatted as `deno bundle` does it: with spaces around each division operator.
+// It would damage some rare forms, such as non-ASCII text in String.raw. minified_scripts_test.ts
+// therefore compares the syntax trees of all bundled code before and after.
 
 /** The tokens that need attention. The text between them is copied. */
 const tokenPattern: RegExp = /\s+|\/\/.*|\/\*[^]*?\*\/|[/{}`"']/g;
