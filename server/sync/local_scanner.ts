@@ -393,6 +393,9 @@ function isSyncedSeparately(
 ): boolean {
   if (children.some((child) => child.name === containerMarker)) return true;
   if (!children.some((child) => child.name === stateName)) return false;
+  // This process may be writing that database, as after a share was moved here. Reading its header
+  // would then release SQLite's lock, and another reader could roll the transaction back.
+  if (infoAt(join(path, `${stateName}-journal`)) !== undefined) return true;
   if (!hasLegacyState(path)) return true;
   const { inode, born } = identityOf(path);
   return !remote.hasWithin(name) && !synced.hasWithin(name) &&

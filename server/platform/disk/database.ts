@@ -26,7 +26,7 @@ import type {
 import { DatabaseReader } from "./database_reader.ts";
 import { explainDiskError } from "./disk_failure.ts";
 import { isOnBtrfs } from "./disk_space.ts";
-import { ReadAhead } from "./read_ahead.ts";
+import { prefetchClosed, ReadAhead } from "./read_ahead.ts";
 import { damageAdvice } from "./renewal.ts";
 import { failureOf } from "./sqlite_failure.ts";
 import { type AwakeClock, createAwakeClock } from "../work/clock.ts";
@@ -126,18 +126,16 @@ const pageRowsDefault = 500;
  */
 export async function openDatabase(options: DatabaseOptions): Promise<Database> {
   await rewriteDatabase(options.path);
-  const readAhead = new ReadAhead(options.path);
   const checksAnySize = options.checkAll === true || options.checksLarge === "always";
-  await readAhead.load(checksAnySize ? Infinity : checkBytesMax);
+  await prefetchClosed(options.path, checksAnySize ? Infinity : checkBytesMax);
   const opening = openingOf(options);
   const thread = new WriterThread(opening);
   try {
     const opened = await thread.start();
     if (opened.kind === "refused") throw errorOf(opened.failure, options.path);
-    return assemble({ thread, checking: opening.checking, readAhead, options, opened });
+    return assemble({ thread, checking: opening.checking, options, opened });
   } catch (thrown) {
     thread.terminate();
-    await readAhead.close();
     throw thrown instanceof SkyringError ? thrown : errorOf(failureOf(thrown), options.path);
   }
 }
@@ -154,12 +152,11 @@ function openingOf(options: DatabaseOptions): Opening {
 interface Parts {
   readonly thread: WriterThread;
   readonly checking: SharedArrayBuffer;
-  readonly readAhead: ReadAhead;
   readonly options: DatabaseOptions;
   readonly opened: Extract<Opened, { kind: "opened" }>;
 }
 
-function assemble({ thread, checking, readAhead, options, opened }: Parts): Database {
+function assemble({ thread, checking, options, opened }: Parts): Database {
   const { now, lateMs } = options.awake ?? createAwakeClock();
   const syncs = new SyncTimes(now, lateMs);
   const queue = new CommitQueue({
@@ -170,6 +167,7 @@ function assemble({ thread, checking, readAhead, options, opened }: Parts): Data
     errorOf: (failure) => errorOf(failure, options.path),
     onFailed: options.onFailed ?? (() => {}),
   });
+  const readAhead = new ReadAhead(options.path);
   const reader = new DatabaseReader({
     path: options.path,
     isDerived: options.isDerived ?? false,

@@ -7,11 +7,13 @@
 // the last message. No room is no failure: that transaction changed nothing, and a log that finds
 // no room in the database stays as it is. The worker knows no table but its own.
 
+import { basename } from "node:path";
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { checkBytesMax } from "../../../shared/base/disk_limits.ts";
 import type { Answer, DatabaseSizes, Failure, Opened, Opening } from "./database_messages.ts";
 import { hasRoomBeside, ifExists } from "./disk_errors.ts";
 import { featureOfMark } from "./feature_marks.ts";
+import { HeldFiles } from "./held_files.ts";
 import { findDamage } from "./page_check.ts";
 import { failureOf, isFailedWrite } from "./sqlite_failure.ts";
 import { bindable, prepareOnce } from "./sqlite_statement.ts";
@@ -38,6 +40,7 @@ const uncheckedMax = 256;
 class Writer {
   #database: DatabaseSync | undefined;
   #path = "";
+  #files: HeldFiles | undefined;
   #synced = true;
   #checking: Int32Array = new Int32Array(1);
   /** Failed writes in a row after which the disk had room. */
@@ -68,7 +71,7 @@ class Writer {
       if (question[0] === "stop" && this.#database) this.#checkpoint(this.#database);
       return this.#close();
     } catch (thrown) {
-      const { kind, message } = failureOf(thrown);
+      const { kind, message } = thrown instanceof Refusal ? thrown.failure : failureOf(thrown);
       if (kind === "disk") this.#closeKeepingLog();
       return ["failed", kind, message];
     }
@@ -105,6 +108,7 @@ class Writer {
       freezeAccessTime(`${this.#path}-wal`);
     }
     this.#known = this.#sizes();
+    this.#files = new HeldFiles([this.#path, `${this.#path}-wal`]);
     return { kind: "opened", sizes: this.#known, wasUnclean, wasChecked };
   }
 
@@ -115,6 +119,7 @@ class Writer {
       this.#database.exec(`PRAGMA synchronous = ${this.#synced ? "FULL" : "NORMAL"}`);
     }
     const failures = this.#commitWhatWorks(this.#database, this.#transactionsIn(question));
+    this.#requireFiles(this.#database);
     if (this.#unchecked >= uncheckedMax) {
       this.#checkpointWhenLong(this.#database);
       this.#known = this.#sizes();
@@ -122,6 +127,17 @@ class Writer {
     }
     const told = failures.flatMap((failure) => [failure?.kind ?? null, failure?.message ?? null]);
     return ["committed", this.#known.database, this.#known.wal, ...told];
+  }
+
+  /** Refuses to acknowledge a commit that the next start would not find. */
+  #requireFiles(opened: DatabaseSync): void {
+    const lost = this.#files?.findLost();
+    if (lost === undefined) return;
+    // A deleted log is readable only while it is open, so save its earlier commits now.
+    if (lost !== this.#path) this.#checkpoint(opened, "TRUNCATE");
+    const message = `${basename(lost)} was deleted, moved or replaced while it was in use. ` +
+      "Keep other programs from changing the data folder, and start the node again";
+    throw new Refusal({ kind: "disk", message });
   }
 
   #transactionsIn(question: readonly SqlValue[]): Transaction[] {
@@ -285,7 +301,7 @@ function connect({ path, exclusiveUrl }: Opening): DatabaseSync {
   return new DatabaseSync(path);
 }
 
-/** A reason why the database must not be opened. */
+/** A reason why the database must not be used. */
 class Refusal extends Error {
   readonly failure: Failure;
   constructor(failure: Failure) {

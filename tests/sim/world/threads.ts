@@ -8,6 +8,7 @@ import { serve as backup } from "../../../server/backup/scheduled/backup_worker.
 import { serve as index } from "../../../server/engine/names/index/index_worker.ts";
 import { serve as check } from "../../../server/platform/disk/check_worker.ts";
 import { serve as database } from "../../../server/platform/disk/database_worker.ts";
+import { serve as readAhead } from "../../../server/platform/disk/read_ahead_worker.ts";
 import { serve as reader } from "../../../server/platform/disk/reader_worker.ts";
 import { serve as watch } from "../../../server/platform/disk/watch_worker.ts";
 import type { ThreadScope } from "../../../server/platform/work/thread.ts";
@@ -22,6 +23,7 @@ const workers: Record<string, (scope: ThreadScope) => void> = {
   "database_worker.ts": database,
   "index_worker.ts": index,
   "leaf_worker.ts": leaves,
+  "read_ahead_worker.ts": readAhead,
   "reader_worker.ts": reader,
   "sum_worker.ts": sums,
   "watch_worker.ts": watch,
