@@ -100,6 +100,7 @@ export async function connectComputer(visit: Visit, approveAt = visit.origin): P
   // installation needs the npm registry, which the test network cannot reach.
   const line = copied(await browserOf(visit)("/ui/devices"), /npm install.* https:/)
     .replace("npm install", "npm cache add --no-update-notifier")
+    .replace(/npm install [^&]*&& /, "")
     .replace("skyring connect ", "$&https://unresolved.local:8080 ");
   await mustRun(host, "mkdir -p .local; ln -s ~/bin .local/bin");
   await imitate("xdg-open", 'echo "$1" > ~/opened');

@@ -99,7 +99,10 @@ Deno.test({
         ...Deno.uid() === 0 ? { uid: nobody, gid: nobody } : {},
       });
     const run = (script: string) => outputOf(asUser(script));
-    await run("npm install --global --prefix ~/by-git git+file://$HOME/repository");
+    await run("npm install --global --prefix ~/opt git+file://$HOME/repository");
+    await run(
+      "npm install --global --prefix ~/by-git --ignore-scripts ~/opt/lib/node_modules/skyring",
+    );
     await run(
       'npm install --global --prefix ~/by-package "$(npm pack --silent ./by-git/lib/node_modules/skyring/built/skyring)"',
     );

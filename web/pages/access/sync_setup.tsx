@@ -1,5 +1,6 @@
 // The command that sets up `sync` on each operating system, and the computers that have done so.
 
+import { npmInstallCommands } from "../../../shared/base/npm_install.ts";
 import { shellWord, windowsWord } from "../../../shared/base/shell.ts";
 import { Command, Section } from "../base/picture.tsx";
 import { type ComputersView, ComputerTable } from "./computers.tsx";
@@ -15,10 +16,10 @@ export interface SyncView extends ComputersView {
   readonly userAgent: string;
 }
 
-/** npm's own global folder usually belongs to root, and ~/.local/bin may not be on the PATH. */
+/** The program needs its path, because ~/.local/bin may not be on the PATH. */
 const unix = {
   quote: shellWord,
-  prefix: " --prefix ~/.local",
+  scope: "user" as const,
   program: "~/.local/bin/skyring",
 };
 
@@ -27,7 +28,7 @@ const systems = [
     label: "Windows",
     agents: /Windows/,
     terminal: "Command Prompt (not PowerShell)",
-    prefix: "",
+    scope: "windows user" as const,
     quote: windowsWord,
     program: "skyring",
   },
@@ -76,14 +77,14 @@ export function SyncSteps(view: SyncView) {
 
 function setupCommand(
   { origins, packageUrl, ca }: SyncView,
-  { label, prefix, program, quote }: typeof systems[number],
+  { label, scope, program, quote }: typeof systems[number],
 ): string {
-  const install = `npm install --global --allow-remote=all${prefix} ${quote(packageUrl)}`;
+  const { install, link } = npmInstallCommands(`--allow-remote=all ${quote(packageUrl)}`, scope);
   const connect = `${program} connect ${origins.map(quote).join(" ")}`;
-  if (ca === undefined) return `${install} && ${connect}`;
+  if (ca === undefined) return `${install} && ${link} && ${connect}`;
   const system = label.toLowerCase();
   const pinned = `${connect} --ca ${ca.fingerprint}`;
-  return [caDownloadCommand(ca, system), withPoolCa(install, system), pinned].join(" && ");
+  return [caDownloadCommand(ca, system), withPoolCa(install, system), link, pinned].join(" && ");
 }
 
 /** The user's computers, if there are any. */

@@ -1,6 +1,7 @@
 // The "Add a machine" page. It shows the commands that install Skyring and join this pool, and
 // lists new nodes as they join.
 
+import { npmInstallCommands } from "../../../shared/base/npm_install.ts";
 import { shellWord } from "../../../shared/base/shell.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { SelectField, TextField } from "../base/fields.tsx";
@@ -179,10 +180,14 @@ function Steps(view: MachineView & Invitation) {
 
 function installCommands({ system, site, ca, packageUrl }: MachineView & Invitation): string[] {
   const sudo = system === "windows" ? "" : "sudo ";
-  if (site === "remote") return [`${sudo}npm install --global ./skyring.tgz`];
-  const install = `npm install --global --allow-remote=all ${quote(packageUrl, system)}`;
-  if (ca === undefined) return [sudo + install];
-  return [caDownloadCommand(ca, system), sudo + withPoolCa(install, system)];
+  const isRemote = site === "remote";
+  const { install, link } = npmInstallCommands(
+    isRemote ? "./skyring.tgz" : `--allow-remote=all ${quote(packageUrl, system)}`,
+    system === "windows" ? "windows system" : "system",
+  );
+  const withLink = (command: string): string => `${sudo}${command} && ${sudo}${link}`;
+  if (isRemote || ca === undefined) return [withLink(install)];
+  return [caDownloadCommand(ca, system), withLink(withPoolCa(install, system))];
 }
 
 function quote(text: string, system: string): string {
