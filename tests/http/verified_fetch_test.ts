@@ -1,9 +1,11 @@
 // Helia's verified-fetch reads from a node, and checks every block itself. It runs as a program of
-// its own: its many dependencies stay out of this project's lock file.
+// its own: its many dependencies stay out of this project's lock file. They are downloaded from
+// npm, so `deno task ok` leaves these tests to the rest of the gate.
 
 import assert from "node:assert/strict";
 import { createHttpServer } from "../../server/api/http/server.ts";
 import { freePort } from "../e2e/free_port.ts";
+import { needing } from "../gate/needs.ts";
 import { files, openFolders } from "./ipfs_folders.ts";
 import { unreadLog } from "./test_logs.ts";
 
@@ -56,7 +58,7 @@ async function run(gateway: string, requests: readonly Request[]) {
 
 for (const shards of [false, true]) {
   const what = shards ? "folders in shards" : "folders";
-  Deno.test(`verified-fetch reads files, ranges and ${what}`, async () => {
+  Deno.test(needing(["npm"], `verified-fetch reads files, ranges and ${what}`), async () => {
     const port = freePort();
     const { app, root } = await openFolders({ shards, port });
     const server = createHttpServer(
