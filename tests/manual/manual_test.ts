@@ -5,11 +5,12 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { commonFlags, flagsOf } from "../../server/command/cli_arguments.ts";
+import { withoutAliases } from "../../server/apps/cli/base/cli_help.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { settingFlags } from "../../server/apps/launch/config.ts";
 import { isProgramName } from "../../server/platform/program/program.ts";
 import { anchorsOf, codeSpansOf, commandsOf, linksOf, readPages, root } from "./pages.ts";
-import { helpOf, makeReferencePages } from "./reference_pages.ts";
+import { helpOf, makeReferencePages, programsWithFlags } from "./reference_pages.ts";
 
 const pages = readPages();
 const textOf = (path: string) => pages.find((page) => page.path === path)?.text ?? "";
@@ -20,15 +21,29 @@ Deno.test("the reference pages are what `deno task docs` makes", async () => {
   }
 });
 
-Deno.test("the help of a verb names each of its flags", () => {
-  const unnamed = Object.entries(verbs).flatMap(([name, verb]) => {
-    const { usage, help, details, flags, flagHelp } = verb;
-    const text = [usage, help, details, ...Object.keys(flagHelp ?? {})].join(" ");
-    const named = flagsIn(text.replace(/-r\b/, "--recursive"));
-    return Object.keys(flags ?? {}).filter((flag) => !named.includes(flag))
-      .map((flag) => `${name} --${flag}`);
+Deno.test("the reference names every flag, in the section of its command", () => {
+  const sections = textOf("docs/commands.md").split(/^#+ /m);
+  const sectionOf = (heading: string) =>
+    sections.find((section) => section.startsWith(`${heading}\n`)) ?? "";
+  const places = [
+    ...withoutAliases(verbs).map(([name, verb]) => ({
+      name,
+      flags: flagsOf(verb),
+      text: sectionOf(name),
+    })),
+    {
+      name: "COMMAND",
+      flags: commonFlags,
+      text: sectionOf("Commands") + sectionOf("Global flags"),
+    },
+    { name: "node", flags: settingFlags, text: textOf("docs/settings.md") },
+  ];
+  const missing = places.flatMap(({ name, flags, text }) => {
+    const named = flagsIn(text.replace(/(?<![\w-])-r\b/, "--recursive"));
+    return Object.keys(flags).filter((flag) => !named.includes(flag))
+      .map((flag) => `skyring ${name} --${flag}`);
   });
-  assert.deepEqual(unnamed, []);
+  assert.deepEqual(missing, []);
 });
 
 Deno.test("every link leads to a file, and to a heading in it", () => {
@@ -81,7 +96,7 @@ Deno.test("every source file and folder that a document names is there", () => {
 });
 
 Deno.test("commands that no test runs have verbs and flags that exist", async () => {
-  const helps = await Promise.all(["cluster", "gateway", "edge", "service"].map(helpOf));
+  const helps = await Promise.all(programsWithFlags.map(helpOf));
   const programFlags = [...Object.keys(settingFlags), ...helps.flatMap(flagsIn), "help"];
   const wrong = pages.flatMap(({ path, text }) =>
     [...codeSpansOf(text), ...commandsOf(text, "text")].flatMap((line) => {

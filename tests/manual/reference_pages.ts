@@ -10,6 +10,7 @@ import { programHelp, withoutAliases } from "../../server/apps/cli/base/cli_help
 import { verbGroups } from "../../server/command/command.ts";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import { type Setting, settingTable } from "../../server/apps/launch/setting_table.ts";
+import { capital } from "../../shared/base/words.ts";
 import { type Page, root } from "./pages.ts";
 import { problemRows, workerRows } from "./problem_tables.ts";
 
@@ -23,32 +24,38 @@ const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
   interrupted: "interrupted by Ctrl-C",
 };
 
+/** The programs whose flags are not settings of a node. */
+export const programsWithFlags: readonly string[] = Object.keys(programHelp)
+  .filter((name) => name !== "node");
+
 /** All generated pages, as `deno fmt` writes them. */
 export function makeReferencePages(): Promise<Page[]> {
   return Promise.all([
-    finished("docs/commands.md", commandsPage()),
+    commandsPage().then((text) => finished("docs/commands.md", text)),
     finished("docs/settings.md", settingsPage()),
     finished("docs/problems.md", problemsPage()),
   ]);
 }
 
-function commandsPage(): string {
-  const all = withoutAliases(verbs);
-  const groups = verbGroups.flatMap((heading) => [
-    `## ${heading}`,
-    all.filter(([, { group }]) => group === heading).map(([name, verb]) => verbItem(name, verb))
-      .join("\n"),
+async function commandsPage(): Promise<string> {
+  const groups = verbGroups.map((heading) => ({
+    heading,
+    members: withoutAliases(verbs).filter(([, { group }]) => group === heading),
+  }));
+  const index = groups.map(({ heading, members }) =>
+    `- **${heading}:** ${members.map(([name]) => `[${name}](#${name})`).join(", ")}`
+  );
+  const sections = groups.flatMap(({ heading, members }) => [
+    `## Commands: ${heading.toLowerCase()}`,
+    ...members.map(([name, verb]) => verbSection(name, verb)),
   ]);
+  const programs = await Promise.all(programsWithFlags.map(programSection));
   return `# Commands
 
-For a command's arguments and flags, with examples, run \`skyring COMMAND --help\`.
-[Settings](settings.md) lists the flags of a node.
+This page lists every command with its flags. \`skyring COMMAND --help\` prints the same text.
 
-## Programs
-
-${helpList(programHelp)}
-
-${groups.join("\n\n")}
+${index.join("\n")}
+- **[Programs](#programs):** ${Object.keys(programHelp).join(", ")}
 
 ## Global flags
 
@@ -65,11 +72,44 @@ ${
       ]),
     )
   }
+
+${sections.join("\n\n")}
+
+## Programs
+
+${helpList(programHelp)}
+
+[Settings](settings.md) lists the flags of \`skyring node\`.
+
+${programs.join("\n\n")}
 `;
 }
 
-function verbItem(name: string, { help, aliases = [] }: VerbUsage): string {
-  return `- ${[name, ...aliases].map((word) => `\`${word}\``).join(", ")}: ${marked(help)}`;
+function verbSection(name: string, verb: VerbUsage): string {
+  const { usage, help, details = "", aliases = [], examples, flagHelp = {} } = verb;
+  const forms = usage.slice(name.length).split(` | ${name} `)
+    .map((form) => `${name} ${form.trim()}`.trim());
+  const exampleLines = examples.filter((example) => !forms.includes(example))
+    .map((example) => `skyring ${example}`);
+  const aliasNotes = aliases.map((alias) => `Alias: \`${alias}\`.`);
+  return [
+    `### ${name}`,
+    forms.map((form) => `\`skyring ${form}\``).join("\\\n"),
+    [marked(`${capital(help)}. ${details}`), ...aliasNotes].join(" "),
+    helpList(flagHelp),
+    exampleLines.length === 0 ? "" : textBlock(exampleLines.join("\n")),
+  ].join("\n\n");
+}
+
+async function programSection(name: string): Promise<string> {
+  const help = await helpOf(name);
+  // After its usage, the help of `cluster` repeats every setting of a node.
+  const ownHelp = name === "cluster" ? help.slice(0, help.indexOf("\n\n")) : help;
+  return `### skyring ${name}\n\n${textBlock(ownHelp)}`;
+}
+
+function textBlock(text: string): string {
+  return ["```text", text, "```"].join("\n");
 }
 
 function helpList(help: Readonly<Record<string, string>>): string {
