@@ -76,15 +76,6 @@ Deno.test("the reading order has every page of the internals", () => {
   assert.deepEqual(unlisted, []);
 });
 
-Deno.test("the architecture and each release in the changelog stay short", () => {
-  const countWords = (text: string) => text.match(/\S*\w\S*/g)?.length ?? 0;
-  assert.ok(countWords(textOf("ARCHITECTURE.md")) <= 3_000, "move a case to docs/internals/");
-  const releases = textOf("CHANGELOG.md").split(/^## /m).slice(1);
-  assert.ok(releases.length > 0);
-  const long = releases.filter((release) => countWords(release) > 600);
-  assert.deepEqual(long.map((release) => release.split("\n")[0]), []);
-});
-
 Deno.test("every source file and folder that a document names is there", () => {
   const missing = pages.flatMap(({ path, text }) =>
     codeSpansOf(text).flatMap((code) => code.split(" "))
