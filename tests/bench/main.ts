@@ -37,6 +37,7 @@ import { settledPool } from "./settled_pool.ts";
 import { sizeCosts } from "./size.ts";
 import { storeRates } from "./store_rates.ts";
 import { syncCosts } from "./sync.ts";
+import { terabyteCosts } from "./terabytes/terabytes.ts";
 import { versus } from "./versus.ts";
 import { voterCost } from "./voter_cost.ts";
 import { tabRates } from "./tab_bench.ts";
@@ -93,6 +94,9 @@ const { values: args } = parseArgs({
     /** For many: a folder with real files to store, and how many nodes start at once. */
     from: { type: "string", default: "/usr/bin" },
     joiners: { type: "string", default: "3" },
+    /** For terabytes: the sizes of the models, and the size of the node that they stand for. */
+    gib: { type: "string", default: "256,1024" },
+    "as-tib": { type: "string", default: "4" },
     /** For pools: their numbers of nodes. */
     pools: { type: "string", default: "3,12,25" },
     /** For crowd: the size of the class. */
@@ -166,6 +170,13 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       counts: args.sizes.split(",").map(Number),
       idleMs: 1_000 * Number(args.rest),
       program: args["last-release"] ? await programOf(lastRelease) : presentProgram,
+    }),
+  terabytes: (bench) =>
+    terabyteCosts(bench, {
+      sizesGib: args.gib.split(",").map(Number),
+      asTib: Number(args["as-tib"]),
+      rows: args.rows?.split(","),
+      kept: args.keep && resolve(args.keep),
     }),
   voters: voterCost,
   versus: (bench) =>
@@ -265,7 +276,7 @@ const bound = setTimeout(
     console.error("bench: ended after its time limit");
     Deno.exit(1); // the nodes end with the pipes that this process holds
   },
-  chosen?.some((name) => ["aged", "size", "folders", "crowd", "sync"].includes(name))
+  chosen?.some((name) => ["aged", "size", "folders", "crowd", "sync", "terabytes"].includes(name))
     ? fillMsMax
     : runMsMax,
 );
