@@ -37,6 +37,7 @@ import type { ChangeCaller, NameOptions } from "./pool.ts";
 import type { EntryEdit } from "./entry_edits.ts";
 import type { FilePorts } from "./history_changes.ts";
 import type { PoolPorts } from "./pool_ports.ts";
+import { recountAfterPauses } from "./paused_writes.ts";
 
 /** The form that a write is to have. */
 export interface WriteForm extends Form {
@@ -107,20 +108,26 @@ function contentIn(entry: FileEntry, cid: Cid): Chosen | undefined {
 
 /**
  * Stores a content in a form, beside the one that it has. Call it within a counted push.
+ * @returns the `sleptMs` for the change of the record
  * @throws {SkyringError} too_few_copies unless every block has all its holders; as linkContent()
  */
 export async function storeInForm(
-  ports: PullPorts,
+  ports: PullPorts & Pick<PoolPorts, "sleptMs">,
   { cid, to, signal }: {
     readonly cid: Cid;
     readonly to: Form;
     readonly signal?: AbortSignal | undefined;
   },
-): Promise<void> {
-  const { need, least } = await linkContent(ports, { cid, ...to, signal, waitsForAll: true });
-  if (isFormWhole(to, { need, least, members: ports.ring.placement().members.length })) return;
-  const text = `Cannot convert to ${formWords(to)} now: too few online nodes have free space`;
-  throw new SkyringError("too_few_copies", text, { retriable: true });
+): Promise<number> {
+  const store = async (): Promise<void> => {
+    const { need, least } = await linkContent(ports, { cid, ...to, signal, waitsForAll: true });
+    if (isFormWhole(to, { need, least, members: ports.ring.placement().members.length })) return;
+    const text = `Cannot convert to ${formWords(to)} now: too few online nodes have free space`;
+    throw new SkyringError("too_few_copies", text, { retriable: true });
+  };
+  const sleptMs = ports.sleptMs();
+  await store();
+  return await recountAfterPauses(ports, { sleptMs, recount: store });
 }
 
 /**
@@ -132,7 +139,7 @@ export async function changeForm(
   ports: FilePorts,
   { name, ...asked }: Asked & ChangeCaller & { readonly name: string },
 ): Promise<Value | undefined> {
-  const sleptMs = ports.sleptMs();
+  let sleptMs = ports.sleptMs();
   const { file } = fileOf(name, (await ports.histories.renames.read(name)).value);
   const policy = ports.policies.policyFor(name);
   const wanted = allowedForm(name, {
@@ -145,7 +152,7 @@ export async function changeForm(
   if (wanted.need > 1) await prepare(ports, wanted, asked);
   if (to.need !== (file.need ?? 1)) {
     ports.assertWritable();
-    await storeInForm(ports, { cid: file.cid, to, signal: asked.signal });
+    sleptMs = await storeInForm(ports, { cid: file.cid, to, signal: asked.signal });
   }
   const fields = storedForm(wanted, { need: to.need, size: file.size, policy });
   const edit: EntryEdit = (entry) => {

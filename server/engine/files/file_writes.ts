@@ -63,6 +63,7 @@ import type { EntryEdit } from "./entry_edits.ts";
 import { type AtomicRename, attemptRename } from "./atomic_rename.ts";
 import { isArrival } from "../../../shared/files/move_leftovers.ts";
 import type { FilePorts } from "./history_changes.ts";
+import { recountAfterPauses, suspendedDuring } from "./paused_writes.ts";
 
 /** What a write has once its blocks are stored. */
 interface Stored {
@@ -106,6 +107,12 @@ interface Source extends Pick<FileRecord, "copyOf"> {
 interface CheckedWrite extends PushOptions {
   /** Checks the condition only when the name is written, which saves a quorum read. */
   readonly checksLate?: boolean;
+}
+
+interface FinalWrite extends NameOptions {
+  readonly sleptMs: number;
+  /** Set after long pauses. The write then fails unless the record last changed at this time. */
+  readonly ifChangedAt: number | undefined;
 }
 
 type Writes = Pick<Pool, "push" | "copy" | "rename" | "restore" | "adopt" | "join" | "checkWrite">;
@@ -391,7 +398,8 @@ async function write(
 ): Promise<PushResult> {
   const { name, partOf } = options;
   return await ports.activity.countPush(async () => {
-    const sleptMs = ports.sleptMs();
+    const sleptAtStartMs = ports.sleptMs();
+    const atStart = await ports.catalog.whenCached(() => ports.catalog.getAny(fileKey(name)));
     await assertMayWrite(ports, options);
     const replaced = () => {
       const { current } = decodeEntry(ports.catalog.get(fileKey(partOf ?? name))?.value);
@@ -406,11 +414,27 @@ async function write(
       const stored = await store(reservation);
       await options.pendingCheck;
       await reservation.resize(stored.file.size);
-      return await decideName(ports, stored, { ...options, sleptMs });
+      const sleptMs = await recountAfterPauses(ports, {
+        sleptMs: sleptAtStartMs,
+        recount: () => recount(ports, stored.file, options),
+      });
+      const wasPaused = sleptMs > sleptAtStartMs;
+      const ifChangedAt = wasPaused ? decodeEntry(atStart?.value).changedAt : undefined;
+      return await decideName(ports, stored, { ...options, sleptMs, ifChangedAt });
     } finally {
       reservation.release();
     }
   });
+}
+
+async function recount(
+  ports: FilePorts,
+  { cid, size, replicas, need = 1 }: FileRecord,
+  { name, signal }: NameOptions,
+): Promise<void> {
+  await ports.assertReadable();
+  const linked = await linkContent(ports, { cid, size, replicas, need, signal });
+  if (linked.need !== need) throw suspendedDuring(name, "too few nodes are online now");
 }
 
 /** Refuses a write before its content is stored, if it would be refused afterwards. */
@@ -439,7 +463,7 @@ async function assertMayWrite(ports: FilePorts, options: CheckedWrite): Promise<
 async function decideName(
   ports: FilePorts,
   { file: content, copies, predecessors: prefetched, source }: Stored,
-  options: NameOptions & { readonly sleptMs: number },
+  options: FinalWrite,
 ): Promise<PushResult> {
   const { name, condition, imported, inherits, by, signal } = options;
   const { brought = [], rename, restoresLabels, origin } = source ?? {};
@@ -464,6 +488,9 @@ async function decideName(
   const edit: EntryEdit = (entry, open) => {
     recheck?.();
     if (!holdsFor(condition, { name, entry })) return undefined;
+    if (options.ifChangedAt !== undefined && options.ifChangedAt !== entry.changedAt) {
+      throw suspendedDuring(name, "the file has changed meanwhile");
+    }
     const all = arrivingVersions(entry, [...brought, ...predecessors]);
     return putVersion(entry, { ...put, brought: all, open });
   };

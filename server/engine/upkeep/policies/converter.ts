@@ -52,8 +52,6 @@ export class Converter {
   /** Converts one content. It does nothing to a record that no longer has it. */
   async convert(name: string, { cid, to }: Conversion, signal: AbortSignal): Promise<void> {
     const [ports, histories] = [this.#ports, this.#histories];
-    // The age of a push leaves sleep out, so after a sleep the collector may take the new form.
-    const change = { signal, sleptMs: ports.sleptMs(), keepsTime: true };
     ports.assertWritable();
     if (to.need > 1) await ports.policies.useCodes(signal);
     let hasPages = false;
@@ -62,7 +60,8 @@ export class Converter {
       return converted(entry, { cid, to, rule: this.ruleFor(name), open });
     };
     await ports.activity.countPush(async () => {
-      await storeInForm(ports, { cid, to, signal });
+      const sleptMs = await storeInForm(ports, { cid, to, signal });
+      const change = { signal, sleptMs, keepsTime: true };
       // Each change unfolds one page at most.
       while ((await histories.change(name, { edit, ...change })).ok && hasPages) {
         await histories.fold(name, { isLazy: true, keepsTime: true });

@@ -123,29 +123,40 @@ Deno.test("a record changes only for the same content, and only when all its sha
     assert.equal(await formsOf(test, "a"), "3");
   }));
 
-Deno.test("a sleep while the new form is stored counts against the change of the record", () =>
+Deno.test("a conversion renews its leases after a pause, and then gets a full deadline", () =>
   withPolicyPool(async ({ put, order, files }) => {
     await put("a");
     await order("", "4+2");
     let slept = 0;
+    let nextPauseMs = 60_000;
+    let leasedAt = 0;
     const since: unknown[] = [];
     const ports: typeof files = {
       ...files,
       sleptMs: () => slept,
-      assertWritable: () => void (slept += 60_000),
+      exchange: {
+        ...files.exchange,
+        have: (peer, cids, options) => {
+          if (options.lease) leasedAt = slept;
+          slept += nextPauseMs;
+          nextPauseMs = 0;
+          return files.exchange.have(peer, cids, options);
+        },
+      },
       records: {
         ...files.records,
         change: (key, edit, options) => {
           since.push(options?.sleptMs);
+          assert.equal(leasedAt, slept);
           return files.records.change(key, edit, options);
         },
       },
     };
     const converter = new Converter(ports);
     for (const one of await converter.pending("a")) await converter.convert("a", one, signal);
-    slept = 1;
+    nextPauseMs = 60_000;
     await createPool(ports).setReplicas("a", 3, { need: 2 });
-    assert.deepEqual(since, [0, 1]);
+    assert.deepEqual(since, [60_000, 120_000]);
   }));
 
 Deno.test("a full pool can get fewer copies, but no code", () =>
