@@ -39,6 +39,9 @@ export const planShape = v.object({
   keptBytes: bytes,
   codeNeed: v.exactOptional(count),
   codeShards: v.exactOptional(count),
+  estimated: v.exactOptional(
+    v.pipe(v.boolean(), v.description("True if an exact plan would have taken too long")),
+  ),
   roomBytes: v.exactOptional(bytes),
   roomAfterBytes: v.exactOptional(bytes),
   refusal: v.exactOptional(v.pipe(text, v.description("Why the operation would be refused"))),

@@ -297,8 +297,12 @@ export const samples = {
   "control request": {
     ...byKind(controlRequests),
     kill: { kind: "stop", dryRun: false, kill: true },
+    estimate: { kind: "stop", dryRun: true, mayEstimate: true },
   },
-  "control reply": byKind(controlReplies),
+  "control reply": {
+    ...byKind(controlReplies),
+    estimate: { kind: "plan", plan: { ...plan, estimated: true } },
+  },
   "chord request": byKind(chordRequests),
   "chord reply": byKind(chordReplies),
   "liveness message": byKind(swimBodies, (body) => ({ body, updates, profiles })),

@@ -46,6 +46,7 @@ import { startAccountWork } from "../../engine/access/people/account_work.ts";
 import { BulkJobs } from "../../engine/jobs/bulk/bulk_jobs.ts";
 import { followJobs } from "../../engine/jobs/bulk/job_records.ts";
 import { createRenameSweep } from "../../engine/files/abandoned_renames.ts";
+import { incompleteMembers } from "../../engine/blocks/place.ts";
 
 export interface NodeControlOptions extends CommonParts {
   readonly health: NodeHealth;
@@ -177,11 +178,12 @@ export function makeControl(options: NodeControlOptions): NodeControl {
 
 function memberFacts(
   { health, network: { self, host, netmap } }: NodeControlOptions,
-): Pick<NodeActionsOptions, "nameOf" | "roomChange" | "isOnlyRelay" | "voting"> {
+): Pick<NodeActionsOptions, "nameOf" | "roomChange" | "isOnlyRelay" | "voting" | "mayLackCopies"> {
   return {
     nameOf: netmap.nameOf,
     roomChange: health.roomChange,
     isOnlyRelay: (id) => isOnlyRelay(health.report(), id),
+    mayLackCopies: () => incompleteMembers(netmap).length > 0,
     // A killed node loses its connections several seconds before it is declared dead.
     voting: () =>
       [self, ...netmap.aliveOthers().filter((id) => host.connected().includes(id))]
@@ -353,6 +355,7 @@ function portsOf(
     consensus,
     setHandingOff,
     replicasOf: (cid: Cid) => engines.repair.sureReplicasOf(cid),
+    tallyPages: engines.repair.tallyPages,
     freeOf: (id: NodeId) => {
       const row = rowOf(id);
       const report = netmap.profileOf(id)?.report;

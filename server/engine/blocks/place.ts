@@ -16,6 +16,8 @@ export interface RingView {
   isUsable(id: NodeId): boolean;
   /** Whether a member cannot be reached now, but is neither stopped nor declared dead. */
   isSilent?(id: NodeId): boolean;
+  /** Whether a member reports that it holds every block that it owns. */
+  lacksNothing?(id: NodeId): boolean;
   /** Members that say they are full. Undefined where this is not known. */
   fullMembers?(): ReadonlySet<NodeId>;
   /** Members that have not answered for a while, and may come back. Undefined: not known. */
@@ -46,6 +48,12 @@ export function* secondZoneTargets(
   const isNear = (id: NodeId) => zoneOf.get(id) === zoneOf.get(holders[0] ?? id);
   if (!holders.every(isNear) || owners.every(isNear)) return;
   yield* targetsOf(ring, cid).filter((id) => !isNear(id));
+}
+
+/** Members that are offline, or may lack blocks that they own. Without any, no copy is missing. */
+export function incompleteMembers(ring: RingView): NodeId[] {
+  return ring.placement().members.map(({ id }) => id)
+    .filter((id) => !ring.isUsable(id) || !ring.lacksNothing?.(id));
 }
 
 /** Members that can be asked now, this node left out. */

@@ -84,11 +84,13 @@ const setting = v.strictObject({
 export type NodeSetting = v.InferOutput<typeof setting>;
 
 const flag = v.boolean();
+/** `mayEstimate` says that the sender can read an estimated plan. Nodes of 0.8.0 reject it. */
+const preview = { dryRun: flag, mayEstimate: v.exactOptional(v.literal(true)) };
 const request = v.variant("kind", [
-  v.strictObject({ kind: v.literal("leave"), dryRun: flag, force: flag }),
+  v.strictObject({ kind: v.literal("leave"), ...preview, force: flag }),
   /** With `kill`, the node exits without shutting down. */
-  v.strictObject({ kind: v.literal("stop"), dryRun: flag, kill: v.exactOptional(v.literal(true)) }),
-  v.strictObject({ kind: v.literal("resize"), bytes: whole, dryRun: flag, force: flag }),
+  v.strictObject({ kind: v.literal("stop"), ...preview, kill: v.exactOptional(v.literal(true)) }),
+  v.strictObject({ kind: v.literal("resize"), bytes: whole, ...preview, force: flag }),
   /** Jobs of the asked node; of one id when given. */
   v.strictObject({ kind: v.literal("jobs"), id: v.nullable(jobId) }),
   v.strictObject({ kind: v.literal("cancel"), id: jobId }),

@@ -98,6 +98,8 @@ export const planShape = v.pipe(
     /** k and k+m of the widest code among the shards that are `lost`, or else `below`. */
     codeNeed: v.exactOptional(whole),
     codeShards: v.exactOptional(whole),
+    /** Set if the numbers come from totals per slot, and no block was looked up. */
+    estimated: v.exactOptional(v.literal(true)),
   }),
   v.readonly(),
 );

@@ -12,12 +12,14 @@ interface KillFacts {
   /** The members that can vote now. */
   readonly voting: readonly NodeId[];
   readonly isOnlyRelay: boolean;
+  /** An estimate assumes that owners have their blocks, so it proves nothing if this is true. */
+  readonly mayLackCopies: boolean;
 }
 
 /** Describes what would fail without the node of a stop plan. Empty if the drill is safe. */
 export function killRisks(
-  { node, lost }: MovePlan,
-  { roster, voting, isOnlyRelay }: KillFacts,
+  { node, lost, estimated }: MovePlan,
+  { roster, voting, isOnlyRelay, mayLackCopies }: KillFacts,
 ): string[] {
   const losesQuorum = (voters: readonly NodeId[]): boolean =>
     voters.filter((id) => id !== node && voting.includes(id)).length < majority(voters.length);
@@ -26,6 +28,9 @@ export function killRisks(
   return [
     ...stopsWrites ? ["writes would fail for lack of a quorum"] : [],
     ...lost > 0 ? [`${counted(lost, "block")} would have no readable copy`] : [],
+    ...estimated && mayLackCopies
+      ? ["copies may be missing, and it has too many blocks to check now"]
+      : [],
     ...isOnlyRelay ? ["some nodes would lose their only relay"] : [],
   ];
 }

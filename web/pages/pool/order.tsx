@@ -301,6 +301,9 @@ export function Plan(
             : `${nodes}, ${due} of ${view.replicas} copies${shards}`}
         </Term>
         <RoomChange plan={plan} />
+        {plan.estimated && (
+          <Term name="Accuracy">estimated, since an exact count takes too long</Term>
+        )}
       </dl>
     </>
   );

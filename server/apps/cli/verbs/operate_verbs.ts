@@ -194,6 +194,7 @@ function rowsOf(plan: Plan): string[][] {
   if (plan.action === "leave" && plan.remaining < replicasDefault) {
     rows.push(["copies afterwards", `${plan.remaining} of ${replicasDefault}: add a node`]);
   }
+  if (plan.estimated) rows.push(["accuracy", "estimated, since an exact count takes too long"]);
   if (plan.refusal !== undefined) rows.push(["it would be refused", plan.refusal]);
   return rows;
 }

@@ -7,7 +7,7 @@
 // leaves out slow ones. A hand-off must reach every owner, however long that takes.
 //
 // Invariants: a hand-off removes nothing. A block is "safe" only if others confirmed it in the last
-// pass; having sent it is not enough.
+// pass; having sent it is not enough. See `stillOwns` for the one exception.
 
 import { counted } from "../../../../shared/base/words.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
@@ -35,6 +35,12 @@ export interface HandOffOptions {
   readonly members: () => readonly Member[];
   /** Whether one verified copy elsewhere, or k shards, are enough when more cannot be made. */
   readonly force: boolean;
+  /**
+   * Set while the roster has not changed yet, so that uploads keep bringing blocks. Sending those
+   * then requires no further pass, or a large and busy node would never finish. The caller must
+   * have them confirmed before it gives them up.
+   */
+  readonly stillOwns?: boolean;
   readonly signal: AbortSignal;
   readonly report: (report: JobReport) => void;
 }
@@ -67,10 +73,11 @@ interface Tally {
 export async function handOff(ports: HeldBlocksPorts, options: HandOffOptions): Promise<void> {
   let best = Infinity;
   let vain = 0;
+  const newSince = options.stillOwns ? ports.clock.now() : Infinity;
   for (;;) {
     const full = new Set<NodeId>();
     const verify = options.force && vain >= vainPasses;
-    const tally = await onePass(ports, { ...options, full, verify });
+    const tally = await onePass(ports, { ...options, full, verify, newSince });
     // The next pass must confirm the blocks sent in this one: a confirmed put is not enough.
     if (tally.short === 0 && tally.sent === 0) return;
     if (verify && tally.sent === 0 && tally.verified === tally.short) return;
@@ -85,6 +92,8 @@ interface Pass extends HandOffOptions {
   /** Members that refused a block in this pass because they are full. */
   readonly full: Set<NodeId>;
   readonly verify: boolean;
+  /** Blocks that were stored after this time need no confirmation by a further pass. */
+  readonly newSince: number;
 }
 
 interface PassState {
@@ -166,7 +175,7 @@ async function sendAll(
     const outcome = await sendBlock(ports, { id: cid, leaf: bytes }, options);
     if (outcome.ok) {
       holders.add(id);
-      tally.sent += 1;
+      if (one.block.touchedAt <= pass.newSince) tally.sent += 1;
     } else if (outcome.code === "full") pass.full.add(id);
   };
   for (const id of missing) await send(id);

@@ -265,6 +265,8 @@ export class Jobs {
     const before = job.snapshot;
     const bytes = report.bytes ?? before.bytes;
     const now = this.#options.now();
+    // Each pass over the blocks counts from zero, and has its own speed.
+    if (bytes.done < before.bytes.done) job.base = undefined;
     job.base ??= { at: now, bytes: bytes.done };
     job.snapshot = {
       ...before,

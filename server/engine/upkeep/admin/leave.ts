@@ -13,7 +13,7 @@ import type { Member } from "../../../../shared/cluster/ring/roster.ts";
 import type { ConsensusDriver } from "../../cluster/consensus/consensus_driver.ts";
 import { assertDecidable, handOff } from "./hand_off.ts";
 import type { JobRun } from "./jobs.ts";
-import { assertPlan, type MovePlanPorts, planMoves } from "./move_plan.ts";
+import { assertPlan, type MovePlanPorts, planMoves, type Planning } from "./move_plan.ts";
 import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
 
 export interface LeavePorts extends MovePlanPorts {
@@ -47,11 +47,11 @@ export interface ReferencesWait {
 /** Plans a leave. @throws {SkyringError} conflict (last node), read_only, not_ready */
 export async function planLeave(
   ports: LeavePorts,
-  { signal, withinMs }: ReferencesWait,
+  planning: Planning & ReferencesWait,
 ): Promise<MovePlan> {
   const members = withoutSelf(ports);
-  await awaitReferences(ports, { signal, withinMs });
-  return await planMoves(ports, { action: "leave", members, signal });
+  await awaitReferences(ports, planning);
+  return await planMoves(ports, { ...planning, action: "leave", members });
 }
 
 /** Runs a leave to the end. @throws {SkyringError} as planLeave() and assertPlan() */
@@ -102,10 +102,10 @@ async function handOffFirst(ports: LeavePorts, run: JobRun): Promise<void> {
     await ports.clock.sleep(pollMs, signal);
     signal.throwIfAborted();
   }
-  assertPlan(await planLeave(ports, { signal, withinMs: Infinity }), { force });
+  assertPlan(await planLeave(ports, { signal, report, withinMs: Infinity }), { force });
   ports.setHandingOff(true);
   const others = () => membersOf(ports).filter(({ id }) => id !== ports.ring.self);
-  await handOff(ports, { members: others, force, signal, report });
+  await handOff(ports, { members: others, force, signal, report, stillOwns: true });
 }
 
 /** Whether the roster says that this node is the one that leaves. */

@@ -8,7 +8,7 @@ import type { ControlReply } from "../../../../shared/upkeep/admin/control_messa
 import type { Order } from "./control.ts";
 import type { Jobs } from "./jobs.ts";
 import { type LeavePorts, planLeave, proposedMark, referencesWaitMs, runLeave } from "./leave.ts";
-import { assertPlan, planMoves } from "./move_plan.ts";
+import { assertPlan, planMoves, type Planning } from "./move_plan.ts";
 import { assertFits, planResize, type ResizePorts, runResize } from "./resize.ts";
 
 export interface LocalActionsOptions {
@@ -60,13 +60,25 @@ export function createLocalActions(options: LocalActionsOptions): LocalActions {
 
   async function obey(order: Order): Promise<ControlReply> {
     const signal = AbortSignal.timeout(planMsMax);
+    // A node of 0.8.0 cannot read an estimate, and must not base a kill on one.
+    const mayEstimate = order.kind !== "cancel" && (!order.dryRun || order.mayEstimate === true);
+    try {
+      return await carryOut(order, { signal, mayEstimate });
+    } catch (cause) {
+      if (cause !== signal.reason) throw cause;
+      const text = `Cannot plan the change in time: send the command to ${name} itself`;
+      throw new SkyringError("timeout", text, { cause });
+    }
+  }
+
+  async function carryOut(order: Order, planning: Planning): Promise<ControlReply> {
     switch (order.kind) {
       case "leave": {
         const { dryRun, force } = order;
         const under = unfinished("leave");
         if (under !== undefined && !dryRun) return { kind: "job", job: under };
         if (!dryRun) assertFree("leave");
-        const plan = await planLeave(leave, { signal, withinMs: referencesWaitMs });
+        const plan = await planLeave(leave, { ...planning, withinMs: referencesWaitMs });
         if (dryRun) return { kind: "plan", plan };
         assertOrder(plan, order);
         const job = await jobs.start("leave", {
@@ -78,7 +90,7 @@ export function createLocalActions(options: LocalActionsOptions): LocalActions {
       case "stop": {
         if (order.dryRun) {
           const members = leave.consensus.roster()?.members ?? [];
-          const plan = await planMoves(leave, { action: "stop", members, signal });
+          const plan = await planMoves(leave, { ...planning, action: "stop", members });
           return { kind: "plan", plan };
         }
         options.stop(order.kill ? "kill" : "end");
@@ -87,10 +99,10 @@ export function createLocalActions(options: LocalActionsOptions): LocalActions {
       case "resize": {
         const { bytes, dryRun, force } = order;
         if (!dryRun) assertFree("resize");
-        const plan = await planResize(resize, bytes, signal);
+        const plan = await planResize(resize, bytes, planning);
         if (dryRun) return { kind: "plan", plan };
         assertOrder(plan, order);
-        const params = { bytes, force };
+        const params = { bytes, force, estimated: plan.estimated === true };
         const what = `resize ${name} to ${formatSize(bytes)}`;
         const job = await jobs.start("capacity", { what, params });
         return { kind: "job", job };

@@ -1,7 +1,7 @@
 // Carries out an operator's orders about any node of the group. It finds the node, and runs the
 // order here or over the control channel.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { asNodeId, endsAs, idEnding, type NodeId } from "../../../../shared/base/ids.ts";
 import {
   type JobSnapshot,
@@ -69,6 +69,8 @@ export interface NodeActionsOptions extends KnownJobPorts, ForgetPorts {
   readonly obey: (order: Order) => Promise<ControlReply>;
   /** Whether some members reach each other only through this one. */
   readonly isOnlyRelay: (id: NodeId) => boolean;
+  /** Whether any member is offline, or has not reported that it holds all its blocks. */
+  readonly mayLackCopies: () => boolean;
   /** The members that this node reaches and that can vote, including itself. */
   readonly voting: () => readonly NodeId[];
   /** What it does to the pool's room if a member offers so much; 0 if it leaves. */
@@ -86,7 +88,7 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
   const { self, control, jobs, obey } = options;
 
   const order = async (to: NodeId, given: Order): Promise<Ordered> => {
-    const result = ordered(await (to === self ? obey(given) : send(options, to, given)));
+    const result = ordered(await deliver(options, to, given));
     if (result.kind !== "plan" || given.kind !== "leave" && given.kind !== "resize") return result;
     const room = options.roomChange(to, given.kind === "resize" ? given.bytes : 0);
     return { kind: "plan", plan: { ...result.plan, ...room, ...refusalOf(result.plan, given) } };
@@ -150,7 +152,12 @@ async function kill(
   if (dryRun || !force) {
     const planned = await order(id, { kind: "stop", dryRun: true });
     assert(planned.kind === "plan", "a dry run returns a plan");
-    const facts = { roster: consensus.roster(), voting: voting(), isOnlyRelay: isOnlyRelay(id) };
+    const facts = {
+      roster: consensus.roster(),
+      voting: voting(),
+      isOnlyRelay: isOnlyRelay(id),
+      mayLackCopies: options.mayLackCopies(),
+    };
     const risks = killRisks(planned.plan, facts);
     const refusal = risks.length > 0 && `${cannot} safely: ${risks.join(", and ")}`;
     if (dryRun) return { kind: "plan", plan: { ...planned.plan, ...refusal && { refusal } } };
@@ -167,6 +174,19 @@ function refusalOf(...planned: Parameters<typeof assertOrder>): Pick<MovePlan, "
     if (!(error instanceof SkyringError)) throw error;
     return { refusal: error.message };
   }
+}
+
+/** Gives an order to any node, and lets it estimate the plan of a dry run. */
+async function deliver(
+  options: NodeActionsOptions,
+  to: NodeId,
+  given: Order,
+): Promise<ControlReply> {
+  const ask = (order: Order): Promise<ControlReply> =>
+    to === options.self ? options.obey(order) : send(options, to, order);
+  if (given.kind === "cancel" || !given.dryRun) return await ask(given);
+  // A node of 0.8.0 rejects the field.
+  return await undefinedIf("bad_message", ask({ ...given, mayEstimate: true })) ?? await ask(given);
 }
 
 /** Gives an order to another member. @throws {SkyringError} conflict; as Control.ask() */

@@ -23,7 +23,7 @@ import {
   referencesWaitMs,
   untilDecidable,
 } from "./leave.ts";
-import { type MovePlanPorts, planMoves } from "./move_plan.ts";
+import { assertPlan, type MovePlanPorts, planMoves, type Planning } from "./move_plan.ts";
 import type { StepReport, Workers } from "../../../platform/work/workers.ts";
 
 export interface ResizePorts
@@ -46,11 +46,11 @@ const trimPollMs = 1_000;
 export async function planResize(
   ports: ResizePorts,
   bytes: number,
-  signal: AbortSignal,
+  planning: Planning,
 ): Promise<MovePlan> {
   const members = withCapacity(ports, bytes);
-  await awaitReferences(ports, { signal, withinMs: referencesWaitMs });
-  const plan = await planMoves(ports, { action: "capacity", members, signal });
+  await awaitReferences(ports, { signal: planning.signal, withinMs: referencesWaitMs });
+  const plan = await planMoves(ports, { ...planning, action: "capacity", members });
   // With more capacity no block moves away. Repair fetches new blocks later.
   return bytes >= presentOf(ports) ? { ...plan, blocks: 0, bytes: 0, neededBytes: 0 } : plan;
 }
@@ -78,9 +78,14 @@ export async function runResize(ports: ResizePorts, run: JobRun): Promise<void> 
     if (shrinks && run.mark !== proposedMark) {
       await untilDecidable(ports, run);
       await awaitReferences(ports, { signal, withinMs: Infinity });
+      if (run.params["estimated"] === true) {
+        const plan = await planResize(ports, bytes, { signal, report });
+        if (!force) assertFits(plan, bytes);
+        assertPlan(plan, { force });
+      }
       ports.setHandingOff(true);
       const members = () => offering(ports, bytes);
-      await handOff(ports, { members, force, signal, report });
+      await handOff(ports, { members, force, signal, report, stillOwns: true });
     }
     await run.setMark(proposedMark, { final: true });
     await ports.keep(bytes);

@@ -53,8 +53,6 @@ const peersAtOnce = 2;
 const listedAtOnce = 128;
 /** Blocks without a copy whose files are named. */
 const bareMax = 64;
-/** So many sums of slots take a millisecond. */
-const sumsAtOnce = 1_024;
 /** Counting takes one part of so many of the time: during a repair, people look. */
 const partOf = { calm: 20, short: 4 } as const;
 /**
@@ -228,11 +226,10 @@ export class CopyCounter {
   /** How many blocks of each form some slots have. */
   async *#sums(isCounted: (slot: Slot) => boolean): AsyncGenerator<SlotTally> {
     const { references: { rows }, clock } = this.#options;
-    let page = await rows.whenCached(() => rows.tallies(undefined, sumsAtOnce));
-    for (;; page = await rows.whenCached(() => rows.tallies(page.at(-1), sumsAtOnce))) {
+    let pages = 0;
+    for await (const page of rows.tallyPages()) {
+      if (pages++ > 0) await clock.sleep(0);
       yield* page.filter(({ slot }) => isCounted(slot));
-      if (page.length < sumsAtOnce) return;
-      await clock.sleep(0);
     }
   }
 

@@ -2,11 +2,12 @@
 // should own each block and who has it now. Plans count these blocks, and a hand-off moves them.
 // Blocks come in pages, so memory does not grow with their number.
 
-import type { Cid, NodeId } from "../../../../shared/base/ids.ts";
+import type { Cid, NodeId, Slot } from "../../../../shared/base/ids.ts";
 import { handOffPageBlocks, silenceMsMax } from "../../../../shared/base/limits.ts";
 import type { BlockStore, HeldBlock } from "../../../../shared/blocks/block_store.ts";
 import { needOf } from "../../../../shared/blocks/shard_id.ts";
 import {
+  type Form,
   holdersNeeded,
   type Parting,
   widthOf,
@@ -15,6 +16,7 @@ import { placement } from "../../../../shared/cluster/ring/placement.ts";
 import type { Member } from "../../../../shared/cluster/ring/roster.ts";
 import { slotOfCid } from "../../../../shared/cluster/ring/slot.ts";
 import { type HoldersPorts, searchHolders } from "../../blocks/holders.ts";
+import type { RingView } from "../../blocks/place.ts";
 
 export interface HeldBlocksPorts extends HoldersPorts {
   /** The most copies that any file with this block wants; 0 when no file references it. */
@@ -22,8 +24,12 @@ export interface HeldBlocksPorts extends HoldersPorts {
 }
 
 /** One block that this node holds. */
-export interface PlacedBlock {
+export interface PlacedBlock extends Placing {
   readonly block: HeldBlock;
+}
+
+/** Where a block is, and where it belongs under a given roster. */
+export interface Placing {
   /** Whether this node owns it under the given roster. */
   readonly mine: boolean;
   /** How many other nodes should have a copy or a shard. */
@@ -63,8 +69,7 @@ export async function* placedBlocks(
   },
 ): AsyncGenerator<readonly PlacedBlock[]> {
   const { store, ring } = ports;
-  const placed = members.length === 0 ? undefined : placement({ members });
-  const others = new Set(members.map(({ id }) => id).filter((id) => id !== ring.self));
+  const place = placerFor(ring, { members, force });
   let isPatient = true;
   for (const page of heldPages(store, handOffPageBlocks)) {
     signal.throwIfAborted();
@@ -74,24 +79,43 @@ export async function* placedBlocks(
     const cids = page.map(({ cid }) => cid);
     const found = await searchHolders(ports, cids, { lease: false, signal, waitsUntil });
     if (found.silent.length > 0) isPatient = false;
-    const usable = [...others].filter((id) => ring.isUsable(id)).length;
-    const pool = { stays: members.length > others.size, others: others.size, usable };
+    signal.throwIfAborted();
     yield page.map((block, index): PlacedBlock => {
       const form = { need: needOf(block.cid), replicas: ports.replicasOf(block.cid) };
-      const owners = form.replicas === 0 || placed === undefined
-        ? []
-        : placed.ownersOf(slotOfCid(block.cid), widthOf(form));
-      const mine = owners.includes(ring.self);
-      const held = (found.holders[index] ?? []).filter((id) => others.has(id));
-      const parting = { ...form, ...pool, mine, holders: held.length };
-      return {
-        block,
-        mine,
-        need: holdersNeeded(parting, { force }),
-        parting,
-        owners: owners.filter((id) => id !== ring.self),
-        holders: held,
-      };
+      const holders = found.holders[index] ?? [];
+      return { block, ...place({ form, slot: slotOfCid(block.cid), holders }) };
     });
   }
+}
+
+/** Returns a function that judges a block of this node under the roster of `members`. */
+export function placerFor(
+  ring: RingView,
+  { members, force = false }: { readonly members: readonly Member[]; readonly force?: boolean },
+): (block: { form: Form; slot: Slot; holders: readonly NodeId[] }) => Placing {
+  const placed = members.length === 0 ? undefined : placement({ members });
+  const others = members.map(({ id }) => id).filter((id) => id !== ring.self);
+  return ({ form, slot, holders }) => {
+    const owners = form.replicas === 0 || placed === undefined
+      ? []
+      : placed.ownersOf(slot, widthOf(form));
+    const mine = owners.includes(ring.self);
+    const held = holders.filter((id) => others.includes(id));
+    const parting: Parting = {
+      need: form.need,
+      replicas: form.replicas,
+      stays: members.length > others.length,
+      others: others.length,
+      usable: others.filter((id) => ring.isUsable(id)).length,
+      mine,
+      holders: held.length,
+    };
+    return {
+      mine,
+      need: holdersNeeded(parting, { force }),
+      parting,
+      owners: owners.filter((id) => id !== ring.self),
+      holders: held,
+    };
+  };
 }

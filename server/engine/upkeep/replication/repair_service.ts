@@ -30,6 +30,7 @@ import { Scrub, type ScrubOptions } from "./scrub.ts";
 import { ShardCheck } from "./shard_check.ts";
 import { Trim, type TrimOptions } from "./trim.ts";
 import type { SoughtBlock, WantedView } from "./references/wanted.ts";
+import type { SlotTally } from "./references/reference_rows.ts";
 
 type PartOptions =
   & CollectOptions
@@ -94,6 +95,8 @@ export interface RepairService {
   replicasOf(cid: Cid): number;
   /** The same for a node that gives its blocks away. @throws as ReferenceSweep.sureReplicasOf() */
   sureReplicasOf(cid: Cid): number;
+  /** The number of referenced blocks in each slot of the whole pool, by form. */
+  tallyPages(): AsyncIterable<readonly SlotTally[]>;
   /** Fetches what is missing in the whole pool; the last line is the report. */
   heal(signal: AbortSignal): AsyncIterable<HealLine>;
   /** The job in which all members read their blocks back. @throws as checkAllBlocks() */
@@ -186,6 +189,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     copies: () => copies.count && withUnreadable(copies.count, undecodable().length),
     replicasOf: (cid) => references.replicasOf(cid),
     sureReplicasOf: (cid) => sweep.sureReplicasOf(cid),
+    tallyPages: () => references.rows.tallyPages(),
     heal: (signal) => heal.run(signal),
     collect: (signal) => collector.now(signal),
   };

@@ -115,6 +115,7 @@ type Stored<Row> = Omit<Row, "cid"> & { readonly block: Uint8Array };
 
 const rootColumns =
   "root, point, id, record, content, replaced_at AS replacedAt, is_whole AS isWhole FROM roots";
+const talliesAtOnce = 1_024;
 const noBlock = new Uint8Array(0);
 
 /**
@@ -284,6 +285,16 @@ export class ReferenceRows {
     const sql = `SELECT need, replicas, slot, blocks FROM tally
       WHERE (need, replicas, slot) > (?, ?, ?) AND blocks > 0 ORDER BY 1, 2, 3 LIMIT ?`;
     return this.#read(sql, after?.need ?? 0, after?.replicas ?? 0, after?.slot ?? 0, limit);
+  }
+
+  /** All tallies, in pages that take about a millisecond each. */
+  async *tallyPages(): AsyncGenerator<readonly SlotTally[]> {
+    let after: SlotTally | undefined;
+    do {
+      const page = await this.whenCached(() => this.tallies(after, talliesAtOnce));
+      yield page;
+      after = page[talliesAtOnce - 1];
+    } while (after !== undefined);
   }
 
   /** Blocks that were unused at or before a time, the oldest first. */

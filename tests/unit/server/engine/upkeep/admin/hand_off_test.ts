@@ -6,7 +6,7 @@ import { fc } from "../../../../../property.ts";
 import type { Clock } from "../../../../../../server/platform/work/clock.ts";
 import { handOff } from "../../../../../../server/engine/upkeep/admin/hand_off.ts";
 import { assertPlan, planMoves } from "../../../../../../server/engine/upkeep/admin/move_plan.ts";
-import { assertFits } from "../../../../../../server/engine/upkeep/admin/resize.ts";
+import { assertFits, runResize } from "../../../../../../server/engine/upkeep/admin/resize.ts";
 import { SkyringError } from "../../../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../../../shared/base/ids.ts";
 import { sha256 } from "../../../../../../shared/base/hash.ts";
@@ -17,6 +17,7 @@ import type { Member } from "../../../../../../shared/cluster/ring/roster.ts";
 import { slotOfCid } from "../../../../../../shared/cluster/ring/slot.ts";
 import { createTestPool, inVirtualTime, testBytes, type TestPool } from "../../blocks/test_pool.ts";
 import type { JobReport } from "../../../../../../shared/upkeep/admin/job.ts";
+import { killRisks } from "../../../../../../shared/upkeep/admin/kill_risks.ts";
 
 const blockBytes = 4_096;
 const GiB = 2 ** 30;
@@ -54,6 +55,14 @@ function portsOf({ pool, blocks }: Scene, at = 0) {
     ...pool.ports(at),
     replicasOf: (cid: Cid) => blocks.get(cid) ?? 0,
     freeOf: () => GiB,
+    async *tallyPages() {
+      yield [...blocks].map(([cid, replicas]) => ({
+        slot: slotOfCid(cid),
+        need: 1,
+        replicas,
+        blocks: 1,
+      }));
+    },
   };
 }
 
@@ -227,4 +236,76 @@ Deno.test("planMoves() of a stop tells what is short of copies meanwhile", () =>
     assert.equal(plan.below, held.length, "each loses a copy for the time being");
     assert.equal(plan.lost, held.filter(([, replicas]) => replicas === 1).length);
     assert.deepEqual([plan.blocks, plan.bytes], [0, 0]);
+  }));
+
+Deno.test("planMoves() estimates a slow plan if it may, with the same result in a healthy pool", () =>
+  inVirtualTime(async (clock) => {
+    const replicas = Array.from({ length: 1_200 }, (_, at) => at % 10 === 0 ? 1 : 3);
+    const scene = await sceneOf(clock, { nodes: 4, replicas });
+    // Virtual time would jump to the plan's deadline whenever a lookup yields to the event loop.
+    const sleep = (ms) => ms === 0 ? Promise.resolve() : new Promise(() => undefined);
+    const fast = { ...portsOf(scene), clock: { now: () => 0, sleep } };
+    const have = (...query) => clock.sleep(2_000).then(() => fast.exchange.have(...query));
+    const slow = { ...fast, clock, exchange: { ...fast.exchange, have } };
+    const { signal } = new AbortController();
+    const shrunk = scene.members.map((one) =>
+      one.id === fast.ring.self ? { ...one, capacity: one.capacity / 4 } : one
+    );
+    const rosters = { leave: without(scene, 0), stop: scene.members, capacity: shrunk };
+    for (const [action, members] of Object.entries(rosters)) {
+      const planned = { action, members, signal, mayEstimate: true };
+      const exact = await planMoves(slow, { ...planned, mayEstimate: false });
+      assert.ok(exact.blocks + exact.lost > 0 && !exact.estimated);
+      assert.deepEqual(await planMoves(fast, planned), exact);
+      assert.deepEqual(await planMoves(slow, planned), { ...exact, estimated: true });
+    }
+    await clock.sleep(2_000);
+  }));
+
+Deno.test("runResize() checks an estimated plan exactly before it changes anything", () =>
+  inVirtualTime(async (clock) => {
+    const scene = await sceneOf(clock, { nodes: 3, replicas: Array(300).fill(3) });
+    const roster = { members: scene.members };
+    const ports = {
+      ...portsOf(scene),
+      consensus: { roster: () => roster, status: () => ({ roster, member: true }) },
+      referencesKnown: () => true,
+      possible: () => GiB,
+      setHandingOff: (isOn) => assert.ok(!isOn),
+    };
+    const notes = [];
+    const run = {
+      params: { bytes: 2 ** 20, estimated: true },
+      signal: new AbortController().signal,
+      report: ({ note }) => notes.push(note),
+    };
+    await assert.rejects(runResize(ports, run), { code: "full" });
+    assert.deepEqual(notes, ["planning: checked 300 of 300 blocks"]);
+  }));
+
+Deno.test("killRisks() trusts an estimate only if no copy is missing", () => {
+  const doubts = (estimated, mayLackCopies) =>
+    /may be missing/.test(killRisks({ lost: 0, estimated }, { mayLackCopies }).join());
+  assert.deepEqual([doubts(true, true), doubts(true, false), doubts(false, true)], [
+    true,
+    false,
+    false,
+  ]);
+});
+
+Deno.test("handOff() ends although uploads bring a new block during every pass", () =>
+  inVirtualTime(async (clock) => {
+    const storeOf = () => createMemoryStore({ capacityBytes: GiB, now: () => clock.now() });
+    const scene = await sceneOf(clock, { nodes: 4, replicas: Array(20).fill(3), storeOf });
+    const ports = portsOf(scene);
+    let passes = 0;
+    const members = () => {
+      assert.ok(++passes <= 2, "one pass sends the old blocks, and one confirms them");
+      const bytes = testBytes(blockBytes, 1_000 + passes);
+      ports.store.put(cidOfDigest(sha256(bytes), "raw"), bytes, "leaf");
+      return without(scene, 0);
+    };
+    const { signal } = new AbortController();
+    await handOff(ports, { members, signal, report: () => undefined, stillOwns: true });
+    assert.ok(ports.store.list(undefined, 100).every(({ cid }) => elsewhere(scene, cid) > 0));
   }));

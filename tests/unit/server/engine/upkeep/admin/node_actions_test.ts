@@ -6,7 +6,7 @@ import {
   createNodeActions,
   type NodeActionsOptions,
 } from "../../../../../../server/engine/upkeep/admin/node_actions.ts";
-import { hasCode } from "../../../../../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../../../shared/base/ids.ts";
 
 const ids = ["12D3KooWaaaaaaaaFirst1", "12D3KooWaaaaaaaaOther2", "12D3KooWaaaaaaaaThird3"];
@@ -92,4 +92,18 @@ Deno.test("collect() joins a waiting job before such jobs fill all places", asyn
   state = "running";
   for (const { snapshot } of all) snapshot.state = state;
   strictEqual((await collect()).id, "5");
+});
+
+Deno.test("a dry run asks again for an exact plan if the node cannot estimate", async () => {
+  const asked = [];
+  const ask = (_to, { mayEstimate }) => {
+    asked.push(mayEstimate);
+    return mayEstimate
+      ? Promise.reject(new SkyringError("bad_message", "Cannot read the request"))
+      : Promise.resolve({ kind: "plan", plan: {} });
+  };
+  const nodes = () => [{ id: ids[0], name: "old", state: "alive" }];
+  const { stop } = createNodeActions({ nodes, jobs: { register() {} }, control: { ask } });
+  strictEqual((await stop("old", { dryRun: true })).kind, "plan");
+  deepStrictEqual(asked, [true, undefined]);
 });
