@@ -32,11 +32,14 @@ function checkedBy(rules: typeof checkName, name: string): string {
   throw misuse(check.message);
 }
 
-/** The description of one file. @throws {SkyringError} not_found, which also tells of a folder */
+/**
+ * Describes a file, without counting its copies.
+ * @throws {SkyringError} not_found, which says so if the name is a folder
+ */
 export async function statFile(client: SkyringClient, name: string): Promise<FileInfo & Doubts> {
   try {
     // The name is the user's own, because a node must not choose a local path.
-    return { ...await client.files.info(name), name: checkedName(name) };
+    return { ...await client.files.info(name, { copies: false }), name: checkedName(name) };
   } catch (error) {
     throw await orFolder(client, { name, error });
   }

@@ -380,7 +380,10 @@ async function deleteHere(round: Round, name: string): Promise<string | undefine
     return common.delete(name) && isEmpty ? `deleted ${name} locally` : undefined;
   }
   // A list may lack a name after a crash of the pool. "Not found" needs a majority.
-  const found = await undefinedIf("not_found", command.client.files.info(`${folder}/${name}`));
+  const found = await undefinedIf(
+    "not_found",
+    command.client.files.info(`${folder}/${name}`, { copies: false }),
+  );
   if (found !== undefined) throw changedMeanwhile(stored(round, found).name);
   await requireCommon(round, name);
   withholdIgnored(round, name);

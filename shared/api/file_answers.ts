@@ -46,7 +46,14 @@ export const fileAnswer = answer(
     ...known,
     moved: v.optional(v.boolean()),
     stale: v.boolean(),
-    replicas: v.object({ wanted: count, least: count, zones: count }),
+    replicas: v.object({
+      wanted: count,
+      least: count,
+      zones: count,
+      estimated: v.exactOptional(
+        v.pipe(v.boolean(), v.description("True if no block was looked up")),
+      ),
+    }),
   }),
 );
 

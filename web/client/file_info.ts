@@ -28,7 +28,13 @@ const infoShape = v.object({ ...knownShape.entries, replicas: fileAnswer.entries
 /** A file in the pool. */
 export interface FileInfo extends KnownFile {
   /** Copies of the block with the fewest copies, copies wanted, and zones that have copies. */
-  readonly replicas: { readonly wanted: number; readonly least: number; readonly zones: number };
+  readonly replicas: {
+    readonly wanted: number;
+    readonly least: number;
+    readonly zones: number;
+    /** True if the numbers follow from the states of the nodes. Delete nothing on that basis. */
+    readonly estimated?: boolean;
+  };
 }
 
 /** The same without its copies, which nobody counted. */

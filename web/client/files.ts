@@ -252,9 +252,16 @@ export class Files {
     return contentOf(streamOf(bytes), { ...part, cid: found, ...doubtsOf(answer.headers) });
   }
 
-  /** What the pool knows about a file. */
-  async info(name: string, options: CallOptions = {}): Promise<FileInfo & Doubts> {
-    const path = `${await this.#path(name)}?view=info`;
+  /**
+   * What the pool knows about a file. By default, the node counts the copies of every block, which
+   * is slow for a huge file. `copies: "estimate"` limits that work, and `false` skips it.
+   */
+  async info(
+    name: string,
+    { copies = true, ...options }: CallOptions & { readonly copies?: boolean | "estimate" } = {},
+  ): Promise<FileInfo & Doubts> {
+    const counting = copies === true ? "" : `&copies=${copies || 0}`;
+    const path = `${await this.#path(name)}?view=info${counting}`;
     const { value, headers } = await this.#connection.askJson("GET", path, options);
     return { ...await this.#infoOf(value), ...doubtsOf(headers) };
   }
@@ -339,7 +346,7 @@ export class Files {
     };
     if (!from.endsWith("/")) {
       // Unlike a POST, this PUT is repeated at another node when one fails.
-      await rename(await this.info(from, call), to);
+      await rename(await this.info(from, { ...call, copies: false }), to);
       return { files: 1, stayed: [] };
     }
     const move = { ...options, from, to: allowed(checkMark(to)) };
@@ -410,7 +417,7 @@ export class Files {
     };
     const upload = { name: hidden, query: Object.fromEntries(given), headers };
     const sendWhole = (body: SentBody) => sendAlone({ headers, body });
-    const infoPath = `/api/files/${encodeName(hidden)}?view=info`;
+    const infoPath = `/api/files/${encodeName(hidden)}?view=info&copies=estimate`;
     const answer = batched
       ? this.#batches.add({ ...upload, sendAlone, signal, bytes: batched })
       : sent

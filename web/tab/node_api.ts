@@ -70,7 +70,10 @@ export function createNodeApi(origin: string, token?: () => string) {
     },
     /** Root and size of a file; undefined when there is none. */
     file: (name: string, signal: AbortSignal) =>
-      undefinedIf("not_found", read(infoShape, `${filePath(name)}?view=info`, { signal })),
+      undefinedIf(
+        "not_found",
+        read(infoShape, `${filePath(name)}?view=info&copies=estimate`, { signal }),
+      ),
     /** A block from anywhere in the pool. The caller must check it. */
     async block(cid: Cid, signal: AbortSignal): Promise<Uint8Array> {
       const asked = { quietMs: answerMs, signal };

@@ -82,7 +82,9 @@ const sendFile: SendFile = async ({ file, wholePath, onSent, isBatched, ...sendi
       // The user may log in again, or choose "Replace it".
       keepsParts: (error) => [401, 412].includes(answerOf(error).status),
       // The visitor of a link cannot read.
-      infoPath: wholePath.startsWith("/api/") ? `${wholePath}?view=info` : undefined,
+      infoPath: wholePath.startsWith("/api/")
+        ? `${wholePath}?view=info&copies=estimate`
+        : undefined,
     });
     return { status: 201, json: json as NonNullable<Answer["json"]> };
   } catch (error) {

@@ -126,7 +126,7 @@ function routeShareForm(app: App, ui: Ui): void {
       kind: "files",
       follow: fields.has("follow"),
     });
-    const file = await ui.services.pool.stat(name);
+    const file = await ui.services.pool.stat(name, { copies: "estimate" });
     const nodes = ui.views.members().size;
     const copiesKnown = ui.views.copiesKnown();
     if (req.header("hx-request") === "true") {

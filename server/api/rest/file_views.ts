@@ -73,7 +73,12 @@ export async function viewFile(
   },
 ): Promise<Response> {
   const { request, pool, view } = options;
-  if (view === "info") return infoResponse(await pool.stat(name), options.known);
+  if (view === "info") {
+    const asked = new URL(request.url).searchParams.get("copies");
+    const copies = asked === "0" ? "none" : asked === "estimate" ? asked : "exact";
+    const info = await pool.stat(name, { copies, signal: request.signal });
+    return infoResponse(info, options.known && copies !== "none");
+  }
   if (view === "versions") return await versionsResponse(name, pool);
   if (view !== "blocks") {
     throw new SkyringError(

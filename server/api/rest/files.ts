@@ -93,6 +93,7 @@ export function routeFiles(app: App, services: Services): void {
     access: "member",
     query: {
       view: v.picklist(["info", "blocks", "versions", "thumbnail"]),
+      copies: text,
       v: text,
       version: text,
       "version-id": text,

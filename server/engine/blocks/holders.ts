@@ -7,7 +7,7 @@ import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { haveCidsMax } from "../../../shared/base/limits.ts";
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
 import type { LaggingPeers } from "../../../shared/blocks/lagging_peers.ts";
-import { needOf, shardIdsOf } from "../../../shared/blocks/shard_id.ts";
+import { holdersWanted, needOf, shardIdsOf } from "../../../shared/blocks/shard_id.ts";
 import { livePeerTimeouts } from "../../../shared/peer/block_deadline.ts";
 import type { BlockExchange } from "../../../shared/peer/block_exchange.ts";
 import { heldIn } from "../../../shared/peer/held_blocks.ts";
@@ -17,7 +17,8 @@ import { untilAborted } from "../../platform/work/until_aborted.ts";
 import type { BlockHasher } from "./block_hash.ts";
 import type { BufferPool } from "./buffer_pool.ts";
 import type { HaveBatches, Held } from "./have_batches.ts";
-import { hasShards, type RingView } from "./place.ts";
+import { hasShards, incompleteMembers, type RingView, usableRemotes } from "./place.ts";
+import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 
 export interface HoldersPorts {
   readonly ring: RingView;
@@ -61,6 +62,8 @@ interface PeerQuery extends HoldersQuery {
 export interface CopyCount {
   readonly least: number;
   readonly zones: number;
+  /** Set if the numbers follow from the states of the nodes, and no block was looked up. */
+  readonly estimated?: true;
 }
 
 const haveTimeoutMs = 5_000;
@@ -102,6 +105,31 @@ export async function searchHolders(
     }
   });
   return { holders, silent };
+}
+
+/**
+ * As holdersOf(), but believes owners that report that they lack nothing, which spares their disks
+ * a lookup for each block. Use the result only for display: a report can be some seconds old.
+ */
+export async function presumedHolders(
+  ports: HoldersPorts,
+  blocks: readonly { readonly id: Cid; readonly replicas: number }[],
+): Promise<Holders> {
+  const { ring } = ports;
+  const incomplete = incompleteMembers(ring);
+  const placed = ring.placement();
+  const rows = blocks.map(({ id, replicas }) => {
+    const owners = placed.ownersOf(slotOfCid(id), holdersWanted(id, replicas));
+    const holders = owners.filter((owner) => !incomplete.includes(owner));
+    return { id, holders, isOpen: holders.length < owners.length };
+  });
+  await Promise.all([ring.self, ...usableRemotes(ring)].map(async (peer) => {
+    const open = rows.filter(({ isOpen, holders }) => isOpen && !holders.includes(peer));
+    const ask = (_: NodeId, cids: readonly Cid[]) => heldBy(ports, { peer, cids, lease: false });
+    const found = await askPeers([peer], open.map(({ id }) => id), ask);
+    open.forEach(({ holders }, index) => holders.push(...found[index] ?? []));
+  }));
+  return rows.map(({ holders }) => holders);
 }
 
 /** The ids under which the pool may store a block: its CID first, then those of its shards. */

@@ -5,14 +5,17 @@ import { holdersWanted, storedIdOf } from "../../../shared/blocks/shard_id.ts";
 import type { FileRecord } from "../../../shared/files/file_record.ts";
 import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 import { type DagBlock, piecesOf } from "../blocks/dag_blocks.ts";
-import { holdersOf, type HoldersPorts } from "../blocks/holders.ts";
+import { holdersOf, type HoldersPorts, presumedHolders } from "../blocks/holders.ts";
 import type { BlockRow } from "./pool.ts";
+import { isQuickToCount } from "./file_copies.ts";
 
 interface Page {
   readonly file: FileRecord;
   /** The index of the last leaf before the page, -1 at first. */
   readonly after: number;
   readonly limit: number;
+  /** Whether the owners of a large file are believed if they report that they lack nothing. */
+  readonly mayEstimate?: boolean;
   readonly loadInner: (cid: Cid) => Promise<Uint8Array>;
 }
 
@@ -24,11 +27,14 @@ export async function blockRows(
   const { file } = page;
   const { leaves, isLast } = await leavesOf(page);
   const idOf = (cid: Cid) => storedIdOf(cid, file.need ?? 1);
-  const holders = await holdersOf(ports, leaves.map(({ cid }) => idOf(cid)), { lease: false });
+  const ids = leaves.map(({ cid }) => idOf(cid));
+  const holders = page.mayEstimate && !isQuickToCount([file])
+    ? await presumedHolders(ports, ids.map((id) => ({ id, replicas: file.replicas })))
+    : await holdersOf(ports, ids, { lease: false });
   const placement = ports.ring.placement();
   const items = leaves.map(({ cid, size }, index): BlockRow => {
     const owners = placement.ownersOf(slotOfCid(cid), holdersWanted(idOf(cid), file.replicas));
-    const held = ports.store.has(idOf(cid));
+    const held = holders[index]?.includes(ports.ring.self);
     const state = held ? "held" : owners.includes(ports.ring.self) ? "wanted" : "off";
     return {
       index: page.after + 1 + index,

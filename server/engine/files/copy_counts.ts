@@ -1,160 +1,148 @@
-// Remembers how many copies files have, so that a list does not ask all members about every block
-// again. All counts end when another set of members answers. A list that is asked for often gets
-// its counts renewed behind it; a file with too few copies is soon counted again.
+// Tells lists and pages how many copies files have, at a bounded cost.
+//
+//   few blocks                        counted, and remembered
+//   many blocks, no copy is missing   estimated, without any lookup
+//   many blocks, copies are missing   counted in the background, and estimated until that ends
+//
+// All counts expire when another set of members answers. A list that is requested often gets its
+// counts renewed after the response; a file with too few copies is soon counted again.
 
-import { isSkyringError, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
-import { countedFilesMax, haveCidsMax } from "../../../shared/base/limits.ts";
+import { isSkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { countedFilesMax } from "../../../shared/base/limits.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { FileRecord } from "../../../shared/files/file_record.ts";
-import type { FetchPorts } from "../blocks/block_fetcher.ts";
-import { type CopyCount, holdersOf, type HoldersPorts, weakest } from "../blocks/holders.ts";
-import type { Cid } from "../../../shared/base/ids.ts";
-import { needOf, storedIdOf } from "../../../shared/blocks/shard_id.ts";
-import { copiesOf } from "../../../shared/upkeep/replication/shard_rule.ts";
-import { piecesOf } from "../blocks/dag_blocks.ts";
-import { fetchBlock } from "../blocks/pull.ts";
-import type { PiecesInShort } from "./pool.ts";
+import { holdersOf, presumedHolders } from "../blocks/holders.ts";
+import { incompleteMembers } from "../blocks/place.ts";
+import {
+  countFiles,
+  type CountPorts,
+  estimateCopies,
+  type FileCopies,
+  isQuickToCount,
+} from "./file_copies.ts";
 
 /** Counts older than this are renewed after the answer, and before it when they are too old. */
 const renewMs = 10_000;
 const tooOldMs = 30_000;
 /** The same for a file with too few copies, because people watch its repair. */
 const thinTooOldMs = 1_000;
-/** Files that are counted again behind one list. */
-const renewedAtOnce = 128;
-
-/** The limit of blocks on a page, and of one file alone; counting more takes too long. */
-const countBlocksMax = 20_000;
-const fileBlocksMax = 100_000;
-/** The limit of sections into which a file is divided for the count. */
-const stretchesMax = 48;
 /**
  * The timeout for counting copies. On a slow connection, a listing undercounts rather than wait.
  */
 const countMsMax = 5_000;
+/** How long a request waits for a background count. */
+const waitMsMax = 3_000;
+/** A background count stops if no request has wanted one for this long. Open pages poll sooner. */
+const abandonedMs = 15_000;
+/** After a slow count, the disks are left to repair for this many times its duration. */
+const restFactor = 4;
 
-type FileCopies = CopyCount & { readonly pieces: PiecesInShort };
-
-interface Span {
-  readonly from: number;
-  readonly to: number;
-  /** The positions of the leaves among all blocks of the question. */
-  readonly leaves: readonly number[];
-}
-
-/** The copies of each file, in order; undefined for files with too many blocks to count. */
-export type CopyCounts = (
-  files: readonly FileRecord[],
-) => Promise<readonly (FileCopies | undefined)[]>;
+/** The copies of each file, in order. Nothing may be deleted on the basis of these numbers. */
+export type CopyCounts = (files: readonly FileRecord[]) => Promise<readonly FileCopies[]>;
 
 interface Counted {
   readonly copies: FileCopies;
+  /** When the count began, or when the rest after a slow count ends. */
   readonly at: number;
 }
 
-/** Counts that are at most 30 seconds old. @throws {SkyringError} when this node stops meanwhile */
-export function createCopyCounts(ports: HoldersPorts & FetchPorts): CopyCounts {
+/** Creates the counts of one pool. They throw a SkyringError when this node stops meanwhile. */
+export function createCopyCounts(ports: CountPorts): CopyCounts {
   const { ring, clock } = ports;
-  const known = new RecentMap<string, Counted>(countedFilesMax);
+  let known = new RecentMap<string, Counted>(countedFilesMax);
   let answering = "";
-  let renewing = false;
+  let isRenewing = false;
+  let isCounting = false;
+  let wantedAt = 0;
+  let restsUntil = 0;
 
-  const usable = () =>
-    ring.placement().members.flatMap(({ id }) => ring.isUsable(id) ? [id] : []).join();
+  function remembered(file: FileRecord): Counted | undefined {
+    const count = known.get(keyOf(file));
+    if (count === undefined) return undefined;
+    const possible = ring.placement().members.length + 1 - (file.need ?? 1);
+    const isThin = count.copies.least < Math.min(file.replicas, possible);
+    return clock.now() - count.at < (isThin ? thinTooOldMs : tooOldMs) ? count : undefined;
+  }
 
-  const count = async (files: readonly FileRecord[]) => {
-    const found = new Map<string, FileCopies>();
-    const [at, asked] = [clock.now(), answering];
-    const counted = files.length === 0 ? [] : await countFiles(ports, files);
-    for (const [index, copies] of (counted ?? []).entries()) {
-      const key = keyOf(files[index] as FileRecord);
-      found.set(key, copies);
-      if (asked !== answering) continue; // other members answer now
-      known.set(key, { copies, at });
-    }
-    return found;
-  };
+  async function countFew(files: readonly FileRecord[]): Promise<FileCopies[] | undefined> {
+    if (files.length === 0) return [];
+    const remember = rememberer(known, files);
+    const at = clock.now();
+    const query = { lease: false, signal: AbortSignal.timeout(countMsMax) };
+    const counts = await countFiles(ports, {
+      files,
+      findHolders: (blocks) => holdersOf(ports, blocks.map(({ id }) => id), query),
+    });
+    remember(counts, at);
+    return counts;
+  }
 
-  const renew = (files: readonly FileRecord[]) => {
-    if (renewing || files.length === 0) return;
-    renewing = true;
+  async function countMany(files: readonly FileRecord[]): Promise<FileCopies[] | undefined> {
+    const remember = rememberer(known, files);
+    const startedAt = clock.now();
+    const counts = await countFiles(ports, {
+      files,
+      findHolders: (blocks) =>
+        clock.now() - wantedAt < abandonedMs ? presumedHolders(ports, blocks) : undefined,
+    });
+    const tookMs = clock.now() - startedAt;
+    restsUntil = tookMs > waitMsMax ? clock.now() + restFactor * tookMs : 0;
+    remember(counts, Math.max(startedAt, restsUntil));
+    return counts;
+  }
+
+  /** Runs one such count at a time. @returns undefined if there is no result in time */
+  async function countInBackground(
+    files: readonly FileRecord[],
+  ): Promise<FileCopies[] | undefined> {
+    wantedAt = clock.now();
+    if (isCounting || wantedAt < restsUntil) return undefined;
+    isCounting = true;
+    const ended = new AbortController();
+    const counting = countMany(files).finally(() => isCounting = false);
+    const late = clock.sleep(waitMsMax, ended.signal).then(() => undefined);
+    return await Promise.race([counting, late]).finally(() => ended.abort());
+  }
+
+  function renew(files: readonly FileRecord[]): void {
+    if (isRenewing || files.length === 0) return;
+    isRenewing = true;
     // If this fails, the next listing counts again.
-    undefinedIf(isSkyringError, count(files.slice(0, renewedAtOnce))).finally(() =>
-      renewing = false
-    );
-  };
+    undefinedIf(isSkyringError, countFew(files)).finally(() => isRenewing = false);
+  }
 
   return async (files) => {
-    const present = usable();
-    if (present !== answering) known.clear();
-    answering = present;
-    const members = ring.placement().members.length;
+    const isQuick = isQuickToCount(files);
+    if (!isQuick && incompleteMembers(ring).length === 0) {
+      return files.map((file) => estimateCopies(ports, file));
+    }
+    const usable = ring.placement().members.flatMap(({ id }) => ring.isUsable(id) ? id : []).join();
+    // Counts that are still running write to the old map.
+    if (usable !== answering) known = new RecentMap(countedFilesMax);
+    answering = usable;
     const now = clock.now();
-    const remembered = files.map((file) => {
-      const count = known.get(keyOf(file));
-      const thin =
-        (count?.copies.least ?? 0) < Math.min(file.replicas, members + 1 - (file.need ?? 1));
-      const tooOld = now - (count?.at ?? -Infinity) >= (thin ? thinTooOldMs : tooOldMs);
-      return tooOld ? undefined : count;
-    });
-    const found = await count(files.filter((_, index) => remembered[index] === undefined));
-    renew(files.filter((_, index) => now - (remembered[index]?.at ?? now) >= renewMs));
-    return files.map((file, index) => remembered[index]?.copies ?? found.get(keyOf(file)));
+    const counts = files.map(remembered);
+    const open = files.filter((_, index) => counts[index] === undefined);
+    const found = await (isQuickToCount(open) ? countFew(open) : countInBackground(open));
+    if (isQuick) renew(files.filter((_, index) => now - (counts[index]?.at ?? now) >= renewMs));
+    const fresh = found?.values();
+    return files.map((file, index) =>
+      counts[index]?.copies ?? fresh?.next().value ?? estimateCopies(ports, file)
+    );
   };
+}
+
+function rememberer(
+  known: RecentMap<string, Counted>,
+  files: readonly FileRecord[],
+): (counts: readonly FileCopies[] | undefined, at: number) => void {
+  return (counts, at) =>
+    counts?.forEach((copies, index) =>
+      known.set(keyOf(files[index] as FileRecord), { copies, at })
+    );
 }
 
 /** The same content may be stored in two forms. */
 function keyOf({ cid, need }: FileRecord): string {
   return need === undefined ? cid : `${cid} ${need}`;
-}
-
-/**
- * The copies of each file, in order; undefined when there are too many blocks to count.
- * It walks the DAGs locally, because every node has the inner blocks, and asks each member once.
- * @throws {SkyringError} when this node stops meanwhile
- */
-async function countFiles(
-  ports: HoldersPorts & FetchPorts,
-  files: readonly FileRecord[],
-): Promise<FileCopies[] | undefined> {
-  const blocksMax = files.length === 1 ? fileBlocksMax : countBlocksMax;
-  if (files.reduce((sum, { blocks }) => sum + blocks, 0) > blocksMax) return undefined;
-  const loadInner = (cid: Cid) => fetchBlock(ports, cid);
-  const cids: Cid[] = [];
-  const spans: Span[] = [];
-  for (const { cid: root, size, need = 1 } of files) {
-    const from = cids.length;
-    const leaves: number[] = [];
-    try {
-      for await (const { cid, kind } of piecesOf({ root, size }, loadInner)) {
-        // The block count in a record may be wrong, so the limit is checked again here.
-        if (cids.length >= blocksMax) return undefined;
-        if (kind === "leaf") leaves.push(cids.length);
-        cids.push(storedIdOf(cid, need));
-      }
-    } catch (error) {
-      // If nobody has an inner block, the file has no complete copy. The count shows that.
-      if (!(error instanceof SkyringError)) throw error;
-      cids.length = from;
-      leaves.length = 0;
-    }
-    spans.push({ from, to: cids.length, leaves });
-  }
-  const signal = AbortSignal.timeout(countMsMax * Math.ceil(cids.length / haveCidsMax));
-  const holders = await holdersOf(ports, cids, { lease: false, signal });
-  const copiesAt = (place: number) =>
-    copiesOf({ need: needOf(cids[place] as Cid) }, holders[place]?.length ?? 0);
-  return spans.map(({ from, to, leaves }) => ({
-    ...weakest(ports, holders.slice(from, to), cids.slice(from, to).map(needOf)),
-    pieces: inShort(leaves.map(copiesAt)),
-  }));
-}
-
-function inShort(leaves: readonly number[]): PiecesInShort {
-  const stretches = Math.min(stretchesMax, leaves.length);
-  return Array.from({ length: stretches }, (_, index) => {
-    const from = Math.floor(index * leaves.length / stretches);
-    const to = Math.floor((index + 1) * leaves.length / stretches);
-    return Math.min(...leaves.slice(from, to));
-  });
 }

@@ -85,11 +85,12 @@ export function infoOf(
     readonly file: FileRecord;
     readonly value: Pick<Value, "stamp"> | undefined;
     readonly stale: boolean;
-    readonly copies: Pick<CopyCount, "least" | "zones">;
+    readonly copies: CopyCount;
   },
 ): FileInfo {
   const { file, value, stale, copies } = of;
-  const replicas = { wanted: file.replicas, least: copies.least, zones: copies.zones };
+  const { least, zones, estimated } = copies;
+  const replicas = { wanted: file.replicas, least, zones, ...estimated && { estimated } };
   return Object.assign(knownOf(name, { file, value }), { replicas, stale });
 }
 

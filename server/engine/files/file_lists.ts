@@ -5,7 +5,7 @@ import { hiddenFrom, isOwnName, isSecretName } from "../../../shared/names/own_n
 import type { Catalog } from "../names/catalog.ts";
 import { freshPage } from "../names/fresh_page.ts";
 import { findNames, listedNames, namesInTurn } from "../names/name_search.ts";
-import { type CopyCounts, createCopyCounts } from "./copy_counts.ts";
+import type { CopyCounts } from "./copy_counts.ts";
 import { infoOf, knownOf, ownersUsable } from "./file_info.ts";
 import { isImpliedRecord } from "./folder_marks.ts";
 import type { EntryPage, EntryQuery, FilePage, KnownFile, Pool } from "./pool.ts";
@@ -22,8 +22,8 @@ const decodedRecordsMax = 256;
 /** The lists of a pool. @throws as Pool */
 export function createFileLists(
   ports: PoolPorts,
+  copyCounts: CopyCounts,
 ): Pick<Pool, "list" | "find" | "peek" | "entries"> {
-  const copyCounts = createCopyCounts(ports);
   return {
     async list(query) {
       await ports.assertReadable();

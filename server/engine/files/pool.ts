@@ -18,6 +18,7 @@ import type { NameQuery } from "../names/name_search.ts";
 import type { IndexedReads } from "./indexed_reads.ts";
 import type { TrashPlace, TrashRow, TrashSelection } from "../../../shared/files/trash_level.ts";
 import type { RecentChange } from "../../../shared/names/recent_changes.ts";
+import type { CopyCount } from "../blocks/holders.ts";
 
 export interface FileInfo extends FileAttributes, VersionLock {
   readonly name: string;
@@ -30,7 +31,7 @@ export interface FileInfo extends FileAttributes, VersionLock {
   /** Leaves of the file's DAG; an empty file has one. */
   readonly blocks: number;
   readonly chunkBytes: number;
-  readonly replicas: { readonly wanted: number; readonly least: number; readonly zones: number };
+  readonly replicas: CopyCount & { readonly wanted: number };
   /** The k of the code k+m in which it is stored; m is `replicas.wanted` - 1. Absent: copies. */
   readonly need?: number;
   /** When its record last changed, in ms since the epoch. */
@@ -46,6 +47,16 @@ export interface FileInfo extends FileAttributes, VersionLock {
   /** As FileLabels. */
   readonly etag?: string;
   readonly headers?: Readonly<Record<string, string>>;
+}
+
+/** How stat() finds the copies of a file. */
+export interface StatOptions {
+  /**
+   * `exact`, the default, looks up every block on every node. `estimate` has a bounded cost
+   * (copy_counts.ts), and `none` looks up nothing. Only an exact count may permit a deletion.
+   */
+  readonly copies?: "exact" | "estimate" | "none";
+  readonly signal?: AbortSignal | undefined;
 }
 
 /** Makes the new headers of a file from the present ones. */
@@ -471,7 +482,7 @@ export interface Pool extends IndexedReads, TrashViews {
    * check those on its own disk by their checksums, as open() does.
    */
   openCid(cid: Cid, signal?: AbortSignal, check?: { readonly bySums?: true }): Promise<OpenFile>;
-  stat(name: string): Promise<FileInfo>;
+  stat(name: string, options?: StatOptions): Promise<FileInfo>;
   /** Moves a file to the trash. Its bucket stays, also if it was the last file there. */
   remove(name: string, options?: RemoveOptions): Promise<Removal>;
   /** The versions that buckets keep. */
@@ -554,7 +565,7 @@ export interface Pool extends IndexedReads, TrashViews {
   ): Promise<"held" | "overridden" | "foreign" | void>;
   blocks(
     name: string,
-    options: { readonly after: number; readonly limit: number },
+    options: { readonly after: number; readonly limit: number; readonly mayEstimate?: boolean },
   ): Promise<BlockPage>;
   /** One verified block from this node or from any holder. */
   block(cid: Cid, signal?: AbortSignal): Promise<Uint8Array>;

@@ -4,21 +4,22 @@
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { heldWords } from "../../../shared/jobs/undo/hold.ts";
-import type { Cid, NodeId } from "../../../shared/base/ids.ts";
+import type { Cid } from "../../../shared/base/ids.ts";
 import { requireVersion } from "../../../shared/files/entry_changes.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
-import { needOf, storedIdOf } from "../../../shared/blocks/shard_id.ts";
 import { checkedForm } from "../../../shared/upkeep/policies/form.ts";
 import { hasVersions, type Value } from "../../../shared/cluster/consensus/value.ts";
-import { holdersOf, weakest } from "../blocks/holders.ts";
-import { batchesOf, blocksOf } from "../blocks/dag_blocks.ts";
+import type { CopyCount } from "../blocks/holders.ts";
+import { createCopyCounts } from "./copy_counts.ts";
+import { countExactly, estimateCopies, isQuickToCount } from "./file_copies.ts";
+import { entryOf } from "./file_records.ts";
 import { blockRows } from "./block_rows.ts";
 import { fileOf, infoOf, ownersUsable } from "./file_info.ts";
 import { changeForm, prepare } from "./file_forms.ts";
 import { createFileRemoval } from "./file_removal.ts";
 import { createFileLists } from "./file_lists.ts";
-import type { OpenFile, Pool } from "./pool.ts";
+import type { OpenFile, Pool, StatOptions } from "./pool.ts";
 import { createIndexedReads } from "./indexed_reads.ts";
 import { createTrashViews } from "./trash_views.ts";
 import { createPastFiles } from "./past_files.ts";
@@ -39,16 +40,19 @@ export function createPool(given: PoolPorts): Pool {
   const loadInner = (cid: Cid) => fetchBlock(ports, cid);
   const read = (name: string, versionId?: string) => readVersion(ports, { name, versionId });
 
-  const countOf = async (file: FileRecord) => {
-    const holders: (readonly NodeId[])[] = [];
-    const needs: number[] = [];
-    for await (const batch of batchesOf(blocksOf({ root: file.cid, size: file.size }, loadInner))) {
-      const ids = batch.map(({ cid }) => storedIdOf(cid, file.need ?? 1));
-      holders.push(...await holdersOf(ports, ids, { lease: false }));
-      needs.push(...ids.map(needOf));
+  const copyCounts = createCopyCounts(ports);
+
+  async function countOf(
+    file: FileRecord,
+    { copies = "exact", signal }: StatOptions,
+  ): Promise<CopyCount> {
+    if (copies === "none") return estimateCopies(ports, file);
+    if (copies === "exact" || isQuickToCount([file])) {
+      return await countExactly(ports, file, { signal });
     }
-    return weakest(ports, holders, needs);
-  };
+    const [count] = await copyCounts([file]);
+    return count as CopyCount;
+  }
 
   const open: Pool["open"] = async (name, { versionId } = {}) => {
     const startedAt = performance.now();
@@ -62,7 +66,7 @@ export function createPool(given: PoolPorts): Pool {
     ...createPastFiles(ports, trashMoves),
     ...createTrashViews(ports, trashMoves),
   };
-  const lists = createFileLists(ports);
+  const lists = createFileLists(ports, copyCounts);
   const writes = createFileWrites(ports, { open, peek: lists.peek });
 
   return {
@@ -105,15 +109,19 @@ export function createPool(given: PoolPorts): Pool {
       return { info, ...contentOf(ports, { file, startedAt, dag }) };
     },
 
-    async stat(name) {
+    async stat(name, options = {}) {
       const { file, value, stale } = await read(name);
-      return infoOf(name, { file, value, stale, copies: await countOf(file) });
+      return infoOf(name, { file, value, stale, copies: await countOf(file, options) });
     },
 
     async setReplicas(name, replicas, caller = {}) {
+      const before = entryOf(ports, name).current;
       const change = () => changeForm(ports, { ...caller, name, replicas });
       const { file, value } = fileOf(name, await ports.activity.countPush(change));
-      return infoOf(name, { file, value, stale: false, copies: await countOf(file) });
+      // Repair has not made the additional copies yet, nor have the members reported them missing.
+      const stored = before && before.need === file.need ? before.replicas : file.replicas;
+      const copies = await countOf({ ...file, replicas: stored }, { copies: "estimate" });
+      return infoOf(name, { file, value, stale: false, copies });
     },
 
     ...lists,

@@ -78,7 +78,10 @@ export function routeFilePages(app: App, ui: Ui): void {
     return part(req.raw, view === undefined ? FileGone({ name }) : FilePart({ view }));
   });
   openTo(app, "member").get("/ui/part/share", async ({ req }) => {
-    const file = await undefinedIf("not_found", services.pool.stat(nameOf(req.raw)));
+    const file = await undefinedIf(
+      "not_found",
+      services.pool.stat(nameOf(req.raw), { copies: "estimate" }),
+    );
     if (file === undefined) return part(req.raw, ShareGone());
     const copiesKnown = views.copiesKnown();
     const isMember = services.caller.role !== "admin";

@@ -155,7 +155,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
         return isKnown ? await readDetails(known.info) : undefined;
       };
       const [file, { items }, versions, early] = await allInOrder([
-        pool.stat(name),
+        pool.stat(name, { copies: "estimate" }),
         pool.kept.list({ prefix: name, isExact: true, limit: keptRowsMax }),
         pool.versions(name),
         readEarly().catch(() => undefined), // a failed prefetch is repeated below, and then throws
@@ -284,6 +284,7 @@ async function readWindow(pool: Pool, name: string, from: number): Promise<Piece
     const page: Awaited<ReturnType<Pool["blocks"]>> = await pool.blocks(name, {
       after,
       limit: pageBlocks,
+      mayEstimate: true,
     });
     rows.push(...page.items);
     after = page.next;

@@ -108,7 +108,7 @@ export const statVerb: Verb = {
 async function stat(command: Command): Promise<void> {
   const { args, client, terminal } = command;
   const [name = ""] = args.operands;
-  const found = await ifKnown(client.files.info(name));
+  const found = await ifKnown(client.files.info(name, { copies: "estimate" }));
   const isFile = found !== undefined && kindOf(found) !== "folder" && !name.endsWith("/");
   const folder = isFile ? undefined : await ifKnown(client.folders.info(name));
   // Programs may read the fields of the folder's marker.
@@ -132,6 +132,7 @@ async function stat(command: Command): Promise<void> {
           }`,
         ],
       ],
+    ...file.replicas.estimated ? [["", "estimated from the states of the nodes"]] : [],
     ["modified", dateText(file)],
     ["writer", file.writer],
     ...file.by === undefined ? [] : [["by", file.by]],
@@ -168,7 +169,7 @@ async function mv(command: Command): Promise<ExitCode | void> {
   const from = checkedName(old.replace(/\/+$/, ""));
   const file = old.endsWith("/")
     ? undefined
-    : await undefinedIf("not_found", client.files.info(from));
+    : await undefinedIf("not_found", client.files.info(from, { copies: false }));
   const isFile = file !== undefined && kindOf(file) !== "folder";
   const bare = checkedNewName(given.replace(/\/+$/, ""));
   const to = isFile && given.endsWith("/")
@@ -184,7 +185,7 @@ async function mv(command: Command): Promise<ExitCode | void> {
       : `Cannot move onto ${to}: the file exists; --force replaces it`;
     throw new CliFailure(exitCodes.failed, message, { cause: error });
   });
-  const { copiesUnknown: _unknown, ...moved } = await client.files.info(to);
+  const { copiesUnknown: _unknown, ...moved } = await client.files.info(to, { copies: "estimate" });
   terminal.report(`moved ${from} to ${to}`, moved);
 }
 

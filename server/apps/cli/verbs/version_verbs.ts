@@ -73,7 +73,7 @@ async function versions(command: Command): Promise<void> {
   // A version also begins with a rename or a restore, which store nothing.
   const rows = [["since", "until", "size", "cid"]];
   if (cid !== null) {
-    const { size, by } = await client.files.info(name);
+    const { size, by } = await client.files.info(name, { copies: false });
     rows.push([timeBy(writtenAt ?? 0, by), "now", formatSize(size), cid]);
   }
   rows.push(

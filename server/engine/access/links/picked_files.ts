@@ -126,7 +126,7 @@ export async function currentFiles(pool: Pool, { picks, folder }: Picked): Promi
   assertAtMost(picks.length, sharedFilesMax);
   const first: PickedFile[] = [];
   await forEachConcurrent(picks.filter((pick) => !pick.endsWith("/")), readAtOnce, async (name) => {
-    const file = await pool.stat(name);
+    const file = await pool.stat(name, { copies: "none" });
     requireCurrent(file);
     first.push(pickedFrom(folder, file));
   });

@@ -159,8 +159,8 @@ function guardedReads(pool: Pool, { caller, content }: Guard): Reads {
       content.note([file.info]);
       return file;
     },
-    async stat(name) {
-      const info = await pool.stat(readable(name));
+    async stat(name, options) {
+      const info = await pool.stat(readable(name), options);
       content.note([info]);
       return info;
     },

@@ -7,6 +7,7 @@ import type { Clock } from "../../../../../server/platform/work/clock.ts";
 import { pushBytes } from "../../../../../server/engine/blocks/push.ts";
 import { createCopyCounts } from "../../../../../server/engine/files/copy_counts.ts";
 import { createTestPool, inVirtualTime, pieces, testBytes } from "../blocks/test_pool.ts";
+import { countExactly } from "../../../../../server/engine/files/file_copies.ts";
 
 /** A pool of four with one file, the counts of its first node, and the questions that it asked. */
 function counting(clock: Clock) {
@@ -68,4 +69,52 @@ Deno.test("createCopyCounts() notices a copy that went while all members answer"
     await least(file); // counted again behind this answer
     await clock.sleep(100);
     assert.deepEqual(await least(file), [2]);
+  }));
+
+/** A file of 1,500 blocks on three nodes. Those in `repairing` report that they lack blocks. */
+async function largeFile(clock: Clock) {
+  const pool = createTestPool({ nodes: 3, clock });
+  const plain = pool.ports(0);
+  const stored = await pushBytes(plain, pieces(testBytes(1_500 * 32, 1)), { chunkBytes: 32 });
+  const state = { repairing: [], asked: [], onAsk: () => undefined };
+  const have = async (peer, ...query) => {
+    state.asked.push(peer);
+    await state.onAsk();
+    return await plain.exchange.have(peer, ...query);
+  };
+  const ring = { ...plain.ring, lacksNothing: (id) => !state.repairing.includes(id) };
+  const ports = { ...plain, ring, exchange: { ...plain.exchange, have } };
+  const file = { cid: stored.root, size: stored.size, blocks: stored.blocks, replicas: 3 };
+  const counts = createCopyCounts(ports);
+  const count = async () => {
+    const [{ least, estimated }] = await counts([file]);
+    return `${estimated ? "about " : ""}${least}`;
+  };
+  return { pool, ports, file, state, count };
+}
+
+Deno.test("a large file is looked up only on the nodes that report missing blocks", () =>
+  inVirtualTime(async (clock) => {
+    const { pool, ports, file, state, count } = await largeFile(clock);
+    const { id, store } = pool.node(1);
+    await store.remove(store.list(undefined, 1)[0].cid);
+    assert.deepEqual([await count(), state.asked], ["about 3", []]);
+    assert.equal((await countExactly(ports, file, {})).least, 2, "it trusts no report");
+    Object.assign(state, { repairing: [id], asked: [] });
+    assert.deepEqual(await Promise.all([count(), count()]), ["2", "about 2"], "one at a time");
+    assert.deepEqual(state.asked, [id, id]);
+  }));
+
+Deno.test("counts of a large file stop when nobody waits for them", () =>
+  inVirtualTime(async (clock) => {
+    const { pool, ports, file, state, count } = await largeFile(clock);
+    const client = new AbortController();
+    state.onAsk = () => client.abort();
+    await assert.rejects(countExactly(ports, file, client), { name: "AbortError" });
+    assert.equal(state.asked.length, 2, "one of two batches, on both other nodes");
+    const { id } = pool.node(1);
+    Object.assign(state, { repairing: [id], asked: [], onAsk: () => clock.sleep(20_000) });
+    assert.equal(await count(), "about 2");
+    await clock.sleep(60_000);
+    assert.deepEqual([await count(), state.asked], ["about 2", [id]], "and it rests afterwards");
   }));
