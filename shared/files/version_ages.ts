@@ -33,10 +33,19 @@ export function poolSpaceOf(members: readonly PoolSpace[], copies: number): Pool
  */
 export function allowedBytes(
   { capacity, used }: PoolSpace,
-  { past, share }: { readonly past: number; readonly share: number },
+  { past, share, storedMax = past }: {
+    readonly past: number;
+    readonly share: number;
+    /**
+     * The space on the disks that current files do not account for. It is less than `past` if
+     * versions share blocks, as those of a disk image or a growing log do.
+     */
+    readonly storedMax?: number;
+  },
 ): number {
-  const excess = Math.max(0, used - fullShare * capacity);
-  return Math.max(0, Math.min(share * capacity, excess > 0 ? past - excess : Infinity));
+  const overShare = Math.min(past, storedMax) - share * capacity;
+  const overFull = used - fullShare * capacity;
+  return Math.max(0, past - Math.max(0, overShare, overFull));
 }
 
 /** All versions that were replaced before a time, and so many bytes of those until another one. */

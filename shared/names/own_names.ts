@@ -53,6 +53,9 @@ export const renameFolder = `${ownFolders.records}renames/` as const;
 /** The folder of the records of storage policies. */
 export const policyFolder = `${ownFolders.records}policies/` as const;
 
+/** The folder that records when the pool last purged versions for lack of space. */
+export const earlyPurgeFolder = `${ownFolders.records}early-purges/` as const;
+
 /** The folder of what backups have reported. */
 export const backupFolder = `${ownFolders.records}backups/` as const;
 

@@ -40,6 +40,8 @@ const problemMeanings: Readonly<Record<ProblemCode, string>> = {
   bad_blocks: "a node has corrupt blocks, or found some in the last 24 hours",
   space_low: "only the 10 % repair reserve is left, or a disk is nearly full",
   metadata_low: "a node's database is at 80 % of its limit",
+  retention_shortened:
+    "versions or trash were [purged early](operating.md#reclaim-space) in the last three days",
   disk_slow: "a node's disk is slow to flush writes",
   backup_failed: "the last [backup](backup.md) or prune failed",
   backup_overdue: "a scheduled backup is late by half its interval",

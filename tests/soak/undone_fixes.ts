@@ -156,8 +156,8 @@ export const fixes: readonly Fix[] = [{
   commit: "4230a809",
   bug: "a quota purges old trash last when an upload reuses its name",
   patches: [
-    { file: spareVersions, from: "ports.now(), bytesOf }", to: "ports.now(), bytesOf, name }" },
-    { file: spareVersions, from: "bytesOf }: Trim", to: "bytesOf, name }: Trim" },
+    { file: spareVersions, from: "ports.now(), tally }", to: "ports.now(), tally, name }" },
+    { file: spareVersions, from: "tally }: Trim", to: "tally, name }: Trim" },
     {
       file: spareVersions,
       from: "retainedFrom(version),",

@@ -23,6 +23,7 @@ import type { CommonParts } from "./engine_parts.ts";
 import type { NodeEngines } from "./node_engines.ts";
 import type { NodeView } from "./node_view.ts";
 import type { NodeAddress } from "./node_address.ts";
+import { earlyPurgeRecords } from "../../../shared/upkeep/health/early_purge.ts";
 
 /** The health report of a node, with its loops. */
 export interface NodeHealth extends PoolHealth, Pick<HealthWatch, "roomChange"> {
@@ -47,6 +48,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   const { netmap, report } = network;
   let settled = false;
   const backups = () => sortedById(engines.own.localIndex(backupRecords).all());
+  const earlyPurges = () => sortedById(engines.own.localIndex(earlyPurgeRecords).all());
   const jobs = followJobs(engines.catalog);
   const renames = followUnfinishedRenames(engines);
   const watch = new HealthWatch({
@@ -70,6 +72,8 @@ export function makeHealth(parts: HealthParts): NodeHealth {
       refusal: view.refusal(),
       connected: network.host.connected(),
       backups: backups().map(({ value }) => value),
+      earlyPurges: earlyPurges().map(({ value }) => value),
+      retentionMs: parts.live.retention.periodMs(),
       jobs: jobs(),
       renames: renames(),
       hasFiles: view.fileCount() > 0,
@@ -91,8 +95,8 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     roomChange: (id, capacity) => watch.roomChange(id, capacity),
     accept: (isOn) => watch.accept(isOn),
     start: () => {
-      // Preload backup, job and rename records, so that health reports never wait for the disk.
-      for (const load of [backups, jobs, renames]) load();
+      // Preload these records, so that health reports never wait for the disk.
+      for (const load of [backups, earlyPurges, jobs, renames]) load();
       watch.start();
       notifier.start();
     },

@@ -14,17 +14,21 @@ import { VersionAges } from "../../../shared/files/version_ages.ts";
 import { isHeld } from "../../../shared/files/held_versions.ts";
 import type { FilePorts } from "./history_changes.ts";
 import type { Pool } from "./pool.ts";
-import { scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
+import { type Scan, scanCatalog, type ScanPorts } from "../names/catalog_scan.ts";
 import type { HoldRules } from "./pool_ports.ts";
+import { ContentTally, type VersionMeasure } from "../../../shared/files/content_tally.ts";
 
 /** How far the versions of a folder are cut. */
 interface Trim {
   /** A top folder; undefined for the files outside of folders. */
   readonly folder: string | undefined;
-  readonly bytesOf: (version: ExpiringVersion) => number;
+  /** Covers at least this folder. */
+  readonly tally: ContentTally;
   /** The bytes that may stay. */
   readonly allowed: number;
   readonly giveUp: Pool["giveUp"];
+  /** Called before each batch of purges, with the age of the newest versions to be purged. */
+  readonly beforePurge?: (ageMs: number) => Promise<void>;
   readonly now: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -39,11 +43,26 @@ export async function trimToQuota(ports: FilePorts, name: string): Promise<void>
     await ports.histories.change(one, { edit, keepsTime: true });
   };
   const trimming = ports.buckets.quotas.whenOverrun(name, async ({ folder, quota: allowed }) => {
-    const bytesOf = ({ size }: ExpiringVersion) => size;
-    await trimFolder(ports, { folder, allowed, giveUp, now: ports.now(), bytesOf });
+    // The usage that triggers this trim includes expired versions, so they must leave the records.
+    // They are the oldest, so counting them does not displace newer versions.
+    const measure: VersionMeasure = { cutoff: -Infinity, bytesOf: ({ size }) => size };
+    const tally = await tallyContents(ports, { measure, prefix: `${folder}/` });
+    await trimFolder(ports, { folder, allowed, giveUp, now: ports.now(), tally });
   });
   // The write itself has succeeded.
   await undefinedIf(isSkyringError, trimming);
+}
+
+/** Scans the files of the pool, or those below a prefix. @throws as scanCatalog() */
+export async function tallyContents(
+  ports: ScanPorts,
+  { measure, ...scan }: Scan & { readonly measure: VersionMeasure },
+): Promise<ContentTally> {
+  const tally = new ContentTally(measure);
+  for await (const page of scanCatalog(ports, { ...scan, kind: "file" })) {
+    for (const { key, value } of page) tally.add(key.name, decodeEntry(value));
+  }
+  return tally;
 }
 
 /** Gives up a folder's oldest versions, but no held one. @returns their bytes @throws as Pool */
@@ -61,27 +80,30 @@ export async function trimFolder(
   if (excess === undefined) return 0;
   const { before, until } = excess;
   let [left, freed] = [excess.bytes, 0];
-  // During a rename, the old and the new name list the same versions. Evicting one frees space
-  // only if it is removed from both names.
+  // Content that several names list is freed only if it is removed from all of them.
   const evicted = new Set<Cid>();
   for await (const page of versionsIn(ports, trim)) {
     // A mass change may go on during this walk.
     const heldSince = trim.folder === undefined
       ? undefined
       : await ports.holds.check(`${trim.folder}/`);
-    const due = page.flatMap(({ name, versions, isRenamed }) => {
+    const due = page.flatMap(({ name, versions }) => {
       let last: number | undefined;
       const keeps = new Set(versions.map(({ cid }) => cid));
       for (const { cid, replacedAt, neededAt, bytes } of versions.toReversed()) {
         if (isHeld({ replacedAt }, heldSince) || neededAt >= until) continue;
-        if (neededAt >= before && left <= 0 && !(isRenamed && evicted.has(cid))) continue;
-        if (isRenamed) evicted.add(cid);
-        if (neededAt >= before) left -= bytes;
-        [last, freed] = [replacedAt, freed + bytes];
+        if (neededAt >= before && left <= 0 && !evicted.has(cid)) continue;
+        if (neededAt >= before) {
+          evicted.add(cid);
+          left -= bytes;
+        }
+        last = replacedAt;
+        freed += bytes;
         keeps.delete(cid);
       }
       return last === undefined ? [] : [{ name, last, keeps: [...keeps] }];
     });
+    if (due.length > 0) await trim.beforePurge?.(Math.max(0, trim.now - until));
     await forEachConcurrent(due, namesAtOnce, async ({ name, last, keeps }) => {
       await trim.giveUp(name, last, keeps);
     });
@@ -92,7 +114,6 @@ export async function trimFolder(
 /** The versions of one name, the last replaced one first. */
 interface NamedVersions {
   readonly name: string;
-  readonly isRenamed: boolean;
   readonly versions: readonly (Pick<ExpiringVersion, "cid" | "replacedAt"> & {
     readonly bytes: number;
     /**
@@ -103,26 +124,22 @@ interface NamedVersions {
   })[];
 }
 
-/** During a rename, two names list the same versions. Those have their bytes only at the first. */
 async function* versionsIn(
   ports: ScanPorts,
-  { folder, signal, bytesOf }: Trim,
+  { folder, signal, tally }: Trim,
 ): AsyncGenerator<readonly NamedVersions[]> {
   const prefix = folder === undefined ? "" : `${folder}/`;
-  const ofRenamed = new Set<Cid>();
-  const isCounted = (cid: Cid) => ofRenamed.has(cid) || !ofRenamed.add(cid);
   for await (const page of scanCatalog(ports, { kind: "file", prefix, signal })) {
     yield page.filter(({ key }) => topFolderOf(key.name) === folder).map(
       ({ key, value }) => {
         const entry = decodeEntry(value);
-        const isRenamed = entry.current?.isRenamed === true;
         const versions = spareVersions(entry).map((version) => ({
           cid: version.cid,
           replacedAt: version.replacedAt,
           neededAt: retainedFrom(version),
-          bytes: isRenamed && isCounted(version.cid) ? 0 : bytesOf(version),
-        }));
-        return { name: key.name, isRenamed, versions };
+          bytes: tally.bytesOf(key.name, version),
+        })).filter(({ neededAt }) => neededAt > tally.measure.cutoff);
+        return { name: key.name, versions };
       },
     );
   }

@@ -5,11 +5,12 @@
 // Invariant: it gives up no more than needed. The space of a version comes back only some minutes
 // later (settlement.ts), and until then the pool looks as full as before. So after each change,
 // after a conversion, and when this node takes over, it only collects for a while.
+// A full pool purges only directly after a successful collection: unused blocks may be all that
+// fills it, and a purge frees nothing while blocks cannot be collected.
 
 import { spareVersions } from "../../../shared/files/file_versions.ts";
-import { topFolderOf } from "../../../shared/base/name.ts";
-import { decodeEntry } from "../../../shared/files/file_entry.ts";
-import type { ExpiringVersion } from "../../../shared/files/file_record.ts";
+import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
+import type { FileContent } from "../../../shared/files/file_record.ts";
 import {
   allowedBytes,
   fairShare,
@@ -17,16 +18,22 @@ import {
   type PoolSpace,
   ReleasedBytes,
 } from "../../../shared/files/version_ages.ts";
-import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { costOfForm } from "../../../shared/upkeep/policies/form.ts";
-import type { Catalog } from "../names/catalog.ts";
+import { nodesOfForm } from "../../../shared/upkeep/policies/form.ts";
+import type { Catalog, CatalogChange } from "../names/catalog.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { StepReport, Workers } from "../../platform/work/workers.ts";
-import { trimFolder } from "./spare_versions.ts";
+import { tallyContents, trimFolder } from "./spare_versions.ts";
 import type { Pool } from "./pool.ts";
-import { scanCatalog } from "../names/catalog_scan.ts";
 import type { HoldRules } from "./pool_ports.ts";
+import {
+  type ContentTally,
+  permanentFiles,
+  type VersionMeasure,
+} from "../../../shared/files/content_tally.ts";
+import { retainedFrom } from "../../../shared/files/linked_versions.ts";
+import type { VersionRetention } from "../../../shared/files/version_retention.ts";
+import type { EarlyPurge } from "../../../shared/upkeep/health/early_purge.ts";
 
 export interface VersionLimitOptions {
   readonly catalog: Pick<Catalog, "page" | "whenCached" | "cleared" | "onChange">;
@@ -37,6 +44,11 @@ export interface VersionLimitOptions {
   /** Whether this node does the work, and not another member. */
   readonly isOnDuty: () => boolean;
   readonly space: () => PoolSpace;
+  /** The number of nodes that `space` covers. */
+  readonly nodeCount: () => number;
+  readonly retention: Pick<VersionRetention, "cutoff">;
+  /** Records a purge for the health report. */
+  readonly reportPurge: (purge: EarlyPurge) => Promise<void>;
   /** Whether files lie in the pool in two forms for now. */
   readonly isConverting: () => boolean;
   /** The share of the pool's capacity, from 0 to 1. */
@@ -58,8 +70,10 @@ const restMsMax = 5_000;
 export function startVersionLimit(options: VersionLimitOptions): void {
   const { workers, clock, isOnDuty, space, share, collect } = options;
   let scannedAt = -Infinity;
+  let scannedNodeCount = 0;
   /** Since when this node waits for space; undefined while it is not on duty. */
   let waitsSince: number | undefined;
+  let hasJustCollected = false;
   /** The bytes of all versions are at most these: what the last scan found, and all new ones. */
   let bytesMax = Infinity;
   const progress = () =>
@@ -67,54 +81,73 @@ export function startVersionLimit(options: VersionLimitOptions): void {
       ? "earlier versions are within their space limit"
       : `earlier versions and deleted files use at most ${formatSize(bytesMax)}`;
   const released = new ReleasedBytes();
+  let measure: VersionMeasure | undefined;
   options.catalog.onChange((changes) => {
-    if (waitsSince === undefined) return;
-    for (const { entry, before } of changes) {
-      if (before === undefined && bytesMax === Infinity) continue;
-      const { grown, dropped } = differenceOf(before, entry);
+    if (measure === undefined) return;
+    for (const change of changes) {
+      if (change.before === undefined && bytesMax === Infinity) continue;
+      const { grown, dropped } = differenceOf(change, measure);
       bytesMax += grown;
       released.add(clock.now(), dropped);
     }
   });
 
-  const step = async (signal: AbortSignal, isDiskResting = false): Promise<StepReport> => {
+  async function collectUnused(signal: AbortSignal): Promise<StepReport> {
+    await collect(signal);
+    hasJustCollected = true;
+    released.forgetUntil(clock.now() - patienceMs);
+    return { more: false, progress: "waiting until unused blocks are deleted" };
+  }
+
+  async function step(signal: AbortSignal, isDiskResting = false): Promise<StepReport> {
+    const isCollected = hasJustCollected;
+    hasJustCollected = false;
     if (!isOnDuty()) {
-      [waitsSince, bytesMax] = [undefined, Infinity];
+      waitsSince = measure = undefined;
+      bytesMax = Infinity;
       return { more: false, progress: "another node is responsible" };
     }
+    const nodeCount = options.nodeCount();
+    measure = measureOf(options, nodeCount);
+    // A new node may add a copy of each version.
+    if (nodeCount > scannedNodeCount && bytesMax > 0) bytesMax = Infinity;
     const now = space();
     const isFull = isFullAt(now);
     if (waitsSince === undefined || options.isConverting()) waitsSince = clock.now();
     // Versions that a quota, a user or a newer version has ended fill the pool until a collection.
     const used = now.used - released.total;
     if (isFull && (clock.now() - waitsSince < patienceMs || !isFullAt({ ...now, used }))) {
-      await collect(signal);
-      released.forgetUntil(clock.now() - patienceMs);
-      return { more: false, progress: "waiting until unused blocks are deleted" };
+      return await collectUnused(signal);
     }
     // Versions take no more space than all blocks do, which spares most starts the scan.
     const mayExceed = Math.min(bytesMax, now.used) > share() * now.capacity;
     const isDue = mayExceed && !isDiskResting && clock.now() - scannedAt >= scanMs;
     if (bytesMax === 0 || !isFull && !isDue) return { more: false, progress: progress() };
+    if (isFull && !isCollected) return await collectUnused(signal);
     // Most first scans find little, so they go slowly. Nothing is given up on their old figures.
     const isPaced = !isFull && bytesMax === Infinity;
+    const pace = (workedMs: number) =>
+      isPaced && !isFullAt(space()) ? Math.min(restMsMax, restTimes * workedMs) : 0;
     bytesMax = 0;
-    const byFolder = await bytesByFolder(options, { signal, isPaced }).catch((error) => {
+    scannedNodeCount = nodeCount;
+    const tally = await tallyContents(options, { measure, signal, pace }).catch((error) => {
       bytesMax = Infinity;
       throw error;
     });
-    const past = byFolder.values().reduce((sum, bytes) => sum + bytes, 0);
+    const { spareBytes, permanentBytes } = tally.totals();
+    const past = spareBytes.values().reduce((sum, bytes) => sum + bytes, 0);
     bytesMax += past;
     if (isPaced) {
       waitsSince = clock.now(); // a whole conversion may have passed meanwhile
       return { more: true, progress: progress() };
     }
     scannedAt = clock.now();
-    const allowed = allowedBytes({ ...now, used }, { past, share: share() });
+    const storedMax = now.used - permanentBytes;
+    const allowed = allowedBytes({ ...now, used }, { past, storedMax, share: share() });
     if (past <= allowed) return { more: false, progress: progress() };
     const waited = waitsSince;
     waitsSince = clock.now();
-    if (await giveUpOldest(options, { byFolder, past, allowed, signal }) === 0) {
+    if (await purgeOldest(options, { tally, past, allowed, isFull, signal }) === 0) {
       waitsSince = waited;
       return {
         more: false,
@@ -123,7 +156,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     }
     await collect(signal);
     return { more: false, progress: "purged the oldest versions" };
-  };
+  }
   workers.start({ name: "versions", everyMs, step });
 }
 
@@ -131,60 +164,61 @@ function isFullAt({ used, capacity }: PoolSpace): boolean {
   return used > fullShare * capacity;
 }
 
-/** The bytes by which a change lets the versions of a name grow, and those that it ends. */
-function differenceOf(
-  before: CatalogEntry | undefined,
-  { key, value }: CatalogEntry,
-): { readonly grown: number; readonly dropped: number } {
-  if (key.kind !== "file") return { grown: 0, dropped: 0 };
-  const entry = decodeEntry(value);
-  const [old, spare] = [spareVersions(decodeEntry(before?.value)), spareVersions(entry)];
-  const kept = new Set([entry.current, ...entry.expiring].map((one) => one?.cid));
+/** Measures bytes on disk. A node stores at most one copy or shard of a block. */
+function measureOf({ retention, clock }: VersionLimitOptions, nodeCount: number): VersionMeasure {
   return {
-    grown: Math.max(0, bytesOfAll(spare) - bytesOfAll(old)),
-    dropped: bytesOfAll(old.filter(({ cid }) => !kept.has(cid))),
+    cutoff: retention.cutoff(clock.now()),
+    bytesOf: (file) => file.size * Math.min(nodesOfForm(file), nodeCount) / (file.need ?? 1),
   };
 }
 
-function bytesOf(version: ExpiringVersion): number {
-  return version.size * costOfForm(version);
+/** Upper bounds for the bytes of versions that a change adds, and for those that it releases. */
+function differenceOf(
+  { before, entry: { key, value } }: CatalogChange,
+  { cutoff, bytesOf }: VersionMeasure,
+): { readonly grown: number; readonly dropped: number } {
+  if (key.kind !== "file") return { grown: 0, dropped: 0 };
+  const old = decodeEntry(before?.value);
+  const next = decodeEntry(value);
+  const unexpired = (entry: FileEntry) =>
+    spareVersions(entry).filter((version) => retainedFrom(version) > cutoff);
+  const bytesBeyond = (files: readonly FileContent[], others: readonly FileContent[]) =>
+    files.reduce((sum, file) => {
+      const same = others.find(({ cid }) => cid === file.cid);
+      return sum + Math.max(0, bytesOf(file) - (same ? bytesOf(same) : 0));
+    }, 0);
+  const kept = [...permanentFiles(next), ...next.expiring];
+  return {
+    // If a file skips the trash, another name's version may become the last use of its content.
+    grown: bytesBeyond(unexpired(next), unexpired(old)) + bytesBeyond(permanentFiles(old), kept),
+    dropped: bytesBeyond(unexpired(old), kept),
+  };
 }
 
-function bytesOfAll(versions: readonly ExpiringVersion[]): number {
-  return versions.reduce((sum, version) => sum + bytesOf(version), 0);
-}
-
-/** The bytes of the versions in each top folder that has any. */
-async function bytesByFolder(
+/** @returns the purged bytes */
+async function purgeOldest(
   options: VersionLimitOptions,
-  { signal, isPaced }: { readonly signal: AbortSignal; readonly isPaced: boolean },
-): Promise<ReadonlyMap<string | undefined, number>> {
-  const sums = new Map<string | undefined, number>();
-  const pace = (workedMs: number) =>
-    isPaced && !isFullAt(options.space()) ? Math.min(restMsMax, restTimes * workedMs) : 0;
-  for await (const page of scanCatalog(options, { kind: "file", signal, pace })) {
-    for (const { key: { name }, value } of page) {
-      const [folder, bytes] = [topFolderOf(name), bytesOfAll(spareVersions(decodeEntry(value)))];
-      if (bytes > 0) sums.set(folder, (sums.get(folder) ?? 0) + bytes);
-    }
-  }
-  return sums;
-}
-
-/** @returns the bytes that it gave up */
-async function giveUpOldest(
-  options: VersionLimitOptions,
-  { byFolder, past, allowed, signal }: {
-    readonly byFolder: ReadonlyMap<string | undefined, number>;
+  { tally, past, allowed, isFull, signal }: {
+    readonly tally: ContentTally;
     readonly past: number;
     readonly allowed: number;
+    readonly isFull: boolean;
     readonly signal: AbortSignal;
   },
 ): Promise<number> {
-  const share = fairShare(byFolder.values(), allowed);
-  const trim = { bytesOf, giveUp: options.pool.giveUp, now: options.clock.now(), signal };
+  const { spareBytes } = tally.totals();
+  const share = fairShare(spareBytes.values(), allowed);
+  const now = options.clock.now();
+  let reportedAgeMs = Infinity;
+  // The report comes first, so that a crash cannot hide a purge.
+  const beforePurge = async (ageMs: number): Promise<void> => {
+    if (ageMs >= reportedAgeMs) return;
+    reportedAgeMs = ageMs;
+    await options.reportPurge({ at: now, ageMs, isFull });
+  };
+  const trim = { tally, giveUp: options.pool.giveUp, beforePurge, now, signal };
   let excess = past - allowed;
-  for (const [folder, bytes] of [...byFolder].sort(([, one], [, other]) => other - one)) {
+  for (const [folder, bytes] of [...spareBytes].sort(([, one], [, other]) => other - one)) {
     if (excess <= 0) break;
     const kept = Math.max(share, bytes - excess);
     excess -= await trimFolder(options, { ...trim, folder, allowed: kept });

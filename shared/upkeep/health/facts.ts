@@ -11,6 +11,7 @@ import type { Layout } from "./layout.ts";
 import type { NamedNode } from "./problem.ts";
 import type { Refusal } from "./readiness.ts";
 import type { BacklogTrend } from "./zone_backlog.ts";
+import type { EarlyPurge } from "./early_purge.ts";
 
 /** What the netmap says of a member, and what the member reports. */
 export interface MemberFacts extends
@@ -82,4 +83,7 @@ export interface PoolFacts {
   /** Files with a block that this node has looked for and found nowhere. */
   readonly unreadableFiles: readonly string[];
   readonly holds?: readonly Hold[];
+  readonly earlyPurges?: readonly EarlyPurge[];
+  /** How long earlier versions should be kept. */
+  readonly retentionMs?: number;
 }

@@ -19,6 +19,7 @@ import { type HealthReport, isCalmChange, type Problem, problem, problemCodes } 
 import { roomOf } from "./room.ts";
 import { surveyOf } from "./survey.ts";
 import { backlogProblems, zoneBacklogOf } from "./zone_backlog.ts";
+import { earlyPurgeProblems } from "./early_purge.ts";
 
 /** Judges a pool. */
 export function healthOf(facts: PoolFacts): HealthReport {
@@ -43,6 +44,7 @@ export function healthOf(facts: PoolFacts): HealthReport {
     ...nodeProblems(pool, room),
     ...backupProblems(facts.backups ?? [], facts.now),
     ...jobProblems(facts),
+    ...earlyPurgeProblems(facts),
     ...design.filter((one) => !accepted.includes(one)),
   ];
   const unready = isKnown ? [...ownProblems(facts, found), ...unreadyProblems(pool, found)] : [];

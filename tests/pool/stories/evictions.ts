@@ -5,7 +5,7 @@ import type { Scene } from "./checks.ts";
 import { expiringMax, largestIn, mayOverflow } from "./model_files.ts";
 import { mayBeHeld } from "./model_past.ts";
 import { Violation } from "./step.ts";
-import { contentIn, earlierOf } from "./survey.ts";
+import { contentIn, contentsIn, earlierOf } from "./survey.ts";
 
 /** An earlier version or a deleted file that no bucket keeps. */
 interface Spare {
@@ -43,7 +43,12 @@ export async function checkEvictions(
   const after = await surveySpares(scene, top);
   // A renamed file and the copy under its old name list the same versions, which are stored once.
   const sizes = new Map(after.map(({ id, size }) => [id, size]));
-  const bytes = sizes.values().reduce((sum, size) => sum + size, 0);
+  // Content that the folder still uses takes no space as a version, so it does not count.
+  const inUse = [...scene.survey.files, ...scene.survey.kept].filter(({ name }) =>
+    name.startsWith(top)
+  );
+  const usedIds = await contentsIn(scene.admin, inUse);
+  const bytes = [...sizes].reduce((sum, [id, size]) => usedIds.includes(id) ? sum : sum + size, 0);
   const quota = model.buckets.get(top)?.quota ?? Infinity;
   if (bytes > 1.1 * quota + largestIn(model, top)) {
     const text = `the trash and versions of ${top} have ${bytes} bytes, its quota ${quota}`;

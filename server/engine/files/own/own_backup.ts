@@ -1,7 +1,7 @@
 // The pool's own records in a backup. Those with secrets leave a node only sealed with the pool's
 // key, so they can be restored only where that key is known or given. A restore adds what a pool
 // has never had. It replaces no record, and brings back none that was deleted, such as a revoked
-// key. Unfinished uploads, jobs and commands, and the reports of backups and syncs are left out.
+// key. Unfinished uploads, jobs and commands, and reports of backups, syncs and purges are omitted.
 // So is the pool's address, which a restored copy must not take from the original.
 
 import { Buffer } from "node:buffer";
@@ -22,6 +22,7 @@ import {
   commandFolder,
   computerFolder,
   deviceLoginFolder,
+  earlyPurgeFolder,
   isOwnRecord,
   isSecretName,
   jobFolder,
@@ -37,6 +38,7 @@ const pageBytes = 4 * MiB;
 /** In the order of their names. */
 const savedFolders = Object.values(ownFolders).filter((one) => one !== ownFolders.uploads).sort();
 const unsavedFolders = [
+  earlyPurgeFolder,
   backupFolder,
   jobFolder,
   commandFolder,

@@ -67,7 +67,15 @@ export interface PoolHealthPorts {
   readonly isCut: (id: NodeId) => boolean;
   readonly own: () => Pick<
     PoolFacts,
-    "settled" | "refusal" | "connected" | "hasFiles" | "unreadableFiles" | "holds" | "backups"
+    | "settled"
+    | "refusal"
+    | "connected"
+    | "hasFiles"
+    | "unreadableFiles"
+    | "holds"
+    | "backups"
+    | "earlyPurges"
+    | "retentionMs"
   >;
   /** Milliseconds since the epoch, by the wall clock. */
   readonly now: () => number;

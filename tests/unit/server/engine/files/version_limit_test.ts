@@ -10,7 +10,12 @@ import { startVersionLimit } from "../../../../../server/engine/files/version_li
 import type { WorkerOptions } from "../../../../../server/platform/work/workers.ts";
 import { recordBody } from "../../../../record_bytes.ts";
 
-const noHolds = { check: () => Promise.resolve(undefined) };
+const defaults = {
+  holds: { check: () => Promise.resolve(undefined) },
+  nodeCount: () => 1,
+  retention: { cutoff: () => -1 },
+  reportPurge: () => Promise.resolve(),
+};
 
 const minuteMs = 60_000;
 
@@ -34,7 +39,7 @@ Deno.test("a full pool gives up no more than it needs, and waits until the space
   let tell: (changes: readonly CatalogChange[]) => void = () => undefined;
   let step: WorkerOptions["step"] = () => Promise.reject();
   startVersionLimit({
-    holds: noHolds,
+    ...defaults,
     share: () => 0.6,
     isOnDuty: () => true,
     space: () => space,
@@ -85,6 +90,12 @@ Deno.test("a full pool gives up no more than it needs, and waits until the space
   [space.used, isConverting] = [95, true];
   await turns(30);
   isConverting = false;
+  await turns(30);
+  assert.deepEqual([...gone], ["a", "b", "c"], "a purge frees nothing while a member is away");
+  isAway = false;
+  isConverting = true;
+  await turns(1);
+  isConverting = false;
   await turns(14);
   assert.deepEqual([...gone], ["a", "b", "c"], "the room of a conversion comes back by itself");
   await turns(1);
@@ -101,7 +112,7 @@ Deno.test("a pool without versions is scanned once, and slowly while it has spac
     let [now, scans, sleptMs] = [0, 0, 0];
     let step: WorkerOptions["step"] = () => Promise.reject();
     startVersionLimit({
-      holds: noHolds,
+      ...defaults,
       share: () => 0.5,
       isOnDuty: () => true,
       space: () => ({ capacity: 100, used }),
@@ -139,7 +150,7 @@ Deno.test("a pool that fills during a slow scan collects before it gives up vers
     return [entryOf("a", 0)];
   };
   startVersionLimit({
-    holds: noHolds,
+    ...defaults,
     share: () => 0.5,
     isOnDuty: () => true,
     space: () => space,
@@ -170,7 +181,7 @@ async function onDuty(entries: CatalogEntry[], space: { capacity: number; used: 
   const { used } = space;
   space.used = 0;
   startVersionLimit({
-    holds: noHolds,
+    ...defaults,
     share: () => 0.9,
     isOnDuty: () => true,
     space: () => space,
@@ -195,6 +206,8 @@ Deno.test("the folder with the most versions makes room, though others have olde
   const names = ["anna/1", "ben/1", "ben/2", "ben/3", "ben/4", "loose"];
   const entries = names.map((name, at) => entryOf(name, name.startsWith("ben") ? 50 + at : at));
   const limit = await onDuty(entries, { capacity: 100, used: 110 });
+  await limit.turn();
+  assert.deepEqual([limit.gone, limit.collected], [[], 1], "unused blocks go first");
   await limit.turn();
   assert.deepEqual(limit.gone, ["ben/1", "ben/2"]);
 });

@@ -65,6 +65,11 @@ function homes(more: Readonly<Record<string, NodeReport | undefined>>): PoolFact
   });
 }
 
+function purged(change: object): PoolFacts {
+  const earlyPurges = [{ at: now, ageMs: 3_600_000, isFull: true, ...change }];
+  return { ...poolOf(three), earlyPurges, retentionMs: 86_400_000 };
+}
+
 /** The facts, all codes in their order, and the first message. */
 const table: readonly (readonly [PoolFacts, string, string])[] = [
   [poolOf(three), "", "Every block has 3 copies. Any one node can be offline."],
@@ -79,6 +84,9 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "mass_change",
     "1,240 files in anna/ were replaced or deleted since 2026-12-31 14:02:10 UTC by anna.",
   ],
+  [purged({}), "retention_shortened", "Some earlier versions or deleted files were purged after 1"],
+  [purged({ at: now - 4 * 86_400_000 }), "", "Every block has 3"],
+  [purged({ ageMs: 86_400_000 }), "", "Every block has 3"],
   [desk({ state: "left" }), "node_stopped", "desk is stopped."],
   [
     desk({ state: "left", refused: { version: "0.1.0", mustUpgrade: "it" } }),

@@ -8,6 +8,7 @@ import { changeOnePage } from "../../../../../../server/engine/jobs/bulk/trash_p
 import { Holds } from "../../../../../../server/engine/jobs/undo/holds.ts";
 import { plainPurger } from "../../files/real_pool.ts";
 import { dayMs, times, undoPool } from "./undo_pool.ts";
+import { ContentTally } from "../../../../../../shared/files/content_tally.ts";
 
 type Given = ReturnType<typeof undoPool>;
 
@@ -84,7 +85,7 @@ Deno.test("nobody gives up held versions, also before the watch has looked", asy
   const trim = {
     folder: "docs",
     allowed: 0,
-    bytesOf: () => 1,
+    tally: new ContentTally({ cutoff: 0, bytesOf: () => 1 }),
     now: ports.now(),
     giveUp: pool.giveUp,
   };

@@ -1,0 +1,31 @@
+// Writes durations with full unit names, for places where "6m" could be mistaken for months.
+
+import { formatCount } from "./units.ts";
+
+const secondMs = 1_000;
+const unitsMs = { day: 86_400_000, hour: 3_600_000, minute: 60_000, second: secondMs };
+
+/** Splits a duration into a number and the largest unit, up to days, that expresses it exactly. */
+export function splitDuration(ms: number): { readonly count: number; readonly unit: string } {
+  const [unit, unitMs] = Object.entries(unitsMs).find(([, one]) => ms % one === 0) ??
+    ["second", secondMs];
+  return { count: ms / unitMs, unit };
+}
+
+/** The exact duration: `6 minutes`, `30 days 12 hours`. parseDuration() can read it. */
+export function spellDuration(ms: number): string {
+  const parts: string[] = [];
+  let restMs = ms;
+  for (const [unit, unitMs] of Object.entries(unitsMs)) {
+    const count = unitMs === secondMs ? restMs / unitMs : Math.floor(restMs / unitMs);
+    if (count > 0) parts.push(formatCount(count, unit));
+    restMs %= unitMs;
+  }
+  return parts.join(" ") || "0 seconds";
+}
+
+/** The duration rounded down to its largest unit: `30 days`. */
+export function spellRoughDuration(ms: number): string {
+  const unitMs = Object.values(unitsMs).find((one) => one <= ms) ?? secondMs;
+  return spellDuration(ms - ms % unitMs);
+}
