@@ -40,7 +40,7 @@ const commaAdvice = "a comma is ambiguous; write 1.5 with a point, and 1500 with
 
 /** Examples for messages about a size or a duration that cannot be read. */
 export const sizeExamples = "a size such as 512MiB, 2GB or a number of bytes";
-export const durationExamples = "a duration such as 30s, 10m, 1h30m, 7d or 2w";
+export const durationExamples = "a duration such as 30s, 10min, 12h, 7d or 6mo";
 
 /** Reads a size: a number with B, kB ... PB, KiB ... PiB, K ... P or nothing. @returns bytes */
 export function parseSize(text: string): Read {
@@ -51,7 +51,7 @@ export function parseSize(text: string): Read {
 /** Reads a rate: a size with or without `/s`, or `100Mbit/s`, `100Mbps`. @returns bytes a second */
 export function parseRate(text: string): Read {
   if (rateDoubt(text) !== undefined) return undefined;
-  const size = text.trim().replace(/\s*\/s(?:ec)?$/i, "").replace(/Bps$/, "B");
+  const size = text.trim().replace(/\/s(?:ec)?$/i, "").trimEnd().replace(/Bps$/, "B");
   const inBits = /(?:[bB]its?|bps)$/;
   if (!inBits.test(size)) return parseSize(size);
   return whole((parseSize(size.replace(inBits, "B")) ?? NaN) / 8);
@@ -89,12 +89,12 @@ export function rateDoubt(text: string): string | undefined {
 
 /** The same for a duration. */
 export function durationDoubt(text: string): string | undefined {
-  // After hours, as in 1H30M, it can only be minutes.
-  const [, count] = /^[^hH]*?([\d.]+)\s*M(?![a-zA-Z])/.exec(text) ?? [];
+  // After hours, as in 1H30M, it can only be minutes. The lookbehind keeps the search linear.
+  const [, count] = /^[^hH]*?(?<![\d.])([\d.]+)\s*M(?![a-zA-Z])/.exec(text) ?? [];
   if (count !== undefined) return `M could be minutes or months; write ${count}min or ${count}mo`;
   const number = text.trim();
   if (/^[\d.]+$/.test(number) && number !== "0") {
-    return `the unit is missing; write ${number}s, ${number}m, ${number}h or ${number}d`;
+    return `the unit is missing; write ${number}s, ${number}min, ${number}h or ${number}d`;
   }
   return sizeDoubt(text);
 }

@@ -1,10 +1,34 @@
 // Describes the pool-wide settings, for the command line and the dashboard.
 
 import type { PoolSetting } from "../api/setting_answers.ts";
+import { spellDuration } from "../base/duration_words.ts";
+import { tombstoneAgeMs } from "../base/limits.ts";
+import { parseDuration } from "../base/units.ts";
+import { automatic, formatSetting, type PoolFlag } from "../upkeep/admin/pool_settings.ts";
+
+/** The settings in the dashboard whose value is a duration. */
+export const durationFlags: readonly string[] = ["keep-versions", "grace", "away", "keep"];
+
+/** The names of settings in the dashboard. */
+export const settingLabels: Readonly<Record<string, string>> = {
+  "keep-versions": "Retention",
+  "versions-share": "Space for versions (%)",
+  replicas: "Copies",
+  grace: "Failure timeout",
+  away: "Stop timeout",
+  keep: "Cleanup delay",
+  "repair-rate": "Repair limit",
+  "log-level": "Log level",
+};
+
+/** The record of a deleted file expires after a fixed time, whatever the retention. */
+export const trashLimitWords = `Deleted files stay in the trash for at most ${
+  spellDuration(tombstoneAgeMs)
+}`;
 
 /** What each setting controls. */
 export const settingHelp: Readonly<Record<string, string>> = {
-  "keep-versions": "How long overwritten and deleted files are kept",
+  "keep-versions": `How long overwritten and deleted files are kept. ${trashLimitWords}`,
   "versions-share": "The most space that earlier versions and the trash may use",
   replicas: "Copies of new files that have no storage policy",
   grace: "Time until a failed node is removed and its copies are recreated",
@@ -22,4 +46,23 @@ export function describeSource({ source, differing }: PoolSetting): string {
   return [sources[source], ...differing.map(({ node, value }) => `${node} uses ${value}`)].join(
     "; ",
   );
+}
+
+/** Formats a value for people, with the full name of a duration's unit. */
+export function spellSetting(flag: PoolFlag, value: number): string {
+  const isDuration = durationFlags.includes(flag) && value !== automatic;
+  return isDuration ? spellDuration(value) : formatSetting(flag, value);
+}
+
+/** The same for a value in the syntax of its flag. */
+export function spellSettingText(flag: string, text: string): string {
+  const ms = durationFlags.includes(flag) ? parseDuration(text) : undefined;
+  return ms === undefined ? text : spellDuration(ms);
+}
+
+/** A warning if a retention such as `6m` may have been meant as months. */
+export function minutesWarning(flag: string, text: string): string | undefined {
+  const [, count] = /^\s*([1-9]\d?)\s*m\s*$/.exec(text) ?? [];
+  if (flag !== "keep-versions" || count === undefined) return undefined;
+  return `${flag} ${count}m means ${spellSettingText(flag, text)}; for months, write ${count}mo`;
 }

@@ -157,7 +157,7 @@ export async function restartWithSetting(page: Page, pool: NodePool): Promise<vo
     Promise.all(pool.nodes.map(async (one) => (await one.json("/api/status")).bootId));
   await page.goto(`${url}/ui/nodes/n1`);
   await press(page, "Edit settings…");
-  await page.getByRole("textbox", { name: "repair-rate" }).fill("5MB/s");
+  await page.getByRole("textbox", { name: "Repair limit" }).fill("5MB/s");
   await follow(page.locator("#repair-rate button"));
   await expectPage(page, "settings", /Restart n1 to apply repair-rate/);
   await page.goto(`${url}/ui/nodes`);

@@ -171,3 +171,50 @@ simulatedTest("settings are validated and audited, and defeat no hold or lock", 
   await run(node, "settings set replicas 1 --force", /object lock/);
   await run(node, "kill n0 --force", /object lock/);
 });
+
+simulatedTest(
+  "a shorter retention is spelled out with its loss, and forms are validated",
+  async () => {
+    await using pool = await LocalPool.start({ nodes: 1 });
+    const node = pool.node(0);
+    const submit = async (path: string, fields: Record<string, string>) => {
+      const body = new URLSearchParams({ flag: "keep-versions", ...fields });
+      return await (await node.fetch(`/ui/${path}`, { method: "POST", body })).text();
+    };
+    for (const content of ["one", "two", "three"]) await store(node, "edited", content);
+    await store(node, "deleted", "four");
+    await run(node, "rm deleted");
+    node.machine.world.epochMs += 3_600_000;
+    await untilSettled(pool);
+    await store(node, "edited", "five");
+    const loss = /from 30 days to 6 minutes.* 2 earlier versions and 1 file in the trash \(10 B\)/;
+    assert.match(await run(node, "settings set keep-versions 6m", loss), /for months, write 6mo/);
+    await run(node, "settings set keep-versions 1d", /None are that old yet/);
+    await run(node, "settings set versions-share 0", /from 50% to 0%.*about 15 B, and about 0 B/);
+    await run(node, "settings set versions-share 12.5%", /a whole number/);
+    const long = "1".repeat(3_000);
+    for (const path of ["settings/storage", "node/settings"]) {
+      for (const fields of [{ value: "6m" }, { value: "6", unit: "minutes" }]) {
+        const page = await submit(path, fields);
+        assert.match(page, loss);
+        assert.match(page, /Lower it to 6 minutes/);
+        assert.doesNotMatch(page, /Cannot lower/);
+      }
+      assert.match(await submit(path, { value: long }), /longer than 128 characters/);
+    }
+    await submit("settings/storage", { value: "6", unit: "months" });
+    assert.match(await run(node, "settings"), /keep-versions +180d.*at most 30 days/s);
+    assert.deepEqual(await readVersions(node, "edited"), ["three", "two", "one"]);
+    await run(node, "settings set grace 1h");
+    assert.match(await run(node, "settings set grace automatic"), /grace +automatic/);
+    assert.match(await submit("settings/address", { address: `https://a${long}` }), /than 300/);
+    assert.match(await submit("settings/notify", { url: `http://127.0.0.1/${long}` }), /than 2048/);
+    await run(node, "user add anna");
+    assert.match(await submit("person/sso", { name: "anna", subject: long }), /than 255/);
+    await run(node, "address https://a..example", /misplaced dot/);
+    await run(node, "address https://a.example:0", /its port/);
+    await node.stop();
+    await node.start(["--keep-versions=6m"]);
+    assert.match(await (await node.fetch("/ui/node/log")).text(), /6m means 6 minutes/);
+  },
+);

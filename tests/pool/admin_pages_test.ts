@@ -55,7 +55,10 @@ async function savedSettings(pool: LocalPool): Promise<void> {
   }
   assert.match(await save("away", "soon"), /expected a duration/);
   for (const [flag, value] of Object.entries({ "keep-versions": "1d", "versions-share": "5" })) {
-    assert.match(await save(flag, value), /permanently deleted.*Lower it to/s);
+    assert.match(
+      await save(flag, value),
+      /about to lower .* from .*permanently deleted.*Lower it to/s,
+    );
     assert.doesNotMatch(await page("settings"), /to apply/);
     await post(admin, "/ui/node/settings", { node, flag, value, confirmed: "1" });
     assert.match(await page("settings"), new RegExp(`to apply ${flag}`));
@@ -68,8 +71,8 @@ async function savedSettings(pool: LocalPool): Promise<void> {
   assert.doesNotMatch(await page("log"), /Turn on debug lines/);
   assert.match(await page("settings"), /Restart n1 to apply away and keep\./);
   await restart(["--away=8d", "--control=self"]);
-  assert.match(await page("settings"), /2d<\/b> is in effect, from the dashboard/);
-  assert.match(await page("settings"), /8d<\/b> is in effect, from the command line/);
+  assert.match(await page("settings"), /2 days<\/b> is in effect, from the dashboard/);
+  assert.match(await page("settings"), /8 days<\/b> is in effect, from the command line/);
   assert.match((await admin("GET /ui/settings")).text, /n1 uses 8d/);
   assert.match(await save("keep", ""), /--control self/);
   assert.match((await post(admin, "/ui/node/restart", { node: "all" })).text, /--control self/);

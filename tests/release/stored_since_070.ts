@@ -84,5 +84,8 @@ export const dashboardSetting: Thing = async ({ pool }) => {
   const body = new URLSearchParams({ node: id, flag: "away", value: "97d" });
   await ask(pool.node(0), "/ui/node/settings", { method: "POST", body });
   return async ({ pool }) =>
-    assert.match(await (await ask(pool.node(0), `/ui/node/settings?node=${id}`)).text(), /"97d"/);
+    assert.match(
+      await (await ask(pool.node(0), `/ui/node/settings?node=${id}`)).text(),
+      /"97d"|value="97".{0,400}value="days" selected/,
+    );
 };

@@ -213,14 +213,31 @@ export function parsedJson<Schema extends v.GenericSchema>(
   bytesMax: number,
 ): v.InferOutput<Schema> {
   assertJsonFits(bytes, Math.max(jsonValuesMin, Math.floor(bytesMax / jsonBytesPerValue)));
-  const value = parseBody(new TextDecoder().decode(bytes));
+  return validate(schema, { value: parseBody(new TextDecoder().decode(bytes)), subject: "body" });
+}
+
+/** Validates a form's values with the API's schema for them. @throws {SkyringError} bad_setting */
+export function checkForm<Schema extends v.GenericSchema>(
+  schema: Schema,
+  value: object,
+): v.InferOutput<Schema> {
+  return validate(schema, { value, subject: "this form" });
+}
+
+function validate<Schema extends v.GenericSchema>(
+  schema: Schema,
+  { value, subject }: { readonly value: unknown; readonly subject: string },
+): v.InferOutput<Schema> {
   // Otherwise each wrong item of a list gets an issue of its own, of half a kilobyte.
   const result = v.safeParse(schema, value, { abortEarly: true });
   if (result.success) return result.output;
   const issue = result.issues[0];
   const where = issue.path?.map((item) => String(item.key)).join(".");
   const place = where === undefined ? "" : `${where}: `;
-  throw new SkyringError("bad_setting", `Cannot use body: ${shortened(place + issue.message)}`);
+  const reason = issue.type === "max_length" && typeof issue.input === "string"
+    ? `it is longer than ${issue.requirement} characters`
+    : issue.message;
+  throw new SkyringError("bad_setting", `Cannot use ${subject}: ${shortened(place + reason)}`);
 }
 
 /** Parses a JSON body without validating it. @throws SkyringError `bad_request` */

@@ -340,7 +340,7 @@ export const settingTable = {
   }),
   keepVersionsMs: duration(
     "keep-versions",
-    "retention of overwritten and deleted files (default 30d)",
+    "retention of overwritten and deleted files (default 30d; at most 30d in the trash)",
     {
       minMs: 0,
       fallback: 30 * 86_400_000,
@@ -355,7 +355,7 @@ export const settingTable = {
     "allow invitations and forced operations even if a bucket has object lock",
   ),
   versionsShare: setting<number>("versions-share", "PERCENT", {
-    allowed: "0 to 100, in percent",
+    allowed: "0 to 100 percent, as a whole number",
     help: "maximum share of pool space for earlier versions and trash (default 50)",
     read: (text) => {
       const percent = readWhole(text.replace(/\s*%$/, ""), { min: 0, max: 100 });

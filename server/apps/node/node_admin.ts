@@ -11,7 +11,7 @@ import { BackupSetup } from "../../backup/scheduled/backup_setup.ts";
 import { NodeBackups } from "../../backup/scheduled/node_backups.ts";
 import type { NodeFacesOptions } from "./node_faces.ts";
 import type { SavedSettings } from "./saved_settings.ts";
-import { assertLocksAllow } from "./node_settings.ts";
+import { assertLocksAllow, lossPortsOf } from "./node_settings.ts";
 import { poolFlags } from "../../../shared/upkeep/admin/pool_settings.ts";
 
 interface AdminParts extends Omit<NodeFacesOptions, "http" | "callNode"> {
@@ -52,7 +52,7 @@ export function makeAdmin(
       "settings.own": () => Object.fromEntries(poolFlags.map((flag) => [flag, live.own(flag)])),
       async "settings.save"(change) {
         await assertLocksAllow(parts, change.flag);
-        await settings.save(change, live);
+        await settings.save(change, lossPortsOf(parts));
       },
       "restart.state": () => ({
         bootId,

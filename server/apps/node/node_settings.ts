@@ -14,10 +14,12 @@ import type { CallNode } from "../../../shared/upkeep/admin/node_calls.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import type { NodeEngines } from "./node_engines.ts";
 import type { NodeView } from "./node_view.ts";
+import type { LossPorts } from "../../engine/upkeep/admin/setting_losses.ts";
 
 type SettingParts = CommonParts & { readonly engines: NodeEngines; readonly view: NodeView };
 
-const configKeys = {
+/** The configuration key of each pool-wide setting. */
+export const configKeys = {
   "keep-versions": "keepVersionsMs",
   "versions-share": "versionsShare",
   replicas: "replicas",
@@ -36,9 +38,9 @@ export function makeLiveSettings(config: Config): LiveSettings {
 
 /** Creates the service that lists and changes them. */
 export function makePoolSettings(parts: SettingParts, callNode: CallNode): PoolSettings {
-  const { live, view, network, engines: { own, files: { holds } } } = parts;
+  const { view, network, engines: { own, files: { holds } } } = parts;
   return createPoolSettings({
-    live,
+    ...lossPortsOf(parts),
     own,
     callNode,
     nodes: view.nodes,
@@ -54,6 +56,11 @@ export function makePoolSettings(parts: SettingParts, callNode: CallNode): PoolS
       return holds.all().map(({ folder }) => folder);
     },
   });
+}
+
+/** What the confirmation of a lower value needs for its estimate. */
+export function lossPortsOf({ live, view, engines }: SettingParts): LossPorts {
+  return { live, index: engines.catalog.index, nodes: view.nodes, now: engines.files.now };
 }
 
 /** Refuses a change that could defeat object lock. @throws {SkyringError} forbidden */

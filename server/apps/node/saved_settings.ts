@@ -16,10 +16,12 @@ import { settingsIn } from "../launch/settings_file.ts";
 import {
   candidatesOf,
   formatSetting,
-  lossOf,
   poolFlags,
 } from "../../../shared/upkeep/admin/pool_settings.ts";
 import type { LiveSettings } from "../../engine/upkeep/admin/live_settings.ts";
+import { type LossPorts, loweringRefused } from "../../engine/upkeep/admin/setting_losses.ts";
+import { minutesWarning } from "../../../shared/words/setting_words.ts";
+import { configKeys } from "./node_settings.ts";
 
 /**
  * The settings that the dashboard can change. It excludes addresses, discovery, credentials and
@@ -59,6 +61,11 @@ export class SavedSettings {
     } catch (error) {
       log.warn("saved_settings_ignored", { path: this.#path, error });
     }
+    // Nobody confirms a flag, a variable or skyring.json.
+    for (const { flag, value } of base.settings) {
+      const advice = minutesWarning(flag, value ?? "");
+      if (advice !== undefined) log.warn("short_retention", { advice });
+    }
   }
 
   /** The configuration in effect. */
@@ -87,9 +94,9 @@ export class SavedSettings {
    */
   async save(
     { flag, value, isConfirmed }: CallInput<"settings.save">,
-    live?: LiveSettings,
+    ports: LossPorts,
   ): Promise<void> {
-    const setting = this.list(live).find((one) => one.flag === flag);
+    const setting = this.list(ports.live).find((one) => one.flag === flag);
     if (setting === undefined || setting.isFixed) {
       const why = setting ? `it is set by ${setting.origin}` : "set it on the node's machine";
       throw new SkyringError("forbidden", `Cannot change ${flag} here: ${why}`);
@@ -97,10 +104,10 @@ export class SavedSettings {
     return await this.#turn.run(async () => {
       const saved = { ...this.#saved, [flag]: value || undefined };
       const next = this.#configWith({ ...this.#active, [flag]: saved[flag] });
-      const loss = isConfirmed ? undefined : describeLoss(this.config(), next);
-      if (loss !== undefined) {
-        const text = `Cannot lower ${flag} without confirmation: after a restart, ${loss}`;
-        throw new SkyringError("conflict", text, { data: { needs: "confirmation" } });
+      if (!isConfirmed && (flag === "keep-versions" || flag === "versions-share")) {
+        const from = this.config()[configKeys[flag]];
+        const to = next[configKeys[flag]];
+        if (to < from) throw await loweringRefused(ports, { flag, from, to, needsRestart: true });
       }
       await writeDurably(this.#path, `${JSON.stringify(saved, null, 2)}\n`);
       this.#saved = saved;
@@ -123,12 +130,6 @@ export class SavedSettings {
     }
     return config;
   }
-}
-
-/** Describes the data that a change of settings would purge, if any. */
-function describeLoss(before: Config, after: Config): string | undefined {
-  if (after.keepVersionsMs < before.keepVersionsMs) return lossOf["keep-versions"];
-  return after.versionsShare < before.versionsShare ? lossOf["versions-share"] : undefined;
 }
 
 /** The fields of a setting that differ while the pool's value replaces the node's. */

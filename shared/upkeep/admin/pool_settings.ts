@@ -94,3 +94,8 @@ export function formatSetting(flag: PoolFlag, value: number): string {
   if (flag === "versions-share") return `${Math.round(value * 100)}%`;
   return value === automatic ? "automatic" : formatDuration(value).replaceAll(" ", "");
 }
+
+/** Whether a typed value is the word with which the setting's default is displayed. */
+export function meansUnset(flag: string, text: string): boolean {
+  return flag === "grace" && text.trim().toLowerCase() === "automatic";
+}

@@ -132,21 +132,24 @@ const changeSetting: Step = {
     const change = dice.oneOf("setting", [
       "keep-versions 30d12h",
       "versions-share 60",
-      "keep-versions 1s",
+      "keep-versions 6m",
     ]);
     const [flag = "", value = ""] = change.split(" ");
     return {
       ...admin,
       says: `sets ${change} without confirming a loss`,
       names: [],
-      outcome: allOf(admin.outcome, value !== "1s"),
+      outcome: allOf(admin.outcome, value !== "6m"),
       logs: { action: "pool.setting", subject: flag, detail: () => value },
       perform: (visitor) =>
         admin.way === "cli"
           ? visitor.cli("settings", "set", flag, value)
           : admin.way === "api"
           ? visitor.json("PUT", `/api/settings/${flag}`, { value })
-          : visitor.form("/ui/settings/storage", { flag, value }),
+          : visitor.form(
+            "/ui/settings/storage",
+            value === "6m" ? { flag, value: "6", unit: "minutes" } : { flag, value },
+          ),
       apply() {},
     };
   },

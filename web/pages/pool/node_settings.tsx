@@ -5,9 +5,15 @@ import { Notice, Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { capital, counted, listed } from "../base/words.ts";
 import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
-import { Hidden, TextField } from "../base/fields.tsx";
+import { Hidden } from "../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
+import { ConfirmLowering, SettingField, type UnconfirmedSetting } from "./setting_fields.tsx";
+import {
+  durationFlags,
+  settingLabels,
+  spellSettingText,
+} from "../../../shared/words/setting_words.ts";
 
 /** The section on a node's page. `settings` is null if the node does not tell them. */
 export function NodeSettings(
@@ -71,7 +77,7 @@ interface EditView extends FormOutcome {
   readonly node: { readonly id: string; readonly name: string };
   readonly settings: CallOutput<"settings.read">;
   /** A submitted setting that awaits the admin's confirmation, because it would purge data. */
-  readonly unconfirmed: Record<"flag" | "value", string> | undefined;
+  readonly unconfirmed: UnconfirmedSetting | undefined;
 }
 
 /** One form for each editable setting. */
@@ -85,12 +91,13 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
         title={`Settings of ${name}.`}
         says="Leave a field empty to use skyring.json or the default. Addresses, credentials and paths can only be set on the node's machine."
       />
-      <Outcome {...view} />
+      {!unconfirmed && <Outcome {...view} />}
       {unconfirmed && (
         <ConfirmLowering
           action="/ui/node/settings"
           back={`/ui/node/settings?node=${id}`}
-          fields={{ node: id, ...unconfirmed }}
+          fields={{ node: id }}
+          setting={unconfirmed}
         />
       )}
       {pending.length > 0 && (
@@ -108,24 +115,25 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
           <Hidden node={id} flag={flag} />
           <div>
             <p>{capital(help)}</p>
-            {!isFixed && <p class="caption">Allowed: {allowed}.</p>}
+            {!isFixed && !durationFlags.includes(flag) && <p class="caption">Allowed: {allowed}.
+            </p>}
             <p class="caption said">
               {value === null ? "The default is in effect." : (
                 <>
-                  <b>{value}</b> is in effect, from {origin}.
+                  <b>{spellSettingText(flag, value)}</b> is in effect, from {origin}.
                 </>
               )} {isFixed
                 ? "Remove it there to edit it here."
                 : needsRestart
                 ? "A change needs a restart."
-                : "A change applies at once."}
+                : "A change applies at once."} Setting name: <code>{flag}</code>
             </p>
           </div>
-          {isFixed ? <code>{flag}</code> : (
+          {!isFixed && (
             <>
-              <TextField label={flag} name="value" value={saved} />
+              <SettingField flag={flag} value={saved} />
               <button type="submit" class="btn">
-                Save<span class="sr">: {flag}</span>
+                Save<span class="sr">: {settingLabels[flag] ?? flag}</span>
               </button>
             </>
           )}
@@ -135,20 +143,5 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
         To change the capacity, <a href={`/ui/node?node=${id}&order=resize`}>resize the node</a>.
       </p>
     </Page>
-  );
-}
-
-/** Asks to confirm a lower value. The refusal above it says what would be lost. */
-export function ConfirmLowering(
-  { action, back, fields }: { action: string; back: string; fields: Record<string, string> },
-) {
-  return (
-    <form method="post" action={action} class="acts block-end">
-      <Hidden confirmed="1" {...fields} />
-      <button type="submit" class="btn btn-risk">
-        {fields["value"] === "" ? "Reset it" : `Lower it to ${fields["value"]}`}
-      </button>
-      <a class="btn" href={back}>Cancel</a>
-    </form>
   );
 }

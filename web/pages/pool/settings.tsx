@@ -8,15 +8,20 @@ import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { CopyField, Section } from "../base/picture.tsx";
 import { listed } from "../base/words.ts";
 import type { PoolSetting } from "../../../shared/api/setting_answers.ts";
-import { describeSource, settingHelp } from "../../../shared/words/setting_words.ts";
-import { ConfirmLowering } from "./node_settings.tsx";
+import {
+  describeSource,
+  settingHelp,
+  settingLabels,
+  spellSettingText,
+} from "../../../shared/words/setting_words.ts";
 import { AddressSection } from "./pool_address.tsx";
+import { ConfirmLowering, SettingField, type UnconfirmedSetting } from "./setting_fields.tsx";
 
 interface SettingsView {
   readonly address: AddressStatus;
   readonly settings: readonly PoolSetting[];
   /** A submitted value that awaits confirmation. */
-  readonly toConfirm: Record<"flag" | "value", string> | undefined;
+  readonly toConfirm: UnconfirmedSetting | undefined;
   /** The hosts of the pool's address, and of this node's --notify. The rest may be a secret. */
   readonly notify: { readonly pool: string | undefined; readonly own: string | undefined };
   /** The pool's repair limit and this node's --repair-rate, in bytes per second. */
@@ -43,14 +48,14 @@ export function SettingsPage({ view, frame }: PageProps<SettingsView>) {
         }
       />
       <Outcome
-        {...outcome}
+        refusal={view.toConfirm ? null : outcome.refusal}
         told={unconfirmed === null ? outcome.told : changedWords(unconfirmed)}
       />
       {view.toConfirm && (
         <ConfirmLowering
           action="/ui/settings/storage"
           back="/ui/settings"
-          fields={view.toConfirm}
+          setting={view.toConfirm}
         />
       )}
       <Notifications {...view.notify} node={frame.node.name} />
@@ -127,18 +132,16 @@ function Storage({ settings }: Pick<SettingsView, "settings">) {
         <form method="post" action="/ui/settings/storage" class="setting">
           <input type="hidden" name="flag" value={one.name} />
           <div>
-            <p>{settingHelp[one.name]}</p>
+            <p>{settingHelp[one.name]}.</p>
             <p class="caption said">
-              <b>{one.value}</b>: {describeSource(one)}.
+              <b>{spellSettingText(one.name, one.value)}</b>: {describeSource(one)}. Setting name:
+              {" "}
+              <code>{one.name}</code>
             </p>
           </div>
-          <InputField
-            label={one.name}
-            name="value"
-            value={one.source === "node" ? "" : one.value}
-          />
+          <SettingField flag={one.name} value={one.source === "node" ? "" : one.value} />
           <button type="submit" class="btn">
-            Set<span class="sr">: {one.name}</span>
+            Set<span class="sr">: {settingLabels[one.name]}</span>
           </button>
         </form>
       ))}

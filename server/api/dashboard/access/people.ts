@@ -23,10 +23,10 @@ import { removeUser } from "../../../engine/team/shares/user_removal.ts";
 import { addUser } from "../../../engine/jobs/folders/reused_names.ts";
 import { knownAttachments } from "../../../engine/jobs/folders/folder_view.ts";
 import { keysCreatedBy } from "./key_rows.ts";
-import type { SsoChange } from "../../../../shared/api/sso_answers.ts";
+import { type SsoChange, ssoLinkShape } from "../../../../shared/api/sso_answers.ts";
 import { changeSso, removeSso, ssoView } from "../../../engine/team/sso/sso_setting.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
-import { queryInteger } from "../../http/requests.ts";
+import { checkForm, queryInteger } from "../../http/requests.ts";
 import { linkBySubject } from "../../rest/sso.ts";
 import type { App } from "../../app/routes.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
@@ -180,7 +180,9 @@ function routePerson(app: App, ui: Ui): (asked: Asked) => Promise<Response> {
   });
   form("/ui/person/sso", async (asked) => {
     const name = fieldOf(asked, "name");
-    await linkBySubject(services, name, fieldOf(asked, "subject"));
+    const subject = fieldOf(asked, "subject");
+    if (subject !== "") checkForm(ssoLinkShape, { subject });
+    await linkBySubject(services, name, subject);
     return `${personHref(name)}&done=saved`;
   });
   addUserLoginForms(form, services);

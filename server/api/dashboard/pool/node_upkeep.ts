@@ -11,8 +11,9 @@ import { logLevels } from "../../../platform/work/log.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { wordsOf } from "../../rest/file_views.ts";
-import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
+import { formPage } from "../base/form_page.ts";
 import { refusalText, routeLive, type Ui } from "../base/page_routes.ts";
+import { readSettingForm, unconfirmedSetting } from "./setting_forms.ts";
 
 /** Adds the routes for a node's log, settings and restart. */
 export function routeNodeUpkeep(app: App, ui: Ui): void {
@@ -27,14 +28,12 @@ export function routeNodeUpkeep(app: App, ui: Ui): void {
     async render({ frame, outcome, fields, error }) {
       const node = nodeIn(services, fields);
       const settings = await callNode(node.id, "settings.read", {});
-      const unconfirmed = error?.data["needs"] === "confirmation"
-        ? changeIn({ fields })
-        : undefined;
+      const unconfirmed = unconfirmedSetting({ fields, error });
       return EditSettingsPage({ frame, view: { ...outcome, node, settings, unconfirmed } });
     },
   }).form("/ui/node/settings", async (asked) => {
     const { id, name } = nodeIn(services, asked.fields);
-    const { flag, value } = changeIn(asked);
+    const { flag, value } = readSettingForm(asked);
     const change = { flag, value, isConfirmed: asked.fields.has("confirmed") };
     const deed = { action: "node.setting", subject: name, detail: `${flag} ${value || "unset"}` };
     await withAudit(services, deed, () => callNode(id, "settings.save", change));
@@ -60,11 +59,6 @@ export function routeNodeUpkeep(app: App, ui: Ui): void {
     );
     return "/ui/jobs";
   });
-}
-
-/** The setting and the value that a form has sent. */
-export function changeIn(form: Pick<Asked, "fields">): Record<"flag" | "value", string> {
-  return { flag: fieldOf(form, "flag"), value: fieldOf(form, "value") };
 }
 
 /** The node that a form or query names; by default the one that serves the page. */

@@ -1,5 +1,6 @@
 // The pool settings page, with forms for notifications, repair bandwidth and the admin token.
 
+import * as v from "valibot";
 import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { parseRate, rateDoubt } from "../../../../shared/base/units.ts";
 import { SettingsPage } from "../../../../web/pages/pool/settings.tsx";
@@ -17,9 +18,12 @@ import { checkedToken, tokenFormPath } from "../../rest/token.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
 import { changeSetting } from "../../rest/settings.ts";
-import { changeIn } from "./node_upkeep.ts";
+import { readSettingForm, unconfirmedSetting } from "./setting_forms.ts";
+import { checkForm } from "../../http/requests.ts";
+import { addressBody } from "../../../../shared/api/address_answers.ts";
 
 const path = "/ui/settings";
+const notifyForm = v.object({ url: v.pipe(v.string(), v.maxLength(2_048)) });
 const done = {
   saved: "The address was saved. Send a test message to check that it works.",
   removed: "The address was removed.",
@@ -45,7 +49,7 @@ export function routeSettingsPage(app: App, ui: Ui): void {
       const repair = { pool: await readRepairLimit(own), own: services.repairRate };
       const storage = {
         settings: await services.poolSettings.list(),
-        toConfirm: error?.data["needs"] === "confirmation" ? changeIn({ fields }) : undefined,
+        toConfirm: unconfirmedSetting({ fields, error }),
       };
       return SettingsPage({
         view: { ...storage, address, notify, repair, newToken, unconfirmed, outcome },
@@ -54,7 +58,7 @@ export function routeSettingsPage(app: App, ui: Ui): void {
     },
   });
   page.form(`${path}/notify`, async (asked) => {
-    const url = fieldOf(asked, "url");
+    const { url } = checkForm(notifyForm, { url: fieldOf(asked, "url") });
     const deed = { action: "notify.set", subject: URL.parse(url)?.host ?? "" };
     await withAudit(services, deed, () => setPoolNotifyUrl(own, url));
     return `${path}?done=saved`;
@@ -79,7 +83,7 @@ export function routeSettingsPage(app: App, ui: Ui): void {
     return `${path}?done=tested`;
   });
   page.form(`${path}/storage`, async (asked) => {
-    const { flag, value } = changeIn(asked);
+    const { flag, value } = readSettingForm(asked);
     await changeSetting(services, {
       flag,
       value: value || null,
@@ -88,7 +92,8 @@ export function routeSettingsPage(app: App, ui: Ui): void {
     return `${path}?done=set`;
   });
   page.form(`${path}/address`, async (asked) => {
-    await changeAddress(services, fieldOf(asked, "address") || null);
+    const { address } = checkForm(addressBody, { address: fieldOf(asked, "address") || null });
+    await changeAddress(services, address);
     return `${path}?done=address`;
   });
   page.form(`${path}/repair`, async (asked) => {

@@ -2,11 +2,17 @@
 
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { settingsAnswer } from "../../../../shared/api/setting_answers.ts";
-import { describeSource } from "../../../../shared/words/setting_words.ts";
+import {
+  describeSource,
+  minutesWarning,
+  trashLimitWords,
+} from "../../../../shared/words/setting_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
 import { withForceAdvice } from "./operate_verbs.ts";
+import { tombstoneAgeMs } from "../../../../shared/base/limits.ts";
+import { parseDuration } from "../../../../shared/base/units.ts";
 
 const orders: Orders = {
   list: {
@@ -31,6 +37,8 @@ export const settingsVerb: Verb = {
 async function change(command: Command, [flag = "", value]: readonly string[]): Promise<void> {
   const query = command.args.flags.has("force") ? "?force=1" : "";
   const path = `/api/settings/${encodeURIComponent(flag)}${query}`;
+  const warning = minutesWarning(flag, value ?? "");
+  if (warning !== undefined) command.terminal.warn(warning);
   try {
     show(command, await command.client.json("PUT", path, { json: { value: value ?? null } }));
   } catch (error) {
@@ -41,4 +49,6 @@ async function change(command: Command, [flag = "", value]: readonly string[]): 
 function show({ terminal }: Command, answer: Readonly<Record<string, unknown>>): void {
   const { items } = readShape(allFieldsOf(settingsAnswer), answer);
   terminal.table(items.map((one) => [one.name, one.value, describeSource(one)]), answer);
+  const retention = items.find(({ name }) => name === "keep-versions")?.value ?? "";
+  if ((parseDuration(retention) ?? 0) > tombstoneAgeMs) terminal.remark(`${trashLimitWords}.`);
 }

@@ -84,6 +84,8 @@ export class PoolAddress {
     if (url === null || !/^[\w.:[\]-]+$/.test(name) || !hasScheme && !isLanName) {
       throw invalid("expected a URL such as https://files.example.org, or NAME.local");
     }
+    if (name.split(".").includes("")) throw invalid("its host name has a misplaced dot");
+    if (url.port === "0") throw invalid("its port must be from 1 to 65535");
     if (url.href !== `${url.origin}/`) throw invalid("it must have no path, query or user name");
     if (isLoopback(name) || ["0.0.0.0", "[::]"].includes(name)) {
       throw invalid("other devices cannot reach it");

@@ -20,6 +20,7 @@ import type { IndexedRecord } from "./record_facts.ts";
 import { timeQueries } from "./time_queries.ts";
 import { trashQueries } from "./trash_queries.ts";
 import { isDiskFull } from "../../../platform/disk/disk_errors.ts";
+import { estimateExpiry } from "./expiry_queries.ts";
 
 /** The names from `from` up to, but excluding, `to`. */
 export interface NameRange {
@@ -39,6 +40,7 @@ const queries = {
   ...nameQueries,
   ...timeQueries,
   checkSlice,
+  estimateExpiry,
   readMarks,
 };
 

@@ -10,13 +10,16 @@ import {
   candidatesOf,
   formatSetting,
   lossOf,
+  meansUnset,
   type OwnValue,
   type PoolFlag,
   poolFlags,
   settingRecords,
 } from "../../../../shared/upkeep/admin/pool_settings.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
-import type { LiveSettings } from "./live_settings.ts";
+import { confirmationNeeded, type LossPorts, loweringRefused } from "./setting_losses.ts";
+import { spellSetting } from "../../../../shared/words/setting_words.ts";
+import { nounFor } from "../../../../shared/base/plurals.ts";
 
 export interface SettingChange {
   readonly flag: string;
@@ -34,8 +37,7 @@ export interface PoolSettings {
   change(change: SettingChange): Promise<void>;
 }
 
-interface SettingPorts {
-  readonly live: LiveSettings;
+interface SettingPorts extends LossPorts {
   readonly own: OwnRecords;
   readonly nodes: () => readonly NodeSnapshot[];
   readonly callNode: CallNode;
@@ -98,7 +100,9 @@ async function change(ports: SettingPorts, wanted: SettingChange): Promise<void>
     const text = `Cannot set ${wanted.flag} for the pool: expected ${listed(poolFlags, "or")}`;
     throw new SkyringError("not_found", text);
   }
-  const value = wanted.value === null ? undefined : ports.parse(flag, wanted.value);
+  const value = wanted.value === null || meansUnset(flag, wanted.value)
+    ? undefined
+    : ports.parse(flag, wanted.value);
   await own.index(settingRecords, { fresh: true });
   await ports.assertAllowed(flag);
   const [survey, stored] = [(await askNodes(ports))(flag), live.stored()];
@@ -116,11 +120,14 @@ async function change(ports: SettingPorts, wanted: SettingChange): Promise<void>
     throw new SkyringError("conflict", text);
   }
   const before = (node: OwnValue) => candidatesOf(flag, { ...stored, own: node });
-  const isLower = survey.known.some((node) => (value ?? node.value) < before(node)[0].value);
+  const [lowered] = survey.known
+    .map((node) => ({ from: before(node)[0].value, to: value ?? node.value }))
+    .filter(({ from, to }) => to < from)
+    .sort((one, other) => one.to - other.to || other.from - one.from);
   // A silent node's own value matters only if it applies before or after the change.
   const unknown = value === undefined || old?.value === undefined ? survey.silent : [];
-  if (isLower || unknown.length > 0) {
-    await assertMayLower(ports, { flag, force: wanted.force, unknown: isLower ? [] : unknown });
+  if (lowered !== undefined || unknown.length > 0) {
+    await assertMayLower(ports, { flag, force: wanted.force, value, lowered, unknown });
   }
   await own.prepareFor(settingRecords.folder);
   const setAt = own.clock.now();
@@ -141,20 +148,32 @@ async function change(ports: SettingPorts, wanted: SettingChange): Promise<void>
 }
 
 async function assertMayLower(
-  { heldFolders }: SettingPorts,
-  { flag, force, unknown }: { flag: PoolFlag; force: boolean; unknown: readonly string[] },
+  ports: SettingPorts,
+  { flag, force, value, lowered, unknown }: {
+    readonly flag: PoolFlag;
+    readonly force: boolean;
+    readonly value: number | undefined;
+    /** The largest decrease on a node that responded. */
+    readonly lowered: Record<"from" | "to", number> | undefined;
+    readonly unknown: readonly string[];
+  },
 ): Promise<void> {
-  const cannot = unknown.length === 0
-    ? `Cannot lower ${flag}`
-    : `${listed(unknown)} did not respond, so this may lower ${flag} there. Cannot change it`;
+  const doubt = `${listed(unknown)} did not respond, so this may lower ${flag} there`;
   // The space limit spares held versions, but expiry does not.
-  const [held] = flag === "keep-versions" ? await heldFolders() : [];
+  const [held] = flag === "keep-versions" ? await ports.heldFolders() : [];
   if (held !== undefined) {
+    const cannot = lowered ? `Cannot lower ${flag}` : `${doubt}. Cannot change it`;
     const text =
       `${cannot} during a hold: versions in ${held} would expire. Release the hold first`;
     throw new SkyringError("conflict", text);
   }
   if (force || lossOf[flag] === undefined) return;
-  const text = `${cannot} without confirmation: ${lossOf[flag]}`;
-  throw new SkyringError("conflict", text, { data: { needs: "confirmation" } });
+  if (lowered) throw await loweringRefused(ports, { flag, ...lowered });
+  const change = value === undefined
+    ? `unset ${flag}`
+    : `set ${flag} to ${spellSetting(flag, value)}`;
+  throw confirmationNeeded(
+    change,
+    `${nounFor(unknown.length, "node")} ${doubt}. If it does, ${lossOf[flag]}`,
+  );
 }

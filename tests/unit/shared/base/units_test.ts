@@ -12,6 +12,7 @@ import {
   parseRate,
   parseSize,
 } from "../../../../shared/base/units.ts";
+import { spellDuration, splitDuration } from "../../../../shared/base/duration_words.ts";
 
 Deno.test("parseSize() reads decimal and binary units in any case", () => {
   assert.equal(parseSize("0"), 0);
@@ -112,4 +113,21 @@ Deno.test("formatSize() is read back by parseSize() within its digits", () => {
 Deno.test("formatCount() has a plural for all but one", () => {
   const said = [0, 1, 2].map((count) => formatCount(count, "zone"));
   assert.deepEqual(said, ["0 zones", "1 zone", "2 zones"]);
+});
+
+Deno.test("parseDuration() reads back spelled and split durations exactly", () => {
+  fc.assert(fc.property(fc.nat(), fc.constantFrom(1, 1_000, 3_600_000), (times, unitMs) => {
+    const ms = times * unitMs;
+    const { count, unit } = splitDuration(ms);
+    assert.equal(parseDuration(spellDuration(ms)), ms);
+    assert.equal(parseDuration(`${count} ${unit}`), ms);
+  }));
+});
+
+// A quadratic expression would need hours for these.
+Deno.test("durations and rates of millions of characters are refused", () => {
+  for (const filler of ["1", " ", "1 "]) {
+    const text = `1${filler.repeat(2_000_000)}x`;
+    assert.equal(parseDuration(text) ?? parseRate(text), undefined);
+  }
 });

@@ -7,6 +7,7 @@ import { SavedSettings } from "../../../../../server/apps/node/saved_settings.ts
 import { createLog } from "../../../../../server/platform/work/log.ts";
 import { RecentLog } from "../../../../../server/platform/work/recent_log.ts";
 import { inFolder } from "../../../../temp_folder.ts";
+import { makeLiveSettings } from "../../../../../server/apps/node/node_settings.ts";
 
 Deno.test("saved settings override skyring.json, but not a flag or a variable", () =>
   inFolder(async (folder) => {
@@ -23,7 +24,9 @@ Deno.test("saved settings override skyring.json, but not a flag or a variable", 
     const { awayMs, graceMs, keepMs } = settings.config();
     assert.deepEqual([awayMs, graceMs, keepMs], [1_000, 2_000, 9_000]);
     await assert.rejects(
-      settings.save({ flag: "grace", value: "5s", isConfirmed: false }),
+      settings.save({ flag: "grace", value: "5s", isConfirmed: false }, {
+        live: makeLiveSettings(base),
+      }),
       /SKYRING_GRACE/,
     );
   }));
