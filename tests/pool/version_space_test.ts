@@ -27,7 +27,7 @@ function put(node: LocalNode, path: string, body: object, method = "PUT") {
 
 async function setShare(node: LocalNode, value: string): Promise<void> {
   await put(node, "/api/settings/versions-share?force=1", { value });
-  await waitFor(2 * minuteMs);
+  await waitFor(3 * minuteMs);
 }
 
 async function storedBytes(pool: LocalPool): Promise<number> {

@@ -5,8 +5,8 @@
 // Invariant: it gives up no more than needed. The space of a version comes back only some minutes
 // later (settlement.ts), and until then the pool looks as full as before. So after each change,
 // after a conversion, and when this node takes over, it only collects for a while.
-// A full pool purges only directly after a successful collection: unused blocks may be all that
-// fills it, and a purge frees nothing while blocks cannot be collected.
+// It purges only directly after a successful collection: unused blocks may be all that fills the
+// pool, and a purge frees nothing while blocks cannot be collected.
 
 import { spareVersions } from "../../../shared/files/file_versions.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
@@ -95,6 +95,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
   async function collectUnused(signal: AbortSignal): Promise<StepReport> {
     await collect(signal);
     hasJustCollected = true;
+    scannedAt = -Infinity;
     released.forgetUntil(clock.now() - patienceMs);
     return { more: false, progress: "waiting until unused blocks are deleted" };
   }
@@ -145,6 +146,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     const storedMax = now.used - permanentBytes;
     const allowed = allowedBytes({ ...now, used }, { past, storedMax, share: share() });
     if (past <= allowed) return { more: false, progress: progress() };
+    if (!isCollected) return await collectUnused(signal);
     const waited = waitsSince;
     waitsSince = clock.now();
     if (await purgeOldest(options, { tally, past, allowed, isFull, signal }) === 0) {
