@@ -2,14 +2,34 @@
 // that is told before a node stops. Every failure and every wrong answer is noted.
 
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { concat } from "uint8arrays/concat";
 import { messageOf } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { assertSameBytes, bytesOf } from "../e2e/content.ts";
-import type { NodeChild } from "../e2e/node_child.ts";
+import { checkout, type NodeChild } from "../e2e/node_child.ts";
 import { until } from "../e2e/until.ts";
 import { ask } from "./stored_things.ts";
 
-const contentOf = (seed: number) => bytesOf(seed, seed % 16 === 0 ? 1_200_000 : 100 + seed);
+/** Real files: the manual, and the dashboard's pictures, scripts and styles. */
+const samples = ["web/static", "docs"].flatMap((folder) =>
+  readdirSync(join(checkout, folder), { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name))
+);
+
+/** Returns a real file, or a part of Deno's executable that fills several blocks. */
+function contentOf(seed: number): Uint8Array<ArrayBuffer> {
+  // The suffix makes each upload store a new block.
+  const suffix = bytesOf(seed, 16);
+  if (seed % 16 !== 0) return concat([Deno.readFileSync(samples[seed % samples.length]), suffix]);
+  using file = Deno.openSync(Deno.execPath());
+  const part = new Uint8Array(1_200_000);
+  file.seekSync(seed * 10_007, Deno.SeekMode.Start);
+  file.readSync(part);
+  return concat([part, suffix]);
+}
 
 export class BusyClients {
   readonly failures: string[] = [];

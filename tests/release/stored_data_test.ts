@@ -24,6 +24,7 @@ import * as features from "./stored_features.ts";
 import { restrictedKey } from "./stored_later_features.ts";
 import { s3Things } from "./stored_s3_things.ts";
 import * as since070 from "./stored_since_070.ts";
+import * as since080 from "./stored_since_080.ts";
 import * as things from "./stored_things.ts";
 
 const { sameNodes, filesOfAllSizes, deletedFile, shareLink } = things;
@@ -46,6 +47,7 @@ const sinceSecond = {
 };
 const sinceThird = { ...sinceSecond, ...features };
 const { dashboardSetting, ...sinceFifth } = since070;
+const { poolAddress, ...sinceSixth } = since080;
 
 const formats = [
   [firstFormat, sinceFirst],
@@ -55,7 +57,14 @@ const formats = [
   [fourthRelease, { ...sinceThird, restrictedKey }],
   // Object lock prevents later changes of settings.
   [fifthRelease, { dashboardSetting, ...sinceThird, restrictedKey, ...sinceFifth }],
-  [lastRelease, { dashboardSetting, ...sinceThird, restrictedKey, ...sinceFifth }],
+  [lastRelease, {
+    dashboardSetting,
+    ...sinceSixth,
+    ...sinceThird,
+    restrictedKey,
+    ...sinceFifth,
+    poolAddress,
+  }],
 ] as const;
 
 for (const [release, stored] of formats) {

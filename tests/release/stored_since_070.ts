@@ -5,12 +5,7 @@ import { until } from "../e2e/until.ts";
 import { totpCode } from "../http/authenticator.ts";
 import { waitingSync } from "../http/computer_bench.ts";
 import { asking } from "../http/team.ts";
-import { ask, logIn, post, put, type Thing, tomorrow } from "./stored_things.ts";
-
-function withJson(method: string, value: object): RequestInit {
-  const headers = { "content-type": "application/json" };
-  return { method, headers, body: JSON.stringify(value) };
-}
+import { ask, logIn, post, put, type Thing, tomorrow, withJson } from "./stored_things.ts";
 
 /** A renamed file keeps its ID, and its link keeps following it, with the edited expiry. */
 export const followedFile: Thing = async ({ pool }) => {

@@ -283,3 +283,8 @@ export async function logIn(url: string, body: object): Promise<Record<string, s
   const cookie = headers.getSetCookie().map((one) => one.split(";")[0]).join("; ");
   return { cookie, "sec-fetch-site": "same-origin" };
 }
+
+export function withJson(method: string, value: object): RequestInit {
+  const headers = { "content-type": "application/json" };
+  return { method, headers, body: JSON.stringify(value) };
+}
