@@ -26,11 +26,13 @@ import { PackRun } from "./packs/pack_run.ts";
 import { refusalCauseOf } from "../transfer/s3/store_errors.ts";
 import { proxyWarning } from "../transfer/s3/store_proxy.ts";
 import { writePlainBackup } from "./backup_folder.ts";
-import { pruneBackup, PrunePostponed } from "./backup_prune.ts";
+import { pruneBackup, PrunePostponed, updateMergedIndexes } from "./backup_prune.ts";
 import { Reporter } from "./backup_reporter.ts";
 import { compareWithPool, runBackup, type RunResult } from "./backup_run.ts";
 import { lockBackup, readBackup, type Target } from "./backup_target.ts";
 import { futureRunsText } from "./chosen_run.ts";
+import { CacheFailure } from "./packs/index_database.ts";
+import { NeededBlocks } from "./packs/needed_blocks.ts";
 
 /** What to do, and where. */
 export interface JobOrder {
@@ -91,7 +93,7 @@ export async function backUp(ports: BackupPorts, order: JobOrder): Promise<ExitC
     if (everyMs !== undefined || target.encrypted && !order.createsKey) {
       await requireTarget(job);
     }
-    written = target.encrypted ? await toEncrypted(job, target.encrypted) : await toFolder(job);
+    written = await toTarget(job);
   } catch (error) {
     const failure = failureAt(target, error);
     // The run that has the lock tells its own outcome.
@@ -192,17 +194,24 @@ async function requireTarget({ target, reporter, everyMs }: Job): Promise<void> 
   );
 }
 
-async function toFolder(job: Job): Promise<Written> {
-  const { target: { name, pace }, latestTime: now } = job;
-  return await copyPool(job, await writePlainBackup(name, { pace, now }));
+async function toTarget(job: Job): Promise<Written> {
+  const { target, target: { name, pace, encrypted }, latestTime: now } = job;
+  if (!encrypted) return await copyPool(job, await writePlainBackup(name, { pace, now }));
+  return await toEncrypted(job, encrypted).catch((error) => {
+    if (!(error instanceof CacheFailure)) throw error;
+    job.output.warn(`${error.message}. Continuing without it`);
+    return toEncrypted({ ...job, target: { ...target, cacheFolder: undefined } }, encrypted);
+  });
 }
 
 async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): Promise<Written> {
   const { output, target, signal, createsKey, keptAgeMs, latestTime: now } = job;
   const keep = parseKeepRule(job.keep ?? "");
-  await using locked = await lockBackup(job, { ...encrypted, isForPrune: false, createsKey, now });
+  const options = { isForPrune: false, createsKey, now, cacheFolder: target.cacheFolder };
+  await using locked = await lockBackup(job, { ...encrypted, ...options });
   const { backup, lock } = locked;
-  await backup.loadIndex();
+  await backup.loadIndex(job.checkedShare > 0 ? "check" : "write");
+  if (backup.cacheFailure) output.warn(`${backup.cacheFailure.message}. Continuing without it`);
   for (const fault of backup.index.faults) output.warn(`in ${backup.name}, ${fault}`);
   const writer = new PackRun(backup, { lock, hasContent: await hadFiles(backup) });
   const isFaulty = backup.index.faults.length > 0;
@@ -221,6 +230,7 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   if (written.warning !== undefined) output.warn(written.warning);
   const hasDamage = isFaulty || written.badBlocks > 0;
   if (job.checkedShare > 0 || hasDamage) await attempt(requireWholeRuns(backup));
+  await updateMergedIndexes(job, backup);
   if (keep === undefined) return written;
   if (written.totals.failed > 0) output.warn("skipped pruning because this run is incomplete");
   else {
@@ -273,7 +283,7 @@ async function foreignRun(
   { reporter, latestTime, lineage }: Pick<Job, "reporter" | "latestTime" | "lineage">,
   earlier: BackupWriter["earlier"],
 ): Promise<RunTotals | undefined> {
-  const [last] = runsUpTo(earlier.runs, latestTime);
+  const [last = earlier.checkpoint] = runsUpTo(earlier.runs, latestTime);
   if (last === undefined) return undefined;
   // A pool that has backed up here before is not new, even if its lineage has changed.
   if (await reporter.hasSucceeded()) return undefined;
@@ -300,7 +310,7 @@ export async function requireOwnRuns(
 }
 
 async function hadFiles(backup: PackBackup): Promise<boolean> {
-  const [last] = backup.runs;
+  const [last = backup.checkpoint] = backup.runs;
   if (last === undefined) return false;
   const totals = await unlessDamaged(backup.totalsOf(last));
   return totals === undefined || totals.files > 0;
@@ -352,7 +362,7 @@ async function copyPool(
 
 /** @throws {CliFailure} that names the runs which lack something */
 async function requireWholeRuns(backup: PackBackup): Promise<void> {
-  const damaged = (await backup.markNeeded(backup.runs)).map(timeText);
+  const damaged = (await new NeededBlocks(backup).mark(backup.runs)).map(timeText);
   if (damaged.length === 0) return;
   const text =
     `Cannot repair ${formatCount(damaged.length, "run")} in ${backup.name} (${listed(damaged)}): ` +

@@ -9,7 +9,7 @@ import {
   type KeptRun,
 } from "../../shared/backup/keep_rule.ts";
 import { runsUpTo } from "../../shared/backup/run_times.ts";
-import { hasCode } from "../../shared/base/errors.ts";
+import { hasCode, messageOf } from "../../shared/base/errors.ts";
 import { formatCount, formatSize } from "../../shared/base/units.ts";
 import { dayMs } from "../../shared/files/buckets/lifecycle.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
@@ -20,6 +20,7 @@ import type { PackBackup } from "./packs/pack_backup.ts";
 import { type Pruned, prunePacks } from "./packs/pack_prune.ts";
 import { refusalCauseOf } from "../transfer/s3/store_errors.ts";
 import type { LockedBackup } from "./backup_target.ts";
+import { mergeIndexes } from "./packs/merged_indexes.ts";
 
 const healthShape = v.object({ problems: v.array(v.object({ code: v.string() })) });
 
@@ -72,6 +73,7 @@ export async function pruneBackup(
     const text = `${error.message}. ${first} --prune with an access key that has delete permission`;
     throw refusal(text);
   });
+  await updateMergedIndexes({ output, signal }, backup);
   const isHidden = (await backup.store.blindSpots()).versions;
   if (isHidden) {
     pruned.freedBytes = 0;
@@ -84,6 +86,17 @@ export async function pruneBackup(
   const freed = formatSize(Math.max(0, freedBytes));
   output.say(`pruned ${formatCount(count, "run")}, freed ${freed}${locked}`);
   return pruned;
+}
+
+/** Merges the indexes of new packs. A failure only causes a warning, since no run needs them. */
+export async function updateMergedIndexes(
+  { output, signal }: Pick<BackupPorts, "output" | "signal">,
+  backup: PackBackup,
+): Promise<void> {
+  await mergeIndexes(backup).catch((error) => {
+    signal.throwIfAborted();
+    output.warn(`could not merge indexes, so a restore may start slowly: ${messageOf(error)}`);
+  });
 }
 
 /** A run that cannot be read counts as an incomplete one. */

@@ -60,7 +60,7 @@ export class Reporter implements Disposable {
   /** The target is open. From now on, the pool hears every few minutes that the run goes on. */
   async begin(): Promise<void> {
     const tell = () => this.#send({ ...this.#head, run: { id: this.#id, state: "running" } });
-    this.#timer = setInterval(tell, reportEveryMs);
+    this.#timer ??= setInterval(tell, reportEveryMs);
     await tell();
   }
 

@@ -1,5 +1,8 @@
 // One run of `backup`. It writes the list of all records, and fetches only the blocks that the
 // backup lacks.
+//
+// Days can pass between listing a file and copying it, and by then the pool may have collected that
+// version. So if content is missing, the run lists the pool again, and saves its newer state.
 
 import * as v from "valibot";
 import { savedRecordListAnswer } from "../../shared/api/access_answers.ts";
@@ -14,7 +17,7 @@ import { MiB } from "../../shared/base/limits.ts";
 import { formatCount } from "../../shared/base/units.ts";
 import { codecOf } from "../../shared/blocks/cid.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
-import { batchesOf, blocksOf } from "../engine/blocks/dag_blocks.ts";
+import { batchesOf, blocksOf, type DagBlock } from "../engine/blocks/dag_blocks.ts";
 import type { BackupWriter, RunTotals } from "../engine/upkeep/rescue/backup_port.ts";
 import {
   allContentsOf,
@@ -29,6 +32,8 @@ import { PoolBlocks } from "./pool_blocks.ts";
 import { RecordCounts } from "./record_counts.ts";
 import { requireRoute } from "../../web/client/old_node.ts";
 import { LatestRecords } from "../engine/upkeep/rescue/latest_records.ts";
+import type { Content } from "../../shared/upkeep/replication/contents.ts";
+import { nextTurn } from "../platform/work/clock.ts";
 
 /** What a run is to do. */
 export interface RunOrder {
@@ -55,15 +60,26 @@ export interface RunResult {
 
 interface Run extends BackupPorts, RunOrder, RunResult {
   readonly totals: { files: number; bytes: number; failed: number };
-  readonly failedFiles: Set<string>;
+  /** Why the pool could not supply some content, by its root. */
+  readonly missing: Map<Cid, string>;
   readonly pool: PoolBlocks;
-  readonly progress: BackupProgress;
+  readonly largeFiles: Semaphore;
+  /** Stops the files that are waiting, so that they do not time out one after another. */
+  readonly failed: AbortController;
   /** Blocks on their way, which two files may share. */
   readonly fetching: Map<Cid, Promise<Uint8Array>>;
   /** Bytes of those blocks. */
   readonly room: Semaphore;
 }
 
+/** One listing of the pool, with the copying of its blocks. */
+interface Pass extends Run {
+  readonly progress: BackupProgress;
+}
+
+const passesMax = 3;
+/** Large files take turns, so that each finishes early, and its blocks share few packs. */
+const largeFilesAtOnce = 2;
 /** Enough to fill the requests for small blocks. */
 const recordsAtOnce = 512;
 /** Blocks of one file that are worked on at the same time. */
@@ -79,10 +95,11 @@ export async function runBackup(ports: BackupPorts, order: RunOrder): Promise<Ru
     ...ports,
     ...order,
     pool: new PoolBlocks(ports.client),
-    progress: ports.startProgress("backing up", order.poolBytes || undefined),
+    largeFiles: new Semaphore(() => largeFilesAtOnce),
     counts: new RecordCounts(ports),
     totals: { files: 0, bytes: 0, failed: 0 },
-    failedFiles: new Set(),
+    missing: new Map(),
+    failed: new AbortController(),
     fetching: new Map(),
     room: new Semaphore(() => roomBytes),
     fetched: { blocks: 0, bytes: 0 },
@@ -90,8 +107,7 @@ export async function runBackup(ports: BackupPorts, order: RunOrder): Promise<Ru
   const { counts, fetched } = run;
   for (const name of own.unreadable) counts.fail(name, "its content is missing from the pool");
   const totals = () => ({ ...run.totals, failed: counts.failures, pool: order.lineage });
-  await order.writer.write({ at: order.at, pages: savedPages(run), own: own.lines, keys, totals })
-    .finally(run.progress.end);
+  await order.writer.write({ at: order.at, pages: savedPages(run), own: own.lines, keys, totals });
   counts.own = own.lines.length;
   return { counts, totals: totals(), fetched };
 }
@@ -117,27 +133,37 @@ async function poolKeys(
 }
 
 /**
- * The records of the pool, each after its blocks. The listing can repeat a rename's target, but
- * readers of a run expect each name once. Files are therefore held back until the listing ends.
+ * The records of the pool, after all their blocks. The listing can repeat a rename's target, but
+ * readers of a run expect each name once.
  */
 async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
-  using files = new LatestRecords();
+  for (let pass = 1;; pass++) {
+    using records = new LatestRecords();
+    const missingBefore = run.missing.size;
+    const progress = run.startProgress("backing up", run.poolBytes || undefined);
+    await copyListing({ ...run, progress }, records).finally(progress.end);
+    if (run.missing.size > missingBefore && pass < passesMax) continue;
+    for await (const page of batchesOf(ReadableStream.from(records.all()))) {
+      for (const record of page) countRecord(run, record);
+      yield page;
+    }
+    return;
+  }
+}
+
+/** Lists the pool into `records`, and copies their blocks. */
+async function copyListing(run: Pass, records: LatestRecords): Promise<void> {
   const listed = new RecordCounts(run);
   let count = 0;
   for await (const answer of answersOf(run, "/api/backup/records", { renames: "1" })) {
-    const records = readShape(savedRecordsAnswer, answer).items.map(recordOfJson);
-    await forEachConcurrent(records, recordsAtOnce, (record) => saveBlocks(run, record));
-    count += records.length;
-    for (const record of records) {
+    const page = readShape(savedRecordsAnswer, answer).items.map(recordOfJson);
+    await forEachConcurrent(page, recordsAtOnce, (record) => saveBlocks(run, record));
+    count += page.length;
+    for (const record of page) {
       listed.add(record);
-      if (record.key.kind === "file") files.add(record);
+      records.add(record);
     }
     run.progress.label(listed.text());
-    yield records.filter(({ key }) => key.kind !== "file");
-  }
-  for await (const page of batchesOf(ReadableStream.from(files.all()))) {
-    for (const record of page) countFile(run, record);
-    yield page;
   }
   // The next restore would take this empty list.
   if (count === 0 && run.writer.hasContent) {
@@ -217,43 +243,70 @@ async function ownRecords(ports: BackupPorts): Promise<Record<"lines" | "unreada
   return own;
 }
 
-async function saveBlocks(run: Run, record: SavedRecord): Promise<void> {
-  const { writer, counts, failedFiles } = run;
-  const { kind, name } = record.key;
-  if (lacksContent(record)) return counts.fail(name, "its value is missing from the pool");
-  const loadInner = (cid: Cid) => writer.inner(cid) ?? fetchBlock(run, { cid });
-  let failure: unknown;
-  for (const { cid: root, size } of allContentsOf(record)) {
+async function saveBlocks(run: Pass, record: SavedRecord): Promise<void> {
+  if (lacksContent(record)) return;
+  const { writer, missing } = run;
+  const contents = allContentsOf(record);
+  for (const content of contents) {
+    if (missing.has(content.cid)) continue;
     try {
-      if (codecOf(root) === "raw") await saveLeaf(run, { cid: root, size });
-      else {
-        for await (const batch of batchesOf(blocksOf({ root, size }, loadInner))) {
-          const leaves = batch.filter((block) => block.kind === "leaf");
-          await forEachConcurrent(leaves, blocksAtOnce, (leaf) => saveLeaf(run, leaf));
-        }
-      }
+      if (codecOf(content.cid) === "raw") await saveLeaf(run, content);
+      else if (writer.contents?.isWhole(content)) run.progress.skip(content.size);
+      else if (content.size <= roomBytes) await saveTree(run, content);
+      else await run.largeFiles.run(() => saveTree(run, content));
     } catch (error) {
       // A lost block costs one file. A pool that does not answer ends the run.
-      if (!hasCode(error, "unavailable", "not_found", "corrupt", "bad_block")) throw error;
-      failure ??= error;
+      if (!isLoss(error)) {
+        run.failed.abort(error);
+        throw error;
+      }
+      missing.set(content.cid, messageOf(error));
     }
   }
-  if (failure !== undefined) {
-    if (kind === "file") failedFiles.add(name);
-    counts.fail(name, messageOf(failure));
-  } else if (kind !== "file") counts.add(record);
+  if (!contents.some(({ cid }) => missing.has(cid))) await writer.noteSaved?.(record);
 }
 
-function countFile({ counts, totals, failedFiles }: Run, record: SavedRecord): void {
-  if (failedFiles.has(record.key.name)) return;
+function isLoss(error: unknown): boolean {
+  return hasCode(error, "unavailable", "not_found", "corrupt", "bad_block");
+}
+
+async function saveTree(run: Pass, content: Content): Promise<void> {
+  const { writer } = run;
+  const tracker = writer.contents?.track(content);
+  const loadInner = async (cid: Cid) => {
+    const bytes = writer.inner(cid) ?? await fetchBlock(run, { cid });
+    tracker?.add(cid);
+    return bytes;
+  };
+  const blocks = blocksOf({ root: content.cid, size: content.size }, loadInner);
+  for await (const batch of batchesOf(blocks)) {
+    const wanted: DagBlock[] = [];
+    for (const leaf of batch.filter((block) => block.kind === "leaf")) {
+      if (tracker?.add(leaf.cid)) run.progress.skip(leaf.size);
+      else wanted.push(leaf);
+    }
+    await forEachConcurrent(wanted, blocksAtOnce, (leaf) => saveLeaf(run, leaf));
+    for (const { cid } of wanted) tracker?.add(cid);
+    // Blocks that the backup has need no I/O, but the timer that renews the lock must still run.
+    if (content.size > roomBytes) await nextTurn();
+  }
+  tracker?.finish();
+}
+
+function countRecord({ counts, totals, missing }: Run, record: SavedRecord): void {
+  const { kind, name } = record.key;
+  if (lacksContent(record)) return counts.fail(name, "its value is missing from the pool");
+  const contents = allContentsOf(record);
+  const [failure] = contents.flatMap(({ cid }) => missing.get(cid) ?? []);
+  if (failure !== undefined) return counts.fail(name, failure);
   counts.add(record);
-  if (record.value.deleted) return;
+  if (kind !== "file" || record.value.deleted) return;
   totals.files++;
-  totals.bytes += allContentsOf(record)[0]?.size ?? 0;
+  totals.bytes += contents[0]?.size ?? 0;
 }
 
 async function saveLeaf(
-  run: Run,
+  run: Pass,
   leaf: { readonly cid: Cid; readonly size: number },
 ): Promise<void> {
   const { writer, progress } = run;
@@ -268,10 +321,11 @@ async function saveLeaf(
 }
 
 function fetchBlock(
-  { pool, writer, fetching, fetched, progress }: Run,
+  { pool, writer, fetching, fetched, progress, failed }: Pass,
   { cid, size = 0 }: { readonly cid: Cid; readonly size?: number },
 ): Promise<Uint8Array> {
   async function fetchOnce(): Promise<Uint8Array> {
+    failed.signal.throwIfAborted();
     const bytes = await pool.fetch(cid, size);
     if (writer.has(cid)) return bytes;
     await writer.add(cid, bytes);

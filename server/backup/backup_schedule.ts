@@ -1,7 +1,7 @@
 // `backup --every`: runs a backup whenever one is due, until it is stopped. The time of the last
 // run comes from the target, so a restart neither skips a run nor repeats one.
 
-import { retryDelayMs, runsUpTo } from "../../shared/backup/run_times.ts";
+import { pauseAfter, retryDelayMs, runsUpTo } from "../../shared/backup/run_times.ts";
 import { hasCode } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { CliFailure, failureOf } from "../command/cli_failure.ts";
@@ -10,6 +10,7 @@ import { timeText } from "../command/terminal.ts";
 import { backUp, type JobOrder } from "./backup_job.ts";
 import { Reporter } from "./backup_reporter.ts";
 import { readBackup } from "./backup_target.ts";
+import { countingCrashes, readCrashes } from "./local_state.ts";
 
 /** A timer stands still while the computer sleeps, so the wall clock is read this often. */
 const lookMs = 30_000;
@@ -20,7 +21,7 @@ export async function backUpRegularly(
   order: JobOrder & { readonly everyMs: number },
 ): Promise<never> {
   const { output, signal } = given;
-  const { everyMs } = order;
+  const { everyMs, target: { cacheFolder } } = order;
   let ports = given;
   // A wrong token needs a person. A node that does not answer may still be starting.
   await ports.client.json("GET", "/api/health").catch((error) => {
@@ -28,10 +29,17 @@ export async function backUpRegularly(
   });
   await new Reporter(ports, order).announce();
   let dueAt = Math.min(Date.now(), await lastRunAt(order)) + everyMs;
+  const pause = pauseAfter(await readCrashes(cacheFolder), Date.now());
+  if (pause !== undefined) {
+    output.warn(`the backup is paused. ${pause.error}`);
+    await new Reporter(ports, order).end({ state: "failed", error: pause.error });
+    dueAt = Math.max(dueAt, pause.retryAt);
+  }
   for (let [failures, isFirst] = [0, true];; isFirst = false) {
     if (dueAt > Date.now()) output.remark?.(`the next run is at ${timeText(dueAt)}`);
     // A clock that was put back must not delay a run.
-    while (dueAt > Date.now() && dueAt <= Date.now() + everyMs) {
+    const waitMsMax = Math.max(everyMs, isFirst ? dueAt - Date.now() : 0);
+    while (dueAt > Date.now() && dueAt <= Date.now() + waitMsMax) {
       await waitFor(Math.min(lookMs, dueAt - Date.now()), signal);
       signal.throwIfAborted();
     }
@@ -41,7 +49,7 @@ export async function backUpRegularly(
       if (failures > 0) {
         ports = { ...given, client: await given.reconnect?.() ?? given.client };
       }
-      await backUp(ports, order);
+      await countingCrashes(cacheFolder, () => backUp(ports, order));
       failures = 0;
     } catch (error) {
       signal.throwIfAborted();

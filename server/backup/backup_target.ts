@@ -34,6 +34,8 @@ export interface Place {
 /** A place with the means to use it. */
 export interface Target extends Place {
   readonly pace: Pace | undefined;
+  /** This computer's folder for the target (local_state.ts). Without one, nothing is cached. */
+  readonly cacheFolder?: string | undefined;
   /** For an encrypted backup, its object store and its key (or the path of the key file). */
   readonly encrypted?: { readonly key: BackupKey | string; readonly store: () => ObjectStore };
 }
@@ -85,9 +87,12 @@ export function isEncryptedFolder(folder: string): boolean {
 }
 
 /** Opens a backup to read it. An empty place has no runs. @throws as PackBackup.find() */
-export async function readBackup({ name, encrypted }: Target, now = Date.now()): Promise<Backup> {
+export async function readBackup(
+  { name, encrypted, cacheFolder }: Target,
+  now = Date.now(),
+): Promise<Backup> {
   if (encrypted === undefined) return readPlainBackup(name, now);
-  const backup = new PackBackup(encrypted.store(), loadKey(encrypted.key));
+  const backup = new PackBackup(encrypted.store(), loadKey(encrypted.key), { cacheFolder });
   await backup.find(now);
   return backup;
 }
@@ -98,8 +103,9 @@ export async function readBackup({ name, encrypted }: Target, now = Date.now()):
  */
 export async function lockBackup(
   { output }: BackupPorts,
-  { key: source, store: storeOf, isForPrune, createsKey = false, now }:
+  { key: source, store: storeOf, isForPrune, createsKey = false, now, cacheFolder }:
     & Required<Target>["encrypted"]
+    & Pick<Target, "cacheFolder">
     & {
       isForPrune: boolean;
       createsKey?: boolean | undefined;
@@ -115,7 +121,7 @@ export async function lockBackup(
   const isUnusedKey = isNewKey ||
     keyPath !== undefined && await statIfThere(unusedMarker) !== undefined;
   const [store, key] = [storeOf(), isNewKey ? new BackupKey() : loadKey(source)];
-  const backup = new PackBackup(store, key);
+  const backup = new PackBackup(store, key, { cacheFolder });
   await using undo = new AsyncDisposableStack();
   undo.use(backup);
   if (!await backup.find(now)) {

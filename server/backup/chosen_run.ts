@@ -21,8 +21,9 @@ export interface ChosenRun extends SavedRun {
 }
 
 /**
- * The last run up to `until`. With `folder`, its records are only the files below that, or the one
- * of that name. @throws {CliFailure} without such a run, or after the records without such a file
+ * The last run up to `until`, or the checkpoint of an unfinished first run. With `folder`, its
+ * records are only the files below that, or the one of that name.
+ * @throws {CliFailure} without such a run, or after the records without such a file
  */
 export async function chooseRun(
   { output }: BackupPorts,
@@ -42,8 +43,15 @@ export async function chooseRun(
   if (until === undefined && dated.length > 0 && dated.length < backup.runs.length) {
     output.warn(futureRunsText(backup.runs, dated));
   }
-  const at = backup.runs.find((time) => time <= latest);
+  const { checkpoint } = backup;
+  const at = (checkpoint === undefined ? backup.runs : [checkpoint]).find((time) => time <= latest);
   if (at === undefined) throw noRunIn(backup);
+  if (at === checkpoint) {
+    const reason = `its first run has not finished, so it has only the files saved by ${
+      timeText(at)
+    }`;
+    onDamage(backup.name, reason);
+  }
   const run = await backup.open(at, onDamage);
   // A Mac may write an accent as a character of its own.
   const name = folder?.normalize("NFC").replace(/^(\.?\/)+|\/+$/g, "");
@@ -73,11 +81,16 @@ export function futureRunsText(runs: readonly number[], dated: readonly number[]
 }
 
 /** The error for a backup that has no run, or only later ones than were asked for. */
-export function noRunIn({ name, runs }: Backup): CliFailure {
+export function noRunIn({ name, runs, checkpoint }: Backup): CliFailure {
+  const hint = checkpoint !== undefined
+    ? `. Use rescue or --restore to recover the files saved by ${timeText(checkpoint)}`
+    : isStoreUrl(name)
+    ? markerHint
+    : "";
   const first = runs.at(-1);
   const state = first
     ? `its first run was at ${timeText(first)}`
-    : "it contains no finished backup" + (isStoreUrl(name) ? markerHint : "");
+    : `it contains no finished backup${hint}`;
   return new CliFailure(exitCodes.notFound, `Cannot read ${name}: ${state}`);
 }
 

@@ -22,6 +22,8 @@ export interface Command {
   readonly terminal: Terminal;
   /** The user's folder, where relative paths start. */
   readonly userFolder: string;
+  /** The folder in which the command may keep caches. */
+  readonly cacheRoot?: string;
   readonly signal: AbortSignal;
   /** Milliseconds of a steady clock. */
   readonly now: () => number;

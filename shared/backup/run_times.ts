@@ -3,6 +3,7 @@
 // is set aside: it is never the latest one, never dates another one, and is never pruned.
 
 import { backoffMs } from "../base/backoff.ts";
+import { sinceText } from "../base/words.ts";
 
 /** Clocks differ, and so does a clock that was set to the wrong side of summer time. */
 export const clockToleranceMs = 2 * 3_600_000;
@@ -26,4 +27,27 @@ export function timeOfNewRun(
 /** The retry delay after consecutive failed backup runs. It doubles from a minute up to an hour. */
 export function retryDelayMs(failures: number): number {
   return backoffMs(failures - 1, { firstMs: 60_000, maxMs: 3_600_000 });
+}
+
+/** Consecutive runs whose process died, and when the last of them started. */
+export interface Crashes {
+  readonly count: number;
+  readonly startedAt: number;
+}
+
+/**
+ * Delays a backup that keeps crashing, since it may be the cause. The delay counts from the start
+ * of the last attempt, so a long backup on a computer that loses power every night still resumes.
+ * @returns undefined if the backup may start now
+ */
+export function pauseAfter(
+  crashes: Crashes | undefined,
+  now: number,
+): { readonly retryAt: number; readonly error: string } | undefined {
+  if (crashes === undefined || crashes.count < 2 || crashes.startedAt > now) return undefined;
+  const delayMs = backoffMs(crashes.count - 2, { firstMs: 15 * 60_000, maxMs: 12 * 3_600_000 });
+  const retryAt = crashes.startedAt + delayMs;
+  const error = `Its process crashed or was killed during ${crashes.count} attempts in a row, so ` +
+    `attempts are now ${sinceText(delayMs)} apart. Check whether that computer ran out of memory`;
+  return retryAt > now ? { retryAt, error } : undefined;
 }

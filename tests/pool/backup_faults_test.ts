@@ -135,7 +135,7 @@ Deno.test({
 Deno.test("only a prune goes on in a bucket that is too full for a lock", async () => {
   const full = {
     ...folderStore("none", undefined),
-    list: () => Promise.resolve([]),
+    list: () => ReadableStream.from([]),
     write: () => Promise.reject(new SkyringError("full", "the quota is used up")),
   };
   await (await lockBucket(full, { key: new BackupKey(), isForPrune: true })).release();

@@ -44,6 +44,7 @@ export async function runVerb(
       addresses: { urls: [url], tokens: { [url]: token } },
       terminal: terminalOf(write, args.flags.has("json")),
       userFolder: folder,
+      cacheRoot: folder,
       signal,
       now: () => performance.now(),
     });

@@ -65,6 +65,7 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
       addresses: { urls, tokens },
       terminal,
       userFolder: userFolder(),
+      cacheRoot: homeFolder(),
       signal,
       now: () => performance.now(),
     });

@@ -15,7 +15,14 @@ import * as v from "valibot";
 import { hasCode, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import type { BackupKey } from "./backup_key.ts";
-import type { LockWish, ObjectStore, StoredObject, StoreLock } from "./object_store.ts";
+import {
+  listAll,
+  type LockWish,
+  type ObjectStore,
+  type StoredObject,
+  type StoreLock,
+  tryRemoveAll,
+} from "./object_store.ts";
 import { randomBytes } from "../../platform/work/random.ts";
 
 // These times are part of the backup format: all releases that share a bucket must agree on them.
@@ -41,7 +48,7 @@ export async function lockBucket(
   const write = (name: string) => store.write(name, key.sealDocument(name, holder));
   // What cannot be ended becomes stale.
   const end = async (id: string, objects: readonly StoredObject[]) =>
-    await removeAll(store, objects) || await write(`locks/${id}-end`).catch(() => false);
+    await tryRemoveAll(store, objects) || await write(`locks/${id}-end`).catch(() => false);
   const isLost = () => written.length > 0 && Date.now() - renewedAt > heldMs;
   const renew = async () => {
     const before = Date.now();
@@ -85,7 +92,7 @@ async function requireAlone(
     readonly end: (id: string, objects: readonly StoredObject[]) => Promise<unknown>;
   },
 ): Promise<void> {
-  const all = (await store.list("locks/")).filter(({ name }) => namePattern.test(name));
+  const all = (await listAll(store, "locks/")).filter(({ name }) => namePattern.test(name));
   const retentionMs = await store.retentionMs();
   const ended: StoredObject[] = [];
   for (const [other, objects] of Map.groupBy(all, ({ name }) => namePattern.exec(name)?.[1])) {
@@ -107,7 +114,7 @@ async function requireAlone(
       await removeIfThere(holder.file);
     }
   }
-  await removeAll(store, ended);
+  await tryRemoveAll(store, ended);
 }
 
 /** Undefined if it has ended since the list. */
@@ -132,13 +139,4 @@ function isLeft(path: string): boolean {
   } catch {
     return false;
   }
-}
-
-/** @returns false at the first that stays, as with object lock or a key that may only add */
-async function removeAll(store: ObjectStore, objects: readonly StoredObject[]): Promise<boolean> {
-  // A delete marker would hide a lock only from a key that cannot list versions.
-  const remove = async (object: StoredObject) =>
-    !(await store.blindSpots()).versions && await store.remove(object);
-  for (const object of objects) if (!await remove(object).catch(() => false)) return false;
-  return true;
 }

@@ -48,6 +48,14 @@ type Setting = Element | "denied" | undefined;
 /** `hidden`: the key may not list versions, and the bucket has some or does not tell. */
 type Versioning = "listed" | "hidden" | "none";
 
+/** An item of a listing. It needs far less memory than its XML element. */
+interface ListedVersion extends Omit<StoredObject, "name" | "versions"> {
+  readonly key: string;
+  readonly generation: number;
+  readonly isMarker: boolean;
+  readonly isLatest: boolean;
+}
+
 /** The store below a prefix of a bucket. */
 export class BucketStore implements ObjectStore {
   readonly name: string;
@@ -65,21 +73,28 @@ export class BucketStore implements ObjectStore {
     this.#place = place;
   }
 
-  async list(prefix: string): Promise<readonly StoredObject[]> {
+  async *list(prefix: string): AsyncGenerator<readonly StoredObject[]> {
     const { bucket, prefix: top } = this.#place;
     const kind = await this.#versions() === "listed" ? { versions: "" } : { "list-type": "2" };
-    const items: Element[] = [];
+    const pages = this.#s3.pages({ bucket, query: { ...kind, prefix: top + prefix } });
+    // The versions of a name can continue on the next page, so each page waits for that one.
+    let held = new Map<string, ListedVersion[]>();
     try {
-      for await (
-        const page of this.#s3.pages({ bucket, query: { ...kind, prefix: top + prefix } })
-      ) {
-        items.push(...childrenOf(page, "Contents", "Version", "DeleteMarker"));
+      for await (const page of pages) {
+        const listed = childrenOf(page, "Contents", "Version", "DeleteMarker").map(versionOf);
+        const next = Map.groupBy(listed, ({ key }) => key.slice(top.length));
+        if (next.size === 0) continue;
+        for (const [name, items] of next) {
+          next.set(name, held.get(name)?.concat(items) ?? items);
+          held.delete(name);
+        }
+        yield objectsOf(held);
+        held = next;
       }
     } catch (error) {
-      if (items.length > 0 || !isNoBucket(error)) throw this.#failure(error);
+      if (held.size > 0 || !isNoBucket(error)) throw this.#failure(error);
     }
-    const byName = Map.groupBy(items, (item) => textOf(item, "Key")?.slice(top.length) ?? "");
-    return [...byName].flatMap(([name, versions]) => objectOf(name, versions) ?? []);
+    yield objectsOf(held);
   }
 
   async read(object: StoredObject, range?: ByteRange): ReturnType<ObjectStore["read"]> {
@@ -107,7 +122,7 @@ export class BucketStore implements ObjectStore {
     const { headers } = await this.#put(ask, body);
     const version = (headers["x-goog-generation"] ?? headers["x-amz-version-id"])?.toString();
     const writtenAt = Date.parse(headers.date ?? "") || Date.now();
-    const object = { name, bytes: body.length, writtenAt };
+    const object = { name, bytes: body.length, writtenAt, tag: tagOf(headers.etag) };
     if (version === undefined || version === "null") return object;
     this.#noteVersion(name, headers);
     return await this.#versions() === "listed" ? { ...object, versions: [version] } : object;
@@ -248,20 +263,39 @@ function isNoBucket(error: unknown): boolean {
   return statusOf(error) === 404 && refusalCauseOf(error) !== "bucket_in_host";
 }
 
+function tagOf(etag: string | undefined): string | undefined {
+  return etag?.replaceAll('"', "") || undefined;
+}
+
+function versionOf(item: Element): ListedVersion {
+  return {
+    key: textOf(item, "Key") ?? "",
+    bytes: Number(textOf(item, "Size")),
+    writtenAt: Date.parse(textOf(item, "LastModified") ?? "") || 0,
+    tag: tagOf(textOf(item, "ETag")),
+    version: versionIn(item),
+    generation: Number(textOf(item, "Generation") ?? 0),
+    isMarker: item.name === "DeleteMarker",
+    isLatest: textOf(item, "IsLatest") !== "false",
+  };
+}
+
+function objectsOf(itemsByName: ReadonlyMap<string, readonly ListedVersion[]>): StoredObject[] {
+  return [...itemsByName].flatMap(([name, items]) => objectOf(name, items) ?? []);
+}
+
 /** An object from its items in a list; undefined if it has only delete markers. */
-function objectOf(name: string, listed: readonly Element[]): StoredObject | undefined {
+function objectOf(name: string, listed: readonly ListedVersion[]): StoredObject | undefined {
   // S3 lists the newest version first. Google's generations grow with time.
-  const generationOf = (item: Element) => Number(textOf(item, "Generation") ?? 0);
-  const items = listed.toSorted((one, other) => generationOf(other) - generationOf(one));
-  const oldest = items.findLast((item) => item.name !== "DeleteMarker");
+  const items = listed.toSorted((one, other) => other.generation - one.generation);
+  const oldest = items.findLast(({ isMarker }) => !isMarker);
   if (oldest === undefined) return undefined;
-  const writtenAt = Date.parse(textOf(oldest, "LastModified") ?? "") || 0;
-  const object = { name, bytes: Number(textOf(oldest, "Size")), writtenAt };
-  const versions = items.flatMap((item) => versionIn(item) ?? []);
+  const object = { name, bytes: oldest.bytes, writtenAt: oldest.writtenAt, tag: oldest.tag };
+  const versions = items.flatMap(({ version }) => version ?? []);
   if (versions.length === 0) return object;
   // Naming a version takes a further permission, so a read does that only if it must.
-  const isCurrent = items.length === 1 && textOf(oldest, "IsLatest") !== "false";
-  return { ...object, versions, version: isCurrent ? undefined : versionIn(oldest) };
+  const isCurrent = items.length === 1 && oldest.isLatest;
+  return { ...object, versions, version: isCurrent ? undefined : oldest.version };
 }
 
 function lockedUntilIn(headers: Readonly<Record<string, unknown>>): number {

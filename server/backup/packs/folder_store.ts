@@ -1,7 +1,7 @@
 // The objects of an encrypted backup as the files of a folder. A file gets its name when it is
 // whole and on disk.
 
-import { dirname, join } from "node:path";
+import { dirname, join, sep } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import {
   namesIn,
@@ -16,15 +16,18 @@ import { misuse } from "../../command/cli_failure.ts";
 import { goneError, type ObjectStore, type StoredObject } from "./object_store.ts";
 import { flushNames } from "../../platform/disk/flush.ts";
 import type { Pace } from "../../platform/work/pace.ts";
+import { ifExists } from "../../platform/disk/disk_errors.ts";
+import { nextTurn } from "../../platform/work/clock.ts";
 
 /** What writeDurably() leaves when it is killed. */
 const unfinished = /\.new$/;
 
 /** The store in a folder, which need not exist yet. */
 export function folderStore(folder: string, pace: Pace | undefined): ObjectStore {
+  let isLocked = false;
   return {
     name: folder,
-    list: async (prefix) => (await filesAt(folder, prefix)).filter((o) => !unfinished.test(o.name)),
+    list: (prefix) => filesAt(folder, { names: [prefix.replace(/\/$/, "")], isLocked }),
     async read({ name, bytes: size }, { start, end } = { start: 0, end: size }) {
       const length = Math.max(0, Math.min(end, size) - start);
       await pace?.(length);
@@ -42,7 +45,7 @@ export function folderStore(folder: string, pace: Pace | undefined): ObjectStore
       await pace?.(bytes.length);
       await makeFolder(dirname(path), folder);
       await writeDurably(path, bytes).finally(() => removeIfThere(`${path}.new`));
-      return { name, bytes: bytes.length, writtenAt: Date.now() };
+      return objectOf(name, await Deno.stat(path));
     },
     async remove({ name }) {
       await removeIfThere(join(folder, name));
@@ -72,24 +75,42 @@ export function folderStore(folder: string, pace: Pace | undefined): ObjectStore
         );
       }
       await flushNames([folder]);
-      for (const part of ["packs/", "index/", "runs/"]) {
-        for (const { name } of await filesAt(folder, part)) {
-          if (unfinished.test(name)) await removeIfThere(join(folder, name));
-        }
-      }
-      return { confirm: () => Promise.resolve(), release: () => lock.release() };
+      isLocked = true;
+      const release = () => {
+        isLocked = false;
+        return lock.release();
+      };
+      return { confirm: () => Promise.resolve(), release };
     },
   };
 }
 
-/** The file with a name, or all files below a name that ends with a slash. */
-async function filesAt(folder: string, name: string): Promise<StoredObject[]> {
-  const info = await statIfThere(join(folder, name));
-  if (info?.isFile) return [{ name, bytes: info.size, writtenAt: info.mtime?.getTime() ?? 0 }];
-  if (!info?.isDirectory) return [];
-  const below = namesIn(join(folder, name))
-    .map((child) => filesAt(folder, `${name.replace(/\/$/, "")}/${child}`));
-  return (await Promise.all(below)).flat();
+/**
+ * Lists the files at or below some names, with a page for each subfolder. The holder of the lock
+ * also deletes what killed writes have left, so it must not list a prefix while it writes there.
+ */
+async function* filesAt(
+  folder: string,
+  { names, isLocked }: { readonly names: readonly string[]; readonly isLocked: boolean },
+): AsyncGenerator<StoredObject[]> {
+  const page: StoredObject[] = [];
+  for (const name of names) {
+    const path = folder + sep + name.replaceAll("/", sep);
+    // An asynchronous call costs several times the CPU, and there are 131,072 files per TiB.
+    const info = ifExists(() => Deno.statSync(path));
+    if (info?.isDirectory) {
+      const children = namesIn(path).sort().map((child) => `${name}/${child}`);
+      yield* filesAt(folder, { names: children, isLocked });
+    } else if (unfinished.test(name)) {
+      if (isLocked) await removeIfThere(path);
+    } else if (info?.isFile) page.push(objectOf(name, info));
+  }
+  yield page;
+  await nextTurn();
+}
+
+function objectOf(name: string, { size, mtime }: Deno.FileInfo): StoredObject {
+  return { name, bytes: size, writtenAt: mtime?.getTime() ?? 0 };
 }
 
 /** It never makes `top`: that would be on another disk, if the backup's was unplugged. */

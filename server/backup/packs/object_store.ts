@@ -11,6 +11,8 @@ export interface StoredObject {
   readonly bytes: number;
   /** By the clock of the store, in ms since the epoch. */
   readonly writtenAt: number;
+  /** The ETag of an object in a bucket. Unlike `writtenAt`, a write and a listing agree on it. */
+  readonly tag?: string | undefined;
   /** In a bucket with versioning, the ids of all its versions and markers, the newest first. */
   readonly versions?: readonly string[] | undefined;
   /** The one of them that is read, unless that is the current one. */
@@ -49,8 +51,8 @@ export interface BlindSpots {
 export interface ObjectStore {
   /** Its path or URL. */
   readonly name: string;
-  /** The objects whose names begin with this text. */
-  list(prefix: string): Promise<readonly StoredObject[]>;
+  /** The objects whose names begin with this text, a page at a time. */
+  list(prefix: string): AsyncIterable<readonly StoredObject[]>;
   /**
    * Fewer bytes than asked for if it is shorter. `lockedUntil` is 0 without object lock.
    * @throws {SkyringError} unavailable if it is gone
@@ -77,4 +79,24 @@ export interface ObjectStore {
 /** The error for an object that was listed, and is gone. */
 export function goneError(name: string): SkyringError {
   return new SkyringError("unavailable", `${name} is missing`);
+}
+
+/** A whole listing, for a prefix that has few objects. @throws as the store */
+export async function listAll(store: ObjectStore, prefix: string): Promise<StoredObject[]> {
+  return (await Array.fromAsync(store.list(prefix))).flat();
+}
+
+/**
+ * Deletes objects that do no harm if they remain.
+ * @returns false at the first that remains, as with object lock or a key that may only add
+ */
+export async function tryRemoveAll(
+  store: ObjectStore,
+  objects: readonly StoredObject[],
+): Promise<boolean> {
+  // A delete marker frees no space, and hides an object only from a key that cannot list versions.
+  const remove = async (object: StoredObject) =>
+    !(await store.blindSpots()).versions && await store.remove(object);
+  for (const object of objects) if (!await remove(object).catch(() => false)) return false;
+  return true;
 }

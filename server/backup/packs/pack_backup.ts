@@ -3,6 +3,8 @@
 //   skyring-encrypted-backup   says what this is, and tells whether a key is the right one
 //   packs/, index/             all blocks (pack_index.ts)
 //   runs/TIME                  one run: the CIDs of the blocks that list its records
+//   merged/                    copies of many indexes (merged_indexes.ts)
+//   checkpoints/TIME           the saved part of an unfinished first run (checkpoints.ts)
 //
 // Invariant: a run is written after all that it needs, and deleted before any of it.
 
@@ -13,8 +15,6 @@ import { poolKeysShape } from "../../../shared/api/backup_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { asCid, type Cid } from "../../../shared/base/ids.ts";
 import { recordJsonSchema } from "../../../shared/names/record_json.ts";
-import type { Content } from "../../../shared/upkeep/replication/contents.ts";
-import { blocksOf } from "../../engine/blocks/dag_blocks.ts";
 import {
   type Backup,
   isDamage,
@@ -23,17 +23,16 @@ import {
   type SavedRun,
   unlessDamaged,
 } from "../../engine/upkeep/rescue/backup_port.ts";
-import {
-  allContentsOf,
-  recordOfJson,
-  type SavedRecord,
-} from "../../engine/upkeep/rescue/saved_record.ts";
-import { forEachConcurrent } from "../../platform/work/semaphore.ts";
+import { recordOfJson, type SavedRecord } from "../../engine/upkeep/rescue/saved_record.ts";
 import type { BackupKey } from "./backup_key.ts";
-import type { ObjectStore, StoredObject } from "./object_store.ts";
-import { PackIndex } from "./pack_index.ts";
+import { listAll, type ObjectStore, type StoredObject, tryRemoveAll } from "./object_store.ts";
+import type { PackIndex } from "./pack_index.ts";
 import { type PackPorts, PackReader } from "./pack_reader.ts";
 import { runsByTime } from "../../../shared/formats/v0_5/backup_runs.ts";
+import { assert } from "../../../shared/base/assert.ts";
+import { CacheFailure } from "./index_database.ts";
+import { loadIndex } from "./index_loader.ts";
+import type { IndexUse } from "./merged_indexes.ts";
 
 /** Not the name that format 1 has: earlier releases would add blocks in the clear beside it. */
 export const markName = "skyring-encrypted-backup";
@@ -54,7 +53,9 @@ const runShape = v.object({
 /** What the object of a run holds. */
 export type RunDocument = v.InferOutput<typeof runShape>;
 
-const runPattern = /^runs\/(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)$/;
+type DatedObject = StoredObject & { readonly at: number };
+
+const timePattern = /^\w+\/(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)$/;
 const format = 2;
 /** Lists of records that are read before their turn. */
 const listsAhead = 8;
@@ -64,17 +65,36 @@ export class PackBackup implements Backup, PackPorts {
   readonly name: string;
   readonly store: ObjectStore;
   readonly key: BackupKey;
-  /** Empty until loadIndex(). */
-  readonly index = new PackIndex();
   readonly reader: PackReader;
+  /** Why the index was loaded without its cache, if the cache has failed. */
+  cacheFailure: CacheFailure | undefined;
+  readonly #cacheFolder: string | undefined;
   #runs = new Map<number, StoredObject>();
-  #loading: Promise<void> | undefined;
+  /** The oldest first. */
+  #checkpoints: DatedObject[] = [];
+  #index: PackIndex | undefined;
+  #loading: Promise<PackIndex> | undefined;
 
-  constructor(store: ObjectStore, key: BackupKey) {
+  constructor(
+    store: ObjectStore,
+    key: BackupKey,
+    { cacheFolder }: { readonly cacheFolder?: string | undefined } = {},
+  ) {
     this.name = store.name;
     this.store = store;
     this.key = key;
     this.reader = new PackReader(this);
+    this.#cacheFolder = cacheFolder;
+  }
+
+  get index(): PackIndex {
+    assert(this.#index !== undefined, "the index is loaded before its use");
+    return this.#index;
+  }
+
+  /** Once there is a run, a prune may have deleted the blocks of any checkpoint. */
+  get checkpoint(): number | undefined {
+    return this.#runs.size === 0 ? this.#checkpoints.at(-1)?.at : undefined;
   }
 
   get runs(): readonly number[] {
@@ -87,16 +107,15 @@ export class PackBackup implements Backup, PackPorts {
    * @throws {SkyringError} cannot_decrypt; conflict for a later format
    */
   async find(now = Date.now()): Promise<boolean> {
-    const [marks, objects] = await Promise.all([
-      this.store.list(markName),
-      this.store.list("runs/"),
+    const [marks, runs] = await Promise.all([
+      listAll(this.store, markName),
+      this.#listDated("runs/"),
     ]);
-    const timeOf = (name: string) => Date.parse(name.replace(runPattern, "$1:$2:$3"));
-    const runs = objects.filter(({ name }) => runPattern.test(name))
-      .map((object) => ({ ...object, at: timeOf(object.name) }));
-    this.#runs = runsByTime(runs.filter(({ at }) => !Number.isNaN(at)), now);
+    this.#runs = runsByTime(runs, now);
+    this.#checkpoints = runs.length === 0 ? await this.#listDated("checkpoints/") : [];
     const mark = marks.find(({ name }) => name === markName);
-    if (mark === undefined && this.#runs.size === 0) return false;
+    const documents = this.checkpoint === undefined ? this.runs : [this.checkpoint];
+    if (mark === undefined && documents.length === 0) return false;
     const text = mark ? Buffer.from((await this.store.read(mark)).bytes).toString() : "";
     if (Number(/^format (\d+)$/m.exec(text)?.[1]) > format) {
       const message = `Cannot use ${this.name}: it was written by a newer release; upgrade Skyring`;
@@ -104,8 +123,8 @@ export class PackBackup implements Backup, PackPorts {
     }
     if (text.includes(this.#checkLine())) return true;
     // A lost or damaged mark must not cost the backup.
-    for (const at of this.runs.slice(0, 3)) {
-      if (await unlessDamaged(this.#document(at))) return true;
+    for (const at of documents.slice(0, 3)) {
+      if (await unlessDamaged(this.documentOf(at))) return true;
     }
     const message = `Cannot open ${this.name}: the key does not match this backup`;
     throw new SkyringError("cannot_decrypt", message);
@@ -119,33 +138,52 @@ export class PackBackup implements Backup, PackPorts {
     await this.store.write(markName, Buffer.from(text));
   }
 
-  loadIndex(): Promise<void> {
-    return this.#loading ??= this.index.load(this.store, this.key);
+  /** Loads the index, at the first call only. A writer must have the lock by then. */
+  async loadIndex(use: IndexUse = "write"): Promise<void> {
+    this.#loading ??= loadIndex(this, { use, cacheFolder: this.#cacheFolder }).catch((error) => {
+      if (!(error instanceof CacheFailure)) throw error;
+      this.cacheFailure = error;
+      return loadIndex(this, { use });
+    });
+    this.#index = await this.#loading;
   }
 
   async totalsOf(at: number): Promise<RunTotals> {
-    return (await this.#document(at)).totals;
+    return (await this.documentOf(at)).totals;
   }
 
   async open(at: number, onDamage: OnDamage): Promise<SavedRun> {
-    const { keys, own, records } = await this.#document(at).catch((error) => {
+    const { keys, own, records } = await this.documentOf(at).catch((error) => {
       if (!isDamage(error)) throw error;
       const text = `Cannot read ${this.name}: ${error.message}. Use --at to select an earlier run`;
       throw new SkyringError("corrupt", text);
     });
-    await this.loadIndex();
+    await this.loadIndex("read");
     return {
       blocks: this.reader,
       keys,
-      records: () => this.#recordsIn(records, onDamage),
+      records: () => this.recordsIn(records, onDamage),
       own: async () => (await Array.fromAsync(this.#linesIn(own, onDamage))).flat(),
     };
   }
 
   /** Adds a run whose blocks the store has. */
   async addRun(at: number, run: RunDocument): Promise<void> {
-    const name = `runs/${new Date(at).toISOString().replaceAll(":", "")}`;
-    this.#runs.set(at, await this.store.write(name, this.key.sealDocument(name, run)));
+    this.#runs.set(at, await this.#writeDated("runs/", { at, run }));
+    await tryRemoveAll(this.store, this.#checkpoints.splice(0));
+  }
+
+  /** Adds a checkpoint whose blocks the store has, in place of the earlier ones. */
+  async addCheckpoint(run: RunDocument): Promise<void> {
+    const at = Math.max(Date.now(), (this.checkpoint ?? 0) + 1);
+    const earlier = this.#checkpoints;
+    this.#checkpoints = [await this.#writeDated("checkpoints/", { at, run })];
+    await tryRemoveAll(this.store, earlier);
+  }
+
+  /** Deletes the checkpoints that the first run has left behind, where the store allows it. */
+  async removeCheckpoints(): Promise<void> {
+    await tryRemoveAll(this.store, await this.#listDated("checkpoints/"));
   }
 
   /** @returns false while object lock protects it */
@@ -153,65 +191,21 @@ export class PackBackup implements Backup, PackPorts {
     return await this.store.remove(this.#objectOf(at)) && this.#runs.delete(at);
   }
 
-  /**
-   * Tells the index all blocks that these runs need.
-   * @returns the damaged ones: they lack more names than they did when they were written
-   */
-  async markNeeded(runs: readonly number[]): Promise<number[]> {
-    await this.loadIndex();
-    this.index.needNothing();
-    const lacking = new Map<Cid, number>();
-    const damaged: number[] = [];
-    for (const at of runs) {
-      const run = await unlessDamaged(this.#document(at));
-      const lists = run?.records ?? [];
-      await forEachConcurrent(lists.filter((cid) => !lacking.has(cid)), listsAhead, async (cid) => {
-        lacking.set(cid, await this.#markList(cid));
-      });
-      const names = lists.reduce((sum, cid) => sum + (lacking.get(cid) ?? 0), 0);
-      const lostOwn = run?.own.filter((cid) => !this.#markBlock(cid)) ?? [];
-      if (run === undefined || lostOwn.length > 0 || names > run.totals.failed) damaged.push(at);
+  /** Reads a run or the checkpoint. @throws what isDamage() knows */
+  async documentOf(at: number): Promise<RunDocument> {
+    const object = this.#objectOf(at);
+    const { bytes } = await this.store.read(object);
+    return this.key.openDocument(object.name, { bytes, shape: runShape });
+  }
+
+  async *recordsIn(lists: readonly Cid[], onDamage: OnDamage): AsyncGenerator<SavedRecord> {
+    for await (const lines of this.#linesIn(lists, onDamage)) {
+      for (const line of lines) yield recordOfJson(v.parse(recordJsonSchema, JSON.parse(line)));
     }
-    return damaged;
   }
 
   [Symbol.dispose](): void {
-    this.index[Symbol.dispose]();
-  }
-
-  /** @returns how many names of a list lack blocks; Infinity if it cannot be read */
-  async #markList(list: Cid): Promise<number> {
-    let lacking = 0;
-    this.index.need(list);
-    for await (const record of this.#recordsIn([list], () => void (lacking = Infinity))) {
-      let isWhole = true;
-      for (const content of allContentsOf(record)) {
-        if (!await this.#markContent(content)) isWhole = false;
-      }
-      if (!isWhole) lacking++;
-    }
-    return lacking;
-  }
-
-  /** @returns whether the backup has all its blocks */
-  async #markContent({ cid: root, size }: Content): Promise<boolean> {
-    let isWhole = true;
-    try {
-      for await (const { cid } of blocksOf({ root, size }, (cid) => this.reader.require(cid))) {
-        if (!this.#markBlock(cid)) isWhole = false;
-      }
-    } catch (error) {
-      if (!isDamage(error)) throw error;
-      return false;
-    }
-    return isWhole;
-  }
-
-  /** @returns whether the backup has it */
-  #markBlock(cid: Cid): boolean {
-    const { index } = this;
-    index.need(cid);
-    return index.packOf(cid) !== undefined || index.copiesOf(cid)[0]?.inner !== undefined;
+    this.#index?.database[Symbol.dispose]();
   }
 
   #checkLine(): string {
@@ -219,21 +213,24 @@ export class PackBackup implements Backup, PackPorts {
   }
 
   #objectOf(at: number): StoredObject {
-    const object = this.#runs.get(at);
+    const object = this.#runs.get(at) ?? this.#checkpoints.find((one) => one.at === at);
     if (object === undefined) throw new RangeError(`Cannot find the run of ${at}`);
     return object;
   }
 
-  async #document(at: number): Promise<RunDocument> {
-    const object = this.#objectOf(at);
-    const { bytes } = await this.store.read(object);
-    return this.key.openDocument(object.name, { bytes, shape: runShape });
+  async #listDated(prefix: string): Promise<DatedObject[]> {
+    const timeOf = (name: string) => Date.parse(name.replace(timePattern, "$1:$2:$3"));
+    return (await listAll(this.store, prefix)).filter(({ name }) => timePattern.test(name))
+      .map((object) => ({ ...object, at: timeOf(object.name) }))
+      .filter(({ at }) => !Number.isNaN(at)).sort((one, other) => one.at - other.at);
   }
 
-  async *#recordsIn(lists: readonly Cid[], onDamage: OnDamage): AsyncGenerator<SavedRecord> {
-    for await (const lines of this.#linesIn(lists, onDamage)) {
-      for (const line of lines) yield recordOfJson(v.parse(recordJsonSchema, JSON.parse(line)));
-    }
+  async #writeDated(
+    prefix: string,
+    { at, run }: { readonly at: number; readonly run: RunDocument },
+  ): Promise<DatedObject> {
+    const name = prefix + new Date(at).toISOString().replaceAll(":", "");
+    return { ...await this.store.write(name, this.key.sealDocument(name, run)), at };
   }
 
   /** The lines of each list that can be read. */

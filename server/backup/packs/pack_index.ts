@@ -1,31 +1,29 @@
-// Which pack of an encrypted backup has which block. It is read from the index that each pack has,
-// into a temporary database, so memory does not grow with the blocks.
+// Which pack of an encrypted backup has which block. All of it is in a database, so memory grows
+// with neither packs nor blocks.
 //
 //   packs/AB/ID   sealed blocks in a row
 //   index/AB/ID   their CIDs and places, and a copy of each small inner block
 //
 // With those copies, the blocks of a file can be listed without a request.
+//
+// Invariant: a later command trusts a pack's rows only if its stamp matches a new listing, and a
+// pack gets its stamp only when the store has both of its objects.
 
 import { Buffer } from "node:buffer";
-import { DatabaseSync, type StatementSync } from "node:sqlite";
 import * as v from "valibot";
 import type { Cid } from "../../../shared/base/ids.ts";
-import { isDamage } from "../../engine/upkeep/rescue/backup_port.ts";
-import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import type { BackupKey } from "./backup_key.ts";
-import type { ObjectStore, StoredObject } from "./object_store.ts";
+import type { IndexDatabase } from "./index_database.ts";
+import { inPack, ofBlock } from "./index_tables.ts";
+import type { StoredObject } from "./object_store.ts";
 
 /** A pack, or what is left of it. */
 export interface Pack {
   /** `AB/ID`, the end of both names. */
   readonly id: string;
+  /** A number is never reused for another pack. */
   readonly number: number;
-  data: StoredObject | undefined;
-  index: StoredObject | undefined;
-  /** When it was written, in ms since the epoch; 0 without a readable index. */
-  at: number;
-  /** Up to when object lock protects it; Infinity if this process wrote it. */
-  lockedUntil: number;
+  /** When it was written, in ms since the epoch; null without a readable index. */
+  readonly at: number | null;
 }
 
 /** One copy of a block. */
@@ -47,146 +45,217 @@ export const indexShape = v.object({
   blocks: v.array(v.tuple([v.string(), v.number(), v.number(), v.optional(v.string())])),
 });
 
+/** The content of a pack's index. */
+export type IndexDocument = v.InferOutput<typeof indexShape>;
+
 /** One block in an index. */
-export type IndexEntry = v.InferOutput<typeof indexShape>["blocks"][number];
+export type IndexEntry = IndexDocument["blocks"][number];
 
-const idPattern = /^(?:packs|index)\/([0-9a-f]{2}\/[0-9a-f]{32})$/;
-const indexesAtOnce = 16;
+interface CopyRow extends Pack, Pick<Copy, "cid" | "offset" | "length"> {
+  readonly inner: Uint8Array | null;
+  readonly isBad: number;
+}
 
-/** The copies of all blocks. Methods throw errors of the temporary database. */
-export class PackIndex implements Disposable {
-  readonly packs: Pack[] = [];
+interface ObjectRow extends Pick<StoredObject, "bytes" | "writtenAt"> {
+  readonly versions: string | null;
+  readonly version: string | null;
+}
+
+/** NULL if either object is missing. */
+const listedStamp = `(SELECT stamp FROM object WHERE name = 'index/' || id) || ' ' ||
+  (SELECT stamp FROM object WHERE name = 'packs/' || id)`;
+
+const packFilters = {
+  all: "true",
+  readable: "at IS NOT NULL",
+  unread: "at IS NULL",
+  changed: `at IS NOT NULL AND (stamp IS NULL OR stamp IS NOT ${listedStamp})`,
+  suspect: "at IS NOT NULL AND is_suspect",
+  damaged: "number IN (SELECT place >> 32 FROM bad)",
+  used: "EXISTS (SELECT 1 FROM used WHERE used.number = pack.number)",
+} as const;
+
+/** An index entry as JSON, without an inner block. */
+const entryBytes = 80;
+const faultsMax = 100;
+
+/** The copies of all blocks. Methods throw as the database. */
+export class PackIndex {
+  readonly database: IndexDatabase;
+  readonly #faults: string[] = [];
+  #faultCount = 0;
+
+  constructor(database: IndexDatabase) {
+    this.database = database;
+  }
+
   /** What is wrong with whole packs, in words. */
-  readonly faults: string[] = [];
-  /** Its tables are TEMP, so that they spill into a file. Deno opens "" only with all rights. */
-  readonly #database = new DatabaseSync(":memory:");
-  readonly #statements = new Map<string, StatementSync>();
-
-  constructor() {
-    this.#database.exec(`
-      PRAGMA temp_store = FILE; PRAGMA temp.journal_mode = OFF; PRAGMA temp.cache_size = -8192;
-      CREATE TEMP TABLE copy (
-        cid TEXT, pack INTEGER, offset INTEGER, length INTEGER, inner BLOB, bad INTEGER,
-        PRIMARY KEY (pack, offset)
-      );
-      CREATE INDEX copy_cid ON copy (cid, bad, pack);
-      CREATE TEMP TABLE needed (cid TEXT PRIMARY KEY) WITHOUT ROWID; BEGIN`);
+  get faults(): readonly string[] {
+    const more = this.#faultCount - this.#faults.length;
+    return more === 0 ? this.#faults : [...this.#faults, `${more} more packs are damaged`];
   }
 
-  /** Reads all indexes of a store. @throws as the store */
-  async load(store: ObjectStore, key: BackupKey): Promise<void> {
-    // An index is written after its pack, and deleted before it.
-    const objects = [...await store.list("index/"), ...await store.list("packs/")];
-    for (const [id, both] of Map.groupBy(objects, ({ name }) => idPattern.exec(name)?.[1])) {
-      if (id === undefined) continue;
-      const pack = this.addPack(id);
-      pack.index = both.find(({ name }) => name.startsWith("index/"));
-      pack.data = both.find(({ name }) => name.startsWith("packs/"));
-    }
-    await forEachConcurrent(this.packs, indexesAtOnce, async (pack) => {
-      if (pack.index === undefined) return;
-      try {
-        const { bytes, lockedUntil } = await store.read(pack.index);
-        const { at, blocks } = key.openDocument(pack.index.name, { bytes, shape: indexShape });
-        Object.assign(pack, { at, lockedUntil });
-        const size = pack.data?.bytes ?? 0;
-        for (const entry of blocks) this.add(pack, entry, entry[1] + entry[2] > size);
-        const [, offset = 0, length = 0] = blocks.at(-1) ?? [];
-        if (offset + length === size) return;
-        this.faults.push(`packs/${pack.id} ${pack.data ? "was modified" : "is missing"}`);
-      } catch (error) {
-        if (!isDamage(error)) throw error;
-        this.faults.push(error.message);
-      }
-    });
+  addFault(text: string): void {
+    if (this.#faultCount++ < faultsMax) this.#faults.push(text);
   }
 
+  /** Records that the store has an object. */
+  addObject({ name, bytes, writtenAt, tag, versions, version }: StoredObject): void {
+    const oldest = versions?.at(-1) ?? "null";
+    this.database.run(
+      "INSERT OR REPLACE INTO object VALUES (?, ?, ?, ?, ?, ?)",
+      name,
+      `${bytes} ${tag ?? writtenAt} ${oldest}`,
+      bytes,
+      writtenAt,
+      versions === undefined ? null : JSON.stringify(versions),
+      version ?? null,
+    );
+  }
+
+  /** The object with this name, if it was listed or written. */
+  object(name: string): StoredObject | undefined {
+    const [row] = this.database.all<ObjectRow>(
+      "SELECT bytes, written_at AS writtenAt, versions, version FROM object WHERE name = ?",
+      name,
+    );
+    if (row === undefined) return undefined;
+    const versions = row.versions === null ? undefined : JSON.parse(row.versions);
+    return { ...row, name, versions, version: row.version ?? undefined };
+  }
+
+  packs(filter: keyof typeof packFilters): Generator<Pack> {
+    return this.database.scan(`SELECT number, id, at FROM pack WHERE ${packFilters[filter]}`);
+  }
+
+  /** The number of packs whose blocks are known. */
+  countPacks(): number {
+    return this.database.all<{ n: number }>("SELECT count(at) AS n FROM pack")[0]?.n ?? 0;
+  }
+
+  /** Chooses random readable packs, possibly the same one again. */
+  samplePacks(count: number): Pack[] {
+    const total = this.countPacks();
+    const sql = "SELECT number, id, at FROM pack WHERE at IS NOT NULL LIMIT 1 OFFSET ?";
+    return Array.from({ length: count }, () => Math.floor(Math.random() * total))
+      .flatMap((offset) => this.database.all<Pack>(sql, offset));
+  }
+
+  /** Adds a pack that is about to be written. */
   addPack(id: string): Pack {
-    const number = this.packs.length;
-    const pack = { id, number, data: undefined, index: undefined, at: 0, lockedUntil: 0 };
-    this.packs.push(pack);
-    return pack;
+    const sql = "INSERT INTO pack (id, at) VALUES (?, ?) RETURNING number, id, at";
+    return this.database.all<Pack>(sql, id, Date.now())[0] as Pack;
   }
 
-  add(pack: Pack, [cid, offset, length, inner]: IndexEntry, isBad = false): void {
+  add(pack: Pack, [cid, offset, length, inner]: IndexEntry): void {
     const bytes = inner === undefined ? null : Buffer.from(inner, "base64");
-    this.#sql("INSERT INTO copy VALUES (?, ?, ?, ?, ?, ?)")
-      .run(cid, pack.number, offset, length, bytes, Number(isBad));
+    const sql = "INSERT INTO copy VALUES (? << 32 | ?, ?, ?, ?)";
+    this.database.run(sql, pack.number, offset, cid, length, bytes);
   }
 
-  /** The newest pack with a copy that is not known to be bad. An older one may be a bad one. */
-  packOf(cid: Cid): Pack | undefined {
-    return this.#sql("SELECT pack FROM copy WHERE cid = ? AND bad = 0").all(cid)
-      .map((row) => this.packs[Number(row["pack"])] as Pack)
-      .sort((one, other) => other.at - one.at)[0];
+  /** Stamps a pack after its blocks and both of its objects were added. */
+  finish(pack: Pack, blocks: readonly IndexEntry[]): void {
+    const bytes = blocks.reduce((sum, entry) => sum + entryBytes + (entry[3]?.length ?? 0), 0);
+    this.database.run(
+      `UPDATE pack SET stamp = ${listedStamp}, is_suspect = 0, index_bytes = ? WHERE number = ?`,
+      bytes,
+      pack.number,
+    );
   }
 
-  /** The packs with a copy that is known to be bad. */
-  damagedPacks(): Pack[] {
-    return this.#sql("SELECT DISTINCT pack FROM copy WHERE bad = 1").all()
-      .map((row) => this.packs[Number(row["pack"])] as Pack);
+  /** Adds the blocks of an unread pack, and compares them with the pack's listed size. */
+  fill(pack: Pack, { at, blocks }: IndexDocument): void {
+    // The pack may replace damaged copies that another computer has found.
+    this.#forgetWholeContent();
+    this.database.run("UPDATE pack SET at = ? WHERE number = ?", at, pack.number);
+    const data = this.object(`packs/${pack.id}`);
+    let end = 0;
+    for (const entry of blocks) {
+      const [, offset, length] = entry;
+      this.add(pack, entry);
+      end = offset + length;
+      if (end > (data?.bytes ?? 0)) this.markBad({ pack, offset });
+    }
+    if (end === data?.bytes) this.finish(pack, blocks);
+    else this.addFault(`packs/${pack.id} ${data ? "was modified" : "is missing"}`);
+  }
+
+  /** Makes the next writer read the pack's own index, instead of a cached or merged one. */
+  suspect({ number }: Pack): void {
+    this.database.run("UPDATE pack SET is_suspect = 1, merged = NULL WHERE number = ?", number);
+  }
+
+  /** Makes a pack unread and suspect. */
+  reset(pack: Pack): void {
+    this.#forgetWholeContent();
+    this.suspect(pack);
+    this.database.run(`DELETE FROM copy WHERE ${inPack}`, pack.number);
+    const sql = "UPDATE pack SET at = NULL, stamp = NULL, locked_until = 0 WHERE number = ?";
+    this.database.run(sql, pack.number);
+  }
+
+  remove({ number }: Pack): void {
+    this.database.run(`DELETE FROM copy WHERE ${inPack}`, number);
+    this.database.run("DELETE FROM pack WHERE number = ?", number);
+  }
+
+  /** The last known end of a pack's object lock, or 0. It may have been extended since. */
+  lockedUntil({ number }: Pack): number {
+    const sql = "SELECT locked_until AS until FROM pack WHERE number = ?";
+    return this.database.all<{ until: number }>(sql, number)[0]?.until ?? 0;
+  }
+
+  /** Records a lock date that the store has confirmed. A legal hold can end at any time. */
+  setLockedUntil({ number }: Pack, until: number): void {
+    const sql = "UPDATE pack SET locked_until = ? WHERE number = ?";
+    this.database.run(sql, until === Infinity ? 0 : until, number);
+  }
+
+  /** The number of the newest pack with a copy that is not known to be bad. */
+  packOf(cid: Cid): number | undefined {
+    return this.database.all<{ number: number | null }>(
+      `SELECT number, max(at) FROM copy CROSS JOIN pack ON number = place >> 32
+       WHERE ${ofBlock} AND place NOT IN bad`,
+      cid,
+    )[0]?.number ?? undefined;
   }
 
   /** The newest first: a block is written again because a copy was bad, or is to go. */
   copiesOf(cid: Cid): Copy[] {
-    return this.#copies("WHERE cid = ?", cid).sort((one, other) => other.pack.at - one.pack.at);
+    return this.#copies(`${ofBlock} ORDER BY at DESC`, cid);
   }
 
-  /** In the order of their bytes; with `isNeeded`, only those that need() has named. */
+  /** In the order of their bytes; with `isNeeded`, only those that a prune has marked. */
   copiesIn({ number }: Pack, { isNeeded = false } = {}): Copy[] {
-    const filter = isNeeded ? "AND cid IN needed" : "";
-    return this.#copies(`WHERE pack = ? ${filter} ORDER BY offset`, number);
+    const filter = isNeeded ? "AND +place IN needed" : "";
+    return this.#copies(`${inPack} ${filter} ORDER BY place`, number);
   }
 
-  /** Some copies, chosen by chance. */
-  sample(count: number): Copy[] {
-    const last = Number(this.#sql("SELECT max(rowid) AS last FROM copy").get()?.["last"] ?? 0);
-    const rows = new Set(Array.from({ length: count }, () => Math.ceil(Math.random() * last)));
-    return [...rows].flatMap((row) => this.#copies("WHERE rowid = ?", row));
+  markBad({ pack, offset }: Pick<Copy, "pack" | "offset">): void {
+    this.#forgetWholeContent();
+    this.database.run("INSERT OR IGNORE INTO bad VALUES (? << 32 | ?)", pack.number, offset);
   }
 
-  markBad({ pack, offset }: Copy): void {
-    this.#sql("UPDATE copy SET bad = 1 WHERE pack = ? AND offset = ?").run(pack.number, offset);
-  }
-
-  /** Forgets one copy, so that its bytes count as unused. */
-  drop({ pack, offset }: Copy): void {
-    this.#sql("DELETE FROM copy WHERE pack = ? AND offset = ?").run(pack.number, offset);
-  }
-
-  /** Notes that a run needs a block. */
-  need(cid: Cid): void {
-    this.#sql("INSERT OR IGNORE INTO needed VALUES (?)").run(cid);
-  }
-
-  needNothing(): void {
-    this.#database.exec("DELETE FROM needed");
-  }
-
-  /** Needed blocks with more than one copy. */
-  neededTwice(): Cid[] {
-    return this.#sql("SELECT cid FROM copy GROUP BY cid HAVING count(*) > 1 AND cid IN needed")
-      .all().map(({ cid }) => cid as Cid);
-  }
-
-  [Symbol.dispose](): void {
-    this.#database.close();
+  /** Makes the next run look up every block of every file again. */
+  #forgetWholeContent(): void {
+    this.database.run("DELETE FROM whole");
   }
 
   #copies(where: string, value: string | number): Copy[] {
-    return this.#sql(`SELECT * FROM copy ${where}`).all(value).map((row) => ({
-      cid: row["cid"] as Cid,
-      pack: this.packs[Number(row["pack"])] as Pack,
-      offset: Number(row["offset"]),
-      length: Number(row["length"]),
-      inner: row["inner"] instanceof Uint8Array ? row["inner"] : undefined,
-      isBad: row["bad"] === 1,
-    }));
+    return this.database.all<CopyRow>(
+      `SELECT number, id, at, cid, place & 0xffffffff AS offset, length, inner,
+         place IN bad AS isBad
+       FROM copy CROSS JOIN pack ON number = place >> 32 WHERE ${where}`,
+      value,
+    ).map(({ number, id, at, cid, offset, length, inner, isBad }) => (
+      { cid, pack: { number, id, at }, offset, length, inner: inner ?? undefined, isBad: !!isBad }
+    ));
   }
+}
 
-  #sql(text: string): StatementSync {
-    const statement = this.#statements.get(text) ?? this.#database.prepare(text);
-    this.#statements.set(text, statement);
-    return statement;
-  }
+/** The index entry of a copy. JSON would turn an undefined fourth element into null. */
+export function entryOf({ cid, offset, length, inner }: Omit<Copy, "pack" | "isBad">): IndexEntry {
+  return inner === undefined
+    ? [cid, offset, length] as unknown as IndexEntry
+    : [cid, offset, length, Buffer.from(inner).toString("base64")];
 }

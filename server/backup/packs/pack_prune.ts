@@ -9,6 +9,9 @@ import type { StoreLock } from "./object_store.ts";
 import type { PackBackup } from "./pack_backup.ts";
 import type { Pack } from "./pack_index.ts";
 import { packBytes, PackWriter } from "./pack_writer.ts";
+import { forEachConcurrent } from "../../platform/work/semaphore.ts";
+import { confirmIndex } from "./index_loader.ts";
+import { NeededBlocks } from "./needed_blocks.ts";
 
 /** What a prune has done. */
 export interface Pruned {
@@ -29,17 +32,23 @@ export interface PruneOrder {
 
 interface Prune extends PruneOrder {
   readonly backup: PackBackup;
+  readonly needed: NeededBlocks;
   readonly done: Pruned;
 }
+
+const duplicatesAtOnce = 32;
+const confirmedPacksMax = 1_024;
 
 /** Prunes a backup that is locked. @throws {SkyringError} corrupt, and as the store */
 export async function prunePacks(backup: PackBackup, order: PruneOrder): Promise<Pruned> {
   const done = { runs: 0, freedBytes: 0, lockedRuns: 0 };
-  const prune = { ...order, backup, done };
+  await backup.loadIndex();
+  const needed = new NeededBlocks(backup);
+  const prune = { ...order, backup, needed, done };
   const staying = backup.runs.filter((at) => !order.dropped.includes(at));
   // What a damaged run needs is not known, and a run that is to go may have what it lacks.
   const markNeeded = async (runs: readonly number[]): Promise<void> => {
-    const damaged = await backup.markNeeded(runs);
+    const damaged = await needed.mark(runs);
     if (order.isForced || !damaged.some((at) => staying.includes(at))) return;
     const text =
       "a run that would be kept is damaged. Use --check to identify it, or --prune --force to " +
@@ -52,63 +61,70 @@ export async function prunePacks(backup: PackBackup, order: PruneOrder): Promise
     done[await backup.removeRun(at) ? "runs" : "lockedRuns"]++;
   }
   if (done.lockedRuns > 0) await markNeeded(backup.runs);
-  await chooseCopies(backup);
-  const { index } = backup;
-  const sparse: Pack[] = [];
-  for (const pack of [...index.packs]) {
-    const copies = index.copiesIn(pack, { isNeeded: true });
-    const usedBytes = copies.reduce((sum, { length }) => sum + length, 0);
-    if (copies.length === 0) await removePack(prune, pack);
-    else if (2 * usedBytes < (pack.data?.bytes ?? 0)) sparse.push(pack);
+  await backup.removeCheckpoints();
+  await chooseCopies(prune);
+  needed.forgetOtherContent();
+  for (const pack of backup.index.packs("all")) {
+    if (needed.bytesIn(pack) === 0 && !await isLocked(backup, pack)) await removePack(prune, pack);
   }
-  await rewrite(prune, sparse.filter((pack) => !isLocked(pack)));
+  await rewriteSparsePacks(prune);
   return done;
 }
 
-/** This process may have written a pack, and then does not know its lock. */
-function isLocked({ lockedUntil }: Pack): boolean {
-  return lockedUntil > Date.now() && lockedUntil !== Infinity;
+/** A cached lock date that has passed proves nothing: another computer may have extended it. */
+async function isLocked(backup: PackBackup, pack: Pack): Promise<boolean> {
+  return backup.index.lockedUntil(pack) > Date.now() ||
+    ((await confirmIndex(backup, pack))?.lockedUntil ?? 0) > Date.now();
 }
 
 /** Of several copies, only the newest sound one counts as used. */
-async function chooseCopies({ index, reader }: PackBackup): Promise<void> {
-  const cids = index.neededTwice();
-  for (let at = 0; at < cids.length; at += 32) {
-    await Promise.all(
-      cids.slice(at, at + 32).map(async (cid) => {
-        const kept = await reader.soundCopy(cid);
-        if (kept === undefined) return;
-        for (const copy of index.copiesOf(cid)) {
-          if (copy.pack !== kept.pack || copy.offset !== kept.offset) index.drop(copy);
-        }
-      }),
-    );
-  }
+async function chooseCopies({ backup, needed }: Prune): Promise<void> {
+  const confirmed = new Map<number, Promise<unknown>>();
+  await forEachConcurrent(needed.duplicates(), duplicatesAtOnce, async ({ cid }) => {
+    const kept = await backup.reader.soundCopy(cid);
+    if (kept === undefined) return;
+    // A computer without the cache finds that copy only if its index is sound too.
+    const { number } = kept.pack;
+    if (confirmed.size > confirmedPacksMax) confirmed.clear();
+    if (!confirmed.has(number)) confirmed.set(number, confirmIndex(backup, kept.pack));
+    if (await confirmed.get(number) === undefined) return;
+    for (const copy of backup.index.copiesOf(cid)) {
+      if (copy.pack.number !== number || copy.offset !== kept.offset) needed.unmark(copy);
+    }
+  });
 }
 
 async function removePack({ backup, lock, done, signal }: Prune, pack: Pack): Promise<void> {
-  if (isLocked(pack)) return;
-  for (const object of [pack.index, pack.data]) {
+  for (const name of [`index/${pack.id}`, `packs/${pack.id}`]) {
+    const object = backup.index.object(name);
     if (object === undefined) continue;
     signal.throwIfAborted();
     await lock.confirm();
     if (!await backup.store.remove(object)) return;
+    backup.index.remove(pack);
     done.freedBytes += object.bytes;
   }
 }
 
 /** It goes a pack at a time, so that a store which is nearly full gains room for the next one. */
-async function rewrite(prune: Prune, packs: readonly Pack[]): Promise<void> {
-  const { backup, backup: { index, reader }, done } = prune;
+async function rewriteSparsePacks(prune: Prune): Promise<void> {
+  const { backup, backup: { index, reader }, needed, done } = prune;
   const writer = new PackWriter(backup);
-  const firstNew = index.packs.length;
-  let [moved, bytes] = [[] as Pack[], 0];
+  let moved: Pack[] = [];
+  let bytes = 0;
   const finish = async () => {
     await writer.flush();
     for (const pack of moved) await removePack(prune, pack);
-    [moved, bytes] = [[], 0];
+    moved = [];
+    bytes = 0;
   };
-  for (const pack of packs) {
+  for (const pack of index.packs("readable")) {
+    // The packs that this loop writes have no marks, so it skips them.
+    const usedBytes = needed.bytesIn(pack);
+    if (usedBytes === 0 || 2 * usedBytes >= (index.object(`packs/${pack.id}`)?.bytes ?? 0)) {
+      continue;
+    }
+    if (await isLocked(backup, pack)) continue;
     const copies = index.copiesIn(pack, { isNeeded: true });
     const read = await Promise.all(copies.map((copy) => copy.inner ?? reader.readCopy(copy)));
     // A pack with a damaged block stays, so that --check finds that block.
@@ -121,7 +137,5 @@ async function rewrite(prune: Prune, packs: readonly Pack[]): Promise<void> {
     if (bytes >= packBytes / 2) await finish();
   }
   await finish();
-  for (const pack of index.packs.slice(firstNew)) {
-    done.freedBytes -= (pack.data?.bytes ?? 0) + (pack.index?.bytes ?? 0);
-  }
+  done.freedBytes -= writer.writtenBytes;
 }

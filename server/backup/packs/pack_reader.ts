@@ -55,9 +55,10 @@ export class PackReader implements BlockSource {
       if (bytes !== undefined) return bytes;
     }
     const pack = copies[0]?.pack;
+    const data = pack && this.#ports.index.object(`packs/${pack.id}`);
     const text = pack === undefined
       ? `block ${cid} is not in any pack: an index is missing or was modified`
-      : `packs/${pack.id} ${pack.data === undefined ? "is missing" : "was modified"}`;
+      : `packs/${pack.id} ${data === undefined ? "is missing" : "was modified"}`;
     throw new SkyringError("unavailable", text, { data: { cid } });
   }
 
@@ -132,7 +133,7 @@ export class PackReader implements BlockSource {
     found: Map<number, Uint8Array>,
   ): Promise<void> {
     const { store, key: backupKey, index } = this.#ports;
-    const data = copies[0]?.pack.data;
+    const data = copies[0] && index.object(`packs/${copies[0].pack.id}`);
     if (data === undefined) return;
     const leave = await this.#requests.take();
     const read = await unlessDamaged(store.read(data, { start, end })).finally(leave);

@@ -8,13 +8,19 @@ import { MiB } from "../../../shared/base/limits.ts";
 import { cidOfDigest } from "../../../shared/blocks/cid.ts";
 import { hashBlock } from "../../engine/blocks/block_hash.ts";
 import type { BackupWriter, NewRun } from "../../engine/upkeep/rescue/backup_port.ts";
-import { jsonOfRecord } from "../../engine/upkeep/rescue/saved_record.ts";
+import { jsonOfRecord, type SavedRecord } from "../../engine/upkeep/rescue/saved_record.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { refusalCauseOf } from "../../transfer/s3/store_errors.ts";
 import type { StoreLock } from "./object_store.ts";
-import type { PackBackup } from "./pack_backup.ts";
-import type { Copy, Pack } from "./pack_index.ts";
+import type { PackBackup, RunDocument } from "./pack_backup.ts";
+import type { Copy, Pack, PackIndex } from "./pack_index.ts";
 import { PackWriter } from "./pack_writer.ts";
+import { backoffMs } from "../../../shared/base/backoff.ts";
+import { Checkpoints } from "./checkpoints.ts";
+import { confirmIndex } from "./index_loader.ts";
+import { mergeIndexes } from "./merged_indexes.ts";
+import { UsedPacks } from "./used_packs.ts";
+import { undefinedIf } from "../../../shared/base/errors.ts";
 
 /** On average, a block of a list has so many records. */
 const recordsPerList = 512;
@@ -25,21 +31,29 @@ const checksAtOnce = 2;
 const retainsAtOnce = 8;
 /** A lock is extended by up to this much more than is needed, so that not each run has to. */
 const retainAheadMs = 7 * 86_400_000;
+/** A pack's lock may end this much earlier than that of the run which wrote it. */
+const retainSlackMs = 86_400_000;
+/** The intervals at which a long run writes merged indexes, and a first run a checkpoint. */
+const progressIntervals = { firstMs: 60_000, maxMs: 3_600_000 };
 
 /** One run in a backup that is locked, and whose index is loaded. */
 export class PackRun implements BackupWriter {
   readonly hasContent: boolean;
+  readonly contents: UsedPacks;
   /** Why the blocks that each run samples could not be read, if the store has archived them. */
   archived: unknown;
   readonly #backup: PackBackup;
   readonly #lock: StoreLock;
   readonly #packs: PackWriter;
-  /** The packs that this run relies on. */
-  readonly #used = new Set<Pack>();
   readonly #startedAt = Date.now();
+  #checkpoints: Checkpoints | undefined;
+  #firstNewPack = Infinity;
+  #progressSaves = 0;
+  #progressDueAt = performance.now() + progressIntervals.firstMs;
 
   constructor(backup: PackBackup, { lock, hasContent }: { lock: StoreLock; hasContent: boolean }) {
     this.hasContent = hasContent;
+    this.contents = new UsedPacks(backup.index);
     this.#backup = backup;
     this.#lock = lock;
     this.#packs = new PackWriter(backup);
@@ -57,72 +71,133 @@ export class PackRun implements BackupWriter {
     const { index, reader } = this.#backup;
     const read = async (copies: readonly Copy[]) => {
       // A bad copy that an earlier check has replaced is no news.
-      const newest = copies.filter(({ cid, pack }) => index.copiesOf(cid)[0]?.pack === pack);
+      const newest = copies.filter(({ cid, pack }) => index.copiesOf(cid)[0]?.pack.id === pack.id);
       await Promise.all(newest.map(({ cid }) => reader.soundCopy(cid)));
       onRead(newest.reduce((sum, { length }) => sum + length, 0));
     };
-    const readPacks = (packs: readonly Pack[]) =>
+    const readPacks = (packs: Iterable<Pack>) =>
       forEachConcurrent(packs, checksAtOnce, (pack) => read(index.copiesIn(pack)));
     // A new run needs only the indexes, so archived packs stop only a check that was asked for.
-    await read(share === 0 ? index.sample(sampleBlocks) : []).catch((error) => {
+    await read(share === 0 ? sampleCopies(index) : []).catch((error) => {
       if (refusalCauseOf(error) !== "archived") throw error;
       this.archived = error;
     });
-    const shuffled = index.packs.filter(({ at }) => at > 0)
-      .map((pack) => ({ pack, place: Math.random() }))
-      .sort((one, other) => one.place - other.place).map(({ pack }) => pack);
-    const chosen = new Set(shuffled.slice(0, Math.ceil(share * shuffled.length)));
-    await readPacks([...chosen]);
+    await readPacks(choosePacks(index, share));
     // Damage seldom keeps to one block. And what a lost pack had may be bad in an older one, too.
-    await readPacks(index.damagedPacks().filter((pack) => !chosen.has(pack)));
+    if (share < 1) await readPacks(index.packs("damaged"));
   }
 
   has(cid: Cid): boolean {
-    const pack = this.#backup.index.packOf(cid);
-    return pack !== undefined && Boolean(this.#used.add(pack));
+    return this.contents.useBlock(cid) !== undefined;
   }
 
   inner(cid: Cid): Uint8Array | undefined {
     return this.has(cid) ? this.#backup.index.copiesOf(cid)[0]?.inner : undefined;
   }
 
-  add(cid: Cid, bytes: Uint8Array): Promise<void> {
-    return this.#packs.add(cid, bytes);
+  async add(cid: Cid, bytes: Uint8Array): Promise<void> {
+    await this.#addBlock(cid, bytes);
+    if (performance.now() < this.#progressDueAt) return;
+    this.#progressDueAt = Infinity;
+    // A policy that names the allowed prefixes may lack these two, and a run needs neither.
+    await undefinedIf("forbidden", this.#saveProgress());
+    this.#progressDueAt = performance.now() + backoffMs(++this.#progressSaves, progressIntervals);
   }
 
-  async write({ at, pages, own, keys, totals }: NewRun): Promise<void> {
+  async noteSaved(record: SavedRecord): Promise<void> {
+    await this.#checkpoints?.add(record);
+  }
+
+  async write(run: NewRun): Promise<void> {
     const backup = this.#backup;
-    const records = new ListWriter(this);
+    using checkpoints = backup.runs.length > 0
+      ? undefined
+      : new Checkpoints(backup, (pages) => this.#saveLists({ ...run, pages }));
+    this.#checkpoints = checkpoints;
+    try {
+      await backup.addRun(run.at, await this.#saveLists(run));
+    } catch (error) {
+      // If the pool has failed, this may be the last chance to save its names.
+      await checkpoints?.write().catch(() => undefined);
+      throw error;
+    }
+  }
+
+  /** Makes object lock protect the older packs of this run as long as it protects a new one. */
+  async extendLocks(): Promise<void> {
+    const { store, index } = this.#backup;
+    const retentionMs = await store.retentionMs();
+    if (retentionMs === 0) return;
+    const now = Date.now();
+    const until = now + retentionMs + Math.min(retentionMs / 2, retainAheadMs);
+    const since = Math.max(this.#startedAt, now - retainSlackMs);
+    const suffices = (lockedUntil = 0) => lockedUntil >= since + retentionMs;
+    await forEachConcurrent(index.packs("used"), retainsAtOnce, async (pack) => {
+      const isNew = pack.number >= this.#firstNewPack && (pack.at ?? 0) >= since;
+      if (isNew || suffices(index.lockedUntil(pack))) return;
+      // The real date may be later than the cached one, and a store refuses to shorten a lock.
+      if (suffices((await confirmIndex(this.#backup, pack))?.lockedUntil)) return;
+      // Only the lock of the index is read, so it comes last.
+      for (const name of [`packs/${pack.id}`, `index/${pack.id}`]) {
+        const object = index.object(name);
+        if (object) await store.retain(object, until);
+      }
+      index.setLockedUntil(pack, until);
+    });
+  }
+
+  close(): Promise<void> {
+    return this.#packs.flush();
+  }
+
+  async #addBlock(cid: Cid, bytes: Uint8Array): Promise<void> {
+    const { number } = await this.#packs.add(cid, bytes);
+    this.#firstNewPack = Math.min(this.#firstNewPack, number);
+    this.contents.usePack(number);
+  }
+
+  async #saveProgress(): Promise<void> {
+    await this.#lock.confirm();
+    await this.#checkpoints?.write();
+    await mergeIndexes(this.#backup);
+  }
+
+  /** Stores the lists of a run, and waits until the store has all blocks added so far. */
+  async #saveLists({ pages, own, keys, totals }: NewRun): Promise<RunDocument> {
+    const blocks = { has: this.has.bind(this), add: this.#addBlock.bind(this) };
+    const records = new ListWriter(blocks);
     for await (const page of pages) {
       for (const record of page) {
         const isLast = crc32(record.key.name) % recordsPerList === 0;
         if (records.add(JSON.stringify(jsonOfRecord(record))) || isLast) await records.cut();
       }
     }
-    const owns = new ListWriter(this);
+    const owns = new ListWriter(blocks);
     for (const line of own) if (owns.add(line)) await owns.cut();
     const lists = { records: await records.cut(), own: await owns.cut() };
     await this.#packs.flush();
     await this.#lock.confirm();
-    await backup.addRun(at, { totals: totals(), keys, ...lists });
+    return { totals: totals(), keys, ...lists };
   }
+}
 
-  /** Makes object lock protect the older packs of this run as long as it protects a new one. */
-  async extendLocks(): Promise<void> {
-    const { store } = this.#backup;
-    const retentionMs = await store.retentionMs();
-    if (retentionMs === 0) return;
-    const until = Date.now() + retentionMs + Math.min(retentionMs / 2, retainAheadMs);
-    const due = [...this.#used].filter((pack) => pack.lockedUntil < this.#startedAt + retentionMs);
-    await forEachConcurrent(due, retainsAtOnce, async (pack) => {
-      // Only the lock of the index is read, so it comes last.
-      for (const object of [pack.data, pack.index]) if (object) await store.retain(object, until);
-      pack.lockedUntil = until;
-    });
-  }
+function sampleCopies(index: PackIndex): Copy[] {
+  const sample = index.samplePacks(sampleBlocks).flatMap((pack) => {
+    const copies = index.copiesIn(pack);
+    return copies[Math.floor(Math.random() * copies.length)] ?? [];
+  });
+  return [...new Map(sample.map((copy) => [copy.cid, copy])).values()];
+}
 
-  close(): Promise<void> {
-    return this.#packs.flush();
+/** Chooses a share of the packs at random, in one pass (selection sampling). */
+function* choosePacks(index: PackIndex, share: number): Generator<Pack> {
+  let remaining = index.countPacks();
+  let wanted = Math.ceil(share * remaining);
+  for (const pack of index.packs("readable")) {
+    if (wanted === 0) return;
+    if (Math.random() * remaining-- >= wanted) continue;
+    wanted--;
+    yield pack;
   }
 }
 

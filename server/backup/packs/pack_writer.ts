@@ -9,7 +9,7 @@ import { KiB, MiB } from "../../../shared/base/limits.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { seal } from "./backup_key.ts";
-import type { IndexEntry, Pack } from "./pack_index.ts";
+import { entryOf, type IndexEntry, type Pack } from "./pack_index.ts";
 import type { PackPorts } from "./pack_reader.ts";
 import { randomBytes } from "../../platform/work/random.ts";
 
@@ -31,6 +31,8 @@ const innerBytesMax = 128 * KiB;
 
 /** Adds blocks to an encrypted backup. After a failure of the store, all methods throw it. */
 export class PackWriter {
+  /** The size of the packs and indexes that it has stored. */
+  writtenBytes = 0;
   readonly #ports: PackPorts;
   readonly #places = new Semaphore(() => packsAtOnce);
   /** Buffers of packs that were sent. New ones would pile up until the next collection. */
@@ -44,8 +46,8 @@ export class PackWriter {
     this.#ports = ports;
   }
 
-  /** The index has the block at once, though the store has it only after flush(). */
-  async add(cid: Cid, bytes: Uint8Array): Promise<void> {
+  /** Returns the block's pack. The index has the block at once, the store only after flush(). */
+  async add(cid: Cid, bytes: Uint8Array): Promise<Pack> {
     // No pack is begun while a full one waits for its turn, or they would pile up in memory.
     while (this.#places.waiting > 0) await this.#turn;
     if (this.#failure) throw this.#failure.error;
@@ -53,9 +55,7 @@ export class PackWriter {
     const pieces = seal(bytes, { key: open.key, label: cid });
     const length = pieces.reduce((sum, piece) => sum + piece.length, 0);
     const isInner = codecOf(cid) === "dag-pb" && bytes.length <= innerBytesMax;
-    const entry: IndexEntry = isInner
-      ? [cid, open.bytes, length, Buffer.from(bytes).toString("base64")]
-      : [cid, open.bytes, length] as unknown as IndexEntry;
+    const entry = entryOf({ cid, offset: open.bytes, length, inner: isInner ? bytes : undefined });
     this.#ports.index.add(open.pack, entry);
     open.entries.push(entry);
     if (open.bytes + length > open.buffer.length) {
@@ -66,6 +66,7 @@ export class PackWriter {
       open.bytes += piece.length;
     }
     if (open.bytes >= packBytes || open.entries.length >= packBlocksMax) await this.#send();
+    return open.pack;
   }
 
   /** Resolves when the store has all blocks so far. */
@@ -78,7 +79,6 @@ export class PackWriter {
   #begin(): OpenPack {
     const id = randomBytes(16).toString("hex");
     const pack = this.#ports.index.addPack(`${id.slice(0, 2)}/${id}`);
-    Object.assign(pack, { at: Date.now(), lockedUntil: Infinity });
     const key = this.#ports.key.keyFor(`packs/${pack.id}`);
     // The last block reaches beyond the size of a pack.
     const buffer = this.#spare.pop() ?? new Uint8Array(packBytes + 2 * MiB);
@@ -96,10 +96,13 @@ export class PackWriter {
 
   async #write({ pack, buffer, bytes, entries }: OpenPack): Promise<void> {
     if (this.#failure) return;
-    const { store, key } = this.#ports;
-    pack.data = await store.write(`packs/${pack.id}`, buffer.subarray(0, bytes));
+    const { store, key, index } = this.#ports;
+    index.addObject(await store.write(`packs/${pack.id}`, buffer.subarray(0, bytes)));
     this.#spare.push(buffer);
     const name = `index/${pack.id}`;
-    pack.index = await store.write(name, key.sealDocument(name, { at: pack.at, blocks: entries }));
+    const document = key.sealDocument(name, { at: pack.at, blocks: entries });
+    index.addObject(await store.write(name, document));
+    index.finish(pack, entries);
+    this.writtenBytes += bytes + document.length;
   }
 }

@@ -22,6 +22,7 @@ import { isStoreUrl, loginFrom } from "../../transfer/s3/store_login.ts";
 import type { Plan } from "./plan_file.ts";
 import { RunListing } from "./run_listing.ts";
 import { allowedPath, probeBucket, probeFolder } from "./target_probe.ts";
+import { cacheFolderOf } from "../local_state.ts";
 
 /** The local paths that backups need: the node's data folder, a lock folder, --backup-folder. */
 export interface BackupFolders {
@@ -180,7 +181,9 @@ async function targetOf({ plan, dataFolder, lockFolder, allowedFolder }: OnPlan)
   const rate = parseRate(plan.rate);
   const pace = rate === undefined ? undefined : paceOf(rate, signal);
   const store = () => storeAt(place, { login, pace, signal, lockFolder });
-  return { ...place, reportedAs: name, pace, encrypted: { key: BackupKey.parse(plan.key), store } };
+  const encrypted = { key: BackupKey.parse(plan.key), store };
+  const cacheFolder = cacheFolderOf(lockFolder, target);
+  return { ...place, reportedAs: name, pace, cacheFolder, encrypted };
 }
 
 function requireRun({ runs, name }: Backup, at: number | undefined): number {

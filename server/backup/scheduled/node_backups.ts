@@ -4,7 +4,7 @@
 
 import type { CallInput, CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { type BackupTask, retentionAt } from "../../../shared/backup/backup_plan.ts";
-import { retryDelayMs } from "../../../shared/backup/run_times.ts";
+import { pauseAfter, retryDelayMs } from "../../../shared/backup/run_times.ts";
 import { messageOf, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import {
@@ -17,6 +17,7 @@ import { within } from "../../platform/work/until_aborted.ts";
 import type { BackupFolders } from "./backup_operations.ts";
 import { BackupThread, type PoolFetch } from "./backup_thread.ts";
 import { type Plan, PlanFile, type PlanFilePorts } from "./plan_file.ts";
+import { cacheFolderOf, countingCrashes, readCrashes, removeCacheFolder } from "../local_state.ts";
 
 interface BackupPorts extends PlanFilePorts, Pick<BackupFolders, "allowedFolder"> {
   readonly self: string;
@@ -105,6 +106,8 @@ export class NodeBackups {
       const text = `Cannot start now: ${name} is in use. Wait for its current task, or cancel that`;
       throw new SkyringError("conflict", text);
     }
+    // Only one thread at a time can use the cache.
+    this.#closeReader(id);
     const running: Running = { thread: new BackupThread(this.ports.fetch) };
     this.#running.set(id, running);
     // Run the task even if it cannot be saved: a failing data disk must not prevent a backup.
@@ -127,13 +130,14 @@ export class NodeBackups {
 
   /** Deletes the plan with its key and credentials. The target is not touched. */
   async remove(id: string): Promise<void> {
-    const { name } = this.plans.get(id);
+    const { name, target } = this.plans.get(id);
     await this.plans.update(id, {
       edit: () => undefined,
       describe: () => `The backup to ${name} was turned off. Its existing runs were not deleted.`,
     });
     await this.cancel(id);
     this.reset(id);
+    await removeCacheFolder(cacheFolderOf(this.plans.folder, target));
     await undefinedIf("not_found", removeBackupReport(this.ports.own, id));
   }
 
@@ -191,8 +195,24 @@ export class NodeBackups {
       const result = { task, at: Date.now(), isOk: false, lines };
       await this.#amend(id, { task: undefined, result });
     } else if (task !== undefined || Date.now() >= this.#nextRunAt(plan)) {
-      await this.begin(id, task ?? { kind: "run" });
+      if (!await this.#pauseAfterCrashes(plan)) await this.begin(id, task ?? { kind: "run" });
     }
+  }
+
+  /** Postpones a backup that may be crashing this node, and reports it. @returns whether it did */
+  async #pauseAfterCrashes({ id, target, task }: Plan): Promise<boolean> {
+    const crashes = await readCrashes(cacheFolderOf(this.plans.folder, target));
+    const now = Date.now();
+    const pause = pauseAfter(crashes, now);
+    if (crashes === undefined || pause === undefined || this.#running.has(id)) return false;
+    const { retryAt, error } = pause;
+    this.#failures.set(id, { count: 0, retryAt });
+    if (task === undefined) return true;
+    // The task is cleared last, so that the next tick repeats a report that has failed.
+    await noteFailedRun(this.ports.own, { id, error, startedAt: crashes.startedAt, now });
+    const result = { task, at: now, isOk: false, lines: [error] };
+    await this.#amend(id, { task: undefined, result });
+    return true;
   }
 
   #nextRunAt(plan: Plan): number {
@@ -206,8 +226,11 @@ export class NodeBackups {
     const [saved, startedAt] = [this.plans.get(id), Date.now()];
     const plan = { ...saved, ...retentionAt(saved, startedAt) };
     let error: string | undefined;
-    const outcome = await running.thread.run("perform", { ...this.folders, plan, task })
-      .catch((cause) => ({ isOk: false, lines: [error = messageOf(cause)] }));
+    const perform = () => running.thread.run("perform", { ...this.folders, plan, task });
+    const cacheFolder = cacheFolderOf(this.plans.folder, plan.target);
+    const outcome =
+      await (task.kind === "restore" ? perform() : countingCrashes(cacheFolder, perform))
+        .catch((cause) => ({ isOk: false, lines: [error = messageOf(cause)] }));
     if (this.#stopped.signal.aborted || !this.plans.all().some((one) => one.id === id)) return;
     const [isRun, now] = [task.kind !== "restore", Date.now()];
     const mustRetry = error !== undefined && !running.isCancelled;

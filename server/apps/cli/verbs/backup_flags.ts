@@ -15,6 +15,7 @@ import type { JobOrder } from "../../../backup/backup_job.ts";
 import type { BackupPorts } from "../../../backup/backup_ports.ts";
 import { isEncryptedFolder, placeOf, storeAt, type Target } from "../../../backup/backup_target.ts";
 import { paceOf } from "../../../platform/work/pace.ts";
+import { cacheFolderOf } from "../../../backup/local_state.ts";
 
 /** What a command line asks for. */
 export interface BackupWish extends Omit<JobOrder, "target"> {
@@ -87,10 +88,13 @@ export function readBackupWish({ flags, operands }: CliArguments): BackupWish {
 }
 
 /** The target of a command. Nothing is sent yet. @throws {SkyringError} bad_setting */
-export function targetOf(command: Pick<Command, "args" | "userFolder" | "signal">): Target {
+export function targetOf(
+  command: Pick<Command, "args" | "userFolder" | "signal" | "cacheRoot">,
+): Target {
   const { args: { flags, operands: [operand = ""] }, userFolder, signal } = command;
   const place = placeOf(operand, userFolder);
   const { name, inBucket } = place;
+  const cacheFolder = command.cacheRoot && cacheFolderOf(command.cacheRoot, name);
   const [keyFile, rate] = [flags.get("key-file"), readRate(flags)];
   const pace = rate === undefined ? undefined : paceOf(rate, signal);
   if (inBucket === undefined && ["id", "secret-file", "region"].some((flag) => flags.has(flag))) {
@@ -98,7 +102,7 @@ export function targetOf(command: Pick<Command, "args" | "userFolder" | "signal"
   }
   if (keyFile === undefined) {
     if (inBucket === undefined && !flags.has("new-key") && !isEncryptedFolder(name)) {
-      return { name, pace };
+      return { name, pace, cacheFolder };
     }
     throw misuse(`Cannot use ${name} without a key: specify the key file with --key-file`);
   }
@@ -112,7 +116,7 @@ export function targetOf(command: Pick<Command, "args" | "userFolder" | "signal"
     login.token !== undefined && flags.has("every") ? storeLoginOf(command, url) : login;
   // A store remembers the settings of its bucket, so each run gets a new one.
   const store = () => storeAt(place, { login: bucket && loginOf(bucket), pace, signal });
-  return { ...place, pace, encrypted: { key: keyPathOf(keyFile, userFolder), store } };
+  return { ...place, pace, cacheFolder, encrypted: { key: keyPathOf(keyFile, userFolder), store } };
 }
 
 /** `--at` in ms since the epoch. @throws {SkyringError} bad_setting */

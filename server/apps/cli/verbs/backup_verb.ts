@@ -20,6 +20,7 @@ import { reportedName, Reporter } from "../../../backup/backup_reporter.ts";
 import { restoreBackup } from "../../../backup/backup_restore.ts";
 import { backUpRegularly } from "../../../backup/backup_schedule.ts";
 import { lockBackup, placeOf, readBackup, type Target } from "../../../backup/backup_target.ts";
+import { cacheFolderOf, removeCacheFolder } from "../../../backup/local_state.ts";
 
 /** The verb `backup`. */
 export const backupVerb: Verb = {
@@ -75,7 +76,8 @@ async function useRuns(
   // If this computer's clock is behind, the newest runs must not count as dated in the future.
   const now = Date.now() + (action === "list" ? 0 : Math.max(0, await readSkewMs(ports)));
   if (keep !== undefined && target.encrypted !== undefined) {
-    await using locked = await lockBackup(ports, { ...target.encrypted, isForPrune: true, now });
+    const options = { isForPrune: true, now, cacheFolder: target.cacheFolder };
+    await using locked = await lockBackup(ports, { ...target.encrypted, ...options });
     const reporter = new Reporter(ports, { target, keep: rule });
     if (!isForced) await requireOwnRuns(ports, { backup: locked.backup, reporter, now });
     terminal.give({ pruned: await pruneBackup(ports, { ...locked, keep, isForced, now }) });
@@ -89,10 +91,13 @@ async function useRuns(
 
 /** `backup --forget`: the pool no longer expects runs to a target. @throws as the client */
 async function forgetBackup(command: Command): Promise<void> {
-  const { args: { operands: [given = ""] }, client, terminal, userFolder } = command;
+  const { args: { operands: [given = ""] }, client, terminal, userFolder, cacheRoot } = command;
   // Health names the folder of any computer as HOST:PATH.
   const isReported = !isStoreUrl(given) && /^[^/\\]{2,}:/.test(given);
   const target = isReported ? given : reportedName(placeOf(given, userFolder));
+  if (cacheRoot !== undefined && !isReported) {
+    await removeCacheFolder(cacheFolderOf(cacheRoot, placeOf(given, userFolder).name));
+  }
   await client.json("DELETE", `/api/backups/${backupIdOf(target)}`);
   terminal.report(`the pool no longer monitors the backup to ${target}; its data is kept`, {
     target,

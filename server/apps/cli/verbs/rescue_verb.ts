@@ -107,7 +107,9 @@ async function rescueRun(command: Command): Promise<ExitCode> {
   if (operands.length > 1) throw misuse("Cannot select a backup run: expected exactly one backup");
   const source = targetOf(command);
   const target = await outputOf(command, source.inBucket ? [] : await pathsOf(command));
-  using backup = await readBackup(source).catch((error) => {
+  // --list verifies what a new computer could recover, so it must not rely on this one's cache.
+  const cacheFolder = flags.has("list") ? undefined : source.cacheFolder;
+  using backup = await readBackup({ ...source, cacheFolder }).catch((error) => {
     throw failureAt(source, error);
   });
   let isDamaged = false;

@@ -5,6 +5,7 @@ import { hasCode, type SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import type { ContentPart } from "./found_blocks.ts";
 import type { SavedRecord } from "./saved_record.ts";
+import type { Content } from "../../../../shared/upkeep/replication/contents.ts";
 
 /** Checked blocks. Methods throw what isDamage() knows, or the errors of a target. */
 export interface BlockSource {
@@ -43,6 +44,8 @@ export interface Backup extends Disposable {
   readonly name: string;
   /** When each finished run began, in ms since the epoch, the newest first. */
   readonly runs: readonly number[];
+  /** The time of the last checkpoint, while no run has finished. It is read like a run. */
+  readonly checkpoint?: number | undefined;
   /** @throws what isDamage() knows */
   totalsOf(at: number): Promise<RunTotals>;
   /** @throws what isDamage() knows */
@@ -61,12 +64,27 @@ export interface NewRun {
   readonly totals: () => RunTotals;
 }
 
+/** Remembers the content that a backup has completely, so that a run can skip its blocks. */
+export interface ContentCache {
+  /** Returns false if a block is missing, or if that is unknown. */
+  isWhole(content: Content): boolean;
+  track(content: Content): ContentTracker;
+}
+
+/** Receives each block of some content, and then finish(). */
+export interface ContentTracker {
+  /** Returns false if the backup lacks the block. The caller then saves it, and adds it again. */
+  add(cid: Cid): boolean;
+  finish(): void;
+}
+
 /** A backup that is locked for one more run. */
 export interface BackupWriter {
   /** Whether it has a finished run with any content. */
   readonly hasContent: boolean;
   /** Its finished runs, as Backup has them. */
-  readonly earlier: Pick<Backup, "runs" | "totalsOf">;
+  readonly earlier: Pick<Backup, "runs" | "checkpoint" | "totalsOf">;
+  readonly contents?: ContentCache;
   /** Blocks that were read back, and were not what they should be. */
   readonly badCopies: number;
   /** Reads back a share of its blocks, from 0 to 1. It no longer has those that are damaged. */
@@ -77,6 +95,8 @@ export interface BackupWriter {
   inner(cid: Cid): Uint8Array | undefined;
   /** Adds a block that was checked. */
   add(cid: Cid, bytes: Uint8Array): Promise<void>;
+  /** Reports, during write(), that all blocks of a record were added. */
+  noteSaved?(record: SavedRecord): Promise<void>;
   /** Makes all blocks durable, and then the run. */
   write(run: NewRun): Promise<void>;
   /** Keeps the blocks of an unfinished run as far as it can, and frees what it holds. */

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { pruneBackup } from "../../../../server/backup/backup_prune.ts";
 import { BackupKey } from "../../../../server/backup/packs/backup_key.ts";
 import { folderStore } from "../../../../server/backup/packs/folder_store.ts";
-import type { ObjectStore } from "../../../../server/backup/packs/object_store.ts";
+import { listAll, type ObjectStore } from "../../../../server/backup/packs/object_store.ts";
 import { PackBackup } from "../../../../server/backup/packs/pack_backup.ts";
 import { PackRun } from "../../../../server/backup/packs/pack_run.ts";
 import type { Command } from "../../../../server/command/command.ts";
@@ -45,12 +45,12 @@ Deno.test("a prune keeps the packs of a run that becomes unreadable after the fi
       return Promise.resolve(false);
     };
     await assert.rejects(prune(locking, []), /would be kept is damaged/);
-    assert.equal((await store.list("packs/")).length, 2);
+    assert.equal((await listAll(store, "packs/")).length, 2);
   }));
 
 Deno.test("a prune does not trust an isolated node to know of holds", () =>
   inFolder(async (folder) => {
     const store = folderStore(folder, undefined);
     await assert.rejects(prune(store, [{ code: "no_quorum" }]), /on hold/);
-    assert.equal((await store.list("runs/")).length, 2);
+    assert.equal((await listAll(store, "runs/")).length, 2);
   }));

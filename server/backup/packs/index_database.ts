@@ -1,0 +1,165 @@
+// The SQLite database of a backup's index: a cache that is kept between commands, or a temporary
+// database if the cache cannot be used. A cache is a folder with two files:
+//
+//   index   the database, written in one transaction and without fsync
+//   seal    a checksum of that file, written after it is closed; the cache's user locks this file
+//
+// Invariant: a cache is used only if it matches its seal. SQLite has no checksums, and one wrong
+// row could make a prune delete a needed block. Any other cache is discarded, as after a crash.
+
+import { Buffer } from "node:buffer";
+import { crc32 } from "node:zlib";
+import { join } from "node:path";
+import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
+import { messageOf } from "../../../shared/base/errors.ts";
+import { MiB } from "../../../shared/base/limits.ts";
+import { ifExists } from "../../platform/disk/disk_errors.ts";
+import { readAt } from "../../platform/disk/durable_file.ts";
+
+interface CachePlace {
+  readonly folder: string;
+  /** The seal covers this too, so a cache of another backup or schema is discarded. */
+  readonly identity: Uint8Array;
+}
+
+interface LockedCache extends CachePlace {
+  readonly seal: Deno.FsFile;
+}
+
+const sealBytes = 4;
+const pageRows = 256;
+
+/** The cache has failed, for example on a full disk. The work can be repeated without it. */
+export class CacheFailure extends Error {
+  constructor(folder: string, cause: unknown) {
+    super(`Cannot use the cache ${folder}: ${messageOf(cause)}`, { cause });
+  }
+}
+
+/** A database in one long transaction. Methods throw CacheFailure, or without a cache as SQLite. */
+export class IndexDatabase implements Disposable {
+  /** The schema for tables that are worth keeping. Unlike `:memory:`, `temp` spills into a file. */
+  readonly schema: "main" | "temp";
+  readonly #database: DatabaseSync;
+  readonly #cache: LockedCache | undefined;
+  readonly #statements = new Map<string, StatementSync>();
+  #failure: Error | undefined;
+
+  constructor(cache?: LockedCache) {
+    this.#cache = cache;
+    this.schema = cache ? "main" : "temp";
+    this.#database = new DatabaseSync(cache ? join(cache.folder, "index") : ":memory:");
+    this.#database.exec(`
+      PRAGMA synchronous = OFF; PRAGMA cache_size = -8192;
+      PRAGMA temp_store = FILE; PRAGMA temp.cache_size = -8192;
+      BEGIN`);
+  }
+
+  /**
+   * Opens or creates a cache. While another command uses it, the result is a temporary database.
+   * @throws {CacheFailure}
+   */
+  static openCache(
+    { startsEmpty, ...place }: CachePlace & { readonly startsEmpty: boolean },
+  ): IndexDatabase {
+    const { folder } = place;
+    try {
+      using undo = new DisposableStack();
+      Deno.mkdirSync(folder, { recursive: true, mode: 0o700 });
+      const access = { read: true, write: true, create: true, mode: 0o600 };
+      const seal = undo.use(Deno.openSync(join(folder, "seal"), access));
+      if (!seal.tryLockSync(true)) return new IndexDatabase();
+      // SQLite would replay a killed command's journal, which the seal does not cover.
+      ifExists(() => Deno.removeSync(join(folder, "index-journal")));
+      if (startsEmpty || !matchesSeal({ ...place, seal })) removeDatabase(folder);
+      const database = new IndexDatabase({ ...place, seal });
+      undo.move();
+      return database;
+    } catch (error) {
+      throw new CacheFailure(folder, error);
+    }
+  }
+
+  exec(sql: string): void {
+    this.#guard(() => this.#database.exec(sql));
+  }
+
+  run(sql: string, ...values: SQLInputValue[]): void {
+    this.#guard(() => this.#prepare(sql).run(...values));
+  }
+
+  all<Row>(sql: string, ...values: SQLInputValue[]): Row[] {
+    return this.#guard(() => this.#prepare(sql).all(...values)) as Row[];
+  }
+
+  /**
+   * Reads rows a page at a time, so the caller may change the table meanwhile. The query must have
+   * a unique, positive column `number`, and end in a WHERE clause.
+   */
+  *scan<Row extends { readonly number: number }>(sql: string): Generator<Row> {
+    const paged = `${sql} AND number > ? ORDER BY number LIMIT ${pageRows}`;
+    for (let after: number | undefined = 0; after !== undefined;) {
+      const rows: Row[] = this.all<Row>(paged, after);
+      yield* rows;
+      after = rows[pageRows - 1]?.number;
+    }
+  }
+
+  /** Closes the database, and seals a cache that has not failed. @throws never */
+  [Symbol.dispose](): void {
+    const cache = this.#cache;
+    if (cache === undefined) return this.#database.close();
+    try {
+      using seal = cache.seal;
+      try {
+        this.exec("COMMIT");
+      } finally {
+        this.#database.close();
+        if (this.#failure) removeDatabase(cache.folder);
+      }
+      seal.seekSync(0, Deno.SeekMode.Start);
+      seal.writeSync(checksumOf(cache));
+    } catch {
+      // Without a matching seal, the next command rebuilds the cache.
+    }
+  }
+
+  /** A failed statement can roll back the whole transaction, so all later ones fail too. */
+  #guard<Result>(work: () => Result): Result {
+    if (this.#failure) throw this.#failure;
+    try {
+      return work();
+    } catch (error) {
+      this.#failure = this.#cache ? new CacheFailure(this.#cache.folder, error) : error as Error;
+      throw this.#failure;
+    }
+  }
+
+  #prepare(sql: string): StatementSync {
+    const statement = this.#statements.get(sql) ?? this.#database.prepare(sql);
+    this.#statements.set(sql, statement);
+    return statement;
+  }
+}
+
+function matchesSeal(cache: LockedCache): boolean {
+  try {
+    return checksumOf(cache).equals(readAt(cache.seal, 0, sealBytes));
+  } catch {
+    return false;
+  }
+}
+
+function checksumOf({ folder, identity }: CachePlace): Buffer {
+  using file = Deno.openSync(join(folder, "index"));
+  let checksum = crc32(identity);
+  const buffer = Buffer.alloc(MiB);
+  for (let bytes = file.readSync(buffer); bytes !== null; bytes = file.readSync(buffer)) {
+    checksum = crc32(buffer.subarray(0, bytes), checksum);
+  }
+  return Buffer.from(Uint32Array.of(checksum).buffer);
+}
+
+function removeDatabase(folder: string): void {
+  ifExists(() => Deno.removeSync(join(folder, "index")));
+}

@@ -1,0 +1,101 @@
+// Brings a backup's index up to date with its store. It lists all packs and indexes, and drops the
+// cached packs that have changed. It reads the missing ones from merged indexes where possible, and
+// the rest from their own indexes.
+
+import { isDamage, unlessDamaged } from "../../engine/upkeep/rescue/backup_port.ts";
+import { forEachConcurrent } from "../../platform/work/semaphore.ts";
+import { IndexDatabase } from "./index_database.ts";
+import { cidIndex, indexTables } from "./index_tables.ts";
+import { type IndexUse, readMergedIndexes } from "./merged_indexes.ts";
+import { type IndexDocument, indexShape, type Pack, PackIndex } from "./pack_index.ts";
+import type { PackPorts } from "./pack_reader.ts";
+
+const namePattern = /^(?:(?:packs|index)\/[0-9a-f]{2}\/|merged\/\d{10}-)[0-9a-f]{32}$/;
+const indexesAtOnce = 16;
+/** A writer reads this many cached indexes again, which finds a store that corrupts many. */
+const sampleIndexes = 4;
+
+/** Loads the index. The caller closes its database. @throws {CacheFailure}, and as the store */
+export async function loadIndex(
+  { store, key }: Omit<PackPorts, "index">,
+  { use, cacheFolder }: { readonly use: IndexUse; readonly cacheFolder?: string | undefined },
+): Promise<PackIndex> {
+  using undo = new DisposableStack();
+  const database = undo.use(
+    cacheFolder === undefined ? new IndexDatabase() : IndexDatabase.openCache({
+      folder: cacheFolder,
+      identity: key.keyFor(`cache ${indexTables("main")} ${cidIndex("main")}`),
+      startsEmpty: use === "check",
+    }),
+  );
+  database.exec(indexTables(database.schema));
+  const ports = { store, key, index: new PackIndex(database) };
+  await listObjects(ports);
+  await dropStalePacks(ports, use);
+  await readMergedIndexes(ports, use);
+  await forEachConcurrent(ports.index.packs("unread"), indexesAtOnce, (one) => fill(ports, one));
+  // Sorting all rows once is much faster than inserting them at random places.
+  database.exec(cidIndex(database.schema));
+  undo.move();
+  return ports.index;
+}
+
+/**
+ * Reads a pack's own index, for a decision that must not rest on the cache.
+ * @returns the pack's current lock date; undefined if the index is missing or damaged
+ */
+export function confirmIndex(
+  ports: PackPorts,
+  pack: Pack,
+): Promise<{ readonly lockedUntil: number } | undefined> {
+  return unlessDamaged(readOwnIndex(ports, pack));
+}
+
+async function listObjects({ store, index }: PackPorts): Promise<void> {
+  // An index is written after its pack, and deleted before it.
+  for (const prefix of ["merged/", "index/", "packs/"]) {
+    for await (const page of store.list(prefix)) {
+      for (const object of page) if (namePattern.test(object.name)) index.addObject(object);
+    }
+  }
+  index.database.run(`INSERT INTO pack (id) SELECT DISTINCT substr(name, 7) FROM object
+    WHERE name NOT GLOB 'merged/*' AND substr(name, 7) NOT IN (SELECT id FROM pack)`);
+}
+
+async function dropStalePacks(ports: PackPorts, use: IndexUse): Promise<void> {
+  const { index } = ports;
+  for (const pack of index.packs("changed")) index.reset(pack);
+  if (use === "read") return;
+  const sample = new Map(index.samplePacks(sampleIndexes).map((pack) => [pack.id, pack]));
+  await forEachConcurrent(sample.values(), indexesAtOnce, (pack) => confirmIndex(ports, pack));
+  for (const pack of index.packs("suspect")) index.reset(pack);
+}
+
+async function fill(ports: PackPorts, pack: Pack): Promise<void> {
+  const { index } = ports;
+  try {
+    const document = await readOwnIndex(ports, pack);
+    if (document !== undefined) index.fill(pack, document);
+    else if (index.object(`packs/${pack.id}`) === undefined) index.remove(pack);
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    index.addFault(error.message);
+  }
+}
+
+async function readOwnIndex(
+  { store, key, index }: PackPorts,
+  pack: Pack,
+): Promise<IndexDocument & { readonly lockedUntil: number } | undefined> {
+  const object = index.object(`index/${pack.id}`);
+  if (object === undefined) return undefined;
+  try {
+    const { bytes, lockedUntil } = await store.read(object);
+    const document = key.openDocument(object.name, { bytes, shape: indexShape });
+    index.setLockedUntil(pack, lockedUntil);
+    return { ...document, lockedUntil };
+  } catch (error) {
+    if (isDamage(error)) index.suspect(pack);
+    throw error;
+  }
+}

@@ -1,0 +1,180 @@
+// Merged indexes repeat the indexes of many packs, so that a computer without a cache can open a
+// backup with few requests.
+//
+//   merged/SEQUENCE-ID   the indexes of some packs, and the names of obsolete merged indexes
+//
+// Invariant: they are redundant. An entry counts only while the store lists its pack and that
+// pack's own index, so a release that prunes without updating them does no harm.
+
+import * as v from "valibot";
+import { MiB } from "../../../shared/base/limits.ts";
+import { isDamage } from "../../engine/upkeep/rescue/backup_port.ts";
+import { nextTurn } from "../../platform/work/clock.ts";
+import { randomBytes } from "../../platform/work/random.ts";
+import { refusalCauseOf } from "../../transfer/s3/store_errors.ts";
+import { type StoredObject, tryRemoveAll } from "./object_store.ts";
+import { entryOf, indexShape, type Pack, type PackIndex } from "./pack_index.ts";
+import type { PackPorts } from "./pack_reader.ts";
+
+/**
+ * Why an index is loaded, which decides what it may trust. A reader verifies every block anyway.
+ * A writer relies on blocks without reading them. A check trusts only each pack's own index.
+ */
+export type IndexUse = "read" | "write" | "check";
+
+const mergedShape = v.object({
+  obsolete: v.array(v.string()),
+  packs: v.array(v.object({ id: v.string(), indexBytes: v.number(), ...indexShape.entries })),
+});
+
+type MergedDocument = v.InferOutput<typeof mergedShape>;
+
+/** The size of a full merged index as JSON. It is parsed in memory. */
+const mergedBytes = 1 * MiB;
+/** Unmerged packs and small merged indexes cost a request each. This many are worth merging. */
+const loosePartsMax = 16;
+
+/** Reads the merged indexes that the cache lacks, newest first. @throws as the store */
+export async function readMergedIndexes(ports: PackPorts, use: IndexUse): Promise<void> {
+  const { index, index: { database } } = ports;
+  database.exec(`
+    DELETE FROM merged WHERE stamp IS NOT (SELECT stamp FROM object WHERE name = merged.name);
+    UPDATE pack SET merged = NULL WHERE merged > 0 AND merged NOT IN (SELECT number FROM merged)`);
+  const unread = database.all<{ name: string }>(`SELECT name FROM object
+    WHERE name GLOB 'merged/*' AND name NOT IN (SELECT name FROM merged) ORDER BY name DESC`);
+  const obsolete = new Set<string>();
+  for (const object of unread.flatMap(({ name }) => index.object(name) ?? [])) {
+    const document = obsolete.has(object.name) ? undefined : await readDocument(ports, object);
+    const number = register(index, object.name);
+    for (const name of document?.obsolete ?? []) obsolete.add(name);
+    for (const entry of document?.packs ?? []) adopt(index, { entry, object, number, use });
+    // Reading from a folder never waits, and signals need a turn.
+    await nextTurn();
+  }
+}
+
+/**
+ * Merges new packs and small merged indexes, if there are enough of them, and deletes obsolete
+ * merged indexes where the store allows it. The caller has the lock. @throws as the store
+ */
+export async function mergeIndexes(ports: PackPorts): Promise<void> {
+  const { store, index, index: { database } } = ports;
+  const groups = database.all<{ merged: number | null; packs: number; bytes: number }>(
+    `SELECT merged, count(*) AS packs, sum(index_bytes) AS bytes FROM pack
+     WHERE stamp IS NOT NULL AND NOT is_suspect GROUP BY merged`,
+  );
+  const unmerged = groups.find(({ merged }) => merged === null)?.packs ?? 0;
+  const small = groups.flatMap(({ merged, bytes }) => bytes < mergedBytes / 2 ? merged ?? [] : []);
+  if (unmerged + small.length >= loosePartsMax) {
+    for (const packs of batchesToMerge(index, small)) await writeMerged(ports, packs);
+  }
+  for (const object of obsoleteNames(index, []).flatMap((name) => index.object(name) ?? [])) {
+    if (!await tryRemoveAll(store, [object])) return;
+    database.run("DELETE FROM merged WHERE name = ?", object.name);
+  }
+}
+
+/** Returns undefined if it is unreadable. Its packs are then merged again by the next run. */
+async function readDocument(
+  { store, key }: PackPorts,
+  object: StoredObject,
+): Promise<MergedDocument | undefined> {
+  try {
+    const { bytes } = await store.read(object);
+    return key.openDocument(object.name, { bytes, shape: mergedShape });
+  } catch (error) {
+    if (isDamage(error) || refusalCauseOf(error) === "archived") return undefined;
+    throw error;
+  }
+}
+
+/** Adds a merged index to the cache, and returns its number. */
+function register({ database }: PackIndex, name: string): number {
+  const sql = `INSERT INTO merged (name, stamp) SELECT name, stamp FROM object WHERE name = ?
+    RETURNING number`;
+  return Number(database.all<{ number: number }>(sql, name)[0]?.number);
+}
+
+/** Uses one entry of a merged index, as far as `use` allows. */
+function adopt(index: PackIndex, { entry, object, number, use }: {
+  readonly entry: MergedDocument["packs"][number];
+  readonly object: StoredObject;
+  readonly number: number;
+  readonly use: IndexUse;
+}): void {
+  const [pack] = index.database.all<Pack & { isSuspect: number }>(
+    "SELECT number, id, at, is_suspect AS isSuspect FROM pack WHERE id = ?",
+    entry.id,
+  );
+  const own = index.object(`index/${entry.id}`);
+  if (pack === undefined || own?.bytes !== entry.indexBytes) return;
+  // An index that is newer than its merged copy was overwritten, or the backup was copied.
+  const isUnchanged = !pack.isSuspect && own.writtenAt <= object.writtenAt;
+  if (isUnchanged) assign(index, { pack, number });
+  if (pack.at !== null || use === "check" || use === "write" && !isUnchanged) return;
+  index.fill(pack, entry);
+  if (!isUnchanged) index.suspect(pack);
+}
+
+/** A pack that is in several merged indexes belongs to the newest. */
+function assign({ database }: PackIndex, { pack, number }: { pack: Pack; number: number }): void {
+  database.run(
+    `UPDATE pack SET merged = ?1 WHERE number = ?2 AND (merged IS NULL OR
+       (SELECT name FROM merged WHERE number = pack.merged) <
+       (SELECT name FROM merged WHERE number = ?1))`,
+    number,
+    pack.number,
+  );
+}
+
+function* batchesToMerge({ database }: PackIndex, small: readonly number[]): Generator<Pack[]> {
+  const packs = database.scan<Pack & { bytes: number }>(
+    `SELECT number, id, at, index_bytes AS bytes FROM pack
+     WHERE stamp IS NOT NULL AND NOT is_suspect AND (merged IS NULL OR merged IN (${small}))`,
+  );
+  let batch: Pack[] = [];
+  let bytes = 0;
+  for (const pack of packs) {
+    batch.push(pack);
+    bytes += pack.bytes;
+    if (bytes < mergedBytes) continue;
+    yield batch;
+    batch = [];
+    bytes = 0;
+  }
+  if (batch.length > 0) yield batch;
+}
+
+async function writeMerged(
+  { store, key, index }: PackPorts,
+  packs: readonly Pack[],
+): Promise<void> {
+  const [last] = index.database.all<{ sequence: string | null }>(
+    "SELECT substr(max(name), 8, 10) AS sequence FROM merged",
+  );
+  const sequence = String(Number(last?.sequence) + 1).padStart(10, "0");
+  const name = `merged/${sequence}-${randomBytes(16).toString("hex")}`;
+  const document: MergedDocument = {
+    obsolete: obsoleteNames(index, packs),
+    packs: packs.map((pack) => ({
+      id: pack.id,
+      indexBytes: index.object(`index/${pack.id}`)?.bytes ?? 0,
+      at: pack.at ?? 0,
+      blocks: index.copiesIn(pack).map(entryOf),
+    })),
+  };
+  index.addObject(await store.write(name, key.sealDocument(name, document)));
+  const number = register(index, name);
+  for (const pack of packs) assign(index, { pack, number });
+}
+
+/** The merged indexes that have no pack apart from those in `moved`, oldest first. */
+function obsoleteNames({ database }: PackIndex, moved: readonly Pack[]): string[] {
+  return database.all<{ name: string }>(
+    `SELECT name FROM merged AS candidate WHERE NOT EXISTS (
+       SELECT 1 FROM pack WHERE merged = candidate.number
+         AND number NOT IN (SELECT value FROM json_each(?))
+     ) ORDER BY name`,
+    JSON.stringify(moved.map(({ number }) => number)),
+  ).map(({ name }) => name);
+}

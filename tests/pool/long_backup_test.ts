@@ -1,0 +1,153 @@
+// A first backup over a slow connection, while files change and its computer crashes.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { cacheFolderOf, countingCrashes } from "../../server/backup/local_state.ts";
+import { randomBytes } from "../../server/platform/work/random.ts";
+import { waitFor } from "../../shared/peer/wait.ts";
+import { until } from "../e2e/until.ts";
+import { testToken } from "../http/token_fetch.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
+import { textsOf } from "../unit/server/sync/synced_folders.ts";
+import { destroy, filesIn, operate, problemsOf } from "./backup_fixture.ts";
+import { LocalPool } from "./local_pool.ts";
+import { runVerb } from "./local_verbs.ts";
+
+const MiB = 2 ** 20;
+const minuteMs = 60_000;
+const textOf = (bytes: number) => randomBytes(bytes / 2).toString("hex");
+
+/** Starts a command that runs until it is stopped. */
+function start(pool: LocalPool, line: string) {
+  const stop = new AbortController();
+  const options = { url: pool.node(0).url, token: testToken, folder: pool.folder, stop };
+  const ended = runVerb(line.split(" "), options);
+  return () => {
+    stop.abort();
+    return ended;
+  };
+}
+
+async function setUpInDashboard(pool: LocalPool, rate: string): Promise<void> {
+  const node = pool.node(0);
+  const post = async (form: string, fields: Record<string, string>) => {
+    const body = new URLSearchParams({ node: node.running.id, ...fields });
+    return await (await node.fetch(`/ui/backup/${form}`, { method: "POST", body })).text();
+  };
+  const page = await post("new", {
+    kind: "disk",
+    target: "vault",
+    everyMs: "86400000",
+    keep: "all",
+    rate,
+  });
+  const [, draft, key] = /name="draft" value="(.*?)".*?recovery-key">(\S+)/s.exec(page) ??
+    assert.fail(page);
+  await post("create", { draft, key });
+  Deno.writeTextFileSync(join(pool.folder, "key"), key);
+}
+
+simulatedTest("an unfinished first backup can be rescued, and resumes at its rate", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const { send, run } = operate(pool);
+  const below = (part: string) =>
+    filesIn(pool.folder).filter((path) => path.includes(`/vault/${part}/`));
+  const film = textOf(60 * MiB);
+  await send("PUT /api/files/film", film);
+  await send("PUT /api/files/letter", "dear");
+  const startedAt = Date.now();
+  const stop = start(pool, "backup --new-key --key-file key --limit-rate 200KiB/s vault");
+  await until("a checkpoint", () => below("checkpoints").length > 0, { withinMs: 10 * minuteMs });
+  await stop();
+  const savedBytes = below("packs").reduce((sum, path) => sum + Deno.statSync(path).size, 0);
+  const share = savedBytes / (200 * 1_024 * (Date.now() - startedAt) / 1_000);
+  assert.ok(share > 0.9 && share <= 1.01, `it used ${share} of its rate`);
+
+  assert.match(
+    await run("backup --list --key-file key vault", 3),
+    /no finished backup. Use rescue/,
+  );
+  assert.match(await run("rescue --key-file key vault --to part", 4), /first run has not finished/);
+  assert.deepEqual(textsOf(join(pool.folder, "part")), { letter: "dear" });
+  {
+    await using other = await LocalPool.start({ nodes: 1 });
+    const fresh = operate(other, pool.folder);
+    assert.match(await fresh.run("backup --keep 1 --key-file key vault", 1), /the pool is empty/);
+    await fresh.send("PUT /api/files/hello", "hello");
+    assert.match(await fresh.run("backup --keep 1 --key-file key vault", 1), /from another pool/);
+    await fresh.run("backup --restore --key-file key vault", 4);
+    assert.equal(await fresh.read("letter"), "dear");
+  }
+
+  const { newBytes } = JSON.parse(await run("backup --json --key-file key vault"));
+  assert.ok(Math.abs(savedBytes + newBytes - film.length) < MiB, "no block is sent twice");
+  assert.deepEqual(below("checkpoints"), []);
+  assert.match(await run("rescue --list --key-file key vault"), /rescued: 2 files/);
+});
+
+simulatedTest("a run saves the new state of files that vanish before their turn", async () => {
+  await using pool = await LocalPool.start({ nodes: 1, flags: ["--keep-versions=0", "--keep=0s"] });
+  const ours = operate(pool);
+  const { send, run } = ours;
+  for (const name of ["edited", "deleted", "kept"]) await send(`PUT /api/files/${name}`, name);
+  const { fetch } = globalThis;
+  const stale = await send("GET /api/backup/records?limit=1000");
+  await send("PUT /api/files/edited", "newer");
+  await destroy(ours, "deleted");
+  await waitFor(3 * minuteMs);
+  await run("collect");
+  // The first listing is stale by the time that its blocks are requested.
+  const pages = [{ ...stale, next: null }];
+  globalThis.fetch = (input, init) =>
+    String(input).includes("/backup/records") && pages.length > 0
+      ? Promise.resolve(Response.json(pages.pop()))
+      : fetch(input, init);
+  await run("backup --new-key --key-file key vault").finally(() => globalThis.fetch = fetch);
+  await run("rescue --key-file key vault --to out");
+  assert.deepEqual(textsOf(join(pool.folder, "out")), { edited: "newer", kept: "kept" });
+});
+
+simulatedTest("a node pauses a backup after repeated crashes, but not after restarts", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const node = pool.node(0);
+  node.overrides = { backupFolder: pool.folder };
+  await node.stop();
+  await node.start();
+  await pool.formed();
+  const lastRun = async () => (await node.json("/api/backups")).items[0].runs[0];
+  await operate(pool).send("PUT /api/files/large", textOf(2 * MiB));
+  await setUpInDashboard(pool, "16KiB/s");
+  for (const end of ["stop", "stop", "kill", "kill"] as const) {
+    const startedAt = Date.now();
+    await waitFor(40_000);
+    const { state, seenAt } = await lastRun();
+    assert.ok(state === "running" && seenAt > startedAt - 10_000, `it runs before the ${end}`);
+    await node[end]();
+    await node.start();
+  }
+  await waitFor(10 * minuteMs);
+  assert.match(
+    JSON.stringify(await node.json("/api/health")),
+    /backup_failed.*2 attempts in a row/,
+  );
+  assert.equal((await lastRun()).state, "failed");
+  await waitFor(10 * minuteMs);
+  assert.deepEqual(await problemsOf(operate(pool)), []);
+  assert.match(await operate(pool).run("rescue --list --key-file key vault"), /rescued: 1 file/);
+});
+
+simulatedTest("backup --every pauses after repeated crashes", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const ours = operate(pool);
+  await ours.run("backup vault");
+  const folder = cacheFolderOf(pool.folder, join(pool.folder, "vault"));
+  for (let crash = 0; crash < 2; crash++) {
+    await new Promise((started) => countingCrashes(folder, () => new Promise(() => started(true))));
+  }
+  const stop = start(pool, "backup --every 5m vault");
+  await waitFor(14 * minuteMs);
+  assert.deepEqual(await problemsOf(ours), ["backup_failed"]);
+  await waitFor(2 * minuteMs);
+  assert.deepEqual(await problemsOf(ours), []);
+  assert.match((await stop()).text, /the backup is paused/);
+});

@@ -1,0 +1,299 @@
+// The cache and the merged indexes save requests, but never change what a backup contains.
+
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { cpSync, existsSync } from "node:fs";
+import { join } from "node:path";
+import { DatabaseSync, StatementSync } from "node:sqlite";
+import { backUp } from "../../../../server/backup/backup_job.ts";
+import { BackupKey } from "../../../../server/backup/packs/backup_key.ts";
+import { NeededBlocks } from "../../../../server/backup/packs/needed_blocks.ts";
+import { PackBackup } from "../../../../server/backup/packs/pack_backup.ts";
+import { PackIndex } from "../../../../server/backup/packs/pack_index.ts";
+import { prunePacks } from "../../../../server/backup/packs/pack_prune.ts";
+import { PackWriter } from "../../../../server/backup/packs/pack_writer.ts";
+import { allContentsOf } from "../../../../server/engine/upkeep/rescue/saved_record.ts";
+import { fc } from "../../../property.ts";
+import { inFolder } from "../../../temp_folder.ts";
+import { MemoryStore, modelFile, ModelPool } from "./backup_model.ts";
+
+const dayMs = 86_400_000;
+const { signal } = new AbortController();
+
+/** A pool, a store, and computers whose caches are in `folder`. */
+class Scene {
+  readonly pool = new ModelPool();
+  readonly store = new MemoryStore();
+  readonly key = new BackupKey();
+  lines: string[] = [];
+
+  constructor(readonly folder: string) {}
+
+  async open(computer?: string): Promise<PackBackup> {
+    const cacheFolder = computer && join(this.folder, computer);
+    const backup = new PackBackup(this.store, this.key, { cacheFolder });
+    await backup.find();
+    return backup;
+  }
+
+  /** Adds a file to the pool, and stores each of its leaves in a pack of its own. */
+  async scatter(name: string, packs: number): Promise<void> {
+    const file = modelFile(name, packs);
+    this.pool.add(file);
+    using backup = await this.open();
+    await backup.loadIndex();
+    const writer = new PackWriter(backup);
+    for (const { cid, bytes } of file.leaves) {
+      await writer.add(cid, bytes).then(() => writer.flush());
+    }
+  }
+
+  run({ computer = "a", keep = "all", checkedShare = 0 } = {}): Promise<number> {
+    const request = (method, path, { json } = {}) =>
+      this.pool.answer(new Request(`http://pool${path}`, { method, body: JSON.stringify(json) }));
+    const say = (line: string) => this.lines.push(line);
+    const ports = {
+      client: { request, json: async (...args) => (await request(...args)).json() },
+      signal,
+      output: { say, warn: say },
+      startProgress: () => ({ add() {}, skip() {}, label() {}, end() {} }),
+    };
+    const encrypted = { key: this.key, store: () => this.store };
+    const target = { name: this.folder, cacheFolder: join(this.folder, computer), encrypted };
+    this.lines = [];
+    return backUp(ports, { target, keep, checkedShare });
+  }
+
+  async requestsOf(work: () => Promise<unknown>, prefix = ""): Promise<number> {
+    let count = 0;
+    this.store.onRequest = (request) => count += Number(request.startsWith(prefix));
+    await work();
+    return count;
+  }
+
+  /** Reads every byte of the last run without a cache, with and without merged indexes. */
+  async verify(): Promise<void> {
+    for (const use of ["read", "check"] as const) {
+      using backup = await this.open();
+      await backup.loadIndex(use);
+      const run = await backup.open(
+        backup.checkpoint ?? backup.runs[0],
+        (_, reason) => assert.fail(reason),
+      );
+      const records = await Array.fromAsync(run.records());
+      assert.equal(records.length, this.pool.records.length);
+      for (const record of records) {
+        const [content] = allContentsOf(record);
+        const bytes = Buffer.concat(await Array.fromAsync(run.blocks.read(content)));
+        assert.deepEqual(bytes, modelFile(record.key.name, content.size / 32).bytes);
+      }
+    }
+  }
+}
+
+function sceneTest(name: string, test: (scene: Scene) => Promise<void>): void {
+  Deno.test(name, () =>
+    inFolder(async (folder) => {
+      const scene = new Scene(folder);
+      await scene.scatter("film", 40);
+      assert.equal(await scene.run(), 0);
+      await test(scene);
+    }));
+}
+
+/** Calls `before` whenever a method is called. */
+function watch(owner, method: string, before: (self: unknown) => void): Disposable {
+  const original = owner[method];
+  owner[method] = function (...args) {
+    before(this);
+    return original.apply(this, args);
+  };
+  return { [Symbol.dispose]: () => void (owner[method] = original) };
+}
+
+sceneTest("a run neither reads old indexes nor looks up unchanged blocks", async (scene) => {
+  let lookups = 0;
+  using _ = watch(PackIndex.prototype, "packOf", () => lookups++);
+  scene.pool.add(modelFile("new", 1));
+  assert.ok(await scene.requestsOf(() => scene.run(), "read index/") <= 4);
+  assert.ok(lookups < 10, `${lookups} lookups`);
+  assert.equal(await scene.requestsOf(() => scene.run(), "read merged/"), 0);
+  await scene.verify();
+});
+
+sceneTest("a new computer reads one merged index, even if old ones are locked", async (scene) => {
+  scene.store.lockMs = dayMs;
+  for (const name of ["b", "c", "d"]) await scene.scatter(name, 16).then(() => scene.run());
+  assert.equal(scene.store.names("merged/").length, 3);
+  // Copying a backup gives its objects new times.
+  for (const name of scene.store.names("index/")) scene.store.get(name).writtenAt += dayMs;
+  using backup = await scene.open("new");
+  assert.equal(await scene.requestsOf(() => backup.loadIndex("read"), "read"), 1);
+  await scene.verify();
+});
+
+sceneTest("a check finds silent damage to indexes, and later runs remember it", async (scene) => {
+  const [merged] = scene.store.names("merged/");
+  for (const name of [merged, scene.store.names("index/")[0]]) scene.store.get(name).bytes[20] ^= 1;
+  for (const checkedShare of [0.01, 0]) {
+    assert.equal(await scene.run({ checkedShare }), 0);
+    assert.match(scene.lines.join(), /index\/\S+ was modified/);
+  }
+  assert.deepEqual(scene.store.names("merged/").map((name) => name === merged), [false]);
+  await scene.verify();
+});
+
+sceneTest("a cache with a wrong row is not used, although SQLite accepts it", async (scene) => {
+  const file = modelFile("new", 1);
+  const database = new DatabaseSync(join(scene.folder, "a/index"));
+  database.prepare("INSERT INTO copy VALUES (1 << 32 | 1, ?, 60, x'00')").run(file.leaves[0].cid);
+  database.close();
+  scene.pool.add(file);
+  assert.equal(await scene.run({ keep: "1" }), 0);
+  assert.doesNotMatch(scene.lines.join(), /damaged/);
+  await scene.verify();
+});
+
+sceneTest("a run succeeds if its cache is busy, unwritable or full", async (scene) => {
+  {
+    using reader = await scene.open("a");
+    await reader.loadIndex("read");
+    assert.equal(await scene.run(), 0);
+  }
+  assert.equal(await scene.run({ computer: "a/seal/below-a-file" }), 0);
+  assert.match(scene.lines.join(), /Cannot use the cache/);
+  let failures = 1;
+  using _ = watch(StatementSync.prototype, "run", ({ sourceSQL }) => {
+    if (/INTO copy/.test(sourceSQL) && failures-- > 0) throw new Error("database or disk is full");
+  });
+  scene.pool.add(modelFile("new", 3));
+  assert.equal(await scene.run(), 0);
+  assert.match(scene.lines.join(), /is full. Continuing without it/);
+  assert.ok(!existsSync(join(scene.folder, "a/index")));
+  await scene.verify();
+});
+
+sceneTest("the locks of cached files are extended from their real dates", async (scene) => {
+  const { store } = scene;
+  const names = [...store.names("packs/"), ...store.names("index/")];
+  for (const part of ["packs/", "index/"]) {
+    store.get(store.names(part)[0]).lockedUntil = Date.now() + 99 * dayMs;
+  }
+  store.lockMs = 30 * dayMs;
+  assert.equal(await scene.run(), 0);
+  for (const name of names) assert.ok(store.get(name).lockedUntil > Date.now() + 30 * dayMs, name);
+  assert.equal(await scene.requestsOf(() => scene.run(), "retain"), 0);
+});
+
+sceneTest("a prune visits a file once, however many runs contain it", async (scene) => {
+  for (const name of ["b", "c", "d"]) {
+    scene.pool.add(modelFile(name, 1));
+    await scene.run();
+  }
+  using backup = await scene.open("a");
+  await backup.loadIndex();
+  let reads = 0;
+  using _ = watch(backup.reader, "require", () => reads++);
+  assert.deepEqual(await new NeededBlocks(backup).mark(backup.runs), []);
+  assert.equal(reads, 4 + 1, "four lists, and the film's inner block");
+});
+
+sceneTest(
+  "a prune does not prefer a copy whose index survives only in the cache",
+  async (scene) => {
+    const { store } = scene;
+    using backup = await scene.open("a");
+    await backup.loadIndex();
+    const [{ cid, bytes }] = modelFile("film", 1).leaves;
+    const writer = new PackWriter(backup);
+    const { id } = await writer.add(cid, bytes);
+    await writer.flush();
+    store.get(`index/${id}`).bytes[20] ^= 1;
+    await prunePacks(backup, { dropped: [], lock: await store.lock(), isForced: false, signal });
+    await scene.verify();
+  },
+);
+
+Deno.test("a checkpoint keeps the names of an earlier attempt that got further", () =>
+  inFolder(async (folder) => {
+    const scene = new Scene(folder);
+    const { pool } = scene;
+    const answer = pool.answer.bind(pool);
+    pool.answer = async (request) => {
+      if (request.url.includes("cursor")) throw new Error("the pool is gone");
+      const response = await answer(request);
+      if (!request.url.includes("/backup/records")) return response;
+      return Response.json({ ...await response.json(), next: "more" });
+    };
+    for (const name of ["z", "a"]) {
+      pool.records = [];
+      pool.add(modelFile(name, 3));
+      await assert.rejects(scene.run(), /the pool is gone/);
+    }
+    assert.equal(scene.store.names("checkpoints/").length, 1);
+    pool.add(modelFile("z", 3));
+    await scene.verify();
+  }));
+
+/** What can happen between two runs. `pick` is a random number. */
+const events: Record<string, (scene: Scene, pick: number) => unknown> = {
+  "a file comes or goes"({ pool }, pick) {
+    const name = `file ${pick % 3}`;
+    const others = pool.records.filter(({ key }) => key.name !== name);
+    if (others.length < pool.records.length) pool.records = others;
+    else pool.add(modelFile(name, 2 + 9 * (pick % 3)));
+  },
+  "an object is lost": ({ store }, pick) => store.objects.delete(pickObject(store, pick)),
+  "an object is truncated"({ store }, pick) {
+    const object = store.get(pickObject(store, pick));
+    object.bytes = object.bytes.subarray(0, -1);
+  },
+  "an index is overwritten"({ store }, pick) {
+    const name = pickObject(store, pick).replace("packs/", "index/");
+    return store.objects.has(name) && store.write(name, store.get(name).bytes.toReversed());
+  },
+  "a cache is replaced"({ folder }, pick) {
+    const [from, to] = pick % 2 ? "ab" : "ba";
+    cpSync(join(folder, from), join(folder, to), { recursive: true });
+  },
+  async "the store fails during a run"(scene, pick) {
+    let changes = pick % 8;
+    scene.store.onRequest = (request) => {
+      if (/^(write|remove)/.test(request) && changes-- <= 0) throw new Error("unplugged");
+    };
+    await scene.run({ keep: "1" }).catch((error) => assert.match(error.message, /unplugged/));
+    scene.store.onRequest = () => {};
+  },
+};
+
+function pickObject(store: MemoryStore, pick: number): string {
+  const names = store.names("").filter((name) => /^(packs|index|merged)/.test(name));
+  return names[pick % names.length];
+}
+
+Deno.test("two computers with stale caches keep the last run complete", async () => {
+  const event = fc.tuple(fc.constantFrom(...Object.keys(events)), fc.nat(999));
+  const step = fc.record({
+    file: fc.nat(2),
+    before: fc.array(event, { maxLength: 2 }),
+    computer: fc.constantFrom("a", "b"),
+    keep: fc.constantFrom("1", "all"),
+  });
+  const story = fc.asyncProperty(
+    fc.array(step, { minLength: 8, maxLength: 8 }),
+    (steps) =>
+      inFolder(async (folder) => {
+        const scene = new Scene(folder);
+        await scene.scatter("film", 16);
+        for (const computer of "ab") await scene.run({ computer });
+        for (const { file, before, ...options } of steps) {
+          events["a file comes or goes"](scene, file);
+          for (const [name, pick] of before) await events[name](scene, pick);
+          // Only an older run may be beyond repair.
+          if (await scene.run(options) !== 0) assert.match(scene.lines.join(), /Cannot repair/);
+          await scene.verify();
+        }
+      }),
+  );
+  await fc.assert(story, { numRuns: 6 });
+});
