@@ -12,6 +12,7 @@ import { lastRelease, presentProgram, programOf } from "../release/releases.ts";
 import { againstRelease } from "./against_release.ts";
 import { agedCosts } from "./aged.ts";
 import { backupRates, listRates } from "./backup_rates.ts";
+import { backupVersusRestic } from "./backup_versus.ts";
 import { changedBlocks } from "./changed_blocks.ts";
 import { coderRates } from "./coder_rates.ts";
 import { crowdCosts } from "./crowd_bench.ts";
@@ -91,7 +92,7 @@ const { values: args } = parseArgs({
     browse: { type: "string", default: "0" },
     "memory-mb": { type: "string" },
     cgroup: { type: "string" },
-    /** For many: a folder with real files to store, and how many nodes start at once. */
+    /** For many and backup: a folder with real files. For many: how many nodes start at once. */
     from: { type: "string", default: "/usr/bin" },
     joiners: { type: "string", default: "3" },
     /** For terabytes: the sizes of the models, and the size of the node that they stand for. */
@@ -124,6 +125,7 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
         ? { bytes: MB * Number(args["memory-mb"]), cgroup: args.cgroup }
         : undefined,
     }),
+  backup: (bench) => backupVersusRestic(bench, args.from),
   changed: async (bench) =>
     changedBlocks(bench, {
       tools: args.rows?.split(","),

@@ -15,6 +15,7 @@ import { statIfThere } from "../../../server/platform/disk/durable_file.ts";
 import { MiB } from "../../../shared/base/limits.ts";
 import { command } from "../../e2e/loop_disk.ts";
 import type { Bench } from "../scenarios.ts";
+import { backupRows } from "./backup_rows.ts";
 import { createCountedDisk } from "./counted_disk.ts";
 import { fillFolder, modelFiles } from "./model_folder.ts";
 import { ModelNode } from "./model_node.ts";
@@ -23,6 +24,7 @@ import { storeRows } from "./store_rows.ts";
 
 const allRows: ModelRows = {
   ...storeRows,
+  ...backupRows,
 };
 
 const cacheBytes = 512e6;

@@ -1,0 +1,174 @@
+// What a large encrypted backup costs the command line. The backup is real, but its leaves are tiny
+// (backup_model.ts). The pool and the bucket are mocks, so the node's own work is not included.
+// Building the model takes about 0.6 GB of memory per TiB.
+
+import { dirname, join } from "node:path";
+import { BackupKey } from "../../../server/backup/packs/backup_key.ts";
+import { PackBackup } from "../../../server/backup/packs/pack_backup.ts";
+import { PackWriter } from "../../../server/backup/packs/pack_writer.ts";
+import { mergeIndexes } from "../../../server/backup/packs/merged_indexes.ts";
+import { filesIn } from "../../pool/backup_fixture.ts";
+import { lastRelease, presentProgram, programOf } from "../../release/releases.ts";
+import { MemoryStore, modelFile, ModelPool } from "../../unit/server/backup/backup_model.ts";
+import { measureSkyring } from "../measured_command.ts";
+import type { Model, ModelRows } from "./model_row.ts";
+
+type Scene = Awaited<ReturnType<typeof buildScene>>;
+
+const leavesPerPack = 16;
+const pageObjects = 1_000;
+const onLoopback = { hostname: "127.0.0.1", port: 0, onListen() {} };
+
+export const backupRows: ModelRows = {
+  async backup(model) {
+    await using scene = await buildScene(model, "bucket");
+    await scene.measure("one new file", scene.withNewFile("backup TARGET"));
+    await scene.measure("prune", "backup --prune --keep 1 TARGET");
+    const cache = join(scene.folder, "backup-cache");
+    const cacheBytes = filesIn(cache).reduce((sum, path) => sum + Deno.statSync(path).size, 0);
+    model.add("backup cache", cacheBytes / 2 ** 20, "MiB");
+    await Deno.remove(cache, { recursive: true });
+    await scene.measure("restore a photo, no cache", "backup --restore TARGET photos/0/0");
+    await scene.measure("rescue a film", "rescue TARGET --folder films/0 --to film");
+  },
+  async "backup-read-all"(model) {
+    await using scene = await buildScene(model, "folder");
+    await scene.measure("check", "backup --check TARGET");
+    await scene.measure("restore all", "backup --restore TARGET");
+    await scene.measure("rescue all", "rescue --list TARGET");
+  },
+  async "backup-release"(model) {
+    for (const kind of ["bucket", "folder"] as const) {
+      await using scene = await buildScene(model, kind);
+      await compareWithRelease(model, scene);
+    }
+  },
+};
+
+async function compareWithRelease(model: Model, { measure, run, withNewFile }: Scene) {
+  const { version } = lastRelease;
+  const program = await programOf(lastRelease);
+  // This fills Deno's code cache, as the first run has done for this checkout.
+  await run("backup --list TARGET", program);
+  const current = await measure("one new file", withNewFile("backup TARGET"));
+  const previous = await measure(`the same by ${version}`, withNewFile("backup TARGET"), program);
+  model.add(`CPU time against ${version}`, current.cpuSeconds / previous.cpuSeconds, "x");
+}
+
+/** Builds a backup with one run, and this computer's cache of it. */
+async function buildScene(model: Model, kind: "bucket" | "folder") {
+  const folder = await Deno.makeTempDir({ dir: model.folder });
+  const key = new BackupKey();
+  await key.save(join(folder, "key"));
+  await Deno.writeTextFile(join(folder, "secret"), "unused");
+  const { pool, store } = await fillModel(model.gib, key);
+  if (kind === "folder") moveToFolder(store, join(folder, "vault"));
+  const bucket = new ModelBucket(store);
+  const poolServer = Deno.serve(onLoopback, (request) => pool.answer(request));
+  const bucketServer = Deno.serve(onLoopback, (request) => bucket.answer(request));
+  const url = `http://127.0.0.1:${poolServer.addr.port}`;
+  const target = kind === "folder"
+    ? "vault"
+    : `--id model --secret-file secret http://127.0.0.1:${bucketServer.addr.port}/bucket`;
+  const run = (line: string, program = presentProgram) =>
+    measureSkyring(line.replace("TARGET", `--key-file key ${target}`), { program, url, folder });
+  async function measure(name: string, line: string, program = presentProgram) {
+    bucket.requests = 0;
+    const cost = await run(line, program);
+    model.add(`backup in a ${kind}, ${name}`, cost.cpuSeconds, "s CPU");
+    model.add(`  ${name}: peak`, cost.peakMib, "MiB");
+    if (kind === "bucket") model.add(`  ${name}: requests`, bucket.requests, "");
+    return cost;
+  }
+  await measure("resume, no cache", "backup TARGET");
+  return {
+    folder,
+    run,
+    measure,
+    withNewFile(line: string): string {
+      pool.add(modelFile(`new/${pool.records.length}`, 1));
+      return line;
+    },
+    async [Symbol.asyncDispose]() {
+      await Promise.all([poolServer.shutdown(), bucketServer.shutdown()]);
+      await Deno.remove(folder, { recursive: true });
+    },
+  };
+}
+
+/** Each GiB stands for one film of 896 MiB and 32 photos of 4 MiB. */
+async function fillModel(gib: number, key: BackupKey) {
+  const pool = new ModelPool();
+  const store = new MemoryStore();
+  using backup = new PackBackup(store, key);
+  await backup.create();
+  await backup.loadIndex();
+  const writer = new PackWriter(backup);
+  let leafCount = 0;
+  for (let at = 0; at < gib; at++) {
+    const photos = Array.from({ length: 32 }, (_, one) => modelFile(`photos/${at}/${one}`, 4));
+    for (const { record, inner, leaves } of [modelFile(`films/${at}`, 896), ...photos]) {
+      pool.records.push(record);
+      for (const { cid, bytes } of inner) await writer.add(cid, bytes);
+      for (const { cid, bytes } of leaves) {
+        await writer.add(cid, bytes);
+        if (++leafCount % leavesPerPack === 0) await writer.flush();
+      }
+    }
+  }
+  await mergeIndexes(backup);
+  return { pool, store };
+}
+
+function moveToFolder({ objects }: MemoryStore, folder: string): void {
+  for (const [name, { bytes }] of objects) {
+    Deno.mkdirSync(dirname(join(folder, name)), { recursive: true });
+    Deno.writeFileSync(join(folder, name), bytes);
+  }
+  objects.clear();
+}
+
+/** Serves a store as a bucket without versioning, and counts the requests. */
+class ModelBucket {
+  requests = 0;
+  readonly #listings = new Map<string, string[]>();
+
+  constructor(readonly store: MemoryStore) {}
+
+  async answer(request: Request): Promise<Response> {
+    this.requests++;
+    const { store } = this;
+    const { pathname, searchParams: query } = new URL(request.url);
+    const name = pathname.slice("/bucket/".length);
+    if (query.has("list-type")) return new Response(this.#page(query));
+    if (request.method === "PUT") {
+      const { writtenAt } = await store.write(name, await request.bytes());
+      return new Response(null, { headers: { etag: `"${etagOf(writtenAt)}"` } });
+    }
+    if (!store.objects.has(name)) return new Response(null, { status: 404 });
+    if (request.method === "GET") return new Response(store.get(name).bytes);
+    store.objects.delete(name);
+    return new Response(null, { status: 204 });
+  }
+
+  #page(query: URLSearchParams): string {
+    const prefix = query.get("prefix") ?? "";
+    const start = Number(query.get("continuation-token"));
+    if (start === 0) this.#listings.set(prefix, this.store.names(prefix).sort());
+    const names = this.#listings.get(prefix) ?? [];
+    const end = start + pageObjects;
+    const items = names.slice(start, end).map((name) => {
+      const { bytes, writtenAt } = this.store.describe(name);
+      return `<Contents><Key>${name}</Key><Size>${bytes}</Size>` +
+        `<LastModified>${new Date(writtenAt).toISOString()}</LastModified>` +
+        `<ETag>&quot;${etagOf(writtenAt)}&quot;</ETag>` +
+        "<StorageClass>STANDARD</StorageClass></Contents>";
+    });
+    return `<ListBucketResult><IsTruncated>${end < names.length}</IsTruncated>` +
+      `<NextContinuationToken>${end}</NextContinuationToken>${items.join("")}</ListBucketResult>`;
+  }
+}
+
+function etagOf(writtenAt: number): string {
+  return String(writtenAt).padStart(32, "0");
+}
