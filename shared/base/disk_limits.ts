@@ -31,7 +31,7 @@ export const appendBytesMax = 4 * MiB + 64 * KiB;
 export const syncGroupBytesMax = 32 * MiB + 64 * KiB;
 /** The store rewrites a segment when more than this share of it belongs to no block. */
 export const segmentWasteShare = 1 / 3;
-/** The share while the disk is full. The reserve has enough room for that. */
+/** The share while the disk is short of space. Even the reserve has enough room for that. */
 export const segmentWasteShareFull = 1 / 16;
 /** Segments kept open for reading. */
 export const openSegmentsMax = 64;

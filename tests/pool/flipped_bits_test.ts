@@ -65,12 +65,18 @@ function placeOf(node: LocalNode, cid: Cid): bigint | undefined {
 }
 
 function sumsOf(node: LocalNode, cid: Cid): Buffer | undefined {
-  const row = query(node, "SELECT sums FROM block_sums WHERE cid = ?", cid);
+  const row = query(
+    node,
+    "SELECT sums FROM leaf_sums JOIN blocks USING (place) WHERE cid = ?",
+    cid,
+  );
   return row && Buffer.from(row["sums"] as Uint8Array);
 }
 
 function setSums(node: LocalNode, cid: Cid, sums: Uint8Array): void {
-  query(node, "UPDATE block_sums SET sums = ? WHERE cid = ?", sums, cid);
+  const sql =
+    "UPDATE leaf_sums SET sums = ? WHERE place = (SELECT place FROM blocks WHERE cid = ?)";
+  query(node, sql, sums, cid);
 }
 
 /** @returns the damaged bytes, and a wait for a new copy in their place */

@@ -248,9 +248,12 @@ async function warnOfReaders({ folder, log }: NodeDiskOptions): Promise<void> {
 }
 
 /** The most space that a node can offer on its disk, in bytes. @throws as statfs */
-export function possibleCapacity(blocks: Pick<BlockFiles, "use">, folder: string): number {
-  const room = Math.floor(freeBytes(blocksFolder(folder)) * (1 - diskReserveShare));
-  return blocks.use().blockBytes + room;
+export function possibleCapacity(
+  blocks: Pick<BlockFiles, "use" | "reclaimableBytes">,
+  folder: string,
+): number {
+  const available = freeBytes(blocksFolder(folder)) + blocks.reclaimableBytes();
+  return blocks.use().blockBytes + Math.floor(available * (1 - diskReserveShare));
 }
 
 /** Limits the capacity to the stored blocks and the free space, less a reserve. */

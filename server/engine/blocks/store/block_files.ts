@@ -16,6 +16,7 @@ import {
   putsWaitingBytesMax,
   putsWaitingMax,
   segmentBytesMax,
+  segmentWasteShareFull,
   syncGroupBytesMax,
 } from "../../../../shared/base/disk_limits.ts";
 import { blockBytesMax } from "../../../../shared/base/limits.ts";
@@ -34,6 +35,7 @@ import {
   listBlocksByPlace,
   putSums,
   readVerifiedSpan,
+  sumWaste,
   touchBlocks,
   verifyBlocks,
 } from "./block_index.ts";
@@ -81,6 +83,10 @@ export interface BlockFiles extends VerifiableStore {
   noteDiskFull(): Promise<void>;
   /** Whether the file system had no space at the last attempt, whatever the capacity says. */
   isDiskFull(): boolean;
+  /** Whether the disk will soon be full unless compaction reclaims space. */
+  needsSpace(): boolean;
+  /** About how many bytes compaction can reclaim if the disk needs them. */
+  reclaimableBytes(): number;
   /** How many blocks the index had at this start, and the segments had not. */
   readonly missingAtStart: number;
   /**
@@ -174,6 +180,8 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
     verifiedSpan: (after, limit) => readVerifiedSpan(parts.database, { after, limit }),
     noteDiskFull: async () => void await parts.space.noteDiskFull(),
     isDiskFull: () => parts.space.isDiskFull(),
+    needsSpace: () => parts.space.pressure(parts.segmentBytes) === "urgent",
+    reclaimableBytes: () => sumWaste(parts.database, segmentWasteShareFull * parts.segmentBytes),
     compact: async (read) => {
       throwIfOver(parts);
       // Nobody sends blocks to a full node, so no put would notice that there is space again.

@@ -6,8 +6,7 @@
 //   text, because a JavaScript number cannot hold every place
 //   blocks.kind: 0 a leaf, 1 an inner block, from 2 on a shard at the point kind - 2. So shards
 //   need no other schema, and a folder without them opens in a release that knows none
-//   block_sums: the checksums of large leaves (block_sums.ts). A release that does not know the
-//   table adds no rows to it, and still runs the trigger that removes them
+//   leaf_sums, segment_ends: an earlier release ignores them, and still runs their triggers
 //
 // Invariants: triggers update the totals in the same transaction as the rows, so they are exact
 // after any crash. Every record before `indexed.place` has been entered. So a removed block never
@@ -25,6 +24,41 @@ import type { Cid } from "../../../../shared/base/ids.ts";
 import { readInBackground } from "../../../platform/disk/background_read.ts";
 import type { Database, Migrations, Statement } from "../../../platform/disk/database.ts";
 import { placeAt } from "./segment_format.ts";
+
+/**
+ * The checksums of large leaves (block_sums.ts). They are keyed by place, so an upload appends them
+ * and a download reads them in order. `tag`, the end of the CID, keeps a damaged place from passing
+ * off another leaf. `block_sums` has the checksums that releases up to 0.8.0 stored by CID.
+ */
+const leafSumsSchema = `
+  CREATE TABLE IF NOT EXISTS leaf_sums (
+    place INTEGER PRIMARY KEY, tag TEXT NOT NULL, sums BLOB NOT NULL
+  ) STRICT;
+  CREATE TRIGGER IF NOT EXISTS leaf_sums_removed AFTER DELETE ON blocks BEGIN
+    DELETE FROM leaf_sums WHERE place = old.place;
+  END;
+  CREATE TRIGGER IF NOT EXISTS leaf_sums_moved AFTER UPDATE OF place ON blocks
+  WHEN new.place <> old.place BEGIN
+    DELETE FROM leaf_sums WHERE place = new.place;
+    UPDATE leaf_sums SET place = new.place WHERE place = old.place;
+  END;`;
+
+/**
+ * For each closed segment, a length that covers all its blocks. A start compares it with the file,
+ * which saves two seeks per segment. It stays valid because a closed segment gains no blocks.
+ */
+const segmentEndsSchema = `
+  CREATE TABLE IF NOT EXISTS segment_ends (id INTEGER PRIMARY KEY, bytes INTEGER NOT NULL) STRICT;
+  CREATE TRIGGER IF NOT EXISTS segments_closed AFTER UPDATE ON indexed
+  WHEN new.place >> 32 > old.place >> 32 BEGIN
+    INSERT OR REPLACE INTO segment_ends SELECT id, coalesce((
+        SELECT place - (id << 32) + 48 + bytes FROM blocks
+        WHERE place >= id << 32 AND place < (id + 1) << 32 ORDER BY place DESC LIMIT 1
+      ), 0) FROM segments WHERE id >= max(1, old.place >> 32) AND id < new.place >> 32;
+  END;
+  CREATE TRIGGER IF NOT EXISTS segments_removed AFTER DELETE ON segments BEGIN
+    DELETE FROM segment_ends WHERE id = old.id;
+  END;`;
 
 /** The tables of the block store, for openDatabase(). */
 export const blockMigrations: Migrations = {
@@ -91,7 +125,9 @@ export const blockMigrations: Migrations = {
     ) STRICT, WITHOUT ROWID;
     CREATE TRIGGER IF NOT EXISTS sums_removed AFTER DELETE ON blocks BEGIN
       DELETE FROM block_sums WHERE cid = old.cid;
-    END;`,
+    END;
+    ${leafSumsSchema}
+    ${segmentEndsSchema}`,
 };
 
 /** Where the bytes of a held block lie. */
@@ -145,17 +181,21 @@ export function findBlock(database: Database, cid: Cid): BlockRow | undefined {
 
 /** Undefined when the store lacks the block or its checksums. @throws as Database.read() */
 export function findSummed(database: Database, cid: Cid): SummedRow | undefined {
-  const row = database.readOne<{ bytes: number; placeText: string; sums: Uint8Array }>(
-    `SELECT bytes, CAST(place AS TEXT) AS placeText, sums FROM block_sums JOIN blocks USING (cid)
-      WHERE cid = ?`,
+  const row = database.readOne<{ bytes: number; placeText: string; sums: Uint8Array | null }>(
+    `SELECT bytes, CAST(place AS TEXT) AS placeText, coalesce(
+        (SELECT sums FROM leaf_sums WHERE place = blocks.place AND tag = substr(blocks.cid, -8)),
+        (SELECT sums FROM block_sums WHERE cid = blocks.cid)
+      ) AS sums FROM blocks WHERE cid = ?`,
     cid,
   );
-  return row && { bytes: row.bytes, place: BigInt(row.placeText), sums: row.sums };
+  if (row === undefined || row.sums === null) return undefined;
+  return { bytes: row.bytes, place: BigInt(row.placeText), sums: row.sums };
 }
 
 /** Sets the checksums of a block, unless it has been removed meanwhile. @throws never */
 export function putSums(cid: Cid, sums: Uint8Array): Statement {
-  const sql = "INSERT OR REPLACE INTO block_sums SELECT cid, ? FROM blocks WHERE cid = ?";
+  const sql = `INSERT OR REPLACE INTO leaf_sums
+    SELECT place, substr(cid, -8), ? FROM blocks WHERE cid = ? AND place >> 32 > 0`;
   return { sql, params: [sums, cid] };
 }
 
@@ -319,6 +359,34 @@ export function emptiestSegment(database: Database): SegmentRow | undefined {
     `SELECT id, used FROM segments WHERE id < max(1, (SELECT place >> 32 FROM indexed))
       ORDER BY id > 0, used LIMIT 1`,
   );
+}
+
+/** A segment, and a length that covers all its blocks; null if none is recorded. */
+export interface SegmentLength {
+  readonly id: number;
+  readonly bytes: number | null;
+}
+
+/** The next segments with blocks, after a number. @throws as Database.read() */
+export function listSegmentEnds(
+  database: Database,
+  page: { readonly after: number; readonly limit: number },
+): readonly SegmentLength[] {
+  const sql = `SELECT id, bytes FROM segments LEFT JOIN segment_ends USING (id)
+    WHERE id > ? AND used > 0 ORDER BY id LIMIT ?`;
+  return database.read(sql, page.after, page.limit);
+}
+
+/** Records where the last block of a closed segment ends. @throws never */
+export function putSegmentEnd({ id, bytes }: SegmentLength): Statement {
+  return { sql: "INSERT OR REPLACE INTO segment_ends VALUES (?, ?)", params: [id, bytes] };
+}
+
+/** The unused bytes of all closed segments that have over `bytesMin`. @throws as Database.read() */
+export function sumWaste(database: Database, bytesMin: number): number {
+  const sql = `SELECT total(bytes - used) AS waste FROM segments JOIN segment_ends USING (id)
+    WHERE bytes - used > ?`;
+  return database.readOne<{ waste: number }>(sql, bytesMin)?.waste ?? 0;
 }
 
 /** Bytes used in one segment. @throws as Database.read() */

@@ -9,6 +9,7 @@ import { reserveRetryMs } from "../../../../shared/base/disk_limits.ts";
 import { fullEndsBelow } from "../../../../shared/base/limits.ts";
 import type { BlockKind, PutOutcome, StoreUse } from "../../../../shared/blocks/block_store.ts";
 import { innerBlocksLimit, metadataLimit } from "../../../../shared/blocks/metadata_limit.ts";
+import { type SpacePressure, spacePressure } from "../../../../shared/blocks/space_pressure.ts";
 import type { BufferedIndex } from "./buffered_index.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import type { DiskReserve } from "../../../platform/disk/disk_space.ts";
@@ -38,7 +39,7 @@ export class BlockSpace {
   capacityBytes: number;
   readonly #options: SpaceOptions;
   readonly #claimed: Record<BlockKind, number> = { leaf: 0, inner: 0 };
-  readonly #possible = { at: -Infinity, bytes: 0 };
+  readonly #disk = { at: -Infinity, freeBytes: Infinity, possibleBytes: 0 };
   #full = false;
   #diskFull: boolean;
   #triedAt: number;
@@ -90,6 +91,17 @@ export class BlockSpace {
     return this.#diskFull;
   }
 
+  /** How urgently compaction must reclaim space. */
+  pressure(segmentBytes: number): SpacePressure {
+    if (this.#diskFull) return "urgent";
+    return spacePressure({
+      freeBytes: this.#diskSpace().freeBytes,
+      heldBytes: this.#options.index.totals().leafBytes,
+      capacityBytes: this.capacityBytes,
+      segmentBytes,
+    });
+  }
+
   /** Notes that the disk is full, and frees the reserve. Never throws. */
   async noteDiskFull(): Promise<Refusal> {
     this.#diskFull = true;
@@ -114,20 +126,22 @@ export class BlockSpace {
 
   #limitBy(rule: typeof metadataLimit): number {
     return this.#options.metadataBytesMax ??
-      rule({ capacityBytes: this.capacityBytes, possibleBytes: this.#possibleBytes() });
+      rule({ capacityBytes: this.capacityBytes, possibleBytes: this.#diskSpace().possibleBytes });
   }
 
-  /** The metadata plus the free space. It is cached, because every request needs it. */
-  #possibleBytes(): number {
-    const [last, at] = [this.#possible, this.#options.now()];
-    if (Math.abs(at - last.at) < freeSpaceEveryMs) return last.bytes;
+  /** The free space, alone and with the metadata. It is cached, because every request needs it. */
+  #diskSpace(): { readonly freeBytes: number; readonly possibleBytes: number } {
+    const last = this.#disk;
+    const at = this.#options.now();
+    if (Math.abs(at - last.at) < freeSpaceEveryMs) return last;
     last.at = at;
     try {
-      last.bytes = heldOf(this.#options).inner + this.#options.freeBytes();
+      last.freeBytes = this.#options.freeBytes();
+      last.possibleBytes = heldOf(this.#options).inner + last.freeBytes;
     } catch {
       // The last figure stays. A disk that is gone is reported by the next write.
     }
-    return last.bytes;
+    return last;
   }
 }
 

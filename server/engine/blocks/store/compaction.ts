@@ -50,7 +50,8 @@ export async function compact(
   read: ReadChecked,
 ): Promise<number | undefined> {
   const { database, writer, segmentBytes } = parts;
-  const share = parts.space.isDiskFull() ? segmentWasteShareFull : segmentWasteShare;
+  const hasSpace = parts.space.pressure(segmentBytes) === "none";
+  const share = hasSpace ? segmentWasteShare : segmentWasteShareFull;
   const wasteMax = share * segmentBytes;
   await database.preload([writer.end.segment], (id) => usedOf(database, id));
   const { segment, end } = writer.end;

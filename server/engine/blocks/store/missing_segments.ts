@@ -5,16 +5,21 @@
 // start enters its blocks again (block_recovery.ts).
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
+import type { Database, Statement } from "../../../platform/disk/database.ts";
 import { statIfThere } from "../../../platform/disk/durable_file.ts";
 import {
   deleteBlocksBeyond,
   deleteSegment,
   lastBlocks,
-  listSegments,
+  listSegmentEnds,
+  putSegmentEnd,
+  readIndexed,
   readTotals,
 } from "./block_index.ts";
 import type { StoreDisk } from "./block_paths.ts";
-import { offsetOf, recordHeaderBytes } from "./segment_format.ts";
+import { offsetOf, recordHeaderBytes, segmentOf } from "./segment_format.ts";
+
+const segmentsAtOnce = 256;
 
 /**
  * Removes the rows of blocks that have no bytes. On a full disk they stay until they are read.
@@ -24,15 +29,39 @@ export async function dropMissingBlocks(
   { database, paths }: Omit<StoreDisk, "now">,
 ): Promise<number> {
   const before = readTotals(database).blocks;
-  for (const { id } of listSegments(database)) {
-    const last = id < 1 ? undefined : lastBlocks(database, { segment: id, limit: 1 })[0];
-    if (last === undefined) continue;
-    const size = (await statIfThere(paths.segment(id)))?.size;
-    if ((size ?? 0) >= offsetOf(last.place) + recordHeaderBytes + last.bytes) continue;
-    const statements = [deleteBlocksBeyond({ segment: id, size: size ?? 0 })];
-    // Without this row, compaction leaves the file alone if it comes back.
-    if (size === undefined) statements.push(deleteSegment(id));
-    await undefinedIf("metadata_full", database.write(statements));
+  let page = listSegmentEnds(database, { after: 0, limit: segmentsAtOnce });
+  for (let last = page.at(-1); last !== undefined; last = page.at(-1)) {
+    // Concurrent requests let the disk sort its seeks.
+    const files = await Promise.all(page.map(({ id }) => statIfThere(paths.segment(id))));
+    const ends: Statement[] = [];
+    for (const [at, { id, bytes }] of page.entries()) {
+      const size = files[at]?.size;
+      if ((size ?? 0) >= (bytes ?? Infinity)) continue;
+      // The recorded end is missing after an upgrade, and outdated if compaction has cut the file.
+      const end = findEnd(database, id);
+      if ((size ?? 0) < end) await dropBeyond(database, { segment: id, size });
+      else if (id < segmentOf(readIndexed(database))) ends.push(putSegmentEnd({ id, bytes: end }));
+    }
+    if (ends.length > 0) {
+      await undefinedIf("metadata_full", database.write(ends, { synced: false }));
+    }
+    page = listSegmentEnds(database, { after: last.id, limit: segmentsAtOnce });
   }
   return before - readTotals(database).blocks;
+}
+
+/** Where the last block of a segment ends. On a large node, this takes two seeks. */
+function findEnd(database: Database, segment: number): number {
+  const [last] = lastBlocks(database, { segment, limit: 1 });
+  return last === undefined ? 0 : offsetOf(last.place) + recordHeaderBytes + last.bytes;
+}
+
+async function dropBeyond(
+  database: Database,
+  { segment, size }: { readonly segment: number; readonly size: number | undefined },
+): Promise<void> {
+  const statements = [deleteBlocksBeyond({ segment, size: size ?? 0 })];
+  // Without this row, compaction leaves the file alone if it comes back.
+  if (size === undefined) statements.push(deleteSegment(segment));
+  await undefinedIf("metadata_full", database.write(statements));
 }

@@ -30,7 +30,8 @@ export function startCompactor(options: CompactorOptions): void {
   const step = async (signal: AbortSignal): Promise<StepReport> => {
     const bytes = await blocks.compact((cid) => undefinedIf("corrupt", getVerified(blocks, cid)));
     moved += bytes ?? 0;
-    const rate = activity.busy ? compactBusyBytesPerSecond : compactBytesPerSecond;
+    const yields = activity.busy && !blocks.needsSpace();
+    const rate = yields ? compactBusyBytesPerSecond : compactBytesPerSecond;
     await clock.sleep((bytes ?? 0) / rate * 1_000, signal);
     const progress = `${Math.round(moved / MiB)} MiB compacted to reclaim disk space`;
     return { more: bytes !== undefined && !signal.aborted, progress };

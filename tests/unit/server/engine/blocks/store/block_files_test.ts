@@ -17,6 +17,8 @@ import {
   touchBlocks,
   verifyBlocks,
 } from "../../../../../../server/engine/blocks/store/block_index.ts";
+import { createBlockPaths } from "../../../../../../server/engine/blocks/store/block_paths.ts";
+import { dropMissingBlocks } from "../../../../../../server/engine/blocks/store/missing_segments.ts";
 import { type Database, openDatabase } from "../../../../../../server/platform/disk/database.ts";
 import {
   offsetOf,
@@ -343,6 +345,32 @@ Deno.test("openBlockFiles() does not hold blocks whose segment is gone or too sh
     await during(folder, async ({ store }) => {
       assert.deepEqual([held(store), store.missingAtStart], [[1, 2], 0], "it came back");
       assert.deepEqual(await getVerified(store, large(1).cid), large(1).bytes);
+    });
+  }));
+
+Deno.test("dropMissingBlocks() looks up blocks only in the open segment and in short ones", () =>
+  inFolder(async (folder) => {
+    const filled = await open(folder, 3 * KiB);
+    await Promise.all(Array.from({ length: 20 }, (_, seed) => put(filled.store, small(seed))));
+    await close(filled);
+    await during(folder, async ({ database }) => {
+      const paths = createBlockPaths(`${folder}/blocks`);
+      const check = async () => {
+        let lookups = 0;
+        const read: Database["read"] = (sql, ...params) => {
+          if (sql.includes("FROM blocks")) lookups++;
+          return database.read(sql, ...params);
+        };
+        const missing = await dropMissingBlocks({ database: { ...database, read }, paths });
+        return { missing, lookups };
+      };
+      assert.deepEqual(await check(), { missing: 0, lookups: 1 });
+      await database.write([{ sql: "DELETE FROM segment_ends", params: [] }]);
+      assert.deepEqual(await check(), { missing: 0, lookups: 10 }, "as after an upgrade");
+      assert.deepEqual(await check(), { missing: 0, lookups: 1 });
+      await Deno.truncate(paths.segment(3), 2 * (KiB + recordHeaderBytes) - 1);
+      await Deno.remove(paths.segment(5));
+      assert.deepEqual(await check(), { missing: 3, lookups: 3 });
     });
   }));
 

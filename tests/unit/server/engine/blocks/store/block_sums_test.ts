@@ -95,7 +95,7 @@ Deno.test("a hashed read replaces damaged sums, and gives none to a damaged leaf
       await segment.write(new Uint8Array(4));
       assert.equal(await store.getSummed({ cid }), undefined);
       await assert.rejects(getVerified(store, cid), { code: "corrupt" });
-      assert.deepEqual(database.read("SELECT cid FROM block_sums"), []);
+      assert.deepEqual(database.read("SELECT place FROM leaf_sums"), []);
     });
   }));
 
@@ -116,6 +116,35 @@ Deno.test("sums stay right when a release without them removes and moves blocks"
     await during(folder, async (store, database) => {
       assert.notEqual(findSummed(database, cid)?.place, before);
       assert.deepEqual(await store.getSummed({ cid }), bytes);
-      assert.equal(database.read("SELECT cid FROM block_sums").length, 1);
+      assert.equal(database.read("SELECT place FROM leaf_sums").length, 1);
+    });
+  }));
+
+Deno.test("sums that 0.8.0 stored by CID are used, and replaced when damaged", () =>
+  inFolder(async (folder) => {
+    await during(folder, async (store) => void await store.put(cid, bytes, "leaf"));
+    await during(folder, async (store, database) => {
+      await database.write([
+        { sql: "INSERT INTO block_sums SELECT ?, sums FROM leaf_sums", params: [cid] },
+        { sql: "DELETE FROM leaf_sums", params: [] },
+      ]);
+      assert.deepEqual(await store.getSummed({ cid }), bytes);
+      await database.write([{ sql: "UPDATE block_sums SET sums = zeroblob(16)", params: [] }]);
+      assert.equal(await store.getSummed({ cid }), undefined);
+      await getVerified(store, cid);
+      assert.deepEqual(await until("new sums", () => store.getSummed({ cid })), bytes);
+    });
+  }));
+
+Deno.test("getSummed() rejects the bytes of another leaf that a damaged row points to", () =>
+  inFolder(async (folder) => {
+    const other = testBlock(2, size).cid;
+    await during(folder, async (store) => void await store.put(cid, bytes, "leaf"));
+    await during(folder, async (_, database) => {
+      await database.write([{ sql: "UPDATE blocks SET cid = ?", params: [other] }]);
+    });
+    await during(folder, async (store) => {
+      assert.ok(store.has(other));
+      assert.equal(await store.getSummed({ cid: other }), undefined);
     });
   }));

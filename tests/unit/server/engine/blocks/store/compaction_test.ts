@@ -277,3 +277,29 @@ Deno.test("compaction stops the store when the sync after a segment's removal fa
       await assert.rejects(put(store, testBlock(1_000, KiB)), { code: "disk_failed" });
     })
   ));
+
+Deno.test({
+  ...needing(["mount"], "compact() frees a quarter of each segment before the disk is full"),
+  fn: () =>
+    inFolder(async (folder) => {
+      const root = `${folder}/blocks`;
+      await Deno.mkdir(root);
+      await command("mount", "-t", "tmpfs", "-o", "size=36m", "tmpfs", root);
+      try {
+        await during(folder, async ({ store, clock }) => {
+          const blocks = await fill(store, 18);
+          const removed = blocks.filter((_, at) => at % 4 === 0);
+          await Promise.all(removed.map(({ cid }) => store.remove(cid)));
+          assert.ok(store.reclaimableBytes() > 0.9 * removed.length * blockBytes);
+          clock.at += 60_000;
+          assert.deepEqual([store.isDiskFull(), store.needsSpace()], [false, true]);
+          await compactAll(store);
+          assert.equal(store.reclaimableBytes(), 0);
+          for (const block of removed) assert.equal((await put(store, block)).ok, true);
+          await allThere(store, blocks);
+        });
+      } finally {
+        await command("umount", root);
+      }
+    }),
+});
