@@ -43,7 +43,9 @@ export function faultOf(
   },
 ): Refusal | undefined {
   if (!check.mayVote()) {
-    return { code: "starting", reason: "this node is checking its database after a crash" };
+    const percent = Math.floor(100 * check.progress());
+    const reason = `this node is checking its database after a crash (${percent} % read)`;
+    return { code: "starting", reason };
   }
   if (catalog.overflows) {
     return { code: "node_read_only", reason: "this node has no space left for metadata" };

@@ -9,19 +9,20 @@
 
 import { dirname } from "node:path";
 import { pathToFileURL } from "node:url";
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { checkBytesMax, commitMemoryBytes } from "../../../shared/base/disk_limits.ts";
 import { knownFeatures } from "../../../shared/base/version.ts";
 import { WorkerClient } from "../work/worker_client.ts";
 import { rewriteDatabase } from "./cache_recovery.ts";
 import { CommitQueue, type WriteOptions } from "./commit_queue.ts";
-import type {
-  DatabaseSizes,
-  Failure,
-  Migrations,
-  Opened,
-  Opening,
-  Statement,
+import {
+  checkStates,
+  type DatabaseSizes,
+  type Failure,
+  type Migrations,
+  type Opened,
+  type Opening,
+  type Statement,
 } from "./database_messages.ts";
 import { DatabaseReader } from "./database_reader.ts";
 import { explainDiskError } from "./disk_failure.ts";
@@ -30,6 +31,7 @@ import { prefetchClosed, ReadAhead } from "./read_ahead.ts";
 import { damageAdvice } from "./renewal.ts";
 import { failureOf } from "./sqlite_failure.ts";
 import { type AwakeClock, createAwakeClock } from "../work/clock.ts";
+import { type Tree, treesSql } from "./structure_scan.ts";
 import { SyncTimes } from "./sync_times.ts";
 import type { SqlValue } from "./thread_memory.ts";
 import { WriterThread } from "./writer_thread.ts";
@@ -109,10 +111,11 @@ export interface Database {
   /** Whether all pages were checked before the first use. */
   readonly wasChecked: boolean;
   /**
-   * Checks all pages on another thread, while reads and writes go on.
+   * Checks all pages on another thread, while reads and writes continue. Run one at a time.
+   * @returns what cleared the file: the sequential scan, or SQLite's much slower check
    * @throws {SkyringError} corrupt, disk_failed, stopped
    */
-  check(): Promise<void>;
+  check(onProgress?: (share: number) => void): Promise<"scan" | "sqlite">;
   /** Finishes queued writes, then closes. Never throws. A second call waits for the first. */
   stop(): Promise<void>;
 }
@@ -199,10 +202,8 @@ function assemble({ thread, checking, options, opened }: Parts): Database {
     syncs,
     wasUnclean: opened.wasUnclean,
     wasChecked: opened.wasChecked,
-    async check() {
-      await Promise.race([readAhead.load(), ended.promise]);
-      await checkAside(options.path, { checking, ended: ended.promise });
-    },
+    check: (onProgress = () => {}) =>
+      checkPages({ checking, readAhead, options, queue, reader, ended: ended.promise }, onProgress),
     stop() {
       ended.resolve("stopped");
       return stopping ??= stopAll(queue, reader).then(() => readAhead.close());
@@ -210,21 +211,45 @@ function assemble({ thread, checking, options, opened }: Parts): Database {
   };
 }
 
-async function checkAside(
-  path: string,
-  { checking, ended }: { readonly checking: SharedArrayBuffer; readonly ended: Promise<"stopped"> },
-): Promise<void> {
+interface CheckParts extends Pick<Parts, "checking" | "readAhead" | "options"> {
+  readonly queue: CommitQueue;
+  readonly reader: DatabaseReader;
+  readonly ended: Promise<"stopped">;
+}
+
+async function checkPages(
+  { checking, readAhead, options, queue, reader, ended }: CheckParts,
+  onProgress: (share: number) => void,
+): ReturnType<Database["check"]> {
+  const state = new Int32Array(checking);
+  Atomics.store(state, 0, checkStates.requested);
+  try {
+    // Without the checkpoint of this commit, the scan may find the file inconsistent.
+    await undefinedIf((error) => hasCode(error, "busy", "metadata_full"), queue.write([]));
+    const scanned = readAhead.scan(reader.read<Tree>(treesSql, []), onProgress);
+    if (await unlessStopped(scanned, ended)) return "scan";
+    await checkWithSqlite(options.path, ended);
+    return "sqlite";
+  } finally {
+    Atomics.store(state, 0, checkStates.none);
+  }
+}
+
+async function checkWithSqlite(path: string, ended: Promise<"stopped">): Promise<void> {
   const module = new URL("./check_worker.ts", import.meta.url);
   const worker = new WorkerClient<string, Failure | null>(module);
-  Atomics.store(new Int32Array(checking), 0, 1);
   const answer = worker.request(path).catch(({ message }): Failure => ({ kind: "disk", message }));
-  const found = await Promise.race([answer, ended]);
-  Atomics.store(new Int32Array(checking), 0, 0);
-  worker.stop();
-  if (found === "stopped") {
-    throw new SkyringError("stopped", "Cannot check the database: it is stopped");
-  }
+  const found = await unlessStopped(answer, ended).finally(() => worker.stop());
   if (found !== null) throw errorOf(found, path);
+}
+
+async function unlessStopped<Result>(
+  check: Promise<Result>,
+  ended: Promise<"stopped">,
+): Promise<Result> {
+  const result = await Promise.race([ended, check]);
+  if (result !== "stopped") return result;
+  throw new SkyringError("stopped", "Cannot check the database: it is stopped");
 }
 
 async function stopAll(queue: CommitQueue, reader: DatabaseReader): Promise<void> {

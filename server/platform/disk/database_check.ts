@@ -13,6 +13,8 @@ export interface DatabaseCheck {
   hasPassed(): boolean;
   /** Whether votes may rest on the database. */
   mayVote(): boolean;
+  /** The share of the database that the running check has read. */
+  progress(): number;
   /** Begins the check, if one is due. `onPassed` is called only then. */
   start(onPassed: () => void): void;
   /** Notes that a read or a write has failed, so that the next start checks first. */
@@ -55,10 +57,12 @@ export async function openDatabaseCheck(options: DatabaseCheckOptions): Promise<
     due = "none";
   }
   let isStopped = false;
+  let progress = 0;
   const check = async (onPassed: () => void) => {
     log.info("database_check_begun", { holds: due === "beside work" ? "deletes" : "votes" });
+    let by;
     try {
-      await database.check();
+      by = await database.check((share) => progress = share);
     } catch (error) {
       if (hasCode(error, "corrupt")) damaged();
       if (!hasCode(error, "stopped")) options.onFailed(error as SkyringError);
@@ -66,13 +70,14 @@ export async function openDatabaseCheck(options: DatabaseCheckOptions): Promise<
     }
     if (isStopped || due === "before start") return;
     due = "none";
-    log.info("database_checked", {});
+    log.info("database_checked", { by });
     onPassed();
     await note(false);
   };
   return {
     hasPassed: () => due === "none",
     mayVote: () => due === "none" || due === "beside work",
+    progress: () => progress,
     start(onPassed) {
       if (due !== "none") void check(onPassed);
     },

@@ -44,11 +44,17 @@ export interface Opening {
   readonly isDerived: boolean;
   /** Whether an earlier thread of this process has migrated the file. */
   readonly isResumed?: boolean;
-  /** Its first 32 bits are 1 while a check reads the file. */
+  /** Its first 32 bits are one of `checkStates`. */
   readonly checking: SharedArrayBuffer;
   /** For all later questions. */
   readonly memory: SharedArrayBuffer;
 }
+
+/**
+ * A check needs a complete file that does not change. After `requested`, the writer's next commit
+ * runs a checkpoint and sets `running`. No other checkpoint follows until the state is `none`.
+ */
+export const checkStates = { none: 0, requested: 1, running: 2 } as const;
 
 /** Why SQLite refused. With `statement`, only that transaction failed. */
 export interface Failure {

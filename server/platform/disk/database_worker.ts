@@ -10,7 +10,14 @@
 import { basename } from "node:path";
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { checkBytesMax } from "../../../shared/base/disk_limits.ts";
-import type { Answer, DatabaseSizes, Failure, Opened, Opening } from "./database_messages.ts";
+import {
+  type Answer,
+  checkStates,
+  type DatabaseSizes,
+  type Failure,
+  type Opened,
+  type Opening,
+} from "./database_messages.ts";
 import { hasRoomBeside, ifExists } from "./disk_errors.ts";
 import { featureOfMark } from "./feature_marks.ts";
 import { HeldFiles } from "./held_files.ts";
@@ -120,6 +127,10 @@ class Writer {
     }
     const failures = this.#commitWhatWorks(this.#database, this.#transactionsIn(question));
     this.#requireFiles(this.#database);
+    const { requested, running } = checkStates;
+    if (Atomics.compareExchange(this.#checking, 0, requested, running) === requested) {
+      this.#checkpoint(this.#database, "FULL");
+    }
     if (this.#unchecked >= uncheckedMax) {
       this.#checkpointWhenLong(this.#database);
       this.#known = this.#sizes();
@@ -218,13 +229,12 @@ class Writer {
   #checkpointWhenLong(opened: DatabaseSync): void {
     const pages = logPages(opened);
     if (pages < walPagesCheckpoint) return;
-    // A check reads for longer than a commit may wait, so the log grows until it has ended.
-    const waits = pages >= walPagesMax && Atomics.load(this.#checking, 0) === 0;
-    this.#checkpoint(opened, waits ? "TRUNCATE" : "PASSIVE");
+    if (Atomics.load(this.#checking, 0) !== checkStates.none) return;
+    this.#checkpoint(opened, pages >= walPagesMax ? "TRUNCATE" : "PASSIVE");
   }
 
   /** On a full disk the log keeps its content, and a later commit tries again. */
-  #checkpoint(opened: DatabaseSync, mode: "PASSIVE" | "TRUNCATE" = "PASSIVE"): void {
+  #checkpoint(opened: DatabaseSync, mode: "PASSIVE" | "FULL" | "TRUNCATE" = "PASSIVE"): void {
     try {
       opened.prepare(`PRAGMA wal_checkpoint(${mode})`).get();
       this.#unexplained.checkpoint = 0;

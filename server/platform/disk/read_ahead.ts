@@ -8,7 +8,8 @@
 import { MiB } from "../../../shared/base/limits.ts";
 import { WorkerClient } from "../work/worker_client.ts";
 import { hasSpareHandles } from "./disk_errors.ts";
-import type { ReadAheadRequest } from "./read_ahead_worker.ts";
+import type { ReadAheadReply, ReadAheadRequest } from "./read_ahead_worker.ts";
+import type { Tree } from "./structure_scan.ts";
 
 /** A conservative sequential rate of a hard disk. */
 const bytesPerMs = 100_000;
@@ -36,7 +37,7 @@ export async function prefetchClosed(path: string, bytesMax: number): Promise<vo
 /** Prefetches an open database. It ignores errors, which SQLite will report. */
 export class ReadAhead {
   readonly #path: string;
-  #thread: WorkerClient<ReadAheadRequest, boolean> | undefined;
+  #thread: WorkerClient<ReadAheadRequest, ReadAheadReply> | undefined;
   #loading: Promise<void> | undefined;
   #missedMs = 0;
   #missedAt = -Infinity;
@@ -52,6 +53,18 @@ export class ReadAhead {
       this.#loading = undefined;
       this.#missedMs = 0;
     });
+  }
+
+  /**
+   * Runs scanStructure() on the file, which must not change meanwhile.
+   * @returns false if the scan found something unexpected, or could not finish
+   */
+  async scan(trees: readonly Tree[], onProgress: (share: number) => void): Promise<boolean> {
+    while (true) {
+      const reply = await this.#request({ path: this.#path, trees }).catch(() => false);
+      if (typeof reply === "boolean") return reply;
+      onProgress(reply);
+    }
   }
 
   /**
@@ -79,11 +92,16 @@ export class ReadAhead {
   }
 
   async #read(): Promise<void> {
-    const path = this.#path;
-    if (this.#isClosed || this.#thread === undefined && !hasSpareHandles(`${path}-wal`)) return;
-    this.#thread ??= new WorkerClient(new URL("./read_ahead_worker.ts", import.meta.url));
-    for (let offset = 0; !this.#isClosed; offset += requestBytes) {
-      if (!await this.#thread.request({ path, offset, bytes: requestBytes })) return;
+    let offset = 0;
+    while (await this.#request({ path: this.#path, offset, bytes: requestBytes })) {
+      offset += requestBytes;
     }
+  }
+
+  async #request(request: ReadAheadRequest): Promise<ReadAheadReply> {
+    if (this.#isClosed) return false;
+    if (this.#thread === undefined && !hasSpareHandles(`${this.#path}-wal`)) return false;
+    this.#thread ??= new WorkerClient(new URL("./read_ahead_worker.ts", import.meta.url));
+    return await this.#thread.request(request);
   }
 }

@@ -7,6 +7,15 @@
 // skipped, because they hold rows that were deleted.
 // Source: https://sqlite.org/fileformat2.html
 
+import {
+  columnBytesOf,
+  fileHeaderBytes,
+  localBytesOf,
+  lockPage,
+  pageBytes,
+  pageKinds,
+  takeVarint,
+} from "./btree_page.ts";
 import { ifExists } from "./disk_errors.ts";
 import { readAt } from "./durable_file.ts";
 
@@ -27,17 +36,11 @@ interface Pages {
   readonly known: Uint8Array;
 }
 
-/** The size that database_worker.ts sets. A damaged header cannot change it. */
-const pageBytes = 4_096;
-const fileHeaderBytes = 100;
 const [logHeaderBytes, frameHeaderBytes] = [32, 24];
 const logMagic = 0x377f0682;
-/** The page at 1 GiB holds no data. */
-const lockPage = 2 ** 30 / pageBytes + 1;
 /** No row of a node is longer, so a greater length is damage. */
 const rowBytesMax = 4 * 2 ** 20;
-const [innerIndex, innerTable, leafIndex, leafTable] = [2, 5, 10, 13];
-const integerBytes = [0, 1, 2, 3, 4, 6, 8];
+const { innerIndex, innerTable, leafIndex, leafTable } = pageKinds;
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Every readable row of the database at `path`. @throws system errors when it cannot be opened */
@@ -158,10 +161,7 @@ function payloadOf(
   const length = takeVarint(cursor);
   if (length > rowBytesMax) throw new RangeError("the row is too long");
   if (kind === leafTable) takeVarint(cursor);
-  const most = kind === leafTable ? pageBytes - 35 : Math.floor((pageBytes - 12) * 64 / 255) - 23;
-  const least = Math.floor((pageBytes - 12) * 32 / 255) - 23;
-  const fitted = least + (length - least) % (pageBytes - 4);
-  const local = length <= most ? length : fitted <= most ? fitted : least;
+  const local = localBytesOf({ kind, recordBytes: length });
   const payload = new Uint8Array(length);
   payload.set(new Uint8Array(view.buffer, cursor.at, local));
   let next = local === length ? 0 : view.getUint32(cursor.at + local);
@@ -186,8 +186,7 @@ function columnsOf(payload: Uint8Array): Column[] {
   let at = headerBytes;
   while (cursor.at < headerBytes) {
     const type = takeVarint(cursor);
-    const length = type >= 12 ? Math.floor((type - 12) / 2) : integerBytes[type] ?? 0;
-    const bytes = new Uint8Array(payload.buffer, at, type === 7 ? 8 : length);
+    const bytes = new Uint8Array(payload.buffer, at, columnBytesOf(type));
     columns.push(columnOf(type, bytes));
     at += bytes.length;
   }
@@ -201,14 +200,4 @@ function columnOf(type: number, bytes: Uint8Array): Column {
   if (type === 8 || type === 9) return type - 8;
   if (type === 7) return new DataView(bytes.buffer, bytes.byteOffset).getFloat64(0);
   return bytes.reduce((sum, byte) => sum * 256 + byte, (bytes[0] ?? 0) > 127 ? -1 : 0);
-}
-
-function takeVarint(cursor: { readonly view: DataView; at: number }): number {
-  let value = 0;
-  for (let index = 0; index < 8; index++) {
-    const byte = cursor.view.getUint8(cursor.at++);
-    value = value * 128 + (byte & 127);
-    if (byte < 128) return value;
-  }
-  return value * 256 + cursor.view.getUint8(cursor.at++);
 }
