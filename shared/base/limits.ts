@@ -391,7 +391,7 @@ export const collectGraceMs = 30_000;
 /** Bytes that compaction moves a second, and while transfers run. */
 export const compactBytesPerSecond = 64 * MiB;
 export const compactBusyBytesPerSecond = 16 * MiB;
-/** The scrubber reads the same block again after a week. */
+/** The scrubber begins a pass over all blocks each week. */
 export const scrubAgainMs = 7 * 24 * 3_600_000;
 
 /** Jobs kept after their end, and jobs under way at once. */

@@ -94,20 +94,26 @@ export interface HeldBlock {
   readonly point?: number;
   /** Milliseconds since the epoch: last put, or last asked for by a push. */
   readonly touchedAt: number;
-  /** Milliseconds since the epoch: last time the bytes were read back and matched. */
+  /** Milliseconds since the epoch: last put, move or markVerified(). Scrubs do not set it. */
   readonly verifiedAt: number;
 }
 
 /** A held block, with a text that only its store understands. */
-export interface BlockAtPlace extends HeldBlock {
+export interface BlockAtPlace {
+  readonly cid: Cid;
   readonly place: string;
 }
 
-/** The first and last verification among some blocks, in ms since the epoch, and the last CID. */
-export interface VerifiedSpan {
-  readonly oldest: number;
-  readonly newest: number;
-  readonly last: Cid;
+/** How far the scrubber is. Times are in milliseconds since the epoch. */
+export interface ScrubState {
+  /** When the latest pass began, and when the latest complete one ended. */
+  readonly beganAt: number;
+  readonly endedAt: number;
+  /** How many blocks the latest pass covers, and how many of them it has yet to read. */
+  readonly blocks: number;
+  readonly blocksLeft: number;
+  /** The place of the last block that it has read. */
+  readonly after: string | null;
 }
 
 /** A store whose blocks can be scrubbed and collected. */
@@ -117,8 +123,15 @@ export interface VerifiableStore extends BlockStore {
    * after all others, and is listed a moment after its put.
    */
   listByPlace(after: string | undefined, limit: number): readonly BlockAtPlace[];
-  /** Sums up the next blocks after a CID, far cheaper than list(); undefined if none follows. */
-  verifiedSpan(after: Cid | undefined, limit: number): VerifiedSpan | undefined;
+  /**
+   * Verifies a listed block on disk without looking it up in the index.
+   * @returns its size; undefined if that fails for any reason, and get() must decide
+   */
+  verifyInPlace?(block: BlockAtPlace): Promise<number | undefined>;
+  /** The last saved state. The store discards it when it recovers blocks of unknown age. */
+  scrubState(): ScrubState | undefined;
+  /** A power failure may undo this. */
+  saveScrubState(state: ScrubState): Promise<void>;
   /** Notes that these blocks were read back now and matched. Durable once resolved. */
   markVerified(cids: readonly Cid[]): Promise<void>;
   /**

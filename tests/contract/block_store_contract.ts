@@ -219,13 +219,15 @@ function testLeases(test: Test): void {
     assert.deepEqual(stamps(held), [1_000, 1_000]);
     assert.deepEqual(stamps(touched), [2_000, 3_000]);
     assert.deepEqual(stamps(again), [2_000, 2_000]);
-    const [first, second, last] = byCid.values();
-    const spans = [store.verifiedSpan(undefined, 9), store.verifiedSpan(first?.cid, 1)];
-    assert.deepEqual(spans.map((span) => ({ ...span })), [
-      { oldest: 1_000, newest: 3_000, last: last?.cid },
-      { oldest: second?.verifiedAt, newest: second?.verifiedAt, last: second?.cid },
-    ]);
-    assert.equal(store.verifiedSpan(last?.cid, 9), undefined);
+  });
+
+  test("scrubState() returns the last saved state", async ({ store }) => {
+    assert.equal(store.scrubState(), undefined);
+    for (const after of [null, "a place"]) {
+      const state = { beganAt: 2.5, endedAt: 1, blocks: 9, blocksLeft: 4, after };
+      await store.saveScrubState(state);
+      assert.deepEqual({ ...store.scrubState() }, state);
+    }
   });
 
   test("listByPlace() goes through the blocks in the order of their puts", async ({ store }) => {

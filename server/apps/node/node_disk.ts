@@ -193,6 +193,7 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
       now,
       onFailed,
       allocate: buffers.take,
+      release: buffers.free,
       capacityBytes: capacityAtStart(database, options.capacityBytes),
     });
     boundCapacity(blocks, options);

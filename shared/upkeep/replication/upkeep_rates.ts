@@ -18,25 +18,25 @@ export function scrubRate(heldBytes: number): number {
 const blockCostBytes = 16 * KiB;
 /** The least pause between two steps of the scrubber while uploads and downloads run. */
 const busyPauseMs = 500;
+/** The speed-up of a pass that has lasted over a week, as on a node that is switched off at night. */
+const lateSpeedUp = 4;
 
-/**
- * The pause after a step of the scrubber, which has `read` some blocks and `skipped` others.
- * Passing over all blocks takes at most half a day.
- */
+/** The pause after a step of the scrubber, which has `read` some blocks. */
 export function scrubPauseMs(
-  { bytes, read, skipped }: Readonly<Record<"bytes" | "read" | "skipped", number>>,
+  { bytes, read }: Readonly<Record<"bytes" | "read", number>>,
   node: {
     readonly blocks: number;
     readonly blockBytes: number;
     readonly isBusy: boolean;
     readonly isDiskResting?: boolean;
+    readonly isLate?: boolean;
   },
 ): number {
   const heldCost = node.blockBytes + node.blocks * blockCostBytes;
   const cost = bytes + read * blockCostBytes;
-  const skipsPerSecond = Math.max(250, node.blocks / (daySeconds / 2));
-  const pauseMs = 1_000 * (cost / scrubRate(heldCost) + skipped / skipsPerSecond);
+  const pauseMs = 1_000 * cost / scrubRate(heldCost);
   if (node.isDiskResting && !node.isBusy) return pauseMs / restingSpeedUp;
+  if (node.isLate && !node.isBusy) return pauseMs / lateSpeedUp;
   // A large node cannot afford longer pauses: it may be busy all week.
   return pauseMs + (node.isBusy ? Math.min(busyPauseMs, pauseMs / 8) : 0);
 }

@@ -86,6 +86,8 @@ export class Disk {
           return store.put(cid, bytes, kind);
         }),
       markVerified: (cids) => killed.aborted ? new Promise(() => {}) : store.markVerified(cids),
+      saveScrubState: (state) =>
+        killed.aborted ? new Promise(() => {}) : store.saveScrubState(state),
       quarantine: (cid) => change(cid, () => store.quarantine(cid)),
       remove: (cid) => change(cid, () => store.remove(cid)),
       removeUntouched: (cid, before) => change(cid, () => store.removeUntouched(cid, before)),

@@ -21,6 +21,7 @@ import {
 } from "../../../../shared/base/disk_limits.ts";
 import { blockBytesMax } from "../../../../shared/base/limits.ts";
 import type {
+  BlockAtPlace,
   NewBlock,
   PutOutcome,
   ReadOptions,
@@ -32,9 +33,13 @@ import { pointOfShard } from "../shards/shard_format.ts";
 import {
   type BlockRow,
   deleteBlock,
+  hasFutureLease,
   listBlocksByPlace,
+  placeOfListed,
+  putScrubState,
   putSums,
-  readVerifiedSpan,
+  readScrubState,
+  resetLease,
   sumWaste,
   touchBlocks,
   verifyBlocks,
@@ -54,7 +59,7 @@ import { freeBytes, openDiskReserve, reservePath } from "../../../platform/disk/
 import { createKeyedTurns } from "../../../platform/work/keyed_turns.ts";
 import { readSmallBlock } from "./loose_blocks.ts";
 import { dropMissingBlocks } from "./missing_segments.ts";
-import { offsetOf, recordHeaderBytes, segmentOf } from "./segment_format.ts";
+import { offsetOf, parseHeader, recordHeaderBytes, segmentOf } from "./segment_format.ts";
 import { SegmentWriter } from "./segment_writer.ts";
 import { matches } from "./verified_store.ts";
 
@@ -64,6 +69,8 @@ export interface BlockFilesOptions
   readonly root: string;
   /** The size at which a segment is full. */
   readonly segmentBytes?: number;
+  /** Takes back a buffer from `allocate`. */
+  readonly release?: ((bytes: Uint8Array) => void) | undefined;
   /** Called once, when a write or sync has failed: the node must stop. */
   readonly onFailed?: (error: SkyringError) => void;
 }
@@ -97,7 +104,7 @@ export interface BlockFiles extends VerifiableStore {
   compact(read: ReadChecked): Promise<number | undefined>;
 }
 
-interface Parts extends CompactionParts {
+interface Parts extends CompactionParts, Pick<BlockFilesOptions, "release"> {
   puts: number;
   putBytes: number;
   failed: SkyringError | undefined;
@@ -141,6 +148,7 @@ export async function openBlockFiles(options: BlockFilesOptions): Promise<BlockF
     }),
     writer: new SegmentWriter({ ...end, paths, index, segmentBytes, syncs, onFailed, onCached }),
     reader,
+    release: options.release,
     turns: createKeyedTurns<Cid>(),
     segmentBytes,
     now,
@@ -177,7 +185,9 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
     },
     list: (after, limit) => index.list(after, limit),
     listByPlace: (after, limit) => listBlocksByPlace(parts.database, { after, limit }),
-    verifiedSpan: (after, limit) => readVerifiedSpan(parts.database, { after, limit }),
+    verifyInPlace: (block) => verifyInPlace(parts, block).catch(() => undefined),
+    scrubState: () => readScrubState(parts.database),
+    saveScrubState: (state) => parts.database.write([putScrubState(state)], { synced: false }),
     noteDiskFull: async () => void await parts.space.noteDiskFull(),
     isDiskFull: () => parts.space.isDiskFull(),
     needsSpace: () => parts.space.pressure(parts.segmentBytes) === "urgent",
@@ -311,6 +321,24 @@ async function getSummed(
   return pieces.subarray(range.from - from, range.to - from);
 }
 
+/** Takes the block's size from its record's header, which is on the disk just before it. */
+async function verifyInPlace(parts: Parts, block: BlockAtPlace): Promise<number | undefined> {
+  const { paths, reader, release } = parts;
+  const place = placeOfListed(block);
+  if (segmentOf(place) < 1) return undefined;
+  const path = paths.segment(segmentOf(place));
+  const start = await reader.read(
+    { path, offset: offsetOf(place), bytes: recordHeaderBytes },
+    true,
+  );
+  const size = start && parseHeader(start)?.bytes;
+  if (size === undefined) return undefined;
+  const bytes = await readRow(parts, block.cid, { place, bytes: size, fromDisk: true });
+  if (bytes === undefined || !matches(block.cid, bytes)) return undefined;
+  release?.(bytes);
+  return size;
+}
+
 /** Gives checksums to a block of an earlier release or of a recovery, and replaces damaged ones. */
 function noteHashed({ index, database }: Parts, cid: Cid, bytes: Uint8Array): void {
   const sums = makeSums(cid, bytes);
@@ -391,7 +419,12 @@ function remove(parts: Parts, cid: Cid, touchedBefore?: number): Promise<boolean
   return parts.turns.run(cid, async () => {
     if (await parts.index.load(cid) === undefined) return false;
     await changeRows(parts, [cid], [deleteBlock(cid, touchedBefore)]);
-    return parts.index.find(cid) === undefined;
+    if (parts.index.find(cid) === undefined) return true;
+    // Without this, a clock that was a year ahead would keep the block for a year.
+    if (hasFutureLease(parts.database, { cid, now: parts.now() })) {
+      await changeRows(parts, [cid], [resetLease(cid, parts.now())]);
+    }
+    return false;
   });
 }
 

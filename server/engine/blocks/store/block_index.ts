@@ -16,7 +16,7 @@ import type {
   BlockAtPlace,
   BlockKind,
   HeldBlock,
-  VerifiedSpan,
+  ScrubState,
 } from "../../../../shared/blocks/block_store.ts";
 import { blockTimeAheadMsMax } from "../../../../shared/base/disk_limits.ts";
 import { isClockSet } from "../../../../shared/cluster/consensus/clock.ts";
@@ -126,6 +126,10 @@ export const blockMigrations: Migrations = {
     CREATE TRIGGER IF NOT EXISTS sums_removed AFTER DELETE ON blocks BEGIN
       DELETE FROM block_sums WHERE cid = old.cid;
     END;
+    CREATE TABLE IF NOT EXISTS scrub_state (
+      id INTEGER PRIMARY KEY, began_at REAL NOT NULL, ended_at REAL NOT NULL,
+      blocks INTEGER NOT NULL, blocks_left INTEGER NOT NULL, after_place TEXT
+    ) STRICT;
     ${leafSumsSchema}
     ${segmentEndsSchema}`,
 };
@@ -231,35 +235,47 @@ export function listBlocks(
   ).map(heldOf);
 }
 
-/** Blocks in the order of the disk. Loose blocks may share a place. @throws as Database.read() */
+/**
+ * Blocks in the order of the disk. Loose blocks may share a place. This reads only the index, since
+ * any other column would cost a seek per block. @throws as Database.read()
+ */
 export function listBlocksByPlace(
   database: Database,
   page: { readonly after: string | undefined; readonly limit: number },
 ): readonly BlockAtPlace[] {
   const [place = "", cid = ""] = page.after?.split(" ") ?? [`${-Number.MAX_SAFE_INTEGER}`];
-  return database.read<HeldRow & { readonly placeText: string }>(
-    `SELECT ${heldColumns}, CAST(place AS TEXT) AS placeText
-      FROM blocks INDEXED BY blocks_by_place
+  return database.read<{ cid: Cid; placeText: string }>(
+    `SELECT cid, CAST(place AS TEXT) AS placeText FROM blocks INDEXED BY blocks_by_place
       WHERE (place, cid) > (?, ?) ORDER BY place, cid LIMIT ?`,
     BigInt(place),
     cid,
     page.limit,
-  ).map((row) => ({ ...heldOf(row), place: `${row.placeText} ${row.cid}` }));
+  ).map((row) => ({ cid: row.cid, place: `${row.placeText} ${row.cid}` }));
 }
 
-/** As VerifiableStore.verifiedSpan(). @throws as Database.read() */
-export function readVerifiedSpan(
-  database: Database,
-  page: { readonly after: Cid | undefined; readonly limit: number },
-): VerifiedSpan | undefined {
-  return database.readOne<VerifiedSpan>(
-    `SELECT min(verified_at) AS oldest, max(verified_at) AS newest, max(cid) AS last
-      FROM (SELECT cid, verified_at FROM blocks WHERE cid > ? ORDER BY cid LIMIT ?)
-      HAVING count(*) > 0`,
-    page.after ?? "",
-    page.limit,
+/** The segment and offset of a block from listBlocksByPlace(). */
+export function placeOfListed({ place }: BlockAtPlace): bigint {
+  return BigInt(place.slice(0, place.indexOf(" ")));
+}
+
+/** As VerifiableStore.scrubState(). @throws as Database.read() */
+export function readScrubState(database: Database): ScrubState | undefined {
+  return database.readOne(
+    `SELECT began_at AS beganAt, ended_at AS endedAt, blocks, blocks_left AS blocksLeft,
+      after_place AS "after" FROM scrub_state`,
   );
 }
+
+/** Replaces the scrubber's state. @throws never */
+export function putScrubState(
+  { beganAt, endedAt, blocks, blocksLeft, after }: ScrubState,
+): Statement {
+  const sql = "INSERT OR REPLACE INTO scrub_state VALUES (1, ?, ?, ?, ?, ?)";
+  return { sql, params: [beganAt, endedAt, blocks, blocksLeft, after] };
+}
+
+/** Makes the scrubber judge by the blocks' own verification times again. */
+export const deleteScrubState: Statement = { sql: "DELETE FROM scrub_state", params: [] };
 
 function heldOf({ cid, bytes, kind, touchedAt, verifiedAt }: HeldRow): HeldBlock {
   return { cid, bytes, kind: kindOf(kind), touchedAt, verifiedAt, ...pointIn(kind) };
@@ -424,15 +440,24 @@ export function touchBlocks(cids: readonly Cid[], at: number): Statement {
   };
 }
 
-/**
- * Notes that blocks were read back and are correct. A clock that was ahead may have left times in
- * the future. These end here, or the block could not be removed until then.
- */
+/** Whether a clock that was ahead has dated a block's lease. @throws as Database.read() */
+export function hasFutureLease(
+  database: Database,
+  { cid, now }: { readonly cid: Cid; readonly now: number },
+): boolean {
+  const sql = "SELECT 1 FROM blocks WHERE cid = ? AND touched_at > ?";
+  return isClockSet(now) && database.readOne(sql, cid, now + blockTimeAheadMsMax) !== undefined;
+}
+
+/** Dates a block's lease, even if that shortens it. @throws never */
+export function resetLease(cid: Cid, at: number): Statement {
+  return { sql: "UPDATE blocks SET touched_at = ? WHERE cid = ?", params: [at, cid] };
+}
+
+/** Notes that blocks were read back and are correct. @throws never */
 export function verifyBlocks(cids: readonly Cid[], at: number): Statement {
-  const latest = isClockSet(at) ? at + blockTimeAheadMsMax : Number.MAX_SAFE_INTEGER;
   return {
-    sql: `UPDATE blocks SET verified_at = ?1, touched_at = iif(touched_at > ?2, ?1, touched_at)
-      WHERE cid IN (SELECT value FROM json_each(?3))`,
-    params: [at, latest, JSON.stringify(cids)],
+    sql: "UPDATE blocks SET verified_at = ? WHERE cid IN (SELECT value FROM json_each(?))",
+    params: [at, JSON.stringify(cids)],
   };
 }

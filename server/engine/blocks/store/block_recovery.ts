@@ -1,6 +1,6 @@
 // Adds missing rows before the block store opens. After a crash the last few groups of blocks have
 // no rows; after the loss of the database no block has one. These blocks count as held but never
-// verified, so the scrubber reads them first.
+// verified, so a rebuilt index starts a scrub at once.
 
 import { syncGroupBytesMax } from "../../../../shared/base/disk_limits.ts";
 import { codecOf } from "../../../../shared/blocks/cid.ts";
@@ -13,6 +13,7 @@ import {
   addBlock,
   type BlockEntry,
   countPoints,
+  deleteScrubState,
   listSegments,
   markIndexed,
   readIndexed,
@@ -116,6 +117,7 @@ async function enterAgain({ database, paths, now }: StoreDisk, segment: number):
   using file = await Deno.open(paths.segment(segment));
   const rows: Statement[] = [];
   for (const record of scanRecords(file, 0)) {
+    if (rows.length === 0) rows.push(deleteScrubState);
     const entry = entryOf(record, { file, segment, at: now() });
     rows.push(...countPoints([entry]), addBlock(entry));
     if (rows.length >= entriesAtOnce) await database.write(rows.splice(0));

@@ -1,14 +1,14 @@
 // Reads every block back at a set pace and compares it with its CID. A bad block goes to
-// quarantine, and repair fetches it again. Each round follows the order of the disk and skips
-// recently verified blocks, so a restart does not read them twice. The next round begins when the
-// oldest verification of the last one is due again: every newer block was verified later.
+// quarantine, and repair fetches it again. A pass begins each week, and follows the order of the
+// disk. Blocks are only appended, so it always reads the one that was verified longest ago.
 //
-// A start learns that time from the index, in the index's own order, which is far cheaper than a
-// round. A saved time would not know of blocks that a recovery or another release has entered.
+// Only the pass's position is saved, so that it resumes after a restart. A time for each block would
+// cost a large node a seek and a written page per block.
 //
 // A full check (full_check.ts) skips nothing, and goes as fast as the disk allows. The node that
 // runs it asks for one step after the other, so nothing of it is kept here.
 
+import { formatDuration } from "../../../../shared/base/units.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { blockTimeAheadMsMax } from "../../../../shared/base/disk_limits.ts";
 import { hasCode, undefinedIf } from "../../../../shared/base/errors.ts";
@@ -20,8 +20,11 @@ import {
   MiB,
   scrubAgainMs,
 } from "../../../../shared/base/limits.ts";
-import { maintenanceWindowMs } from "../../../../shared/base/maintenance_window.ts";
-import type { HeldBlock, VerifiableStore } from "../../../../shared/blocks/block_store.ts";
+import type {
+  BlockAtPlace,
+  ScrubState,
+  VerifiableStore,
+} from "../../../../shared/blocks/block_store.ts";
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
 import type { ReadStep } from "../../../../shared/upkeep/replication/repair_message.ts";
 import { scrubPauseMs } from "../../../../shared/upkeep/replication/upkeep_rates.ts";
@@ -52,34 +55,16 @@ const stepBytes = 16 * MiB;
 const readBlocksMax = 64;
 /** One step of a full check. Its answer must come well within the time of a request. */
 const readStepMs = 1_000;
-/** A page of the index after a start, and the pause that follows it. */
-const surveying = { blocks: 2_000, pauseMs: 50 } as const;
-/** With writes all week, some block is always due. Each round passes over all, so they wait. */
-const roundsApartMs = 24 * 3_600_000 - maintenanceWindowMs;
-/** A block that nobody has read for this long means that the scrubber does not keep up. */
+/** Without a complete pass for this long, the scrubber does not keep up. */
 const overdueMs = 4 * scrubAgainMs;
 
 /** The loop that reads blocks back. */
 export class Scrub {
   readonly #options: ScrubOptions;
-  /** How far the index was read since the start; undefined when that has ended. */
-  #survey: { readonly after: Cid | undefined; readonly oldest: number } | undefined = {
-    after: undefined,
-    oldest: Infinity,
-  };
-  #roundBeganAt = -Infinity;
-  /** The place of the last block of this round; undefined before its first. */
-  #after: string | undefined;
-  /** How many blocks this round has yet to see. Those that came after its start lie behind them. */
-  #left = 0;
-  /** A step that reads blocks uses only a few rows. */
-  #pageBlocks = collectPageBlocks;
-  #oldest = Infinity;
-  /** The oldest verification of any block in the last round, ms since the epoch. */
-  #verifiedSince: number | undefined;
-  /** Whether this round has read a block, and the oldest earlier verification that it met. */
-  #hasRead = false;
-  #oldestMet = Infinity;
+  /** Undefined before the first step. */
+  #state: ScrubState | undefined;
+  /** The steps of the current pass since this start, for an estimate of the remaining time. */
+  #pace = { blocks: 0, ms: 0 };
   #read = 0;
   #bad = 0;
 
@@ -96,7 +81,7 @@ export class Scrub {
   report(): NonNullable<NodeReport["scrub"]> {
     const { checkMark, clock } = this.#options;
     const lastAt = checkMark.lastAt();
-    const since = Math.max(lastAt ?? -Infinity, this.#verifiedSince ?? this.#oldestMet);
+    const since = Math.max(lastAt ?? -Infinity, this.#state?.endedAt ?? Infinity);
     return { lastAt, isOverdue: clock.now() - since > overdueMs };
   }
 
@@ -110,7 +95,7 @@ export class Scrub {
     const read = { blocks: 0, bytes: 0 };
     let bad = 0;
     for (const held of page) {
-      const verdict = await this.#check(held);
+      const verdict = await this.#check(held.cid);
       if (verdict === "good") verified.push(held.cid);
       if (verdict === "bad") bad++;
       if (verdict === "good") bad += (await this.#options.checkShards?.(held.cid))?.bad ?? 0;
@@ -126,87 +111,115 @@ export class Scrub {
     // A full disk must not keep anybody from checking it.
     await undefinedIf("metadata_full", store.markVerified(verified));
     const isEnd = read.blocks === page.length && page.length < collectPageBlocks;
-    if (isEnd) await checkMark.note(clock.now());
+    if (isEnd) {
+      await this.#save(betweenPasses({ beganAt: clock.now(), endedAt: clock.now() }));
+      await checkMark.note(clock.now());
+    }
     const { blocks, blockBytes: bytes } = store.use();
     const next = isEnd ? null : page[read.blocks - 1]?.cid ?? null;
     return { next, read, held: { blocks, bytes }, bad };
   }
 
   /** Whether a verification at this time still counts. */
-  #isRecent(at: number | undefined): boolean {
-    const ageMs = this.#options.clock.now() - (at ?? -Infinity);
+  #isRecent(at: number): boolean {
+    const ageMs = this.#options.clock.now() - at;
     return ageMs < scrubAgainMs && ageMs > -blockTimeAheadMsMax;
   }
 
   async #step(signal: AbortSignal, isDiskResting: boolean): Promise<StepReport> {
-    const { store, clock, activity } = this.#options;
-    if (await this.#surveyPage()) {
-      await clock.sleep(surveying.pauseMs, signal);
-      return { more: !signal.aborted, progress: "looking for blocks to verify" };
-    }
-    if (this.#after === undefined) {
-      const rests = Math.abs(clock.now() - this.#roundBeganAt) < roundsApartMs;
-      if (rests || isDiskResting || this.#isRecent(this.#verifiedSince)) {
-        return { more: false, progress: this.#progress() };
+    const { store, clock, activity, checkMark } = this.#options;
+    let state = this.#state ??= await this.#load();
+    if (state.blocksLeft === 0) {
+      if (isDiskResting || this.#isRecent(state.beganAt)) {
+        return { more: false, progress: this.#progress(state) };
       }
-      [this.#left, this.#roundBeganAt] = [store.use().blocks, clock.now()];
+      // Later blocks are appended behind these, so the pass ends even during endless uploads.
+      const { blocks } = store.use();
+      state = { ...state, beganAt: clock.now(), blocks, blocksLeft: blocks, after: null };
+      this.#pace = { blocks: 0, ms: 0 };
     }
-    await store.preload?.([this.#after], (after) => store.listByPlace(after, this.#pageBlocks));
-    const page = store.listByPlace(this.#after, this.#pageBlocks);
-    const verified: Cid[] = [];
-    let [bytes, read, seen] = [0, 0, 0];
-    for (const held of page) {
-      if (signal.aborted || bytes >= stepBytes || read >= readBlocksMax) break;
-      this.#after = held.place;
-      seen++;
-      if (this.#isRecent(held.verifiedAt)) {
-        this.#oldest = Math.min(this.#oldest, held.verifiedAt);
-        continue;
-      }
-      [bytes, read] = [bytes + held.bytes, read + 1];
-      this.#oldest = Math.min(this.#oldest, clock.now());
-      this.#hasRead = true;
-      // A block that a start has entered has no verification, but it is as old as its lease.
-      this.#oldestMet = Math.min(this.#oldestMet, held.verifiedAt || held.touchedAt);
-      if (await this.#check(held) !== "good") continue;
-      verified.push(held.cid);
-      bytes += (await this.#options.checkShards?.(held.cid))?.bytes ?? 0;
-    }
-    await store.markVerified(verified);
-    this.#left -= seen;
-    const ended = this.#left <= 0 || page.length < this.#pageBlocks && seen === page.length;
-    this.#pageBlocks = Math.min(collectPageBlocks, 2 * seen + stepBlocks);
-    if (ended) await this.#endRound();
-    // Even without bytes to wait for, other work gets its turn here.
-    const skipped = ended ? 0 : seen - read;
-    await clock.sleep(
-      scrubPauseMs({ bytes, read, skipped }, {
-        ...store.use(),
-        isBusy: activity.busy,
-        isDiskResting,
-      }),
-      signal,
-    );
-    return { more: !ended && !signal.aborted, progress: this.#progress() };
+    const stepAt = clock.now();
+    const { after, blocksLeft, ...work } = await this.#readNext(state, signal);
+    const endedAt = blocksLeft === 0 ? clock.now() : state.endedAt;
+    state = { ...state, after, blocksLeft, endedAt };
+    await this.#save(state);
+    if (blocksLeft === 0 && state.blocks > 0) await checkMark.note(endedAt);
+    const isLate = !this.#isRecent(state.beganAt);
+    const node = { ...store.use(), isBusy: activity.busy, isDiskResting, isLate };
+    await clock.sleep(scrubPauseMs(work, node), signal);
+    this.#pace.blocks += work.read;
+    // A suspended machine or a changed clock must not distort the estimate.
+    this.#pace.ms += Math.min(everyMs, Math.abs(clock.now() - stepAt));
+    return { more: blocksLeft > 0 && !signal.aborted, progress: this.#progress(state) };
   }
 
-  /** Reads the next page of the index, until a block is due. @returns whether more follow */
-  async #surveyPage(): Promise<boolean> {
-    if (this.#survey === undefined) return false;
+  /** Verifies the next blocks of a pass. @returns its new position, and the work done */
+  async #readNext(
+    { after, blocksLeft }: ScrubState,
+    signal: AbortSignal,
+  ): Promise<Pick<ScrubState, "after" | "blocksLeft"> & Record<"bytes" | "read", number>> {
+    const { store } = this.#options;
+    const limit = Math.min(readBlocksMax, blocksLeft);
+    const list = () => store.listByPlace(after ?? undefined, limit);
+    await store.preload?.([after], list);
+    const page = list();
+    let bytes = 0;
+    let read = 0;
+    for (const block of page) {
+      if (signal.aborted || bytes >= stepBytes) break;
+      bytes += await this.#verify(block);
+      read++;
+    }
+    const isEnd = read === page.length && page.length < limit;
+    return {
+      after: page[read - 1]?.place ?? after,
+      blocksLeft: isEnd ? 0 : blocksLeft - read,
+      bytes,
+      read,
+    };
+  }
+
+  /** @returns the bytes that were read, including the other shards of the block's leaf */
+  async #verify(block: BlockAtPlace): Promise<number> {
+    const { store, checkShards } = this.#options;
+    let bytes = await store.verifyInPlace?.(block);
+    if (bytes !== undefined) this.#read++;
+    else if (await this.#check(block.cid) === "good") bytes = store.sizeOf(block.cid) ?? 0;
+    else return 0;
+    return bytes + ((await checkShards?.(block.cid))?.bytes ?? 0);
+  }
+
+  /**
+   * Returns the saved state. A new, upgraded or rebuilt store has none, so its first pass is due a
+   * week after the oldest verification in a sample. The first CIDs are a random sample.
+   */
+  async #load(): Promise<ScrubState> {
     const { store, clock } = this.#options;
     await store.preload?.(
-      [this.#survey.after],
-      (after) => store.verifiedSpan(after, surveying.blocks),
+      [store],
+      () => store.scrubState() ?? store.list(undefined, collectPageBlocks),
     );
-    const span = store.verifiedSpan(this.#survey.after, surveying.blocks);
-    const oldest = Math.min(this.#survey.oldest, clock.now(), span?.oldest ?? Infinity);
-    if (span === undefined) this.#verifiedSince = oldest;
-    const goesOn = span !== undefined && this.#isRecent(oldest) && this.#isRecent(span.newest);
-    this.#survey = goesOn ? { after: span.last, oldest } : undefined;
-    return this.#survey !== undefined;
+    const saved = store.scrubState();
+    if (saved !== undefined) return saved;
+    const sample = store.list(undefined, collectPageBlocks);
+    const times = sample.map(({ verifiedAt }) => verifiedAt);
+    const state = betweenPasses({
+      beganAt: times.find((at) => !this.#isRecent(at)) ?? Math.min(clock.now(), ...times),
+      // A recovered block has no verification, but it is as old as its lease.
+      endedAt: Math.min(clock.now(), ...sample.map((held) => held.verifiedAt || held.touchedAt)),
+    });
+    // If the sample is not the whole store, each start's sample could miss the old blocks.
+    if (sample.length === collectPageBlocks) await this.#save(state);
+    return state;
   }
 
-  async #check({ cid }: HeldBlock): Promise<"good" | "bad" | "removed"> {
+  /** On a full disk, the state lasts only until the next start. */
+  async #save(state: ScrubState): Promise<void> {
+    this.#state = state;
+    await undefinedIf("metadata_full", this.#options.store.saveScrubState(state));
+  }
+
+  async #check(cid: Cid): Promise<"good" | "bad" | "removed"> {
     this.#read++;
     try {
       return await isIntact(this.#options, cid) ? "good" : "removed";
@@ -217,20 +230,18 @@ export class Scrub {
     }
   }
 
-  async #endRound(): Promise<void> {
-    const { clock, checkMark } = this.#options;
-    this.#verifiedSince = Math.min(clock.now(), this.#oldest);
-    this.#after = undefined;
-    this.#oldest = Infinity;
-    // A round that found only new blocks has checked nothing.
-    if (this.#hasRead) await checkMark.note(clock.now());
-    this.#hasRead = false;
+  #progress({ beganAt, blocks, blocksLeft }: ScrubState): string {
+    const totals = `${counted(this.#read, "block")} read back, ${this.#bad} bad`;
+    if (blocksLeft === 0) {
+      if (!this.#isRecent(beganAt)) return `the next pass is due; ${totals}`;
+      return `all verified since ${new Date(beganAt).toISOString()}; ${totals}`;
+    }
+    const percent = Math.floor(100 * (blocks - blocksLeft) / blocks);
+    const minutes = Math.ceil(blocksLeft * this.#pace.ms / Math.max(1, this.#pace.blocks) / 60_000);
+    return `${percent} % verified, about ${formatDuration(minutes * 60_000)} left; ${totals}`;
   }
+}
 
-  #progress(): string {
-    const oldest = this.#verifiedSince === undefined
-      ? "first pass in progress"
-      : `all verified since ${new Date(this.#verifiedSince).toISOString()}`;
-    return `${oldest}; ${counted(this.#read, "block")} read back, ${this.#bad} bad`;
-  }
+function betweenPasses(times: Pick<ScrubState, "beganAt" | "endedAt">): ScrubState {
+  return { ...times, blocks: 0, blocksLeft: 0, after: null };
 }

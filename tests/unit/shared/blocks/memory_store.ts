@@ -20,6 +20,7 @@ import type {
   BlockKind,
   HeldBlock,
   PutOutcome,
+  ScrubState,
   StoreUse,
   VerifiableStore,
 } from "../../../../shared/blocks/block_store.ts";
@@ -47,6 +48,7 @@ export function createMemoryStore(options: MemoryStoreOptions): VerifiableStore 
   const held = new Map<Cid, Held>();
   const heldBytes: Record<BlockKind, number> = { leaf: 0, inner: 0 };
   let capacityBytes = options.capacityBytes;
+  let scrubState: ScrubState | undefined;
   let [full, puts] = [false, 0];
 
   const metadataBytesMax = () =>
@@ -114,7 +116,8 @@ export function createMemoryStore(options: MemoryStoreOptions): VerifiableStore 
     markVerified: (cids) => stamp(cids, "verifiedAt"),
     list: (after, limit) => listed(held, { after, limit }),
     listByPlace: (after, limit) => listedByPlace(held, { after, limit }),
-    verifiedSpan: (after, limit) => spanOf(listed(held, { after, limit })),
+    scrubState: () => scrubState,
+    saveScrubState: (state) => Promise.resolve(void (scrubState = state)),
     use,
     resize: (bytes) => {
       capacityBytes = bytes;
@@ -182,17 +185,5 @@ function listedByPlace(
   { after = "0", limit }: { readonly after: string | undefined; readonly limit: number },
 ): readonly BlockAtPlace[] {
   return [...held].filter(([, { place }]) => place > Number(after)).slice(0, limit)
-    .map(([cid, known]) => ({
-      ...known,
-      ...pointIn(cid, known),
-      cid,
-      bytes: known.bytes.length,
-      place: `${known.place}`,
-    }));
-}
-
-/** As VerifiableStore.verifiedSpan(), for one page of blocks. */
-export function spanOf(page: readonly HeldBlock[]): ReturnType<VerifiableStore["verifiedSpan"]> {
-  const [times, last] = [page.map(({ verifiedAt }) => verifiedAt), page.at(-1)?.cid];
-  return last && { oldest: Math.min(...times), newest: Math.max(...times), last };
+    .map(([cid, { place }]) => ({ cid, place: `${place}` }));
 }

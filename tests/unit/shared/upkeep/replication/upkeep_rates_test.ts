@@ -23,8 +23,7 @@ Deno.test("scrubPauseMs() lets a round end within its week on any node", () => {
     const read = Math.min(64, 16 * MiB / size);
     const roundDays = (step: Parameters<typeof scrubPauseMs>[0], seen: number) =>
       scrubPauseMs(step, node) * blocks / seen / 86_400_000;
-    assert.ok(roundDays({ bytes: read * size, read, skipped: 0 }, read) < 5.3, `${blocks}`);
-    assert.ok(roundDays({ bytes: 0, read: 0, skipped: 500 }, 500) < 0.6, `${blocks}`);
+    assert.ok(roundDays({ bytes: read * size, read }, read) < 5.3, `${blocks}`);
   }
 });
 

@@ -15,7 +15,6 @@ import {
   blockMigrations,
   findBlock,
   touchBlocks,
-  verifyBlocks,
 } from "../../../../../../server/engine/blocks/store/block_index.ts";
 import { createBlockPaths } from "../../../../../../server/engine/blocks/store/block_paths.ts";
 import { dropMissingBlocks } from "../../../../../../server/engine/blocks/store/missing_segments.ts";
@@ -42,7 +41,7 @@ interface Opened {
   readonly database: Database;
 }
 
-async function open(folder: string, segmentBytes = 8 * MiB): Promise<Opened> {
+async function open(folder: string, segmentBytes = 8 * MiB, now = 5_000): Promise<Opened> {
   const database = await openDatabase({
     path: `${folder}/skyring.db`,
     migrations: [blockMigrations],
@@ -52,7 +51,7 @@ async function open(folder: string, segmentBytes = 8 * MiB): Promise<Opened> {
     root: `${folder}/blocks`,
     capacityBytes: 256 * MiB,
     segmentBytes,
-    now: () => 5_000,
+    now: () => now,
   });
   return { store, database };
 }
@@ -385,18 +384,38 @@ Deno.test("put() leaves a segment that was removed while the store was open", ()
     })
   ));
 
-Deno.test("markVerified() ends a lease that a wrong clock has dated far ahead", () =>
-  inFolder((folder) =>
-    during(folder, async ({ store, database }) => {
-      const { cid } = small(1);
-      const [today, nextYear] = [Date.UTC(2026, 5, 1), Date.UTC(2027, 5, 1)];
+Deno.test("removeUntouched() restarts a lease that a wrong clock has dated far ahead", () =>
+  inFolder(async (folder) => {
+    const { cid } = small(1);
+    const today = Date.UTC(2026, 5, 1);
+    const nextYear = Date.UTC(2027, 5, 1);
+    await during(folder, async ({ store, database }) => {
       await put(store, small(1));
       await store.touch([cid]);
       await database.write([touchBlocks([cid], nextYear)]);
-      await store.markVerified([cid]);
+      await store.removeUntouched(cid, 1_000);
       assert.equal(store.list(undefined, 1)[0]?.touchedAt, nextYear, "not by a clock of 1970");
-      await database.write([verifyBlocks([cid], today)]);
-      assert.equal(await store.removeUntouched(cid, today + 1), true);
+    });
+    const opened = await open(folder, undefined, today);
+    const removed = [];
+    for (const before of [today, today, today + 1]) {
+      removed.push(await opened.store.removeUntouched(cid, before));
+    }
+    await close(opened);
+    assert.deepEqual(removed, [false, false, true]);
+  }));
+
+Deno.test("verifyInPlace() passes only intact blocks, and reads no rows", () =>
+  inFolder((folder) =>
+    during(folder, async ({ store, database }) => {
+      for (const block of [large(1), large(2), small(3), small(4)]) await put(store, block);
+      await damage({ store, database }, folder, large(2));
+      await store.touch([small(4).cid]);
+      await Deno.truncate(`${folder}/blocks/segments/1`, 130 * KiB);
+      const listed = store.listByPlace(undefined, 9);
+      await database.stop();
+      const sizes = await Promise.all(listed.map((block) => store.verifyInPlace?.(block)));
+      assert.deepEqual(sizes, [64 * KiB, undefined, KiB, undefined]);
     })
   ));
 

@@ -4,8 +4,6 @@ import assert from "node:assert/strict";
 import { SkyringError } from "../../../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../../../shared/base/ids.ts";
 import { collectPageBlocks } from "../../../../../../shared/base/limits.ts";
-import { sha256 } from "../../../../../../shared/base/hash.ts";
-import { cidOfDigest } from "../../../../../../shared/blocks/cid.ts";
 import { placement } from "../../../../../../shared/cluster/ring/placement.ts";
 import { slotOfCid } from "../../../../../../shared/cluster/ring/slot.ts";
 import { quarantineUnreadable } from "../../../../../../server/engine/upkeep/replication/repair_service.ts";
@@ -335,40 +333,4 @@ Deno.test("Repair fetches 2 MiB at once while pushes run, and more when they are
     assert.ok(fetched() > 3 * 8, `${fetched()} in three seconds`);
     await repaired;
     assert.equal(fetched(), missing);
-  }));
-
-Deno.test("Scrub ends its round when the blocks fill the last page exactly", () =>
-  inVirtualTime(async (clock) => {
-    const upkeep = createUpkeepPool(clock, 1);
-    const node = upkeep.at(0);
-    for (let at = 0; at < collectPageBlocks; at++) {
-      const bytes = testBytes(64, at + 1);
-      await node.store.put(cidOfDigest(sha256(bytes), "raw"), bytes, "leaf");
-    }
-    upkeep.jump(8 * 24 * hour);
-    await node.run("scrubber");
-    await node.run("scrubber");
-    const oldest = Math.min(...node.store.list(undefined, 1_000).map((held) => held.verifiedAt));
-    assert.ok(upkeep.now() - oldest < hour, "every block was read back");
-  }));
-
-Deno.test("Scrub begins no round before a block is due again", () =>
-  inVirtualTime(async (clock) => {
-    const upkeep = createUpkeepPool(clock, 1);
-    const node = upkeep.at(0);
-    const add = async (seed: number) => {
-      const bytes = testBytes(64, seed);
-      await node.store.put(cidOfDigest(sha256(bytes), "raw"), bytes, "leaf");
-    };
-    const oldest = () => Math.min(...node.store.list(undefined, 9).map((held) => held.verifiedAt));
-    await add(1);
-    await node.run("scrubber");
-    const first = oldest();
-    upkeep.jump(6 * 24 * hour);
-    await add(2);
-    await node.run("scrubber");
-    assert.equal(oldest(), first, "a week has not passed");
-    upkeep.jump(2 * 24 * hour);
-    await node.run("scrubber");
-    assert.ok(oldest() > first);
   }));

@@ -4,70 +4,104 @@ import assert from "node:assert/strict";
 import { Scrub } from "../../../../../../server/engine/upkeep/replication/scrub.ts";
 import type { WorkerOptions } from "../../../../../../server/platform/work/workers.ts";
 import { asCid } from "../../../../../../shared/base/ids.ts";
-import type { VerifiableStore } from "../../../../../../shared/blocks/block_store.ts";
-import { spanOf } from "../../../../shared/blocks/memory_store.ts";
+import { GiB } from "../../../../../../shared/base/limits.ts";
+import type {
+  BlockAtPlace,
+  ScrubState,
+  VerifiableStore,
+} from "../../../../../../shared/blocks/block_store.ts";
 
 const hour = 3_600_000;
 const day = 24 * hour;
 const startAt = 100 * day;
 
-/** A scrubber that has just started, over blocks that were verified at these times. */
-function started(times: readonly number[]) {
-  const rows = times.map((verifiedAt, at) => {
-    const place = String(at).padStart(5, "0");
-    return { cid: asCid(place), place, bytes: 1, kind: "leaf" as const, touchedAt: 0, verifiedAt };
-  });
-  const page = (after = "", limit = 0) => rows.filter(({ cid }) => cid > after).slice(0, limit);
-  const seen = { now: startAt, rounds: 0, read: 0 };
+/** A node whose blocks were verified at these times. It counts how often each is read. */
+function createNode(times: readonly number[], bytes = 1) {
+  const rows = times.map((verifiedAt, at) => ({
+    cid: asCid(`${at}`),
+    place: `${at}`,
+    touchedAt: startAt,
+    verifiedAt,
+  }));
+  const page = (after = "-1", limit = 0) =>
+    rows.slice(Number(after) + 1, Number(after) + 1 + limit);
+  let saved: ScrubState | undefined;
+  const node = { now: startAt, reads: times.map(() => 0), progress: "", runFor };
   const store = {
-    verifiedSpan: (after: string | undefined, limit: number) => spanOf(page(after, limit)),
-    listByPlace: (after: string | undefined, limit: number) => {
-      if (after === undefined) seen.rounds++;
-      return page(after, limit);
+    list: page,
+    listByPlace: page,
+    use: () => ({ blocks: rows.length, blockBytes: rows.length * bytes }),
+    verifyInPlace: ({ place }: BlockAtPlace) => {
+      node.reads[Number(place)] = (node.reads[Number(place)] ?? 0) + 1;
+      return Promise.resolve(bytes);
     },
-    use: () => ({ blocks: rows.length, blockBytes: rows.length }),
-    sizeOf: () => undefined,
-    get: (cid: string) => {
-      seen.read++;
-      Object.assign(rows[Number(cid)] ?? {}, { verifiedAt: seen.now });
-      return Promise.resolve(undefined);
-    },
-    markVerified: () => Promise.resolve(),
+    scrubState: () => saved,
+    saveScrubState: (state: ScrubState) => Promise.resolve(void (saved = state)),
   };
-  let step: WorkerOptions["step"] = () => Promise.reject();
-  new Scrub({
-    store: store as unknown as VerifiableStore,
-    checkMark: { lastAt: () => null, note: () => Promise.resolve() },
-    activity: { busy: false },
-    clock: { now: () => seen.now, sleep: () => Promise.resolve() },
-    workers: {
-      start: (options) => {
-        step = options.step;
-        return { wake: () => undefined };
+
+  /** Starts the node, and stops it after this time. @returns its last report */
+  async function runFor(ms: number) {
+    let step: WorkerOptions["step"] = () => Promise.reject();
+    const scrub = new Scrub({
+      store: store as unknown as VerifiableStore,
+      checkMark: { lastAt: () => null, note: () => Promise.resolve() },
+      activity: { busy: false },
+      clock: { now: () => node.now, sleep: (pause) => Promise.resolve(void (node.now += pause)) },
+      workers: {
+        start: (options) => {
+          step = options.step;
+          return { wake: () => undefined };
+        },
       },
-    },
-  }).start();
-  return async (ms: number) => {
-    seen.now += ms;
-    while ((await step(new AbortController().signal)).more);
-    return [seen.rounds, seen.read];
-  };
+    });
+    scrub.start();
+    for (const end = node.now + ms; node.now < end;) {
+      const { more, progress } = await step(new AbortController().signal);
+      node.progress = progress ?? "";
+      if (!more) node.now += hour;
+    }
+    return scrub.report();
+  }
+  return node;
 }
 
-const recent = Array<number>(4_500).fill(startAt - day);
+const recent = (blocks: number) => Array<number>(blocks).fill(startAt - day);
 
-Deno.test("Scrub begins no round after a start until a block is due", async () => {
-  const after = started([startAt - 5 * day, ...recent]);
-  assert.deepEqual([await after(0), await after(day)], [[0, 0], [0, 0]]);
-  assert.deepEqual(await after(day), [1, 1]);
+Deno.test("Scrub reads each block once a week, despite restarts", async () => {
+  for (const blocks of [1, 128, 700]) {
+    const node = createNode([startAt - 5 * day, ...recent(blocks - 1)]);
+    for (const [days, reads] of [[1, 0], [2, 1], [5, 1], [2, 2]] as const) {
+      await node.runFor(days * day);
+      assert.deepEqual(new Set(node.reads), new Set([reads]));
+    }
+  }
 });
 
-Deno.test("Scrub reads a block without a verification, or one of the future, after a start", async () => {
-  for (const at of [0, startAt + day]) assert.deepEqual(await started([...recent, at])(0), [1, 1]);
+Deno.test("Scrub begins at once if a block has no verification, or one of the future", async () => {
+  for (const at of [0, startAt + day]) {
+    const node = createNode([...recent(2), at]);
+    assert.equal((await node.runFor(hour)).isOverdue, false);
+    assert.deepEqual(node.reads, [1, 1, 1]);
+  }
 });
 
-Deno.test("Scrub begins one round a day when blocks fall due all week", async () => {
-  const after = started(Array.from({ length: 168 }, (_, at) => startAt - (at + 1) * hour));
-  for (let hours = 0; hours < 48; hours++) await after(hours === 0 ? 0 : hour);
-  assert.deepEqual(await after(hour), [3, 49]);
+Deno.test("Scrub covers 2 TB evenly on a node that runs only in office hours", async () => {
+  const node = createNode(recent(2_000), GiB);
+  for (let days = 0; days < 12 * 7; days++) {
+    node.now = startAt + days * day;
+    if (days % 7 < 5) assert.equal((await node.runFor(9 * hour)).isOverdue, false);
+  }
+  assert.ok(Math.min(...node.reads) >= 6);
+  assert.ok(Math.max(...node.reads) - Math.min(...node.reads) <= 1);
+});
+
+Deno.test("Scrub reports its progress, and is overdue on a node that rarely runs", async () => {
+  const node = createNode(recent(2_000), GiB);
+  const overdue = [];
+  for (let weeks = 1; weeks <= 5; weeks++) {
+    node.now = startAt + weeks * 7 * day;
+    overdue.push((await node.runFor(hour)).isOverdue);
+  }
+  assert.deepEqual(overdue, [false, false, false, true, true]);
+  assert.match(node.progress, /^15 % verified, about .+ left; \d+ blocks read back, 0 bad$/);
 });
