@@ -42,6 +42,8 @@ const problemMeanings: Readonly<Record<ProblemCode, string>> = {
   metadata_low: "a node's database is at 80 % of its limit",
   retention_shortened:
     "versions or trash were [purged early](operating.md#reclaim-space) in the last three days",
+  database_slow:
+    "a node's database [needs an SSD](data-folder.md#move-the-databases-to-an-ssd) or more memory",
   disk_slow: "a node's disk is slow to flush writes",
   backup_failed: "the last [backup](backup.md) or prune failed",
   backup_overdue: "a scheduled backup is late by half its interval",

@@ -316,6 +316,7 @@ export const samples = {
     },
     "with a zone backlog": { ...profile, copies: { ...copies, zoneBacklog: 9 } },
     "about the disk": { ...profile, report: diskReport },
+    "about the database": { ...profile, report: { slowDatabase: true } },
     "about the index": { ...profile, report: { indexFailed: true } },
     "about the name": {
       ...profile,

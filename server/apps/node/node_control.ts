@@ -214,6 +214,7 @@ function reportFacts({ network, engines, disk }: NodeControlOptions, clock: Cloc
     diskFull: disk.blocks.isDiskFull() || undefined,
     cannotVote: network.consensus.stuck() || undefined,
     indexFailed: engines.catalog.index.hasFailed || undefined,
+    slowDatabase: disk.database.isSlow() || undefined,
     slowDisk: disk.database.syncs.slowness(),
     clock: clock.report(),
   }));

@@ -29,6 +29,7 @@ import { explainDiskError } from "./disk_failure.ts";
 import { isOnBtrfs } from "./disk_space.ts";
 import { prefetchClosed, ReadAhead } from "./read_ahead.ts";
 import { damageAdvice } from "./renewal.ts";
+import { SeekWaits } from "./seek_waits.ts";
 import { failureOf } from "./sqlite_failure.ts";
 import { type AwakeClock, createAwakeClock } from "../work/clock.ts";
 import { type Tree, treesSql } from "./structure_scan.ts";
@@ -106,6 +107,8 @@ export interface Database {
   sizeBytes(): DatabaseSizes;
   /** The syncs of this database. Other writers on its disk add theirs. */
   readonly syncs: SyncTimes;
+  /** Whether reads have recently spent much of their time waiting for a hard disk. */
+  isSlow(): boolean;
   /** Whether the last process did not stop cleanly. */
   readonly wasUnclean: boolean;
   /** Whether all pages were checked before the first use. */
@@ -171,11 +174,16 @@ function assemble({ thread, checking, options, opened }: Parts): Database {
     onFailed: options.onFailed ?? (() => {}),
   });
   const readAhead = new ReadAhead(options.path);
+  const seekWaits = new SeekWaits(now);
   const reader = new DatabaseReader({
     path: options.path,
     isDerived: options.isDerived ?? false,
     isStalled: syncs.isStalled,
-    onMiss: (tookMs) => readAhead.recordMiss({ tookMs, fileBytes: queue.sizes().database }),
+    onMiss(tookMs) {
+      const miss = { tookMs, fileBytes: queue.sizes().database };
+      readAhead.recordMiss(miss);
+      if (syncs.areCostly) seekWaits.record(miss);
+    },
     errorOf(failure) {
       const error = errorOf(failure, options.path);
       if (error.code === "corrupt") options.onFailed?.(error);
@@ -200,6 +208,7 @@ function assemble({ thread, checking, options, opened }: Parts): Database {
     scan: (sql, scanOptions) => scan(reader, { sql, ...scanOptions }),
     sizeBytes: () => queue.sizes(),
     syncs,
+    isSlow: () => seekWaits.areLong,
     wasUnclean: opened.wasUnclean,
     wasChecked: opened.wasChecked,
     check: (onProgress = () => {}) =>

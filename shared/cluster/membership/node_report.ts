@@ -84,6 +84,8 @@ export const nodeReportShape = v.object({
   scrub: fact(v.object({ lastAt: v.nullable(time), isOverdue: v.boolean() })),
   /** Present while syncs of the disk are slow: how long a typical one takes. */
   slowDisk: fact(v.object({ syncMs: count })),
+  /** Present while reads of the database often wait for a hard disk. */
+  slowDatabase: fact(v.literal(true)),
   /** Present while the file system has no space, whatever the node's capacity says. */
   diskFull: fact(v.literal(true)),
   /** True while the node's file index cannot be used or completed; otherwise absent. */

@@ -51,6 +51,12 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
       `${formatDuration(report.slowDisk.syncMs)}.`,
       "Look for other programs that keep the disk busy. The disk may be failing: run `smartctl`.",
     ],
+  database_slow: ({ name, report }) =>
+    report?.slowDatabase && [
+      `The database of ${name} does not fit in memory, so requests wait for its hard disk.`,
+      "Add memory, or use an SSD: stop the node, move its data folder there except for `blocks`, " +
+      "and link `blocks` into the new folder. See docs/data-folder.md.",
+    ],
   bad_blocks: ({ name, report }, { now }) => {
     const { found = 0, unrepaired = 0, lastAt = 0 } = report?.badBlocks ?? {};
     if (unrepaired === 0 && (found === 0 || now - lastAt > badBlocksMs)) return undefined;

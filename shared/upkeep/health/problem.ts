@@ -39,6 +39,7 @@ export const problemKinds = {
   space_low: { severity: "warning", title: "Low space" },
   metadata_low: { severity: "warning", title: "Low metadata space" },
   retention_shortened: { severity: "warning", title: "Trash purged early" },
+  database_slow: { severity: "warning", title: "Slow database" },
   disk_slow: { severity: "warning", title: "Slow disk" },
   backup_failed: { severity: "warning", title: "Backup failed" },
   backup_overdue: { severity: "warning", title: "Backup overdue" },

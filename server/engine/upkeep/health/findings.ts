@@ -44,7 +44,7 @@ const subjects: Readonly<Record<string, readonly string[]>> = {
     "counting",
   ],
   space: ["pool_full", "disk_full", "node_full", "space_low", "metadata_full", "metadata_low"],
-  disk: ["disk_slow", "bad_blocks", "index_failed", "scrub_overdue"],
+  disk: ["disk_slow", "database_slow", "bad_blocks", "index_failed", "scrub_overdue"],
   clock: ["clock_wrong"],
   versions: ["version_differs"],
 } satisfies Record<string, readonly ProblemCode[]>;

@@ -213,6 +213,7 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   ],
   [reports({ badBlocks: { found: 3, unrepaired: 0, lastAt: now - 1 } }), "bad_blocks", "desk"],
   [reports({ badBlocks: { found: 3, unrepaired: 0, lastAt: now - 9e7 } }), "", "Every block"],
+  [reports({ slowDatabase: true }), "database_slow", "The database of desk does not fit"],
   [reports({ indexFailed: true }), "index_failed", "The file index of desk has failed"],
   [
     reports({ scrub: { lastAt: now - 30 * 86_400_000, isOverdue: true } }),

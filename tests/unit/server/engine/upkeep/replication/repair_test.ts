@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import { SkyringError } from "../../../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../../../shared/base/ids.ts";
-import { collectPageBlocks } from "../../../../../../shared/base/limits.ts";
 import { placement } from "../../../../../../shared/cluster/ring/placement.ts";
 import { slotOfCid } from "../../../../../../shared/cluster/ring/slot.ts";
 import { quarantineUnreadable } from "../../../../../../server/engine/upkeep/replication/repair_service.ts";
