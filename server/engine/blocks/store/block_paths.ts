@@ -1,6 +1,7 @@
 // Files and folders of the block store.
 //
 //   blocks/segments/17         blocks, one after the other (segment_format.ts)
+//   blocks/lists/17.list       the headers of that segment, once it is full (segment_list.ts)
 //   blocks/quarantine/<cid>    did not match its CID; kept for inspection, never served
 //   blocks/000001/<cid>        a loose block of an earlier version (loose_blocks.ts)
 

@@ -32,6 +32,7 @@ import {
   scanRecords,
   segmentOf,
 } from "./segment_format.ts";
+import { type ListEntry, readSegmentList } from "./segment_list.ts";
 import type { SegmentEnd } from "./segment_writer.ts";
 import { DirectReader } from "../../../platform/disk/direct_reader.ts";
 import { blockBytesMax } from "../../../../shared/base/limits.ts";
@@ -116,7 +117,7 @@ async function isOnDisk(
 async function enterAgain({ database, paths, now }: StoreDisk, segment: number): Promise<void> {
   using file = await Deno.open(paths.segment(segment));
   const rows: Statement[] = [];
-  for (const record of scanRecords(file, 0)) {
+  for (const record of readSegmentList(paths.segment(segment), file) ?? scanRecords(file, 0)) {
     if (rows.length === 0) rows.push(deleteScrubState);
     const entry = entryOf(record, { file, segment, at: now() });
     rows.push(...countPoints([entry]), addBlock(entry));
@@ -126,7 +127,7 @@ async function enterAgain({ database, paths, now }: StoreDisk, segment: number):
 }
 
 function entryOf(
-  { cid, bytes, offset }: FoundRecord,
+  { cid, bytes, offset, point }: FoundRecord & ListEntry,
   { file, segment, at }: {
     readonly file: Deno.FsFile;
     readonly segment: number;
@@ -136,7 +137,7 @@ function entryOf(
   const kind = codecOf(cid) === "raw" ? "leaf" : "inner";
   const place = placeAt(segment, offset);
   const shard = isShardId(cid)
-    ? { point: pointOfShard(readAt(file, offset + recordHeaderBytes, shardHeaderBytes)) }
+    ? { point: point ?? pointOfShard(readAt(file, offset + recordHeaderBytes, shardHeaderBytes)) }
     : {};
   return { cid, kind, bytes, place, touchedAt: at, verifiedAt: 0, ...shard };
 }
@@ -156,7 +157,8 @@ async function enterRecords(
   const rows: Statement[] = [];
   const enter = () => database.write([...rows.splice(0), markIndexed(placeAt(segment, end))]);
   const reader = new DirectReader(blockBytesMax);
-  for (const record of scanRecords(file, from)) {
+  const listed = from === 0 ? readSegmentList(paths.segment(segment), file) : undefined;
+  for (const record of listed ?? scanRecords(file, from)) {
     // Rejected pages stay unwritten if the disk was too full for the rewrite. Skipping their record
     // also closes the segment, so that no new block shares such a page.
     const isSuspect = !trustsCache && record.end > size - syncGroupBytesMax;

@@ -22,6 +22,7 @@ import { freeAtOnce } from "../../../platform/disk/disk_space.ts";
 import type { KeyedTurns } from "../../../platform/work/keyed_turns.ts";
 import { removeLooseFiles, removeLooseFolders } from "./loose_blocks.ts";
 import { offsetOf, recordHeaderBytes } from "./segment_format.ts";
+import { removeSegmentList } from "./segment_list.ts";
 import type { SegmentWriter } from "./segment_writer.ts";
 
 /** The parts of the store that compaction needs. */
@@ -108,6 +109,7 @@ async function giveBack(parts: CompactionParts, segment: number): Promise<void> 
   } else if (segment < 1) await removeLooseFiles(parts);
   else if (last === undefined) {
     reader.forget(paths.segment(segment));
+    await removeSegmentList(paths.segment(segment));
     await freeAtOnce(paths.segment(segment));
     // A file that came back after a power cut would bring its removed blocks back.
     await parts.writer.syncRemoval();

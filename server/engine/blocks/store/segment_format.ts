@@ -41,9 +41,14 @@ export const placeAt = (segment: number, offset: number): bigint =>
 
 /** The header of a block's record. @throws {AssertionError} when the CID is not canonical */
 export function headerOf(block: { cid: Cid; bytes: Uint8Array }): Uint8Array {
+  return headerFor({ cid: block.cid, bytes: block.bytes.length });
+}
+
+/** As headerOf(), for a block of which only the size is at hand. */
+export function headerFor(block: Pick<FoundRecord, "cid" | "bytes">): Uint8Array {
   const header = Buffer.allocUnsafe(recordHeaderBytes);
   header.writeUInt32BE(magic, 0);
-  header.writeUInt32BE(block.bytes.length, 4);
+  header.writeUInt32BE(block.bytes, 4);
   header.set(cidToBytes(block.cid), 8);
   header.writeUInt32BE(crc32(header.subarray(0, crcAt)), crcAt);
   return header;

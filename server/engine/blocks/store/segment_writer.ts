@@ -25,6 +25,7 @@ import { writeAll } from "../../../platform/disk/durable_file.ts";
 import { syncFolder } from "../../../platform/work/system.ts";
 import type { SyncTimes } from "../../../platform/disk/sync_times.ts";
 import { headerOf, placeAt, recordHeaderBytes } from "./segment_format.ts";
+import { listedRecordsMax, type ListEntry, writeSegmentList } from "./segment_list.ts";
 
 /**
  * A group commit is synced after this long without a new block. The time is counted in gaps between
@@ -91,6 +92,8 @@ export class SegmentWriter {
   readonly #options: WriterOptions;
   readonly #waiting: Waiting[] = [];
   readonly #direct = new DirectWriter(appendBytesMax);
+  /** The first records that this writer has added to the segment. */
+  readonly #listed: ListEntry[] = [];
   #segment: number;
   #end: number;
   #file: Deno.FsFile | undefined;
@@ -161,7 +164,7 @@ export class SegmentWriter {
   async #run(): Promise<void> {
     while ((this.#waiting.length > 0 || this.#leaving) && this.#failed === undefined) {
       if (this.#mayGather()) await this.#waitForBlocks(gatherMs, gatheredMax);
-      this.#leaveFullSegment();
+      if (this.#leaving || this.#isSegmentFull()) await this.#nextSegment();
       const group = this.#takeBatch(0);
       try {
         this.#enter(group, await this.#append(group));
@@ -195,16 +198,22 @@ export class SegmentWriter {
     });
   }
 
-  #leaveFullSegment(): void {
-    const { segmentBytes } = this.#options;
+  #isSegmentFull(): boolean {
     const [first] = this.#waiting;
-    const isFull = first !== undefined && this.#end + recordBytes(first) > segmentBytes;
-    if (this.#leaving || (isFull && this.#end > 0)) {
-      this.#closeFile();
-      this.#segment++;
-      this.#end = 0;
-      this.#leaving = false;
-    }
+    if (first === undefined || this.#end === 0) return false;
+    return this.#end + recordBytes(first) > this.#options.segmentBytes;
+  }
+
+  async #nextSegment(): Promise<void> {
+    const closed = this.#options.paths.segment(this.#segment);
+    const entries = this.#listed.splice(0);
+    // A segment that is left early is damaged, or about to be compacted.
+    const isKept = !this.#leaving;
+    this.#closeFile();
+    this.#segment++;
+    this.#end = 0;
+    this.#leaving = false;
+    if (isKept) await writeSegmentList(closed, entries);
   }
 
   /** How many more bytes fit into the current group commit, which already has `groupBytes`. */
@@ -341,7 +350,9 @@ export class SegmentWriter {
       const bytes = content.length;
       const row = { cid, kind, bytes, place, touchedAt: at, verifiedAt: at, moved: moved === true };
       place += BigInt(recordHeaderBytes + bytes);
-      return isShardId(cid) ? { ...row, point: pointOfShard(content) } : { ...row, sums };
+      const point = isShardId(cid) ? pointOfShard(content) : undefined;
+      if (this.#listed.length < listedRecordsMax) this.#listed.push({ cid, bytes, point });
+      return point === undefined ? { ...row, sums } : { ...row, point };
     });
     this.#options.index.add(rows, place);
     for (const each of group) each.resolve(true);

@@ -34,7 +34,7 @@ const emptied = [
   "sweep.json",
   "last-run.json",
 ];
-const blockPart = /^(?:segments|quarantine|staging|reserve|checked|imported|\d{6,})$/;
+const blockPart = /^(?:segments|lists|quarantine|staging|reserve|checked|imported|\d{6,})$/;
 
 /** Marks the folder: its node `id` has left. Durable once resolved. @throws {SkyringError} */
 export async function markDeparted(folder: string, id: string): Promise<void> {

@@ -17,6 +17,7 @@ import { hashBlock } from "../../blocks/block_hash.ts";
 import { decodeLeaf, isShardOf } from "../../blocks/shards/coder.ts";
 import { pointOfShard } from "../../blocks/shards/shard_format.ts";
 import { nextMagic, parseHeader, recordHeaderBytes } from "../../blocks/store/segment_format.ts";
+import { readSegmentList } from "../../blocks/store/segment_list.ts";
 import { matches } from "../../blocks/store/verified_store.ts";
 
 /** Where one copy of a block lies. */
@@ -78,6 +79,11 @@ export class FoundBlocks implements Disposable {
    */
   addSegment(path: string, { checks }: { readonly checks: boolean } = { checks: false }): number {
     using file = Deno.openSync(path);
+    const listed = checks ? undefined : readSegmentList(path, file);
+    if (listed !== undefined) {
+      for (const { cid, bytes, end } of listed) this.add(cid, { path, offset: end - bytes, bytes });
+      return listed.length;
+    }
     const { size } = file.statSync();
     let [records, isSure] = [0, !checks];
     for (let at = 0; at + recordHeaderBytes <= size;) {
