@@ -21,6 +21,7 @@ export const driveNeeds: readonly Need[] = ["mkfs.ext4", "fuse"];
 
 export interface DriveOptions {
   readonly bytes?: number;
+  readonly inodes?: number;
   /** The random seed that decides which unflushed pages survive a power cut. */
   readonly seed?: number;
   /** Extra ext4 mount options, such as `commit=600` to postpone periodic journal commits. */
@@ -57,8 +58,12 @@ export class Drive implements AsyncDisposable {
     await Deno.mkdir(drive.path);
     await command("truncate", [`--size=${options.bytes ?? 2 ** 31}`, `${folder}/image`]);
     // Disable ext4's lazy initialization, whose background writes would distort the I/O counters.
-    const flags = "-q -b 4096 -N 60000 -e remount-ro -E lazy_itable_init=0,lazy_journal_init=0";
-    await command("mkfs.ext4", [...flags.split(" "), `${folder}/image`]);
+    const flags = "-q -b 4096 -e remount-ro -E lazy_itable_init=0,lazy_journal_init=0";
+    await command("mkfs.ext4", [
+      ...flags.split(" "),
+      `-N${options.inodes ?? 60_000}`,
+      `${folder}/image`,
+    ]);
     await drive.#attach();
     return drive;
   }

@@ -20,11 +20,13 @@ import { createCountedDisk } from "./counted_disk.ts";
 import { fillFolder, modelFiles } from "./model_folder.ts";
 import { ModelNode } from "./model_node.ts";
 import type { Model, ModelRows } from "./model_row.ts";
+import { segmentRows } from "./segment_rows.ts";
 import { storeRows } from "./store_rows.ts";
 
 const allRows: ModelRows = {
   ...storeRows,
   ...backupRows,
+  ...segmentRows,
 };
 
 const cacheBytes = 512e6;
