@@ -1,0 +1,67 @@
+// The block stores of this release and the last one take turns on one folder. Each must keep the
+// other's tables correct, although it does not know all of them.
+
+import assert from "node:assert/strict";
+import { pathToFileURL } from "node:url";
+import type { BlockFiles } from "../../server/engine/blocks/store/block_files.ts";
+import { namesIn } from "../../server/platform/disk/durable_file.ts";
+import { KiB, MiB } from "../../shared/base/limits.ts";
+import { type TestBlock, testBlock } from "../contract/block_fixture.ts";
+import { needing } from "../gate/needs.ts";
+import { inFolder } from "../temp_folder.ts";
+import { lastRelease, presentProgram, programOf } from "./releases.ts";
+
+async function during(
+  { checkout, folder }: Readonly<Record<"checkout" | "folder", string>>,
+  use: (store: BlockFiles) => Promise<void> | void,
+): Promise<void> {
+  const load = (path: string) => import(pathToFileURL(`${checkout}/server/${path}.ts`).href);
+  const { openDatabase } = await load("platform/disk/database");
+  const { blockMigrations } = await load("engine/blocks/store/block_index");
+  const { openBlockFiles } = await load("engine/blocks/store/block_files");
+  const database = await openDatabase({
+    path: `${folder}/skyring.db`,
+    migrations: [blockMigrations],
+  });
+  const sizes = { capacityBytes: 64 * MiB, segmentBytes: 512 * KiB };
+  const store = await openBlockFiles({
+    database,
+    root: `${folder}/blocks`,
+    now: Date.now,
+    ...sizes,
+  });
+  try {
+    await use(store);
+  } finally {
+    await store.stop();
+    await database.stop();
+  }
+}
+
+Deno.test({
+  ...needing(["git"], "blocks and checksums survive an upgrade, a downgrade and an upgrade"),
+  fn: () =>
+    inFolder(async (folder) => {
+      const older = { ...await programOf(lastRelease), folder };
+      const newer = { ...presentProgram, folder };
+      let held: TestBlock[] = [];
+      for (const [turn, release] of [older, newer, older, newer].entries()) {
+        await during(release, async (store) => {
+          assert.deepEqual([store.missingAtStart, store.use().blocks], [0, held.length]);
+          for (const { cid, bytes } of held) {
+            assert.deepEqual(await store.get(cid), bytes);
+            if (release === newer) assert.deepEqual(await store.getSummed({ cid }), bytes);
+          }
+          const added = Array.from({ length: 40 }, (_, at) => testBlock(40 * turn + at, 40 * KiB));
+          await Promise.all(added.map(({ cid, bytes }) => store.put(cid, bytes, "leaf")));
+          const all = [...held, ...added];
+          await Promise.all(all.map(({ cid }, at) => at % 2 === 1 && store.remove(cid)));
+          held = all.filter((_, at) => at % 2 === 0);
+          while (await store.compact((cid) => store.get(cid)) !== undefined);
+        });
+      }
+      const segments = `${folder}/blocks/segments`;
+      for (const name of namesIn(segments)) await Deno.truncate(`${segments}/${name}`, KiB);
+      await during(newer, (store) => assert.equal(store.missingAtStart, held.length));
+    }),
+});
