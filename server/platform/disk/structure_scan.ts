@@ -4,8 +4,8 @@
 //   read and summarize every page (24 bytes each) -> follow the links in memory
 //
 // It looks for the damage of lost, torn and misplaced writes, as `PRAGMA quick_check` does: every
-// page is valid and used exactly once, trees are balanced, rowids ascend, and each index has as many
-// entries as its table. It does not check column constraints.
+// page is valid and used exactly once, trees are balanced, rowids ascend, and each index has as
+// many entries as its table. It does not check column constraints.
 //
 // The scan can only clear a file. If it finds anything unexpected, SQLite decides.
 // Source: https://sqlite.org/fileformat2.html

@@ -18,7 +18,9 @@ export function scrubRate(heldBytes: number): number {
 const blockCostBytes = 16 * KiB;
 /** The least pause between two steps of the scrubber while uploads and downloads run. */
 const busyPauseMs = 500;
-/** The speed-up of a pass that has lasted over a week, as on a node that is switched off at night. */
+/**
+ * The speed-up of a pass that has lasted over a week, as on a node that is switched off at night.
+ */
 const lateSpeedUp = 4;
 
 /** The pause after a step of the scrubber, which has `read` some blocks. */

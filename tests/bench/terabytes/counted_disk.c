@@ -1,6 +1,7 @@
 // Preloaded into a process by counted_disk.ts. It models a small page cache and one hard disk below
-// the databases and segments. A read that misses the cache is a seek, unless it is near the previous
-// one. Write-ahead logs, flushes and directory lookups are free, so the counts are lower bounds.
+// the databases and segments. A read that misses the cache is a seek, unless it is near the
+// previous one. Write-ahead logs, flushes and directory lookups are free, so the counts are lower
+// bounds.
 
 #define _GNU_SOURCE
 #include <fcntl.h>
@@ -60,7 +61,8 @@ static int touch(Disk *on, uint64_t page) {
   return was_cached;
 }
 
-// Caches a random share of a database's pages, its interior pages, and the small tables at its start.
+// Caches a random share of a database's pages, its interior pages, and the small tables at its
+// start.
 void warm(const char *disk_path, const char *path, double share) {
   Disk *on = map_disk(disk_path);
   int fd = open(path, O_RDONLY);

@@ -1,6 +1,6 @@
-// Adds files to the data folder of a stopped node, as if they had been uploaded. The folder gets all
-// their rows, segments and inner blocks. Leaves are holes in sparse files, so a node that reads one
-// finds it corrupt.
+// Adds files to the data folder of a stopped node, as if they had been uploaded. The folder gets
+// all their rows, segments and inner blocks. Leaves are holes in sparse files, so a node that reads
+// one finds it corrupt.
 
 import { createHash, randomBytes } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";

@@ -7,7 +7,9 @@ export interface Model {
   readonly gib: number;
   /** A temporary folder. */
   readonly folder: string;
-  /** The node: running, idle, and with a warm cache. Rows share it, and the first call builds it. */
+  /**
+   * The node: running, idle, and with a warm cache. Rows share it, and the first call builds it.
+   */
   node(): Promise<ModelNode>;
   /** Reports what `work` costs the node. The counts and the CPU time are divided by `per`. */
   measure(name: string, work: () => Promise<unknown>, per?: number): Promise<void>;

@@ -2,8 +2,8 @@
 // quarantine, and repair fetches it again. A pass begins each week, and follows the order of the
 // disk. Blocks are only appended, so it always reads the one that was verified longest ago.
 //
-// Only the pass's position is saved, so that it resumes after a restart. A time for each block would
-// cost a large node a seek and a written page per block.
+// Only the pass's position is saved, so that it resumes after a restart. A time for each block
+// would cost a large node a seek and a written page per block.
 //
 // A full check (full_check.ts) skips nothing, and goes as fast as the disk allows. The node that
 // runs it asks for one step after the other, so nothing of it is kept here.
