@@ -21,6 +21,7 @@ import { formatCount, formatSize } from "../../../shared/base/units.ts";
 import { askLine, isYes } from "../../platform/work/question.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { bypassProxy } from "../launch/proxy_bypass.ts";
+import { choosePoolSecret, outdatedInvitationWarning } from "../../platform/disk/pool_secret.ts";
 
 const parentPollMs = 500;
 
@@ -31,11 +32,17 @@ export async function shareSecrets(
 ): Promise<Config & { readonly token: string }> {
   const beyond = !isLoopback(config.host);
   await Deno.mkdir(founder, { recursive: true, mode: 0o700 });
+  const isInvited = config.invitedSecret !== undefined;
+  if (isInvited) {
+    const chosen = await choosePoolSecret(founder, config);
+    const outdated = outdatedInvitationWarning(config, { folder: founder, chosen });
+    if (outdated !== undefined) console.error(`skyring: ${outdated.why}; ${outdated.help}`);
+  }
   // With --https, generate a pool secret only for a new pool. Adding a secret to an existing pool
   // would invalidate its share links.
   const isExistingWithoutSecret = await readSecret(founder, "secret") === undefined &&
     (config.join.length > 0 || await readSecret(founder, "token") !== undefined);
-  const needsSecret = beyond || (config.https.length > 0 && !isExistingWithoutSecret);
+  const needsSecret = beyond || isInvited || (config.https.length > 0 && !isExistingWithoutSecret);
   const secrets = config.secrets ??
     (needsSecret ? [(await ensureSecret(founder, "secret")).text] : undefined);
   if (config.token !== undefined) return { ...config, secrets, token: config.token };

@@ -139,7 +139,7 @@ export async function startSeated(
       siteDomains: config.siteDomains,
       isPublic: config.public,
       publicUrl: httpsUrlOf(config) ?? publicUrlOf(config),
-      hasSecret: config.secrets !== undefined,
+      hasSecret: (config.secrets ?? config.invitedSecret) !== undefined,
       tls: tlsOf(config),
       https: managedHttpsOf(config, { folder, port, log, ownsPublicPorts: true }),
       log,

@@ -35,6 +35,8 @@ type Values = {
 export interface Config extends Omit<Values, "secretFile" | "tokenFile"> {
   /** All folders of --data, each for a node of its own. `data` is the first. */
   readonly disks: readonly string[];
+  /** The pool secret in an invitation of --join. It may be outdated (pool_secret.ts). */
+  readonly invitedSecret: string | undefined;
   /** The S3 key of --access-key and --secret-key. */
   readonly rootKey: { readonly id: string; readonly secret: string } | undefined;
   /** Folder that holds the data folders of nodes started without `--data`. */
@@ -95,7 +97,8 @@ export function resolveConfig(sources: ConfigSources): Config {
     group: invited.group ?? values.group,
     join: invited.addresses,
     allowHosts: [...values.allowHosts, ...values.https],
-    secrets: values.secrets ?? fromFile("secrets", secretFile, sources) ?? invited.secrets,
+    secrets: values.secrets ?? fromFile("secrets", secretFile, sources),
+    invitedSecret: invited.secret,
     token: values.token ?? fromFile("token", tokenFile, sources),
     rootKey: rootKeyOf(values),
     dataRoot: join(sources.home, "data"),
@@ -260,10 +263,10 @@ function fromFile<Key extends "secrets" | "token">(
 function acceptInvites(
   join: readonly string[],
   givenGroup: string | undefined,
-): { addresses: string[]; group: string | undefined; secrets: string[] | undefined } {
+): { addresses: string[]; group: string | undefined; secret: string | undefined } {
   const addresses: string[] = [];
   let group: string | undefined;
-  let secrets: string[] | undefined;
+  let secret: string | undefined;
   for (const item of join) {
     if (!isInvite(item)) {
       addresses.push(item);
@@ -279,10 +282,10 @@ function acceptInvites(
       );
     }
     group = read.invite.group;
-    secrets ??= read.invite.secret === undefined ? undefined : [read.invite.secret];
+    secret ??= read.invite.secret;
     addresses.push(...read.invite.addresses);
   }
-  return { addresses, group, secrets };
+  return { addresses, group, secret };
 }
 
 function checkTogether(config: Config): void {

@@ -18,6 +18,7 @@ import { machineZone, machineZoneVariable } from "./machine.ts";
 import { memoryVariable, nodeMemory } from "./machine_memory.ts";
 import { namedLine } from "./plain_or_json.ts";
 import { partArguments, programFile } from "../../platform/program/program.ts";
+import { encodeInvite } from "../../../shared/peer/invite.ts";
 
 const refusedCode = 2;
 const lookMs = 100;
@@ -112,10 +113,14 @@ function startDisk(
   if (sibling !== undefined) more[siblingVariable] = sibling.addresses.join();
   // Only a new node gets --join, which would let a used one start on a disk that is not mounted.
   if (sibling !== undefined && isNew) {
-    // The sibling's addresses replace an invitation, so its group and secret are passed on.
-    const addresses = [...sibling.addresses, ...config.join].join();
-    args = args.filter((arg) => !/^--(?:join|group)=/.test(arg))
-      .concat(`--join=${addresses}`, `--group=${config.group}`);
+    // The node must see the invitation's secret now, or its next start would take it for a new one.
+    const invitation = config.invitedSecret === undefined ? [] : [encodeInvite({
+      group: config.group,
+      addresses: config.join.slice(0, 1),
+      secret: config.invitedSecret,
+    })];
+    more["SKYRING_JOIN"] = [...sibling.addresses, ...config.join, ...invitation].join();
+    args = args.filter((arg) => !/^--(?:join|group)=/.test(arg)).concat(`--group=${config.group}`);
     const secret = config.secrets?.join() ?? sibling.secret;
     if (secret !== undefined) more["SKYRING_SECRET"] = secret;
   }

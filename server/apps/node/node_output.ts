@@ -12,6 +12,7 @@ import type { Config } from "../launch/config.ts";
 import { banner, isForPerson, isRelayed, newsMark, tellPerson } from "../launch/process_output.ts";
 import { supervisedVariable } from "../launch/supervisor.ts";
 import type { Seat } from "./seat.ts";
+import { outdatedInvitationWarning } from "../../platform/disk/pool_secret.ts";
 
 const newsDelay = { ms: 1_000, idleMs: idlePollMs };
 
@@ -46,10 +47,13 @@ export function announce(node: NodeFace, place: Place & { readonly log: Log }): 
   const { seat: { name, lock }, config, log } = place;
   if (config.https.length > 0 && place.seat.secrets === undefined) {
     log.warn("https_without_secret", {
-      why: "the pool is public but has no secret, so a read token can decrypt its private keys",
+      why: "the pool is public but has no secret, so anyone who knows its ID can derive its keys",
       help: "set --secret on all nodes; this invalidates existing links and generated S3 keys",
     });
   }
+  const chosen = place.seat.secrets?.[0];
+  const outdated = outdatedInvitationWarning(config, { folder: lock.folder, chosen });
+  if (outdated !== undefined) log.warn("invitation_outdated", outdated);
   if (isForPerson(config)) {
     if (!isRelayed()) console.log(nodeBanner(node, place));
     return tellNews(node, place);

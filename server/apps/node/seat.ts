@@ -35,6 +35,7 @@ import { machineZone } from "../launch/machine.ts";
 import { PortClaims } from "./port_claims.ts";
 import { isPrimaryNode } from "../launch/https_setup.ts";
 import { keyIdIn } from "../../../shared/access/people/account_forms.ts";
+import { choosePoolSecret } from "../../platform/disk/pool_secret.ts";
 
 const defaultPort = 8080;
 const defaultP2pPort = 10_090;
@@ -255,7 +256,7 @@ async function takeSecrets(
     if (text !== undefined) await keepSecret(folder, name, text);
     return text;
   };
-  const secret = await find("secret", config.secrets?.[0]) ??
+  const secret = await find("secret", await choosePoolSecret(folder, config)) ??
     (beyond ? (await ensureSecret(folder, "secret")).text : undefined);
   // The command line reads SKYRING_TOKEN too, so a shell may have a member's key in it.
   if (keyIdIn(config.token ?? "") && config.token !== await readSecret(folder, "token")) {

@@ -188,7 +188,7 @@ Deno.test("resolveConfig() takes addresses, group and secret out of an invite to
   const token = encodeInvite({ group: "home", addresses: ["/ip4/10.0.0.1/tcp/1"], secret: "s" });
   const config = resolve(["--join", `http://a:1,${token}`]);
   assert.deepEqual(config.join, ["http://a:1", "/ip4/10.0.0.1/tcp/1"]);
-  assert.deepEqual([config.group, config.secrets], ["home", ["s"]]);
+  assert.deepEqual([config.group, config.invitedSecret], ["home", "s"]);
   assert.deepEqual(resolve([`--join=${token}`, "--secret=my-own-long-secret"]).secrets, [
     "my-own-long-secret",
   ]);

@@ -9,6 +9,8 @@ import { takeSeat } from "../../../../../server/apps/node/seat.ts";
 import { isLoopback } from "../../../../../server/platform/net/loopback.ts";
 import { needing } from "../../../../gate/needs.ts";
 import { tempFolder } from "../../../../temp_folder.ts";
+import { encodeInvite } from "../../../../../shared/peer/invite.ts";
+import { shareSecrets } from "../../../../../server/apps/cluster/cluster_process.ts";
 
 const machine = nameOfHost(hostname());
 
@@ -228,4 +230,34 @@ Deno.test("takeSeat() refuses a user's key as the admin token, and keeps the old
     const again = await takeSeat(configOf(checkout), () => 3);
     await again.lock.release();
     assert.deepEqual([again.lock.folder, again.token], [first.lock.folder, first.token]);
+  }));
+
+Deno.test("a saved invitation does not undo a change of the secret, but a new one applies", () =>
+  withCheckout(async (checkout) => {
+    const secret = (number: number) => `pool-secret-number-${number}`;
+    const addresses = ["/ip4/127.0.0.1/tcp/1"];
+    const invited = (number: number) =>
+      `--join=${encodeInvite({ group: "skyring", addresses, secret: secret(number) })}`;
+    const assertUses = async (number: number, ...args: string[]) => {
+      const seat = await takeSeat(configOf(checkout, args), () => 1);
+      await seat.lock.release();
+      assert.equal(seat.secrets?.[0], secret(number));
+    };
+    const folder = join(checkout, "data/node-1");
+    await assertUses(1, invited(1));
+    await assertUses(2, `--secret=${secret(2)},${secret(1)}`);
+    await assertUses(2, invited(1));
+    await assertUses(3, invited(3));
+    await assertUses(3, invited(1));
+    await assertUses(3, invited(2));
+    const cluster = await shareSecrets(configOf(checkout, [invited(1)]), folder);
+    assert.deepEqual(cluster.secrets, [secret(3)]);
+
+    // An invitation that --secret has overridden is not new, although it was never used.
+    await assertUses(3, invited(4), `--secret=${secret(3)}`);
+    await assertUses(3, invited(4));
+    await Deno.writeTextFile(join(folder, "secret"), secret(5));
+    await assertUses(5, invited(3));
+    await Deno.remove(join(folder, "secret"));
+    await assertUses(1, invited(1));
   }));

@@ -1,0 +1,64 @@
+// Chooses a data folder's pool secret: that of --secret, else that of a new invitation, else the
+// stored one.
+//
+// Services and scripts repeat their invitation at every start, and it must not undo a rotation.
+// The folder therefore keeps the hashes of the secrets that it has seen, and an invitation is new
+// only if its secret is not among them.
+
+import { join } from "node:path";
+import { sha256Text, toHex } from "../../../shared/base/hash.ts";
+import { readIfThere, writeDurably } from "./durable_file.ts";
+import { readSecret, writeSecret } from "./secret_file.ts";
+
+const seenFile = "seen-secrets";
+
+interface GivenSecrets {
+  /** From --secret or --secret-file, newest first. */
+  readonly secrets: readonly string[] | undefined;
+  readonly invitedSecret: string | undefined;
+}
+
+/** Stores and returns the secret to use, if there is any. @throws {SkyringError} disk_failed */
+export async function choosePoolSecret(
+  folder: string,
+  { secrets = [], invitedSecret }: GivenSecrets,
+): Promise<string | undefined> {
+  const stored = await readSecret(folder, "secret");
+  const isNewInvitation = invitedSecret !== undefined &&
+    (stored === undefined || !(await readSeen(folder)).has(hashOf(invitedSecret)));
+  const chosen = secrets[0] ?? (isNewInvitation ? invitedSecret : stored);
+  if (chosen === undefined) return undefined;
+  // In this order, a crash neither forgets a replaced secret nor uses up a new invitation.
+  await addSeen(folder, [stored, invitedSecret, ...secrets].filter((secret) => secret !== chosen));
+  if (chosen !== stored) await writeSecret(folder, "secret", chosen);
+  await addSeen(folder, [invitedSecret]);
+  return chosen;
+}
+
+/** Returns a warning if choosePoolSecret() preferred the stored secret to an invitation. */
+export function outdatedInvitationWarning(
+  { secrets, invitedSecret }: GivenSecrets,
+  { folder, chosen }: { readonly folder: string; readonly chosen: string | undefined },
+): { readonly why: string; readonly help: string } | undefined {
+  if (secrets !== undefined || invitedSecret === undefined || invitedSecret === chosen) return;
+  return {
+    why: "the invitation contains an earlier pool secret, so this node keeps its current one",
+    help: `remove --join; to return to the earlier secret, delete ${join(folder, "secret")}`,
+  };
+}
+
+async function readSeen(folder: string): Promise<Set<string>> {
+  const bytes = await readIfThere(join(folder, seenFile));
+  return new Set(new TextDecoder().decode(bytes).match(/\S+/g));
+}
+
+async function addSeen(folder: string, secrets: readonly (string | undefined)[]): Promise<void> {
+  const hashes = new Set(secrets.filter((secret) => secret !== undefined).map(hashOf));
+  const seen = await readSeen(folder);
+  if (hashes.isSubsetOf(seen)) return;
+  await writeDurably(join(folder, seenFile), `${[...seen.union(hashes)].join("\n")}\n`);
+}
+
+function hashOf(secret: string): string {
+  return toHex(sha256Text(`skyring seen secret\n${secret}`));
+}
