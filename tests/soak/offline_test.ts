@@ -1,11 +1,11 @@
 // Offline files after a browser restart with every node off: in Chromium and WebKit at both sizes,
-// with a video, with a file of 800 MiB, and in a seeding tab.
+// with a video, with a file of 800 MiB, in a seeding tab, and in Firefox.
 
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { createHash, randomBytes } from "node:crypto";
 import { once } from "node:events";
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { MiB } from "../../shared/base/limits.ts";
 import { withBrowser, withPage } from "../browser/chromium.ts";
@@ -25,6 +25,7 @@ import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { teamAt } from "../http/team.ts";
+import { startFirefox } from "../lab/firefox.ts";
 
 type Evaluate = (script: string) => Promise<unknown>;
 
@@ -33,6 +34,13 @@ const element = (selector: string) => `document.querySelector(${JSON.stringify(s
 const click = (selector: string) => `${element(selector)}.click(), true`;
 const isComplete =
   `/7 of 7 files/.test(document.body.innerText) && !!navigator.serviceWorker.controller`;
+const markSteps = [
+  `${element("[name=name]")}.value = "anna"`,
+  `${element("[name=password]")}.value = "${password}"`,
+  click("form:has([name=password]) button"),
+  `document.readyState === "complete" && (${click(".row-more")})`,
+  click("#row-menu [data-offline]"),
+];
 const seekSteps = [
   click("[data-name$='film.webm'] a"),
   `${element("video")}.duration === 90`,
@@ -57,11 +65,7 @@ Deno.test(
       );
       files.set("film.webm", await (await pool.node(0).request(film.path)).bytes());
       const keepSteps = [
-        `${element("[name=name]")}.value = "anna"`,
-        `${element("[name=password]")}.value = "${password}"`,
-        click("form:has([name=password]) button"),
-        `document.readyState === "complete" && (${click(".row-more")})`,
-        click("#row-menu [data-offline]"),
+        ...markSteps,
         isComplete,
         // Pages and redirects now pass through the service worker, and must keep the session.
         `location.href = "/ui/file?name=${folder}empty.txt"`,
@@ -259,3 +263,51 @@ function startWebKit(profile: string, { width, url }: { width: number; url: stri
     },
   };
 }
+
+Deno.test(
+  needing(
+    ["chromium", "firefox-esr"],
+    "Firefox saves and plays offline files after it stops the worker",
+  ),
+  () =>
+    NodePool.with({ nodes: 1 }, async (pool) => {
+      const { url, options } = pool.node(0);
+      await teamAt(url).add("anna", { password });
+      const content = randomBytes(48 * MiB);
+      await put(url, `${folder}large.bin`, new Uint8Array(content));
+      const film = { path: `/api/files/${folder}film.webm`, seconds: 90 };
+      await withBrowser((browser) =>
+        withPage(browser, {}, async ({ page }) => {
+          await page.goto(`${url}/ui/files`);
+          await page.evaluate(`(${storeFilm})(${JSON.stringify(film)})`);
+        })
+      );
+      const { size } = await pool.node(0).json(`${film.path}?view=info`);
+      assert.ok(size > 6 * MiB, "the film must need several ranges");
+      const saved = `${options.folder}-firefox`;
+      await Deno.mkdir(saved);
+      // The worker then stops right after each event, instead of 30 seconds later.
+      await using firefox = await startFirefox(saved, { "dom.serviceWorkers.idle_timeout": 1 });
+      await firefox.visit(url);
+      await perform(firefox.evaluate, [...markSteps, isComplete.replace("7 of 7", "2 of 2")]);
+      await pool.node(0).kill();
+      const save = "[aria-label='Save large.bin']";
+      // "Save link as" and a middle click reach the worker without the page's click handler.
+      for (const step of [click(save), `location.href = ${element(save)}.href`]) {
+        await perform(firefox.evaluate, [step]);
+        const path = `${saved}/large.bin`;
+        await until("the download", () =>
+          existsSync(path) && Deno.statSync(path).size > 0 && !readdirSync(saved).some((name) =>
+            name.endsWith(".part")
+          ));
+        assert.ok(content.equals(await Deno.readFile(path)), step);
+        await Deno.remove(path);
+      }
+      const video = element("video");
+      await perform(firefox.evaluate, [
+        ...seekSteps,
+        `${video}.currentTime = 0, ${video}.playbackRate = 8, ${video}.play(), true`,
+        `${video}.played.start(0) < 1 && ${video}.played.end(0) > 89 && ${video}.duration > 89`,
+      ]);
+    }),
+);

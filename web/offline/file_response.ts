@@ -1,5 +1,6 @@
 // Serves an offline file to the browser, with the same headers and ranges as a node would.
 
+import { MiB } from "../../shared/base/limits.ts";
 import { chooseRange } from "../../shared/files/byte_ranges.ts";
 import { contentHeaders } from "../../shared/files/media_types.ts";
 import { streamOf } from "../../shared/peer/byte_stream.ts";
@@ -7,6 +8,30 @@ import type { OfflineFile, OfflineState, OfflineStore } from "../tab/offline_sto
 
 /** Only the service worker serves this path. */
 export const filePath = "/ui/offline/file";
+
+/** The most that a player receives at once, where responses cannot be streamed. */
+const playedBytesMax = 2 * MiB;
+
+/**
+ * Whether a service worker can stream a response. Firefox stops the worker 30 seconds after its
+ * last event, and reports the truncated download as complete. No feature test reveals that.
+ */
+export function canWorkerStream(): boolean {
+  return !isFirefox();
+}
+
+/** Collects content in a blob that the browser can keep on disk, and that no script must feed. */
+export async function blobOf(content: AsyncIterable<Uint8Array>): Promise<Blob> {
+  // A blob URL has the dashboard's origin, so its type must never let a script run.
+  const type = "application/octet-stream";
+  // Firefox moves a blob to disk only if it comes from a response.
+  if (isFirefox()) {
+    return await new Response(streamOf(content), { headers: { "content-type": type } }).blob();
+  }
+  const parts: Blob[] = [];
+  for await (const bytes of content) parts.push(new Blob([bytes as BlobPart]));
+  return new Blob(parts, { type });
+}
 
 /** The URL of a file. It names the version, so that a player never mixes ranges of two. */
 export function fileUrl({ name, stored }: OfflineFile, { secret }: OfflineState): string {
@@ -31,8 +56,15 @@ export async function fileResponse(request: Request, store: OfflineStore): Promi
   if (range.kind === "unsatisfiable") {
     return new Response(null, { status: 416, headers: { "content-range": `bytes */${size}` } });
   }
-  const { start, end } = range.kind === "part" ? range : { start: 0, end: size };
-  return new Response(streamOf(store.read({ ...stored, start, end })), {
+  const { start, end: requestedEnd } = range.kind === "part" ? range : { start: 0, end: size };
+  const isStreamed = canWorkerStream();
+  // A player requests the rest of a shortened range, so it need not wait for the whole file.
+  const isPlayed = range.kind === "part" && ["audio", "video"].includes(request.destination);
+  const end = isPlayed && !isStreamed
+    ? Math.min(requestedEnd, start + playedBytesMax)
+    : requestedEnd;
+  const content = store.read({ ...stored, start, end });
+  return new Response(isStreamed ? streamOf(content) : await blobOf(content), {
     status: range.kind === "part" ? 206 : 200,
     headers: {
       ...contentHeaders(name, { download: download !== undefined }),
@@ -42,4 +74,8 @@ export async function fileResponse(request: Request, store: OfflineStore): Promi
       ...range.kind === "part" && { "content-range": `bytes ${start}-${end - 1}/${size}` },
     },
   });
+}
+
+function isFirefox(): boolean {
+  return navigator.userAgent.includes("Gecko/");
 }

@@ -3,8 +3,9 @@
 
 import { messageOf } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
-import { isPlayedType, typeOfName } from "../../shared/files/media_types.ts";
+import { contentHeaders, isPlayedType, typeOfName } from "../../shared/files/media_types.ts";
 import { OfflineStore } from "../tab/offline_store.ts";
+import { blobOf, canWorkerStream } from "./file_response.ts";
 import { isMarked } from "./listing.ts";
 import { listMarkup, panelMarkup } from "./panel.ts";
 import { checkSession } from "./session.ts";
@@ -123,7 +124,10 @@ async function handleClick(event: MouseEvent): Promise<void> {
   if (retry !== undefined) await takeOver(() => store.change(() => ({ refusedBytes: undefined })));
   const name = target.closest("li")?.dataset["name"];
   if (name === undefined || !(target instanceof HTMLAnchorElement)) return;
-  if (!workers?.controller) {
+  const isDownload = target.target !== "_blank" ||
+    contentHeaders(name)["content-disposition"]?.startsWith("attachment");
+  // Unlike the worker, a page has no time limit for collecting a large file.
+  if (!workers?.controller || (isDownload && !canWorkerStream())) {
     event.preventDefault();
     await saveAsBlob(name);
   } else if (target.target === "_blank" && isPlayedType(typeOfName(name))) {
@@ -135,11 +139,14 @@ async function handleClick(event: MouseEvent): Promise<void> {
 async function saveAsBlob(name: string): Promise<void> {
   const stored = (await store.file(name))?.stored;
   if (stored === undefined) throw new Error(`Cannot save ${name}: it is no longer in this browser`);
-  // The browser can move blobs to its disk, unlike arrays.
-  const parts: Blob[] = [];
-  for await (const bytes of store.read(stored)) parts.push(new Blob([bytes as BlobPart]));
-  // A blob URL has the dashboard's origin, so its type must never let a script run.
-  const href = URL.createObjectURL(new Blob(parts, { type: "application/octet-stream" }));
+  const notice = document.createElement("p");
+  notice.textContent = `Preparing ${name}. Keep this page open until the download starts.`;
+  find("[role=status]").after(notice);
+  const blob = await blobOf(store.read(stored)).catch((cause) => {
+    const reason = "the browser's copy is incomplete, or its disk is full";
+    throw new Error(`Cannot save ${name}: ${reason}`, { cause });
+  }).finally(() => notice.remove());
+  const href = URL.createObjectURL(blob);
   Object.assign(document.createElement("a"), { href, download: name.split("/").at(-1) }).click();
   setTimeout(() => URL.revokeObjectURL(href), 60_000);
 }
