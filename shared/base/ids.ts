@@ -52,7 +52,7 @@ export function endsAs(id: string, text: string): boolean {
 
 /**
  * Enough of a lineage to tell pools apart. A pool without a secret makes the keys of its links and
- * access keys from the whole one, so users who are no admins get only this.
+ * access keys from the whole one, so members and read-only callers get only this.
  */
 export function lineageBeginning(lineage: string): string {
   return lineage.slice(0, 16);

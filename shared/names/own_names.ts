@@ -71,6 +71,9 @@ export const computerFolder = `${ownFolders.secret}computers/` as const;
 /** The recent approvals and denials of `skyring connect`. */
 export const deviceLoginFolder = `${ownFolders.secret}device-logins/` as const;
 
+/** The sessions and tokens with which browser peers requested their tickets. */
+export const tabLoginFolder = `${ownFolders.secret}tab-logins/` as const;
+
 /** The header in which a record has its value, as JSON. */
 export const valueHeader = "skyring-value";
 
@@ -87,6 +90,20 @@ export function isOwnRecord(name: string): boolean {
 /** Whether nobody outside of a node may learn anything about this name. */
 export function isSecretName(name: string): boolean {
   return name.startsWith(ownFolders.secret);
+}
+
+/** Settings and addresses are named after the lineage, from which a pool may derive its keys. */
+const unlistedFolders = [ownFolders.secret, settingsFolder, addressFolder];
+
+/** Whether listings, searches and events must omit this name. */
+export function isUnlistedName(name: string): boolean {
+  return isOwnName(name) && unlistedFolders.some((folder) => name.startsWith(folder));
+}
+
+/** Moves a cursor or prefix past unlisted names, so that it cannot disclose or probe for one. */
+export function pastUnlisted(name: string): string {
+  const folder = unlistedFolders.find((one) => name.startsWith(one));
+  return folder === undefined ? name : `${folder}\u{10FFFF}`;
 }
 
 /** The folder that a public list leaves out: own records are shown only to those who ask. */

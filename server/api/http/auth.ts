@@ -157,7 +157,7 @@ function isOfLinks(path: string): boolean {
 }
 
 /** The token that a program sends. File managers can only send it as a password. */
-function sentToken(question: AccessQuestion): string | undefined {
+export function sentToken(question: AccessQuestion): string | undefined {
   const { headers } = question;
   const [, scheme, value = ""] = /^(bearer|basic) +(\S+)$/i
     .exec(headers.get("authorization") ?? "") ?? [];

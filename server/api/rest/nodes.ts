@@ -23,6 +23,7 @@ import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
 import type { Page, Services } from "../app/services.ts";
 import { createTrafficLog } from "./traffic_log.ts";
+import { maySeeLineage } from "../../../shared/access/people/rights.ts";
 
 /** Adds the routes. */
 export function routeNodes(app: App, services: Services): void {
@@ -36,7 +37,7 @@ export function routeNodes(app: App, services: Services): void {
       const status = services.status();
       const [own = status] = seenFrom(context, { here: status, nodes: [status] });
       const { lineage: whole } = status.roster;
-      const lineage = services.caller.role === "admin" ? whole : lineageBeginning(whole);
+      const lineage = maySeeLineage(services.caller) ? whole : lineageBeginning(whole);
       return jsonResponse({ ...own, roster: { ...status.roster, lineage }, jobs });
     },
   });

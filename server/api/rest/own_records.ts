@@ -2,13 +2,14 @@
 
 import { restoredRecordAnswer, savedRecordListAnswer } from "../../../shared/api/access_answers.ts";
 import { MiB } from "../../../shared/base/limits.ts";
-import { saveRecords } from "../../engine/files/own/own_backup.ts";
+import { saveRecords, withShortLineages } from "../../engine/files/own/own_backup.ts";
 import { givenRecordShape, restoreRecord } from "../../engine/upkeep/rescue/own_restore.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { keyPortsOf } from "./access.ts";
 import { type App, pageQuery, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
+import { maySeeLineage } from "../../../shared/access/people/rights.ts";
 
 /** The longest list of a share link fits. */
 const recordBytesMax = 8 * MiB;
@@ -23,7 +24,8 @@ export function routeOwnRecords(app: App, services: Services): void {
     handle: async ({ req }) => {
       const { after: cursor, limit } = pageOf(req.url);
       const page = await saveRecords(ports, { cursor, limit });
-      return jsonResponse({ ...page, next: encodeCursor(page.next) });
+      const items = maySeeLineage(services.caller) ? page.items : page.items.map(withShortLineages);
+      return jsonResponse({ ...page, items, next: encodeCursor(page.next) });
     },
   });
   route(app, "POST /api/records", {

@@ -16,6 +16,12 @@ import { queryInteger, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { type App, pageQuery, route, routeAction } from "../app/routes.ts";
 import type { Services, TabService } from "../app/services.ts";
+import { hashOfToken, sessionKeyMark } from "../../engine/access/auth/credentials.ts";
+import { isSame } from "../../engine/access/auth/signing.ts";
+import type { TabLogin } from "../../engine/access/people/tab_logins.ts";
+import { adminTokens, notLetIn, sentToken } from "../http/auth.ts";
+import { urlOf } from "../http/plain_request.ts";
+import { tokenSessionsIn } from "../http/session.ts";
 
 /** Whom a ticket admits. */
 const ticketBody = v.strictObject({ peer: v.pipe(v.string(), v.maxLength(128)) });
@@ -35,9 +41,12 @@ export function routeTabs(app: App, services: Services): void {
     body: ticketBody,
     gives: ticketAnswer,
     handle: async ({ req }) => {
+      // Before the body, which a client could delay until after its logout.
+      const login = await loginOf(req.raw, services);
       const { peer } = await readJson(req.raw, ticketBody);
       const ticket = tabs.ticket(peerId(peer));
       await noteSeeder(services, peerId(peer));
+      await services.accounts.tabLogins.note(peerId(peer), login);
       return jsonResponse({
         ticket: encodeTicket(ticket),
         expiresAt: ticket.expiresAt,
@@ -84,6 +93,31 @@ export function routeTabs(app: App, services: Services): void {
       return listOf(rows, { url: req.url, keyOf: (tab) => `${tab.id} ${tab.address}` });
     },
   });
+}
+
+/** The session or admin token that authenticated a request. @throws {SkyringError} unauthorized */
+async function loginOf(
+  request: Request,
+  { caller, accounts, config, now }: Services,
+): Promise<TabLogin> {
+  const { method, headers } = request;
+  const question = { method, headers, url: urlOf(request), now: now() };
+  if (caller.kind === "user") {
+    if (caller.sessionId === undefined) return {};
+    const user = (await accounts.current()).users.get(caller.name ?? "");
+    if (user === undefined) throw notLetIn(question);
+    const keyMark = sessionKeyMark(user.stored);
+    return { session: caller.sessionId, user: { name: user.name, keyMark } };
+  }
+  const sent = sentToken(question) ?? "";
+  const tokens = adminTokens(config);
+  if (tokens.some((token) => isSame(sent, token))) return { tokenHash: hashOfToken(sent) };
+  for (const token of tokens) {
+    for (const session of tokenSessionsIn(headers, { tokens: [token], now: question.now })) {
+      if (!await accounts.isSessionOver(session)) return { session, tokenHash: hashOfToken(token) };
+    }
+  }
+  throw notLetIn(question);
 }
 
 /** Connections of tabs. `given` and `taken` are what the tab gave to and took from this node. */

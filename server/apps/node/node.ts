@@ -15,7 +15,7 @@ import { nodeMemory } from "../launch/machine_memory.ts";
 import { afterCheck } from "../../platform/disk/database_check.ts";
 import { disownDatabase } from "../../platform/disk/identity.ts";
 import { isConversion } from "../../../shared/upkeep/policies/conversion.ts";
-import { isSecretName } from "../../../shared/names/own_names.ts";
+import { isUnlistedName } from "../../../shared/names/own_names.ts";
 import { decodeEntry, lastAuthor } from "../../../shared/files/file_entry.ts";
 import { arrivalOf, wasMovedAway } from "../../../shared/files/file_moves.ts";
 import { isImpliedRecord } from "../../engine/files/folder_marks.ts";
@@ -452,7 +452,7 @@ function connect(parts: NodeParts): void {
   engines.catalog.onChange((changes) => {
     scheduler.noteActivity();
     for (const { entry: { key, value }, before } of changes) {
-      if (key.kind !== "file" || isSecretName(key.name)) continue;
+      if (key.kind !== "file" || isUnlistedName(key.name)) continue;
       if (isConversion(before?.value, value)) continue;
       if (isImpliedRecord({ name: key.name, body: value.body })) continue;
       const by = parts.network.features.isOn("accounts")

@@ -48,8 +48,9 @@ import { followJobs } from "../../engine/jobs/bulk/job_records.ts";
 import { createRenameSweep } from "../../engine/files/abandoned_renames.ts";
 import { incompleteMembers } from "../../engine/blocks/place.ts";
 import { earlyPurgeRecords } from "../../../shared/upkeep/health/early_purge.ts";
+import type { NodeTokens } from "./node_tokens.ts";
 
-export interface NodeControlOptions extends CommonParts {
+export interface NodeControlOptions extends CommonParts, NodeTokens {
   readonly health: NodeHealth;
   readonly engines: NodeEngines;
   readonly events: EventHub;
@@ -284,13 +285,13 @@ function workOnBuckets(options: NodeControlOptions): void {
   const { report } = network;
   const [{ accounts }, { host }] = [options.engines, network];
   startBucketWork({ ...common, pool, own, accounts, catalog, report, now: Date.now, wanted });
-  host.barTabs((tab) => isBarred(accounts, tab));
+  const { tokens } = options;
+  host.barTabs((id) => isBarred({ accounts, tokens }, { id }));
   const tabs = {
-    connected: () => host.peers().filter(({ role }) => role === "tab").map(({ id }) => id),
-    drop: (tab: NodeId) =>
-      host.punish(tab, "the user of this browser peer no longer has permission to seed"),
+    connected: () => host.peers().filter(({ role }) => role === "tab"),
+    drop: (tab: NodeId) => host.dropTab(tab, "the ticket of this browser peer was revoked"),
   };
-  startAccountWork({ ...common, accounts, tabs });
+  startAccountWork({ ...common, accounts, tokens, tabs });
 }
 
 function limitVersions(

@@ -1,8 +1,7 @@
 // Lists of files. They come from this node's catalog, after it has the changes of the other nodes.
 
 import { fileKey, type FileRecord } from "../../../shared/files/file_record.ts";
-import { hiddenFrom, isOwnName, isSecretName } from "../../../shared/names/own_names.ts";
-import type { Catalog } from "../names/catalog.ts";
+import { hiddenFrom, isOwnName, isUnlistedName } from "../../../shared/names/own_names.ts";
 import { freshPage } from "../names/fresh_page.ts";
 import { findNames, listedNames, namesInTurn } from "../names/name_search.ts";
 import type { CopyCounts } from "./copy_counts.ts";
@@ -89,7 +88,8 @@ async function filesOf(
       ...range,
       words,
       hidden: hiddenIn(ports, range.prefix),
-      skips: (row) => isImpliedRecord(row) || hasLeft(ports.catalog, row.body),
+      skips: (row) =>
+        !isServed(ports, row.name) || isImpliedRecord(row) || hasLeft(ports.catalog, row.body),
     })
     : { entries: listedNames(ports.catalog, served(ports, names)), next: null };
   const shown: { readonly name: string; readonly file: FileRecord; readonly at: number }[] = [];
@@ -114,7 +114,7 @@ function entriesOf(
   { prefix, delimiter = "", after, limit }: EntryQuery,
 ): Omit<EntryPage, "stale"> {
   const page = { prefix, delimiter, after, limit: limit + 1, hidden: hiddenIn(ports, prefix) };
-  const rows = limit === 0 ? [] : liveRows(ports.catalog, page);
+  const rows = limit === 0 ? [] : liveRows(ports, page);
   const shown = rows.slice(0, limit);
   const items = shown.flatMap(({ name, common, changedAt, body }): EntryPage["items"] => {
     const file = listedFile(ports.catalog, { name, body });
@@ -130,10 +130,13 @@ function entriesOf(
 }
 
 /** A full page of rows, without the old names of files whose renames have committed. */
-function liveRows(catalog: Catalog, page: LevelPage): LevelRow[] {
+function liveRows(ports: PoolPorts, page: LevelPage): LevelRow[] {
+  const { catalog } = ports;
   for (let { limit } = page;; limit *= 2) {
     const rows = catalog.level("file", { ...page, limit });
-    const live = rows.filter(({ common, body }) => common !== null || !hasLeft(catalog, body));
+    const live = rows.filter(({ name, common, body }) =>
+      isServed(ports, name) && (common !== null || !hasLeft(catalog, body))
+    );
     if (live.length >= page.limit || rows.length < limit) return live;
   }
 }
@@ -142,6 +145,10 @@ function hiddenIn({ isOwn }: PoolPorts, prefix: string): string | undefined {
   return isOwn ? undefined : hiddenFrom(prefix);
 }
 
-function served({ isOwn }: PoolPorts, names: readonly string[]): readonly string[] {
-  return names.filter((name) => isOwn || !isSecretName(name));
+function served(ports: PoolPorts, names: readonly string[]): readonly string[] {
+  return names.filter((name) => isServed(ports, name));
+}
+
+function isServed({ isOwn }: PoolPorts, name: string): boolean {
+  return isOwn || !isUnlistedName(name);
 }

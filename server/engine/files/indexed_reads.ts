@@ -11,7 +11,7 @@ import type { FileIndex } from "../names/index/file_index.ts";
 import { trees } from "../names/index/index_tables.ts";
 import { deepFilesKey, type IndexedRecord } from "../names/index/record_facts.ts";
 import { searchWords } from "../names/index/word_search.ts";
-import { isOwnName } from "../../../shared/names/own_names.ts";
+import { isOwnName, pastUnlisted } from "../../../shared/names/own_names.ts";
 
 /** The results of an index query. `isWhole` is false if some may be missing, as during a build. */
 export interface IndexedList<Item> {
@@ -63,11 +63,14 @@ export function createIndexedReads({ catalog: { index }, assertReadable }: {
     level: (prefix, query) =>
       read([prefix], async (call, isWhole) => {
         if (!isWhole) await index.addChildren(prefix);
-        const level = await call("readLevel", { ...query, prefix });
+        const level = await call("readLevel", { ...query, prefix: pastUnlisted(prefix) });
         return { ...level, folders: level.folders.map((row) => marked(row, isWhole)), isWhole };
       }),
     totals: (prefix) =>
-      read([prefix], async (call, isWhole) => marked(await call("readTotals", prefix), isWhole)),
+      read(
+        [prefix],
+        async (call, isWhole) => marked(await call("readTotals", pastUnlisted(prefix)), isWhole),
+      ),
     recent: (prefixes, kind) =>
       read(prefixes, async (call, isWhole) => (
         { items: await call("readRecent", { prefixes, kind }), isWhole }

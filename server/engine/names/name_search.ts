@@ -12,6 +12,7 @@ import type { LevelRow, NamePage } from "./catalog_table.ts";
 import { trees } from "./index/index_tables.ts";
 import { searchWords } from "./index/word_search.ts";
 import { nextTurn } from "../../platform/work/clock.ts";
+import { pastUnlisted } from "../../../shared/names/own_names.ts";
 
 /** Records that a list reads or decodes in one turn: a thousand would delay all else by 10 ms. */
 export const namesInTurn = 200;
@@ -125,7 +126,7 @@ async function searchCatalog(
   { prefix, words, after, limit, hidden, skips }: Search,
 ): Promise<FoundNames> {
   const found: ListedName[] = [];
-  let last = after;
+  let last = after && pastUnlisted(after);
   for (let looked = 0; looked < searchNamesMax; looked += searchNamesAtOnce) {
     const names = await catalog.whenCached(() =>
       catalog.namesOnly("file", {
@@ -145,5 +146,5 @@ async function searchCatalog(
     if (names.length < searchNamesAtOnce) return { entries: found, next: null };
     await waitFor(0);
   }
-  return { entries: found, next: last ?? null };
+  return { entries: found, next: last === undefined ? null : pastUnlisted(last) };
 }

@@ -163,8 +163,13 @@ export class Admission {
     if (!connections.some((each) => this.#roleOf(each) === "tab")) return;
     this.#penalties.add(peer, this.#options.now());
     this.#refusals.set("penalty", (this.#refusals.get("penalty") ?? 0) + 1);
+    this.dropTab(peer, reason);
+  }
+
+  /** Closes a tab's connections without a penalty. */
+  dropTab(peer: NodeId, reason: string): void {
     this.#options.onEvent({ kind: "refused", id: peer, reason: `dropped: ${reason}` });
-    for (const connection of connections) {
+    for (const connection of this.#admitted.get(peer) ?? []) {
       connection.abort(new Error(`Disconnecting tab: ${reason}`));
     }
   }

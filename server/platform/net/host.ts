@@ -320,6 +320,11 @@ export class Host implements Network {
     this.#isBarred = isBarred;
   }
 
+  /** Closes a tab's connections. It can return at once with a valid ticket. */
+  dropTab(tab: NodeId, reason: string): void {
+    this.#admission.dropTab(tab, reason);
+  }
+
   /** Ends a tab's connections and blocks it for a while. */
   punish(tab: NodeId, reason: string): void {
     this.#admission.punish(tab, reason);

@@ -90,6 +90,11 @@ const actionsOfAccess: Readonly<Record<Access, readonly Action[]>> = {
   write: actions,
 };
 
+/** Whether a caller may learn the whole lineage, the key source of a pool without a secret. */
+export function maySeeLineage({ role, mayWrite }: Caller): boolean {
+  return role === "admin" && mayWrite;
+}
+
 /** What a grant allows. */
 export function actionsOf({ access, actions }: Grant): readonly Action[] {
   return actions ?? actionsOfAccess[access];

@@ -22,6 +22,7 @@ import { loginPath, readLogin, removeLogin, writeLogin } from "../../../command/
 import { checkedToken, givenToken, originsOf } from "../base/node_choice.ts";
 import { askHidden, readInputText } from "../../../command/secrets.ts";
 import { keyIdIn } from "../../../../shared/access/people/account_forms.ts";
+import { lineageBeginning } from "../../../../shared/base/ids.ts";
 
 const addressesMax = 32;
 const answerMsMax = 10_000;
@@ -134,7 +135,8 @@ async function tryTokens(
   const client = new SkyringClient(url, { token, signal, patienceMs: 0, follow });
   try {
     const status = await client.json("GET", "/api/status", { quietMs: answerMsMax });
-    return { url, token, state, pool: readShape(statusShape, status).roster.lineage };
+    const pool = lineageBeginning(readShape(statusShape, status).roster.lineage);
+    return { url, token, state, pool };
   } catch (error) {
     signal.throwIfAborted();
     const answer = { url, token, error };

@@ -54,6 +54,11 @@ export function hashOf(secret: string): string {
   return createHash("sha256").update(secret).digest("base64url");
 }
 
+/** Identifies an admin token without disclosing it. */
+export function hashOfToken(token: string): string {
+  return createHash("sha256").update(token).digest("hex");
+}
+
 /** The user that a session, device or invitation claims to be of. */
 export function nameIn(credential: string): string {
   return credential.split("~", 1)[0] ?? "";

@@ -1,5 +1,5 @@
 // The loop of accounts. It keeps the secrets of users' keys sealed with the pool's present keys,
-// drops the tabs of users who may no longer seed, and deletes old entries of the audit log.
+// disconnects tabs whose tickets were revoked, and deletes old entries of the audit log.
 
 import { resealed } from "../auth/stored_keys.ts";
 import { ssoId, ssoRecords, type StoredSso } from "./account_records.ts";
@@ -11,12 +11,17 @@ import type { StepReport, Workers } from "../../../platform/work/workers.ts";
 import { Accounts } from "./accounts.ts";
 import { dropOldEntries } from "./audit.ts";
 import { resealUserKeys } from "./user_keys.ts";
+import type { KnownTokens } from "./tab_logins.ts";
 
 export interface AccountWorkOptions {
   readonly accounts: Accounts;
   readonly workers: Pick<Workers, "start">;
   readonly poolKeys: () => readonly Uint8Array[];
-  readonly tabs: { connected(): readonly NodeId[]; drop(peer: NodeId): void };
+  readonly tokens: KnownTokens;
+  readonly tabs: {
+    connected(): readonly { readonly id: NodeId; readonly since: number }[];
+    drop(peer: NodeId): void;
+  };
   readonly isWritable: () => boolean;
   /** Whether this node does the work of the pool, and not another member. */
   readonly isOnDuty: () => boolean;
@@ -41,8 +46,8 @@ export function startAccountWork(options: AccountWorkOptions): void {
   const { own, now } = accounts.options;
   let droppedAt = now();
   const step = async (_: AbortSignal, isDiskResting = false): Promise<StepReport> => {
-    for (const peer of options.tabs.connected()) {
-      if (await isBarred(accounts, peer)) options.tabs.drop(peer);
+    for (const tab of options.tabs.connected()) {
+      if (await isBarred(options, tab)) options.tabs.drop(tab.id);
     }
     if (!options.isWritable() || !accounts.options.isInStep()) {
       return { more: false, progress: "waiting until the pool is writable" };
@@ -51,10 +56,14 @@ export function startAccountWork(options: AccountWorkOptions): void {
     try {
       await resealUserKeys(accounts, poolKeys());
       await resealSso(accounts, poolKeys());
-      if (isUsed && !isDiskResting && options.isOnDuty() && Math.abs(now() - droppedAt) > dropMs) {
+      await accounts.tabLogins.publish(options.tokens);
+      if (!isDiskResting && options.isOnDuty() && Math.abs(now() - droppedAt) > dropMs) {
         droppedAt = now();
-        await dropOldEntries(own, now());
-        await dropOldSeeders(accounts);
+        await accounts.tabLogins.dropOld();
+        if (isUsed) {
+          await dropOldEntries(own, now());
+          await dropOldSeeders(accounts);
+        }
       }
     } catch (error) {
       if (!isRefusal(error)) throw error; // A later step tries again.

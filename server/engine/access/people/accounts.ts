@@ -22,6 +22,7 @@ import {
   isSessionOf,
   nameIn,
   sessionIdIn,
+  sessionKeyMark,
   sessionMs,
   type SessionOwner,
 } from "../auth/credentials.ts";
@@ -39,6 +40,7 @@ import { Attempts } from "../../../../shared/access/people/attempts.ts";
 import { GuessLimits } from "../auth/guess_limits.ts";
 import { IdleSessions } from "./idle_sessions.ts";
 import type { ChallengeContext } from "../auth/challenges.ts";
+import { type TabLogin, TabLogins } from "./tab_logins.ts";
 
 /** What a request shows: the secret of a user's key, or the sessions in its cookies. */
 export type Credential = { readonly key: string; readonly isHeartbeat?: boolean | undefined } | {
@@ -96,6 +98,7 @@ export class Accounts implements Visitors {
   readonly logins: Logins;
   readonly guesses: GuessLimits;
   readonly idleSessions: IdleSessions;
+  readonly tabLogins: TabLogins;
   /** Limits each user's wrong codes on the page that approves a computer. */
   readonly deviceAttempts: Attempts = new Attempts("code");
   #known: { readonly directory: Promise<Directory>; readonly cleared: number } | undefined;
@@ -112,6 +115,7 @@ export class Accounts implements Visitors {
     this.logins = new Logins(options.own, options.now);
     this.guesses = new GuessLimits(options);
     this.idleSessions = new IdleSessions(options);
+    this.tabLogins = new TabLogins(options);
   }
 
   /** All users and groups. @throws as OwnRecords.all(); {SkyringError} not_ready */
@@ -203,6 +207,20 @@ export class Accounts implements Visitors {
       }
     }
     return true;
+  }
+
+  /**
+   * Whether a session that was once valid has expired or been revoked. Without a user, it is a
+   * session of the admin token. @throws {SkyringError} not_ready
+   */
+  async isSessionOver(id: string, user?: TabLogin["user"]): Promise<boolean> {
+    if (this.options.now() >= expiryOfSession(id)) return true;
+    if (user === undefined) return await this.#hasEnded(tokenOwner, { id, isActivity: false });
+    const directory = await this.current();
+    const stored = directory.users.get(user.name)?.stored;
+    return stored === undefined || sessionKeyMark(stored) !== user.keyMark ||
+      !mayHaveSession(stored, directory) ||
+      await this.#hasEnded(stored.id, { id, isActivity: false });
   }
 
   /** A new session of a user. */

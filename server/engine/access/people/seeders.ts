@@ -9,6 +9,7 @@ import { makerOf } from "../../../../shared/access/people/rights.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { ticketLifeMs } from "../../../../shared/base/limits.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
+import type { KnownTokens } from "./tab_logins.ts";
 
 /** The id of such a record is the tab's peer id. */
 const seederRecords = {
@@ -33,9 +34,24 @@ export async function noteSeeder(
   await own.change(seederRecords, { id: peer, edit: () => ({ maker, at }) });
 }
 
-/** Whether the ticket of a tab has ended with the right of its user, or cannot be checked yet. */
-export async function isBarred(accounts: Accounts, peer: string): Promise<boolean> {
+/**
+ * Whether a tab's ticket was revoked with its login or its user's permission, or cannot be checked
+ * yet. `since` is when the tab connected, if it has.
+ */
+export async function isBarred(
+  { accounts, tokens }: { readonly accounts: Accounts; readonly tokens: KnownTokens },
+  { id: peer, since = Infinity }: { readonly id: string; readonly since?: number },
+): Promise<boolean> {
   try {
+    const record = await accounts.tabLogins.find(peer);
+    if (record === undefined) {
+      // Nothing could revoke this connection, so the tab must show a new ticket.
+      if (accounts.options.now() - since > ticketLifeMs) return true;
+    } else {
+      const { session, user } = record.login;
+      if (accounts.tabLogins.isTokenRevoked(record, tokens)) return true;
+      if (session !== undefined && await accounts.isSessionOver(session, user)) return true;
+    }
     const maker = (await accounts.options.own.peek(seederRecords, peer))?.value.maker;
     return maker !== undefined && (await accounts.callerOf(maker))?.maySeed !== true;
   } catch (error) {

@@ -28,10 +28,13 @@ import {
   jobFolder,
   ownFolders,
   settingsFolder,
+  tabLoginFolder,
   valueHeader,
 } from "../../../../shared/names/own_names.ts";
 import type { FileInfo } from "../pool.ts";
 import type { OwnRecords } from "./own_records.ts";
+import { lineageBeginning } from "../../../../shared/base/ids.ts";
+import { settingRecords } from "../../../../shared/upkeep/admin/pool_settings.ts";
 
 /** A page ends after the record with which it has so many bytes. */
 const pageBytes = 4 * MiB;
@@ -44,6 +47,7 @@ const unsavedFolders = [
   commandFolder,
   computerFolder,
   deviceLoginFolder,
+  tabLoginFolder,
   addressFolder,
 ];
 
@@ -102,6 +106,15 @@ export async function saveRecords(
   return { items, unreadable, next: null };
 }
 
+/** A record for a read-only caller. Pool settings contain lineages in their names and values. */
+export function withShortLineages(record: SavedRecord): SavedRecord {
+  if ("sealed" in record || !record.name.startsWith(settingsFolder)) return record;
+  const headers = Object.entries(record.headers).map((
+    [name, text],
+  ) => [name, shortenLineages(text)]);
+  return { ...record, name: shortenLineages(record.name), headers: Object.fromEntries(headers) };
+}
+
 /** Opens a record with any of these keys. @throws {SkyringError} bad_setting, bad_name */
 export function openRecord(saved: SavedRecord, ports: Pick<BackupPorts, "poolKeys">): OpenedRecord {
   const isSealed = "sealed" in saved;
@@ -119,10 +132,8 @@ export async function addRecord(
   ports: Pick<BackupPorts, "own">,
   record: OpenedRecord,
 ): Promise<RestoredRecord> {
-  // Under another name, restored settings cannot lower the pool's (pool_settings.ts).
-  const isNewSettings = record.name.startsWith(settingsFolder) &&
-    await ports.own.files.peek(record.name) === undefined;
-  const name = isNewSettings ? `${record.name}-restored` : record.name;
+  const isSettings = record.name.startsWith(settingsFolder);
+  const name = isSettings ? await restoredSettingsName(ports.own, record.name) : record.name;
   await ports.own.prepareFor(name, record.headers);
   const subject = subjectOfRecord(name, record.headers[valueHeader]);
   const content = new Blob([Buffer.from(record.content, "base64")]);
@@ -139,6 +150,17 @@ export async function addRecord(
     if (!hasCode(error, "precondition_failed")) throw error;
     return { outcome: error.data["cid"] === "" ? "deleted" : "present", subject };
   }
+}
+
+/** Under another name, restored settings cannot lower the pool's (pool_settings.ts). */
+async function restoredSettingsName(own: OwnRecords, name: string): Promise<string> {
+  const present = (await own.index(settingRecords)).all().map(({ id }) => settingsFolder + id);
+  return present.find((one) => shortenLineages(one) === shortenLineages(name)) ??
+    `${name}-restored`;
+}
+
+function shortenLineages(text: string): string {
+  return text.replace(/[0-9a-f]{64}/g, lineageBeginning);
 }
 
 async function savedRecordOf(info: FileInfo, ports: BackupPorts): Promise<SavedRecord> {

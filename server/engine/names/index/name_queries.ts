@@ -1,7 +1,7 @@
 // Index queries that find names by words or by content, and read quota usage.
 
 import { folderOf, foldName } from "../../../../shared/base/name.ts";
-import { hiddenFrom } from "../../../../shared/names/own_names.ts";
+import { hiddenFrom, isUnlistedName } from "../../../../shared/names/own_names.ts";
 import { type IndexTables, prefixRange, type Tree } from "./index_tables.ts";
 import { contentHash, type IndexedRecord } from "./record_facts.ts";
 
@@ -182,6 +182,7 @@ function filterMatches(
   return (JSON.parse(candidates?.names ?? "[]") as string[]).filter((name) => {
     const prefix = prefixes.find((one) => name.startsWith(one));
     if (prefix === undefined || name.startsWith(hiddenFrom(prefix))) return false;
+    if (isUnlistedName(name)) return false;
     const path = foldName(name);
     if (!folded.every((word) => path.includes(word))) return false;
     // For a folder, require a match that ends in the last path segment. Otherwise all subfolders of

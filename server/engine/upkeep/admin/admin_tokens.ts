@@ -13,7 +13,7 @@ import {
   type TokenClaim,
 } from "../../../../shared/upkeep/admin/token_claim.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
+import { hashOfToken } from "../../access/auth/credentials.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import { readIfThere, writeDurably } from "../../../platform/disk/durable_file.ts";
@@ -69,11 +69,11 @@ export class AdminTokens {
     const state = options.isApart ? undefined : await readState(options);
     if (state === undefined) return tokens;
     const { claim } = state;
-    const own = hashOf(options.token);
+    const own = hashOfToken(options.token);
     if (state.ended.includes(own) && options.token !== claim.token) {
       options.log.warn("token_ended", { help: endedHelp });
       await tokens.#store(state, claim.token);
-    } else if (own !== state.own && state.own === hashOf(claim.token)) {
+    } else if (own !== state.own && state.own === hashOfToken(claim.token)) {
       const setAt = Math.max(options.now(), claim.setAt + 1);
       await tokens.#store({ ...state, claim: { ...claim, token: options.token, setAt } });
     } else if (own !== state.own) await tokens.#store(state);
@@ -125,7 +125,7 @@ export class AdminTokens {
     return this.#change(async () => {
       if (this.#state?.lineage !== lineage) return;
       if (outranks(claim, this.#state.claim)) await this.#adopt(this.#state, claim);
-      const [state, own] = [this.#state, hashOf(this.#own)];
+      const [state, own] = [this.#state, hashOfToken(this.#own)];
       if (claim.orderedAt === 0 || this.#own === state.claim.token || !ended.includes(own)) return;
       this.#options.log.warn("token_ended", { help: endedHelp });
       await this.#store({ ...state, ended: [...state.ended, own] }, state.claim.token);
@@ -155,7 +155,7 @@ export class AdminTokens {
       const own = this.#provisional === undefined ? this.#own : claim.token;
       return await this.#store({ ...state, claim }, own);
     }
-    const ended = [...new Set([...state.ended, ...[this.#own, ...this.others].map(hashOf)])];
+    const ended = [...new Set([...state.ended, ...[this.#own, ...this.others].map(hashOfToken)])];
     await this.#store({ ...state, claim, ended: ended.slice(-endedMax) }, claim.token);
     this.#provisional = undefined;
     this.#options.log.info("token_changed", {});
@@ -163,7 +163,7 @@ export class AdminTokens {
 
   async #store(next: Omit<State, "own">, own = this.#own): Promise<void> {
     const { folder } = this.#options;
-    const state = { ...next, own: hashOf(own) };
+    const state = { ...next, own: hashOfToken(own) };
     if (own !== this.#own) await writeSecret(folder, "token", own);
     await writeDurably(join(folder, poolTokenFile), `${JSON.stringify(state)}\n`);
     [this.#state, this.#own] = [state, own];
@@ -183,8 +183,4 @@ async function readState({ folder, log }: AdminTokenOptions): Promise<State | un
     next: "this node will get the admin token from the other nodes",
   });
   return undefined;
-}
-
-function hashOf(token: string): string {
-  return toHex(sha256Text(token));
 }

@@ -26,7 +26,7 @@ import { restoredOver, withHistoryOf } from "../../../../shared/files/history_jo
 import { retainedFrom } from "../../../../shared/files/linked_versions.ts";
 import { assertLocksKept } from "../../../../shared/files/object_lock.ts";
 import { keyFault } from "../../../../shared/names/key_record.ts";
-import { isSecretName, ownFolders } from "../../../../shared/names/own_names.ts";
+import { pastUnlisted } from "../../../../shared/names/own_names.ts";
 import { featuresOfRecord } from "../../../../shared/files/record_features.ts";
 import { isPage } from "../../../../shared/files/sets/member_page.ts";
 import {
@@ -120,7 +120,7 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
       const { catalog } = ports;
       await ports.assertReadable();
       if (after === null || catalog.rebuilding) await requireFresh(ports);
-      const page = catalog.page({ after: pastSecrets(after), limit });
+      const page = catalog.page({ after: safeCursor(after), limit });
       const read = async (keys: readonly RecordKey[]) => {
         await requireFresh(ports);
         await catalog.preload(keys);
@@ -134,7 +134,7 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
       await forEachConcurrent(lacking, recordsAtOnce, async ([at, item]) => {
         items[at] = item && await readValue(ports, item.key);
       });
-      const next = pastSecrets(page.at(-1)?.key ?? null);
+      const next = safeCursor(page.at(-1)?.key ?? null);
       return { items: items.flatMap((item) => item ?? []), next };
     },
     needMax: () => needMaxOf(ports),
@@ -172,10 +172,8 @@ function needMaxOf({ ring }: PoolRecordsPorts): number {
   return Math.max(1, Math.min(needMax, takers.length - 1));
 }
 
-/** A cursor must neither name a record with a secret, nor let a caller search among them. */
-function pastSecrets(key: RecordKey | null): RecordKey | null {
-  const isSecret = key?.kind === "file" && isSecretName(key.name);
-  return isSecret ? { kind: "file", name: `${ownFolders.secret}\u{10FFFF}` } : key;
+function safeCursor(key: RecordKey | null): RecordKey | null {
+  return key?.kind === "file" ? { kind: "file", name: pastUnlisted(key.name) } : key;
 }
 
 async function mapConcurrent<Item, Result>(
