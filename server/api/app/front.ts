@@ -12,6 +12,7 @@ import {
   isPublicPath,
   notLetIn,
 } from "../http/auth.ts";
+import { restrictCaching } from "../http/caching.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { urlOf } from "../http/plain_request.ts";
 import { problemResponse } from "../http/problems.ts";
@@ -103,6 +104,7 @@ export async function answerAtFront(
   const { headers } = response;
   if (!headers.has("skyring-version")) headers.set("skyring-version", config.version);
   for (const [name, value] of closed) if (!headers.has(name)) headers.set(name, value);
+  restrictCaching(headers, url.pathname);
   if (isPublic) { for (const [name, value] of open) headers.set(name, value); }
   return response;
 }

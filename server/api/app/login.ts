@@ -190,7 +190,6 @@ export function lonePage(html: unknown, status: number): Response {
         "form-action 'self'; base-uri 'none'; frame-ancestors 'none'; object-src 'none'; " +
         `script-src '${loginScriptHash}'; connect-src 'self'`,
       "x-frame-options": "DENY",
-      "cache-control": "no-store",
       // The form needs its Origin header, which `no-referrer` would turn into `null`.
       "referrer-policy": "same-origin",
     },
@@ -364,7 +363,6 @@ async function logOut(request: Request, desk: LoginDesk): Promise<Response> {
 function goTo(location: string, cookies: readonly string[]): Response {
   const headers = new Headers({
     location,
-    "cache-control": "no-store",
     "referrer-policy": "no-referrer",
   });
   for (const cookie of cookies) headers.append("set-cookie", cookie);

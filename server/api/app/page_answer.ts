@@ -30,10 +30,9 @@ export function uiResponse(
     "x-frame-options": "DENY",
     // Forms need their Origin header, which `no-referrer` would turn into `null`.
     "referrer-policy": "same-origin",
-    // The answer to a form may hold a new secret or link.
-    "cache-control": request.method !== "POST" && status === 200 ? "private, no-cache" : "no-store",
-    vary: "Accept-Encoding, Cookie, HX-Request",
-    ...(status === 200 ? { etag: tag } : {}),
+    vary: "Accept-Encoding, HX-Request",
+    // The response to a form may contain a new secret or link. Without a tag, no cache stores it.
+    ...(status === 200 && request.method !== "POST" ? { etag: tag } : {}),
   };
   const cached = request.method === "GET" && status === 200 &&
     isNotModified(request.headers, { etag: tag });
@@ -66,6 +65,6 @@ export function seeOther(location: string): Response {
   const local = /^\/(?![/\\])[\x21-\x7e]*$/.test(location) ? location : "/";
   return new Response(null, {
     status: 303,
-    headers: { location: local, "cache-control": "no-store", "referrer-policy": "same-origin" },
+    headers: { location: local, "referrer-policy": "same-origin" },
   });
 }

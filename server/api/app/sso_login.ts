@@ -228,5 +228,5 @@ async function orFailure(
 }
 
 function redirect(location: string): Response {
-  return new Response(null, { status: 303, headers: { location, "cache-control": "no-store" } });
+  return new Response(null, { status: 303, headers: { location } });
 }

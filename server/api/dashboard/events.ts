@@ -20,7 +20,7 @@ export function routeUiEvents(app: App, services: Services): void {
     const address = visitor ?? context.env?.remoteAddress ?? "";
     const streams = [...open].filter((stream) => stream.address === address).length;
     if (streams >= pageStreamsMax) {
-      return new Response(null, { status: 204, headers: { "cache-control": "no-store" } });
+      return new Response(null, { status: 204 });
     }
     const stream = { address };
     const onEnd = () => open.delete(stream);

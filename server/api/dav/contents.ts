@@ -49,10 +49,7 @@ export async function getFile(request: DavRequest, ports: DavPorts): Promise<Res
   return await sendFile(file, {
     request: raw,
     dates: datesOf(file, dateOf),
-    headers: {
-      ...contentHeaders(file.info.name),
-      "cache-control": "private, no-cache",
-    },
+    headers: contentHeaders(file.info.name),
   });
 }
 

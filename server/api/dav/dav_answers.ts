@@ -39,8 +39,7 @@ export function multistatusOf(responses: readonly string[] | AsyncIterable<strin
     for await (const response of responses) yield encoder.encode(response);
     yield encoder.encode("</D:multistatus>");
   }
-  const headers = { ...xmlType, "cache-control": "no-store" };
-  return new Response(streamOf(bytes()), { status: 207, headers });
+  return new Response(streamOf(bytes()), { status: 207, headers: xmlType });
 }
 
 /** What came of a change of one or many files. */
@@ -122,7 +121,7 @@ export function davDocument(
   const body = `${head}<D:${name} xmlns:D="DAV:">${inner}</D:${name}>`;
   return bytesResponse(new TextEncoder().encode(body), {
     status,
-    headers: { ...xmlType, "cache-control": "no-store", ...headers },
+    headers: { ...xmlType, ...headers },
   });
 }
 

@@ -8,7 +8,8 @@ import type { IncomingMessage } from "node:http";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
-import { fieldsOf } from "./plain_headers.ts";
+import { addVary } from "./caching.ts";
+import { fieldsOf, plainHeaders } from "./plain_headers.ts";
 import { bytesResponse, piecesResponse, wholeBodyOf } from "./responses.ts";
 
 /** The smallest body that is compressed. A smaller one fits in one packet anyway. */
@@ -43,10 +44,10 @@ export function shouldCompress(
 /** The response with a gzip body. If the original body fails midway, so does this one. */
 export async function compressResponse(response: Response): Promise<Response> {
   const { "content-length": _length, ...fields } = fieldsOf(response.headers);
-  const vary = [fields["vary"] ?? [], "Accept-Encoding"].flat().join(", ");
+  addVary(plainHeaders(fields), "Accept-Encoding");
   const head = {
     status: response.status,
-    headers: { ...fields, vary, "content-encoding": "gzip" },
+    headers: { ...fields, "content-encoding": "gzip" },
   };
   const whole = wholeBodyOf(response);
   if (whole !== undefined) return bytesResponse(await promisify(gzip)(whole, { level: 3 }), head);

@@ -41,10 +41,9 @@ export function readCrowdScript(): string | undefined {
 export async function answerCrowd(visit: LinkVisit, file: SharedFile): Promise<Response> {
   const { request, services, link, client: network } = visit;
   if (!hasCrowd(visit, file)) throw noCrowd("it was not shared through a crowd link");
-  const headers = { "cache-control": "private, no-store" };
   const leaves = () => services.crowds.leafLists.get(file.cid, () => listLeaves(visit, file));
   if (request.method !== "POST") {
-    const head = { status: 200, headers: { ...headers, "content-type": "application/json" } };
+    const head = { status: 200, headers: { "content-type": "application/json" } };
     return bytesResponse((await leaves()).json, head);
   }
   const report = await readJson(request, crowdReportShape, reportBytesMax);
@@ -62,7 +61,7 @@ export async function answerCrowd(visit: LinkVisit, file: SharedFile): Promise<R
     countLeaves: async () => (await leaves()).count,
     signal: request.signal,
   });
-  return jsonResponse(orders, { headers });
+  return jsonResponse(orders);
 }
 
 /** The error for a crowd request at an address that has no crowd. */

@@ -60,10 +60,7 @@ async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
   }
   if (isCrowdRequest(request)) return await answerCrowd(visit, file.info);
   if (!isLinkVisit(request)) {
-    const headers = {
-      ...contentHeaders(name, { download: searchParams.has("download") }),
-      "cache-control": "private, no-cache",
-    };
+    const headers = contentHeaders(name, { download: searchParams.has("download") });
     return await sendFile({ ...file, info: { ...file.info, name } }, { request, headers });
   }
   const { size, cid } = file.info;

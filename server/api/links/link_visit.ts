@@ -58,10 +58,8 @@ export function visitorPage(
         "img-src 'self' data:; media-src 'self'; base-uri 'none'; form-action 'self'; " +
         "frame-ancestors 'none'; object-src 'none'",
       "x-frame-options": "DENY",
-      "cache-control": "private, no-store",
       // A form needs its Origin header, which `no-referrer` would turn into `null`.
       "referrer-policy": "same-origin",
-      vary: "Accept, Accept-Encoding, Sec-Fetch-Dest",
     },
   };
   return request ? compressed(bytes, { ...answer, request }) : bytesResponse(bytes, answer);

@@ -24,7 +24,6 @@ export function archiveOf(
       "content-type": "application/zip",
       "content-length": String(zipLength(files)),
       "content-disposition": dispositionOf("attachment", `${name}.zip`),
-      "cache-control": "no-store",
     },
   });
 }

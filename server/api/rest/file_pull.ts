@@ -49,7 +49,6 @@ export async function pullFile(
     dates: datesOf(file, ({ modifiedAt }) => modifiedAt),
     headers: {
       ...contentHeaders(file.info.name, { download }),
-      "cache-control": "private, no-cache",
       ...at !== null && { [atHeader]: at },
     },
   });

@@ -113,7 +113,6 @@ async function readKey(request: Request, keys: Keys): Promise<Response> {
   const stale = urlOf(request).searchParams.get("stale") === "1";
   const value = await keys.get(key, { stale, signal: request.signal });
   const headers = contentHeaders(key, { type: value.type });
-  headers["cache-control"] = "private, no-cache";
   headers["last-modified"] = new Date(value.modifiedAt).toUTCString();
   headers["etag"] = etagOf(value.version);
   if (value.stale) Object.assign(headers, staleHeader(value));

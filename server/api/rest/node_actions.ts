@@ -156,7 +156,7 @@ export function routeJobs(app: App, services: Services): void {
         throw new SkyringError("read_only", `Cannot heal: ${stop.message}`, { retriable: true });
       }
       return new Response(streamOf(jsonLines(heal(req.raw.signal))), {
-        headers: { "content-type": "application/x-ndjson", "cache-control": "no-store" },
+        headers: { "content-type": "application/x-ndjson" },
       });
     },
   });

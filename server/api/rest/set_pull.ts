@@ -35,7 +35,6 @@ export async function pullMember(
     ...staleHeader(member),
     etag: etagOf(hexOf(member.leaf)),
     vary: "accept",
-    "cache-control": "private, no-cache",
   };
   if (isNotModified(request.headers, { etag: headers.etag })) {
     return new Response(null, { status: 304, headers });

@@ -24,7 +24,7 @@ export async function thumbnailResponse(
   const tag = `${cid}.thumbnail`;
   const isLasting = urlOf(request).searchParams.get("v") === versionMarkOf(cid);
   const headers = {
-    ...(isLasting ? lasting({ open: false }) : { "cache-control": "private, no-cache" }),
+    ...isLasting && lasting({ open: false }),
     etag: etagOf(tag),
   };
   if (isNotModified(request.headers, { etag: headers.etag })) {

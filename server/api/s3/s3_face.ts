@@ -14,6 +14,7 @@ import type { RawRequest, S3Handler } from "../http/raw_request.ts";
 import { causedBy } from "../http/request_end.ts";
 import { hostCheckedHeader, hostCheckedSeal, isServedHost, isSigned } from "../http/s3_routing.ts";
 import { adminTokens } from "../http/auth.ts";
+import { restrictS3Caching } from "../http/caching.ts";
 import { corsHeaders, preflight } from "./cors.ts";
 import { answerForm, isForm } from "./forms.ts";
 import { guarded, runIfAllowed } from "./permission.ts";
@@ -62,6 +63,10 @@ export function createS3Face(options: S3FaceOptions): S3Handler {
     }
     response.headers.set("x-amz-request-id", requestId);
     for (const [name, value] of corsHeaders(request, settings)) response.headers.set(name, value);
+    const authorization = headerOf(request, "authorization");
+    if (isSigned(request.target, authorization)) {
+      restrictS3Caching(response.headers, { isPresigned: authorization === undefined });
+    }
     return response;
   };
 }

@@ -30,7 +30,7 @@ export function routePackage(app: App, services: Services): void {
         throw new SkyringError("not_found", text);
       }
       const body = ReadableStream.from(tarBlocks()).pipeThrough(new CompressionStream("gzip"));
-      const headers = { "content-type": "application/gzip", "cache-control": "no-store" };
+      const headers = { "content-type": "application/gzip" };
       return new Response(body, { headers });
     },
   });

@@ -21,7 +21,6 @@ export function routeAuditPage(app: App, ui: Ui): void {
       headers: {
         "content-type": "text/csv; charset=utf-8",
         "content-disposition": dispositionOf("attachment", "audit.csv"),
-        "cache-control": "no-store",
       },
     }));
 }

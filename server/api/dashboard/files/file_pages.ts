@@ -52,7 +52,7 @@ export function routeFilePages(app: App, ui: Ui): void {
     const [folder = "", text] = [req.query("folder"), req.query("since")];
     const since = text ? queryInteger(text, { name: "since", min: 0, max: 1e15 }) : undefined;
     const tracked = await services.undoFor(services.caller).trackFolder({ folder, since });
-    return Response.json(tracked, { headers: { "cache-control": "no-store" } });
+    return Response.json(tracked);
   });
   openTo(app, "member").get("/ui/files/menu", ({ req }) => {
     const name = nameOf(req.raw);
@@ -116,7 +116,7 @@ async function redirectIfRenamed(
   if (!pathname.includes("/part/")) return seeOther(address);
   return new Response(null, {
     status: 204,
-    headers: { "hx-redirect": address, "cache-control": "no-store" },
+    headers: { "hx-redirect": address },
   });
 }
 

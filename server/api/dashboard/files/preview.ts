@@ -26,7 +26,6 @@ export function routePreview(app: App, services: Services): void {
     const common = {
       "content-disposition": dispositionOf("inline", name),
       "cross-origin-resource-policy": "same-origin",
-      "cache-control": "private, no-cache",
       "x-content-type-options": "nosniff",
     };
     const kind = previewKind(name, file.info.size);
