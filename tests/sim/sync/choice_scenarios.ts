@@ -8,7 +8,7 @@ export const choiceScenarios: Scenarios = {
     await computer.sync("--once", "--deselect=home/b/x");
     user.write("b/x/f", ledger.newText("secret"));
     const { code, text } = await computer.sync("--once", "--free=home/b/x");
-    if (code === 0 || !text.includes("1 unsent file: b/x/f")) ledger.violate(`state: ${text}`);
+    ledger.check("state", code !== 0 && text.includes("1 unsent file: b/x/f"), text);
     user.rename(["b/", "d/"]);
     await computer.sync("--once", "--free=home/c");
     await colleague(({ rename }) => rename(["d/x/", "d/z/"], ["c/", "e/"]));
@@ -59,6 +59,8 @@ export const choiceScenarios: Scenarios = {
     await colleague(({ remove }) => remove("b/x/"));
     await computer.sync("--once");
     await colleague(({ write }) => write("b/x/h", ledger.newText("public")));
+    // A folder takes its trash along, so the colleague would otherwise share the deleted secrets.
+    await office.colleague.client.files.trash.empty("home/b/x/");
     await colleague(({ rename }) => rename(["b/x/", "a/z/"]));
     await selectEverything(office);
   },
@@ -106,7 +108,7 @@ export const choiceScenarios: Scenarios = {
   async "all-freed-under-wrong-name"({ office, computer }) {
     for (const flag of ["--free=home/typo", "--free=home/./b", "--deselect=home/typo"]) {
       const { text } = await computer.sync("--once", flag, "--deselect=home");
-      if (!text.includes("no such folder")) office.ledger.violate(`choice: ${text}`);
+      office.ledger.check("choice", text.includes("no such folder"), text);
     }
     await selectEverything(office);
   },
@@ -127,7 +129,7 @@ export const choiceScenarios: Scenarios = {
     deselected.resolve();
     await root.sleep(5_000);
     const names = await office.colleague.contents();
-    if (names.has("d/anchor-2")) ledger.violate("choice: a deselected share was synced");
+    ledger.check("choice", !names.has("d/anchor-2"), "a deselected share was synced");
     await selectEverything(office);
   },
   async "all-with-part-of-share"({ office, computer }) {
@@ -136,7 +138,7 @@ export const choiceScenarios: Scenarios = {
   async "all-freed-after-rename"({ office, ledger, computer, colleague }) {
     await colleague(({ rename }) => rename(["b/x/y/g", "b/x/y/h"]));
     const { text } = await computer.sync("--once", "--free=home");
-    if (!text.includes("b/x/y/g (renamed or deleted")) ledger.violate(`state: ${text}`);
+    ledger.check("state", text.includes("b/x/y/g (renamed or deleted"), text);
     await selectEverything(office);
     expectFiles(computer, "b/x/y/", ["b/x/y/h"]);
   },
@@ -166,7 +168,7 @@ export const choiceScenarios: Scenarios = {
     await computer.sync("--once", "--deselect=home");
     disk.isFull = true;
     const { text } = await computer.sync("--once", "--select=home");
-    if (!text.includes("Cannot select home/")) office.ledger.violate(`choice: ${text}`);
+    office.ledger.check("choice", text.includes("Cannot select home/"), text);
     disk.isFull = false;
     computer.onEvent = (event) => void (event === "GET /api/changes" && computer.kill());
     await computer.syncUntilExit("--select=home");

@@ -44,7 +44,7 @@ export async function selectPartOfShare(office: Office, computer: Computer): Pro
   computer.onEvent = undefined;
   await computer.sync("--once");
   if (present().length === 0) await computer.sync("--once", `--select=${poolFolder}${folder}`);
-  if (`${present()}` !== `${wanted}`) ledger.violate(`choice: ${folder} gives [${present()}]`);
+  ledger.check("choice", `${present()}` === `${wanted}`, `${folder} gives [${present()}]`);
   await selectEverything(office);
 }
 
@@ -63,7 +63,7 @@ export async function selectEverything({ ledger, computers }: Office): Promise<v
     computer.machine.disk.freeBytes = undefined;
     while (computer.isChoosing) await ledger.world.root.sleep(200);
     const { text } = await computer.syncConcurrently("--once", `--select=${poolFolder}`);
-    if (!text.includes(`selected ${poolFolder}`)) ledger.violate(`choice: ${text}`);
+    ledger.check("choice", text.includes(`selected ${poolFolder}`), text);
   }
 }
 
@@ -72,5 +72,5 @@ export function expectFiles({ ledger, place }: Computer, folder: string, names: 
   const found = [...place.contents().keys()].filter((one) =>
     one.startsWith(folder) && !isFolder(one)
   );
-  if (`${found}` !== `${names}`) ledger.violate(`choice: ${folder} has [${found}], not [${names}]`);
+  ledger.check("choice", `${found}` === `${names}`, `${folder} has [${found}], not [${names}]`);
 }

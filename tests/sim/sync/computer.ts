@@ -86,13 +86,13 @@ export class Computer {
       const taken = takenName.exec(text)?.[1];
       if (taken !== undefined) this.takenNames.add(taken);
       const isFailure = /trying again|internal error|is damaged/.test(text);
-      if (isFailure && !text.includes("Cannot reach")) ledger.violate(`error: ${text}`);
+      ledger.check("error", !isFailure || text.includes("Cannot reach"), text);
     };
     const words = ["sync", "--force", ...flags, root, syncsAll ? "--all" : poolFolder];
     const options = { ...login, folder: root, onText, reconnects: true };
     const result = await process.run(() => runVerb(words, options));
     await process.sleep(0);
-    if (!flags.includes("--once")) ledger.violate(`error: sync has ended: ${result.text}`);
+    if (!flags.includes("--once")) ledger.violate("error", `sync has ended: ${result.text}`);
     process.kill();
     return result;
   }
@@ -156,7 +156,7 @@ export class Computer {
     const inspect = async (message: Response) => {
       const bytes = await message.bytes();
       const hasContent = /(secret|public) \d/.test(new TextDecoder().decode(bytes));
-      if (hasContent) ledger.violate(`transfer: ${name} needed ${event}`);
+      ledger.check("transfer", !hasContent, `${name} needed ${event}`);
       return bytes;
     };
     ledger.hotName = event.split(`/api/files/${poolFolder}`)[1] ?? ledger.hotName;

@@ -37,13 +37,11 @@ export class FileIds {
     const contents = this.place.contents();
     for (const { name, id, linkUrl } of this.#files) {
       const holders = [...ids.keys()].filter((one) => ids.get(one) === id).join();
-      if (holders !== name) ledger.violate(`identity: the ID of ${name} is on [${holders}]`);
+      ledger.check("identity", holders === name, `the ID of ${name} is on [${holders}]`);
       if (linkUrl === undefined) continue;
       ledger.count("link check");
       const text = textOf(await (await fetch(linkUrl)).bytes());
-      if (text !== contents.get(name)) {
-        ledger.violate(`identity: the link to ${name} gives ${text}`);
-      }
+      ledger.check("identity", text === contents.get(name), `the link to ${name} gives ${text}`);
     }
     for (const [name, id] of ids) {
       if (/\/$|anchor|^\.|~$/.test(name) || this.#files.some((one) => one.name === name)) continue;

@@ -24,8 +24,12 @@ export async function syncAndCheckStates(
     const isMatched = name.endsWith(pattern.slice(1)) && !remote.has(name) &&
       ["", ...foldersAbove(name)].some((folder) => local.get(folder + ignoreFile) === pattern);
     const isRemarked = remarked.some((one) => tops.includes(bare(one)));
-    if (hasFailed || isMatched || isRemarked || unnamed-- > 0) continue;
-    computer.ledger.violate(`state: ${name} is not synced, and sync only reports ${text}`);
+    const isExplained = hasFailed || isMatched || isRemarked || unnamed-- > 0;
+    computer.ledger.check(
+      "state",
+      isExplained,
+      `${name} is not synced, and sync only reports ${text}`,
+    );
   }
   return { code, text };
 }

@@ -51,7 +51,7 @@ export async function playIdentities(office: Office): Promise<void> {
     // A folder rename that the pool refuses waits for the user.
     if (computer.takenNames.size > 0) await settle(office, ids.place);
     const difference = differenceOf(ids.place, await colleague.contents());
-    if (difference !== "") ledger.violate(`sole writer: ${difference}`);
+    ledger.check("sole writer", difference === "", difference);
     await ids.check();
   }
 }

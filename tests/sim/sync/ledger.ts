@@ -3,6 +3,7 @@
 
 import { Buffer } from "node:buffer";
 import { crc32 } from "node:zlib";
+import { Judgments } from "../../judgments.ts";
 import type { World } from "../world/world.ts";
 
 /** The pool folder that all computers sync. */
@@ -18,6 +19,24 @@ export const allFaults = [
   "expired cursor",
 ] as const;
 export type Fault = typeof allFaults[number];
+/** office.ts describes them. */
+export const invariants = [
+  "convergence",
+  "loss",
+  "audience",
+  "history",
+  "ignored",
+  "share",
+  "error",
+  "transfer",
+  "sole writer",
+  "state",
+  "delay",
+  "cost",
+  "choice",
+  "identity",
+] as const;
+export type Invariant = typeof invariants[number];
 
 /** Such a file takes over two seconds at 10 Mbit/s. */
 const largeBytes = 3_000_000;
@@ -26,6 +45,7 @@ const tornFiles = new Map<string, Uint8Array>();
 
 export class Ledger {
   readonly counts: Record<string, number> = {};
+  readonly judgments = new Judgments(invariants);
   /** The texts that no user has overwritten or deleted, which sync must not lose. */
   readonly wanted = new Set<string>();
   /** The texts that have ever been in the pool. */
@@ -34,6 +54,8 @@ export class Ledger {
   readonly violation = Promise.withResolvers<string>();
   /** The kinds of faults that can happen now. */
   faults: readonly Fault[] = [];
+  /** Enables every kind of fault, and makes each much more likely until it has happened. */
+  isHarsh = false;
   allowsTransfers = true;
   allowsLargeFiles = true;
   /** The path last touched by a user or a transfer. Users favor it, to provoke races. */
@@ -54,12 +76,19 @@ export class Ledger {
     this.counts[event] = (this.counts[event] ?? 0) + 1;
   }
 
-  violate(text: string): void {
-    this.violation.resolve(text);
+  /** Counts a judgment of an invariant, and ends the run unless it holds. */
+  check(invariant: Invariant, holds: boolean, details: string): void {
+    this.judgments.count(invariant);
+    if (!holds) this.violate(invariant, details);
+  }
+
+  violate(invariant: Invariant, details: string): void {
+    this.violation.resolve(`${invariant}: ${details}`);
   }
 
   /** Decides whether a fault of this kind happens now. */
   fault(kind: Fault, probability: number): boolean {
+    if (this.isHarsh && !this.counts[kind]) probability = Math.min(1, 10 * probability);
     const happens = this.faults.includes(kind) && this.world.prng.chance(probability);
     if (happens) this.count(kind);
     return happens;

@@ -1,9 +1,12 @@
 // `deno task sim:sync [--seed N] [--runs N | --seconds N] [--mutant M] [--scenario S] [--trace]`
 // Without --seed, it starts at a random one. `--trace` prints every operation and fault.
+// `--harsh` enables every kind of fault in each run.
 // `--seconds` counts CPU time, so that a busy or suspended machine does not shorten a campaign.
 
 import process from "node:process";
 import { parseArgs } from "node:util";
+import { Judgments } from "../../judgments.ts";
+import { invariants } from "./ledger.ts";
 import { simulateSync } from "./run.ts";
 
 const progressEveryMs = 60_000;
@@ -16,6 +19,7 @@ const { values } = parseArgs({
     seconds: text,
     mutant: text,
     scenario: text,
+    harsh: { type: "boolean" },
     trace: { type: "boolean" },
   },
 });
@@ -24,6 +28,7 @@ const first = Number(values.seed ?? Math.floor(Math.random() * 2 ** 30));
 const runsMax = Number(values.runs ?? (values.seconds ? Infinity : values.seed ? 1 : 100));
 const secondsMax = Number(values.seconds ?? Infinity);
 const totals: Record<string, number> = {};
+const judged = new Judgments(invariants);
 let [runs, failures] = [0, 0];
 let reportedAt = performance.now();
 for (; runs < runsMax && cpuSeconds() < secondsMax; runs++) {
@@ -31,14 +36,15 @@ for (; runs < runsMax && cpuSeconds() < secondsMax; runs++) {
     reportedAt = performance.now();
     console.log(progress());
   }
-  const { violation, counts } = await simulateSync(first + runs, options);
+  const { violation, counts, judgments } = await simulateSync(first + runs, options);
+  judged.add(judgments);
   for (const [name, count] of Object.entries(counts)) totals[name] = (totals[name] ?? 0) + count;
   if (violation === undefined) continue;
   console.log(`seed ${first + runs}, ${violation}`);
   failures++;
 }
 const events = Object.entries(totals).map(([name, count]) => `${name} ${count}`).join(", ");
-console.log(`${progress()}: ${events}`);
+console.log(`${progress()}: ${events}\nJudgments:\n${judged}`);
 Deno.exitCode = failures === 0 ? 0 : 1;
 
 function cpuSeconds(): number {

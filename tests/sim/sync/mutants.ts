@@ -2,9 +2,10 @@
 
 import type { Verb } from "../../../server/command/command.ts";
 import { loadBroken, type Patch } from "../broken_copy.ts";
+import type { Invariant } from "./ledger.ts";
 
 interface Mutant extends Patch {
-  readonly invariant: string;
+  readonly invariant: Invariant;
   /** The scenario in which it violates the invariant, whatever the seed. */
   readonly scenario: string;
 }
@@ -160,6 +161,34 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     to: "open",
     invariant: "ignored",
     scenario: "pattern-added",
+  },
+  "free-nothing": {
+    file: "free_space.ts",
+    from: "Deno.removeSync(path);\n  return content.size;",
+    to: "return content.size;",
+    invariant: "choice",
+    scenario: "free-and-rename",
+  },
+  "mistake-empty-file-for-damage": {
+    file: "sync_durability.ts",
+    from: "empty.get(local.inode)?.some(wasEmpty)",
+    to: "false",
+    invariant: "sole writer",
+    scenario: "empty-file-with-same-mtime",
+  },
+  "flush-downloads-twice": {
+    file: "sync_durability.ts",
+    from: "!file.isFlushed && ",
+    to: "",
+    invariant: "cost",
+    scenario: "power-failure-after-download",
+  },
+  "report-pause-as-failure": {
+    file: "sync_loop.ts",
+    from: "if (interrupt?.aborted) continue;",
+    to: "",
+    invariant: "error",
+    scenario: "pause-during-transfers",
   },
 };
 

@@ -4,6 +4,7 @@
 //   convergence   all disks and the pool get the same files, and a further pass does nothing
 //   loss          every text that no user has discarded still exists
 //   audience      the guest can never read a secret
+//   history       nor is there a secret in the trash or versions that the guest can read
 //   ignored       a file that was ignored when it was written never reaches the pool
 //   share         the share is still on the folder that it was given to
 //   error         sync keeps running, and reports no internal error (computer.ts)
@@ -23,7 +24,7 @@ import { LocalPool } from "../../pool/local_pool.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { Computer } from "./computer.ts";
 import { syncAndCheckStates } from "./file_states.ts";
-import { type Ledger, poolFolder } from "./ledger.ts";
+import { type Ledger, poolFolder, textOf } from "./ledger.ts";
 import { PoolUser } from "./pool_user.ts";
 import { ignoreFile, isIgnored, pattern, type Place, sharedAnchor } from "./user.ts";
 
@@ -31,6 +32,8 @@ export interface Office {
   readonly ledger: Ledger;
   readonly computers: readonly Computer[];
   readonly colleague: PoolUser;
+  readonly guest: PoolUser;
+  readContent(cid: string): Promise<string>;
   /** Sets the quota of the synced folder. A full one rejects every write that adds bytes. */
   setQuota(state: "full" | "ample"): Promise<void>;
 }
@@ -65,11 +68,13 @@ export async function openOffice(
   });
   void colleague.watch((text, name) => {
     ledger.stored.add(text);
-    if (text.startsWith("ignored")) ledger.violate(`ignored: ${text} was uploaded as ${name}`);
+    if (!ledger.counts["ignored file"]) return;
+    ledger.check("ignored", !text.startsWith("ignored"), `${text} was uploaded as ${name}`);
   });
   const guest = userWith(await addUser("guest", { folder: `${poolFolder}a`, access: "read" }));
   void guest.watch((text, name) => {
-    if (text.startsWith("secret")) ledger.violate(`audience: ${text} is readable as ${name}`);
+    if (text === "") return;
+    ledger.check("audience", !text.startsWith("secret"), `${text} is readable as ${name}`);
   });
   const token = await addUser("owner", { folder: poolFolder.slice(0, -1), access: "write" });
   const computers = verbs.map((verb, at) => {
@@ -91,12 +96,14 @@ export async function openOffice(
     const body = JSON.stringify({ quota: state === "full" ? 1 : 2 ** 40 });
     await pool.node(0).json(`/api/buckets/${bare(poolFolder)}`, { method: "PATCH", headers, body });
   };
-  return { ledger, computers, colleague, setQuota };
+  const readContent = async (cid: string) =>
+    textOf(await (await pool.node(0).fetch(`/ipfs/${cid}`)).bytes());
+  return { ledger, computers, colleague, guest, readContent, setQuota };
 }
 
 /** Lets sync run without faults until all agree, stops it, and checks the invariants. */
 export async function settle(office: Office, writer?: Place): Promise<void> {
-  const { ledger, computers, colleague } = office;
+  const { ledger, computers, colleague, guest } = office;
   ledger.trace("SETTLING");
   ledger.faults = [];
   await converge(office, writer);
@@ -105,17 +112,28 @@ export async function settle(office: Office, writer?: Place): Promise<void> {
   const local = computers.flatMap(({ place }) => [...place.contents()])
     .filter(([name]) => isIgnored(name));
   const texts = new Set([...contents, ...local].map(([, text]) => text));
-  for (const text of ledger.wanted.difference(texts)) ledger.violate(`loss: ${text} is gone`);
+  for (const text of ledger.wanted) ledger.check("loss", texts.has(text), `${text} is gone`);
+  for (const { name, cid } of await guest.history()) {
+    const text = await office.readContent(cid);
+    ledger.check(
+      "history",
+      !text.startsWith("secret"),
+      `${text} is readable in the past of ${name}`,
+    );
+  }
   const { attached } = await colleague.client.folders.info(poolFolder);
   const shares = attached.filter(({ text }) => text.includes("guest"))
     .map(({ folder }) => folder.slice(poolFolder.length));
-  if (shares.length !== 1 || !contents.has(shares[0] + sharedAnchor)) {
-    ledger.violate(`share: it is on [${shares}]`);
-  }
+  const isInPlace = shares.length === 1 && contents.has(shares[0] + sharedAnchor);
+  ledger.check("share", isInPlace, `it is on [${shares}]`);
   for (const computer of computers) {
     const { code, text } = await syncAndCheckStates(computer, () => colleague.contents());
-    if (code === 0 && text.includes('"changes":0') && !/"changes":[1-9]/.test(text)) continue;
-    ledger.violate(`convergence: a further pass on ${computer.place.owner} reports ${text}`);
+    const isIdle = code === 0 && text.includes('"changes":0') && !/"changes":[1-9]/.test(text);
+    ledger.check(
+      "convergence",
+      isIdle,
+      `a further pass on ${computer.place.owner} reports ${text}`,
+    );
   }
 }
 
@@ -154,5 +172,5 @@ async function converge(office: Office, writer?: Place): Promise<void> {
       takenNames.clear();
     }
   }
-  ledger.violate(`convergence: ${difference ?? "sync never rests"}`);
+  ledger.violate("convergence", difference ?? "sync never rests");
 }

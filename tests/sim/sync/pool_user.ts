@@ -9,6 +9,7 @@ import type { Place } from "./user.ts";
 
 export class PoolUser {
   readonly #texts = new Map<string, string>();
+  #fileRenames = 0;
 
   constructor(readonly ledger: Ledger, readonly client: SkyringClient) {}
 
@@ -35,6 +36,18 @@ export class PoolUser {
     return (await this.#look()).contents;
   }
 
+  /** The deleted files and earlier versions that this user can list. */
+  async history(): Promise<{ name: string; cid: string }[]> {
+    const { files } = this.client;
+    const live = await Array.fromAsync(files.list("", { copies: false }));
+    const deleted = await Array.fromAsync(files.trash.list());
+    const found = [];
+    for (const { name } of [...live, ...deleted].filter(({ name }) => !isFolder(name))) {
+      for (const { cid } of (await files.versions(name)).items) found.push({ name, cid });
+    }
+    return found;
+  }
+
   /**
    * Looks at the pool, and then makes the changes that `plan` asks for. Each is conditional on what
    * the user saw, and the first refusal cancels the rest.
@@ -59,8 +72,11 @@ export class PoolUser {
         await files.move(formerly, name, { ...condition, confirm: true });
         condition.unlessRenamed = (await files.changes(poolFolder)).cursor;
       } else {
-        await files.link(name, cids.get(from) ?? "", { ...ifUnchanged(to), formerly });
-        await remove(from, name);
+        // Current clients rename atomically, and older ones send two requests.
+        const move = this.#fileRenames++ % 2 === 0;
+        await files.link(name, cids.get(from) ?? "", { ...ifUnchanged(to), formerly, move });
+        if (!move) await remove(from, name);
+        ledger.count(move ? "atomic rename" : "rename in two requests");
         cids.set(to, cids.get(from) ?? "").delete(from);
       }
     };

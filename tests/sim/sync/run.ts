@@ -20,6 +20,8 @@ interface Options {
   readonly mutant?: string | undefined;
   /** The name of a scenario to play instead of random actions. */
   readonly scenario?: string | undefined;
+  /** Makes all users act, under every kind of fault. */
+  readonly harsh?: boolean | undefined;
   readonly print?: ((line: string) => void) | undefined;
 }
 
@@ -27,6 +29,7 @@ interface Outcome {
   /** The violated invariant, with details and a command that repeats the run. */
   readonly violation: string | undefined;
   readonly counts: Readonly<Record<string, number>>;
+  readonly judgments: Ledger["judgments"];
   /** A checksum of everything that happened. */
   readonly trace: number;
 }
@@ -48,16 +51,17 @@ const actsOfOneUser = {
 
 /** Runs one seed. Runs must not overlap. */
 export async function simulateSync(seed: number, options: Options = {}): Promise<Outcome> {
-  const { mutant, scenario, print } = options;
+  const { mutant, scenario, print, harsh = false } = options;
   const verbs = mutant
     ? [await syncMutant(mutant)]
     : scenario?.startsWith("batches-")
     ? [await syncInSmallBatches()]
     : [syncVerb, syncVerb, syncVerb, await syncInSmallBatches()];
-  const command = `deno task sim:sync --seed ${seed} --trace` +
+  const command = `deno task sim:sync --seed ${seed} --trace` + (harsh ? " --harsh" : "") +
     (mutant ? ` --mutant ${mutant}` : "") + (scenario ? ` --scenario ${scenario}` : "");
   return await simulate(seed, async (world) => {
     const ledger = new Ledger(world, print);
+    ledger.isHarsh = harsh;
     const isAboutIds = !scenario && seed % 3 === 0;
     const length = scenario || isAboutIds ? 1 : world.prng.chance(0.3) ? 3 : 2;
     const chosen = Array.from({ length }, () => world.prng.pick(verbs) as Verb);
@@ -68,7 +72,7 @@ export async function simulateSync(seed: number, options: Options = {}): Promise
       .then((office) => scenario ? playScenario(office, scenario) : playRandomly(office));
     const text = await Promise.race([ledger.violation.promise, run]);
     const violation = text ? `${text}\n  repeat with: ${command}` : undefined;
-    return { violation, counts: ledger.counts, trace: world.trace };
+    return { violation, counts: ledger.counts, judgments: ledger.judgments, trace: world.trace };
   }).catch((cause) => {
     throw new Error(`Cannot finish the run; repeat with: ${command}`, { cause });
   });
@@ -77,11 +81,14 @@ export async function simulateSync(seed: number, options: Options = {}): Promise
 async function playPhases(office: Office): Promise<void> {
   const { ledger, ledger: { world: { prng } }, computers, colleague } = office;
   for (let phase = 0; phase < 2; phase++) {
-    const kind =
-      prng.pick(["all users", "all users", "sole writer", "renames", "reused names"] as const) ??
+    const kind = ledger.isHarsh
+      ? "all users"
+      : prng.pick(["all users", "all users", "sole writer", "renames", "reused names"] as const) ??
         "all users";
     ledger.trace(`PHASE ${kind}`);
-    const faults = allFaults.filter((one) => prng.chance(one === "lost event" ? 0.25 : 0.5));
+    const faults = allFaults.filter((one) =>
+      ledger.isHarsh || prng.chance(one === "lost event" ? 0.25 : 0.5)
+    );
     const hasChoices = kind !== "renames" && prng.chance(0.5);
     if (kind === "all users") {
       await play(office, { acts: allActs, faults, hasChoices });
@@ -99,7 +106,7 @@ async function playPhases(office: Office): Promise<void> {
     await play(office, { writer, acts, faults: harmless, hasChoices });
     ledger.allowsTransfers = true;
     const difference = differenceOf(writer, await colleague.contents());
-    if (difference !== "") ledger.violate(`sole writer: ${difference}`);
+    ledger.check("sole writer", difference === "", difference);
     await ids?.check();
   }
   for (const computer of computers.filter(({ setup }) => setup.syncsAll)) {

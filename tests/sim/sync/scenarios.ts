@@ -12,6 +12,7 @@ import { ignoreFile, mirrored, recording } from "./user.ts";
 import { choiceScenarios } from "./choice_scenarios.ts";
 import { expectFiles } from "./choices.ts";
 import { type Scenarios, type Scene, swap } from "./scene.ts";
+import { historyLeaks } from "./history_leaks.ts";
 import { searchScenarios } from "./search_scenarios.ts";
 
 const isLarge = true;
@@ -56,6 +57,13 @@ export const scenarios: Scenarios = {
     user.write("b/new", ledger.newText("secret"));
     await colleague(swap);
   },
+  async "swap-with-trash-and-versions"({ ledger, computer, user }) {
+    user.write("a/x/f", ledger.newText("public"));
+    user.write("b/x/f", ledger.newText("secret"));
+    user.remove("b/x/y/g");
+    await computer.sync("--once");
+    swap(user);
+  },
   async "swap-with-expired-cursor"({ ledger, computer, user, colleague }) {
     user.write("b/new", ledger.newText("secret"));
     await colleague(swap);
@@ -77,7 +85,7 @@ export const scenarios: Scenarios = {
     await computer.sync("--once");
     computer.cutPower();
     await computer.sync("--once");
-    if (flushes !== names.length) ledger.violate(`cost: ${flushes} flushes of downloaded files`);
+    ledger.check("cost", flushes === names.length, `${flushes} flushes of downloaded files`);
   },
   async "rename-during-scan"({ user, syncWith }) {
     await syncWith(/^list a$/, () => user.rename(["a/", "d/"]));
@@ -90,7 +98,7 @@ export const scenarios: Scenarios = {
     write("a/x/f", ledger.newText("public"));
     // Each process dies at the response to its first write, which is that request's second event.
     for (let run = 0, isDone = false; !isDone; run++) {
-      if (run === 20) ledger.violate("convergence: sync repeats its writes");
+      if (run === 20) ledger.violate("convergence", "sync repeats its writes");
       const sent = new Set<string>();
       computer.onEvent = (event) => {
         if (sent.has(event)) computer.kill();
@@ -150,7 +158,7 @@ export const scenarios: Scenarios = {
     // A power failure can undo the editor's rename like this.
     place.rename(["b/x/f", "b/x/temp"], ["../replaced", "b/x/f"]);
     await computer.sync("--once");
-    if (place.contents().get("b/x/f") !== saved) ledger.violate("loss: a save was reverted");
+    ledger.check("loss", place.contents().get("b/x/f") === saved, "a save was reverted");
   },
   async "empty-file-with-same-mtime"({ ledger, computer, user }) {
     user.write("c/log", ledger.newText("secret"));
@@ -158,7 +166,7 @@ export const scenarios: Scenarios = {
     await computer.sync("--once");
     user.rename(["c/blank", "c/log"]);
     const { text } = await computer.sync("--once");
-    if (computer.place.contents().get("c/log") !== "") ledger.violate(`sole writer: ${text}`);
+    ledger.check("sole writer", computer.place.contents().get("c/log") === "", text);
   },
   async "batches-miss-a-change"({ ledger, computer, colleague }) {
     // The pass only rechecks its recent downloads, and reads the feed once for each batch.
@@ -199,7 +207,7 @@ export const scenarios: Scenarios = {
     computer.machine.disk.freeBytes = () => 20_000;
     await computer.syncUntilExit();
     computer.machine.disk.freeBytes = undefined;
-    if (!ledger.stored.has(text)) ledger.violate("delay: an upload waits for free space");
+    ledger.check("delay", ledger.stored.has(text), "an upload waits for free space");
   },
   async "save-while-pattern-changes"({ ledger, user, colleague, syncWith }) {
     await colleague(({ write }) => write(ignoreFile, "*.other"));
@@ -235,7 +243,7 @@ export const scenarios: Scenarios = {
     user.write("b/z/g", text);
     // This is well before the first periodic scan.
     await world.root.sleep(20_000);
-    if (!ledger.stored.has(text)) ledger.violate("convergence: the watcher has missed a save");
+    ledger.check("convergence", ledger.stored.has(text), "the watcher has missed a save");
   },
   async "share-dragged-in"({ office, ledger, computer, user }) {
     for (const name of [".skyring-share", ".skyring-sync"]) user.write(`b/trip/${name}`, "state");
@@ -252,7 +260,7 @@ export const scenarios: Scenarios = {
       user.write(name, ledger.newText(name < "b" ? "public" : "secret"));
     }
     const { code, text } = await computer.sync("--once");
-    if (code !== 0) ledger.violate(`error: ${text}`);
+    ledger.check("error", code === 0, text);
     user.remove("b/y/");
   },
   async "name-taken-during-upload"({ office, ledger, ledger: { world }, computer }) {
@@ -269,9 +277,11 @@ export const scenarios: Scenarios = {
     };
     void computer.sync();
     await resumed.promise;
-    if ((await office.colleague.contents()).has("b/newer")) {
-      ledger.violate("identity: one file was uploaded under two names");
-    }
+    ledger.check(
+      "identity",
+      !(await office.colleague.contents()).has("b/newer"),
+      "one file was uploaded under two names",
+    );
     await settle(office);
     await ids.check();
   },
@@ -306,7 +316,7 @@ export const scenarios: Scenarios = {
       saveSettings(computer.setup.root, { isPaused });
       await world.root.sleep(25_000);
       const done = [ledger.stored.has(mine), computer.place.contents().get("c/theirs") === theirs];
-      if (done.includes(isPaused)) ledger.violate(`delay: paused ${isPaused}, transferred ${done}`);
+      ledger.check("delay", !done.includes(isPaused), `paused ${isPaused}, transferred ${done}`);
     }
   },
   async "edit-after-paused-upload"({ office, ledger, ledger: { world }, computer, user }) {
@@ -389,7 +399,7 @@ export const scenarios: Scenarios = {
       const { code, text } = await computer.sync("--once", "--limit-rate=64KiB/s");
       // 9 MB take 137 seconds at this rate, which is longer than every timeout.
       const ms = world.now - startedAt;
-      if (code !== 0 || ms < 135_000 || ms > 150_000) ledger.violate(`delay: ${ms} ms, ${text}`);
+      ledger.check("delay", code === 0 && ms >= 135_000 && ms <= 150_000, `${ms} ms, ${text}`);
     }
   },
   async "incomplete-backup"({ ledger, computer: { place } }) {
@@ -444,16 +454,18 @@ async function saveDuring(transfer: RegExp, scene: Scene, first?: () => Promise<
     user.write("c/mine", mine);
     // This is twice the usual time of a save.
     await world.root.sleep(6_000);
-    if (!ledger.stored.has(mine)) ledger.violate("delay: an upload waits");
+    ledger.check("delay", ledger.stored.has(mine), "an upload waits");
     const local = computer.place.contents();
-    if (local.get("c/theirs") !== theirs) ledger.violate("delay: a download waits");
-    if (local.get("c/mine") !== mine) ledger.violate("sole writer: a save became a conflict");
+    ledger.check("delay", local.get("c/theirs") === theirs, "a download waits");
+    ledger.check("sole writer", local.get("c/mine") === mine, "a save became a conflict");
   }
   resumed.resolve();
 }
 
 export async function playScenario(office: Office, name: string): Promise<void> {
-  const [{ ledger }, computer, play] = [office, office.computers[0] as Computer, scenarios[name]];
+  const { ledger } = office;
+  const computer = office.computers[0] as Computer;
+  const play = scenarios[name] ?? historyLeaks[name];
   if (!play) throw new Error(`Cannot play ${name}: expected one of ${Object.keys(scenarios)}`);
   await play({
     office,

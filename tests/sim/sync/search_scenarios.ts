@@ -40,7 +40,7 @@ export const searchScenarios: Scenarios = {
       user.rename([`b/x/${count}/`, `b/x/${count + 1}/`]);
     });
     const names = await office.colleague.contents();
-    if (!names.has("c/work")) ledger.violate("delay: an upload waits for another folder");
+    ledger.check("delay", names.has("c/work"), "an upload waits for another folder");
   },
   async "search-never-settles"(scene) {
     const { ledger, user, colleague } = scene;

@@ -1,21 +1,42 @@
 // `sync` in the whole-node simulator, and proof that the invariants detect each injected bug.
 
 import assert from "node:assert/strict";
-import { bytesOf, textOf } from "./ledger.ts";
+import { Judgments } from "../../judgments.ts";
+import { historyLeaks } from "./history_leaks.ts";
+import { allFaults, bytesOf, invariants, textOf } from "./ledger.ts";
 import { syncMutants } from "./mutants.ts";
 import { simulateSync } from "./run.ts";
 import { scenarios } from "./scenarios.ts";
 
 const seed = 1 + Number(Deno.env.get("SKYRING_SIM_SEED") ?? 0);
+/** What random runs must reach. Only `sync --all` selects a part of a share. */
+const randomEvents = [...allFaults, "full quota", "link check", "part of share"];
+/** Further runs are harsh, because an ordinary one has only a few kinds of faults. */
+const ordinaryRuns = 3;
+const randomRunsMax = 30;
+const outcomes = new Map<string, ReturnType<typeof simulateSync>>();
+
+/** Plays a scenario once, however many tests need its outcome. */
+function outcomeOf(scenario: string): ReturnType<typeof simulateSync> {
+  const outcome = outcomes.get(scenario) ?? simulateSync(seed, { scenario });
+  outcomes.set(scenario, outcome);
+  return outcome;
+}
 
 Deno.test("sync keeps its invariants in random runs, and one seed gives one trace", async () => {
-  const traces = new Set<number>();
-  for (const offset of [0, 1, 2, 0]) {
-    const { violation, trace } = await simulateSync(seed + offset);
+  const missing = new Set(randomEvents);
+  const traces: number[] = [];
+  // Any change to the product changes what a seed does, so the number of seeds is not fixed.
+  while (missing.size > 0 && traces.length < randomRunsMax) {
+    const harsh = traces.length >= ordinaryRuns;
+    const { violation, trace, counts } = await simulateSync(seed + traces.length, { harsh });
     assert.ifError(violation);
-    traces.add(trace);
+    traces.push(trace);
+    for (const event of Object.keys(counts)) missing.delete(event);
   }
-  assert.equal(traces.size, 3);
+  assert.deepEqual([...missing], [], "no run has reached these");
+  assert.equal(new Set(traces).size, traces.length);
+  assert.equal((await simulateSync(seed)).trace, traces[0]);
 });
 
 Deno.test("a simulated user's copy of a torn file has the same bytes", () => {
@@ -25,7 +46,29 @@ Deno.test("a simulated user's copy of a torn file has the same bytes", () => {
 
 for (const scenario of Object.keys(scenarios)) {
   Deno.test(`sync keeps its invariants in the scenario ${scenario}`, async () => {
-    assert.ifError((await simulateSync(seed, { scenario })).violation);
+    assert.ifError((await outcomeOf(scenario)).violation);
+  });
+}
+
+Deno.test("the scenarios exercise every invariant, and both kinds of rename", async () => {
+  const total = new Judgments(invariants);
+  const missing = new Set(["atomic rename", "rename in two requests"]);
+  for (const scenario of Object.keys(scenarios)) {
+    const { judgments, counts } = await outcomeOf(scenario);
+    total.add(judgments);
+    for (const event of Object.keys(counts)) missing.delete(event);
+  }
+  assert.deepEqual([...total.idle, ...missing], []);
+});
+
+Deno.test("every invariant of sync has a mutant or a leak that violates it", () => {
+  const targeted = Object.values(syncMutants).map(({ invariant }) => invariant);
+  assert.deepEqual(new Set([...targeted, "history"]), new Set(invariants));
+});
+
+for (const scenario of Object.keys(historyLeaks)) {
+  Deno.test(`the sync simulator catches the leak ${scenario}`, async () => {
+    assert.match((await outcomeOf(scenario)).violation ?? "no violation", /^history: secret/);
   });
 }
 

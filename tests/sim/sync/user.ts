@@ -278,7 +278,7 @@ export function mirrored(ledger: Ledger, place: Place): Place {
     try {
       [copy, place].forEach(change);
     } catch (error) {
-      ledger.violate(`sole writer: sync has changed the user's folders: ${error}`);
+      ledger.violate("sole writer", `sync has changed the user's folders: ${error}`);
     }
   };
   return {
