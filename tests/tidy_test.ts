@@ -10,7 +10,7 @@ import {
   staleEntries,
   upwardImports,
 } from "./gate/import_rules.ts";
-import { deadExports } from "./gate/export_rules.ts";
+import { deadExports, missingExports } from "./gate/export_rules.ts";
 import {
   badFiles,
   emptyCatches,
@@ -37,6 +37,7 @@ Deno.test("the tree has no import cycles", () => holds(importCycles(sources)));
 Deno.test("no two directories import each other", () => holds(directoryCycles(sources)));
 Deno.test("the tree has no dead files", () => holds(deadFiles(sources, entryPoints)));
 Deno.test("the tree has no dead exports", () => holds(deadExports(sources, entryPoints)));
+Deno.test("every imported name is exported", () => holds(missingExports(sources)));
 Deno.test("the list of entry points is true", () => holds(staleEntries(sources, entryPoints)));
 Deno.test("files and lines keep to their sizes", () => holds(oversizeFiles(sources)));
 Deno.test("functions fit a screen", () => holds(longFunctions(sources)));

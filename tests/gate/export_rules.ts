@@ -1,9 +1,10 @@
 // Exports that nothing needs: functions, classes and constants that no product file imports and
-// that their own file does not use either. Only a test could call them.
+// that their own file does not use either. Only a test could call them. Also the reverse:
+// imports of names that are not exported.
 
 import ts from "typescript";
 import { dirname, join, normalize } from "node:path/posix";
-import { lineOf, type Source, type Violation } from "./source_tree.ts";
+import { lineOf, localImports, type Source, type Violation } from "./source_tree.ts";
 
 /** Exported values that the product does not use; files in `entries` are used from outside. */
 export function deadExports(
@@ -22,6 +23,21 @@ export function deadExports(
         message: `exports ${name.text}, which no product file uses`,
       }))
   );
+}
+
+/** Tests are not type-checked, and at run time the import of a missing type is simply dropped. */
+export function missingExports(sources: readonly Source[]): Violation[] {
+  const exported = new Map(sources.map((source) => [source.path, exportedNames(source)]));
+  return sources.flatMap((source) => {
+    const localFiles = localImports(source);
+    return importedNames(source).flatMap((imported) => {
+      const [file, name] = imported.split(" ");
+      const line = localFiles.find(({ target }) => target === file)?.line;
+      const isExported = exported.get(file)?.some((one) => one === name || one === "*");
+      if (line === undefined || isExported) return [];
+      return { path: source.path, line, message: `imports ${name}, which ${file} does not export` };
+    });
+  });
 }
 
 /** Each as "file name", for `import { name } from "file"` and `export { name } from "file"`. */
@@ -57,5 +73,16 @@ function exportedValues({ tree }: Source): ts.Identifier[] {
     }
     const isValue = ts.isFunctionDeclaration(statement) || ts.isClassDeclaration(statement);
     return isValue && statement.name !== undefined ? [statement.name] : [];
+  });
+}
+
+function exportedNames(source: Source): string[] {
+  return source.tree.statements.flatMap((statement) => {
+    if (ts.isExportDeclaration(statement)) {
+      return statement.exportClause?.elements?.map(({ name }) => name.text) ?? ["*"];
+    }
+    if (!statement.modifiers?.some(({ kind }) => kind === ts.SyntaxKind.ExportKeyword)) return [];
+    const declarations = statement.declarationList?.declarations ?? [statement];
+    return declarations.flatMap(({ name }) => name?.getText().match(/\w+/g) ?? []);
   });
 }

@@ -8,7 +8,7 @@ import {
   staleEntries,
   upwardImports,
 } from "./import_rules.ts";
-import { deadExports } from "./export_rules.ts";
+import { deadExports, missingExports } from "./export_rules.ts";
 import {
   badFiles,
   emptyCatches,
@@ -127,6 +127,16 @@ Deno.test("deadExports() finds values that only tests import", () => {
   });
   assert.deepEqual(found(deadExports(sources, new Set())), ["server/b.ts:2", "server/b.ts:3"]);
   assert.deepEqual(deadExports(sources, new Set(["server/b.ts"])), []);
+});
+
+Deno.test("missingExports() finds imports of private types and of missing files", () => {
+  const sources = tree({
+    "server/a.ts": "export const [a] = [1]; export interface B {} type C = 1; export { a as d };",
+    "tests/b.ts": 'import { a, type B, d } from "../server/a.ts"; import { e } from "library";\n' +
+      'import type { F } from "./gone.ts";',
+    "tests/c.ts": 'import type { C } from "../server/a.ts";',
+  });
+  assert.deepEqual(found(missingExports(sources)), ["tests/b.ts:2", "tests/c.ts:1"]);
 });
 
 Deno.test("staleEntries() finds an entry that is gone", () => {

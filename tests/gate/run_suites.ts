@@ -10,7 +10,10 @@ import { affectedFiles, filesReaching } from "./references.ts";
 import type { TestReport } from "./test_report.ts";
 
 const checks: readonly Job[] = [
-  { name: "types", check: ["check", "--quiet", "server", "shared", "web"] },
+  {
+    name: "types",
+    check: ["check", "--quiet", "server", "shared", "web", "tests/gate/answer_types.ts"],
+  },
   { name: "lint", check: ["lint", "--quiet"] },
   { name: "format", check: ["fmt", "--check", "--quiet"] },
 ];

@@ -1,11 +1,12 @@
-// The last 20 fixes of release 0.7.0 to files, folders, links, undo and sync, newest first. Each
-// has the patches that bring its bug back into the current code. Four are omitted, because the
-// atomic rename replaced their code; see undone_fixes_main.ts.
+// Fixes of release 0.7.0 to files, folders, links, undo and sync, newest first. Each has the
+// patches that bring its bug back into the current code. undone_fixes_main.ts applies them.
 
 import type { Patch } from "../sim/broken_copy.ts";
 
 export interface Fix {
   readonly commit: string;
+  /** Where the search starts: at or shortly before a seed that has found the bug. */
+  readonly seed: number;
   readonly bug: string;
   /** Where to search. The default is stories on one node, which are the quickest. */
   readonly search?: "three-nodes" | "sync";
@@ -22,6 +23,7 @@ const syncMoves = "shared/sync/moves.ts";
 
 export const fixes: readonly Fix[] = [{
   commit: "fc7917e6",
+  seed: 600,
   bug: "a link misses a restore on another node",
   search: "three-nodes",
   patches: [{
@@ -31,6 +33,7 @@ export const fixes: readonly Fix[] = [{
   }],
 }, {
   commit: "df97c53f",
+  seed: 662,
   bug: "restored kept versions use up the quota that their file needs",
   patches: [{
     file: "server/engine/upkeep/rescue/pool_records.ts",
@@ -39,6 +42,7 @@ export const fixes: readonly Fix[] = [{
   }],
 }, {
   commit: "e55d6acc",
+  seed: 608,
   bug: "a change of attributes adds a kept version beyond the quota",
   patches: [{
     file: fileWrites,
@@ -47,6 +51,7 @@ export const fixes: readonly Fix[] = [{
   }],
 }, {
   commit: "bb9ca864",
+  seed: 3,
   bug: "sync trusts an inode without a creation time",
   search: "sync",
   patches: [
@@ -55,6 +60,7 @@ export const fixes: readonly Fix[] = [{
   ],
 }, {
   commit: "b1bd1d8e",
+  seed: 604,
   bug: "the reader of a subfolder cannot open its past",
   patches: [
     { file: "server/api/dashboard/files/undo.ts", from: "await currentFolder(ui, old)", to: "old" },
@@ -66,6 +72,7 @@ export const fixes: readonly Fix[] = [{
   ],
 }, {
   commit: "cd7907c8",
+  seed: 660,
   bug: "a link switches to an edited copy when its file is deleted",
   patches: [{
     file: "server/engine/access/links/linked_files.ts",
@@ -84,6 +91,7 @@ export const fixes: readonly Fix[] = [{
   }],
 }, {
   commit: "163b19e7",
+  seed: 3,
   bug: "sync pairs equal renamed files in name order",
   search: "sync",
   patches: [
@@ -93,10 +101,12 @@ export const fixes: readonly Fix[] = [{
   ],
 }, {
   commit: "d546d03d",
+  seed: 613,
   bug: "a quota rejects a rename after an interrupted one",
   patches: [{ file: fileWrites, from: "keepsCopy && !isRepeated", to: "!isRepeated" }],
 }, {
   commit: "d24b97d8",
+  seed: 612,
   bug: "a link is reported with its file's old name, and without its new expiry",
   patches: [
     {
@@ -108,6 +118,7 @@ export const fixes: readonly Fix[] = [{
   ],
 }, {
   commit: "b2a2d3fa",
+  seed: 603,
   bug: "an undone move leaves a delete marker while versioning is suspended",
   patches: [{
     file: leftoverPurge,
@@ -116,6 +127,7 @@ export const fixes: readonly Fix[] = [{
   }],
 }, {
   commit: "4d5a297d",
+  seed: 600,
   bug: "the trash and sharing pages ignore renames, and a reused name is marked as shared",
   patches: [
     {
@@ -128,6 +140,7 @@ export const fixes: readonly Fix[] = [{
   ],
 }, {
   commit: "f44081b3",
+  seed: 603,
   bug: "an undone move removes the kept versions of earlier moves, and leaves a delete marker",
   patches: [
     {
@@ -139,6 +152,7 @@ export const fixes: readonly Fix[] = [{
   ],
 }, {
   commit: "090be222",
+  seed: 603,
   bug: "an undone move leaves a kept version that has no trash entry",
   patches: [{
     file: "shared/files/move_leftovers.ts",
@@ -147,6 +161,7 @@ export const fixes: readonly Fix[] = [{
   }],
 }, {
   commit: "7394750c",
+  seed: 604,
   bug: "a restore asks for needless confirmations",
   patches: [
     { file: attachmentChanges, from: " && await own.facts.hasCoveredTrash(move(folder))", to: "" },
@@ -154,6 +169,7 @@ export const fixes: readonly Fix[] = [{
   ],
 }, {
   commit: "4230a809",
+  seed: 60013,
   bug: "a quota purges old trash last when an upload reuses its name",
   patches: [
     { file: spareVersions, from: "ports.now(), tally }", to: "ports.now(), tally, name }" },
@@ -167,6 +183,7 @@ export const fixes: readonly Fix[] = [{
   ],
 }, {
   commit: "32279934",
+  seed: 604,
   bug: "a restore overlooks a moved link, and takes narrowed public access for new",
   patches: [
     { file: attachmentChanges, from: "isReusedName && await", to: "false && await" },

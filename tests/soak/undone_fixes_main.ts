@@ -1,20 +1,11 @@
-// Measures how many real bugs the random stories find, by undoing past fixes one at a time. It
-// fails if a patch no longer fits or a seed fails without its patch, but not if a bug escapes.
-// It takes hours, so its name keeps it out of the nightly run:
+// Checks that the random stories find real bugs, by undoing past fixes one at a time. It
+// fails if a bug escapes, a patch no longer fits, or a seed fails without its patch.
+// It can take hours, so its name keeps it out of the nightly run:
 //
 //   deno task soak tests/soak/undone_fixes_main.ts -- FLAGS
 //
-//   --seconds=N    CPU time for each fix (600)       --seed=N   the first seed
+//   --seconds=N    CPU time for each fix (600)       --seed=N   the first seed (that of each fix)
 //   --fix=COMMIT   only this fix; may be repeated
-
-// Seeds that fail only without their fix. Most were selected by subject or from the model's
-// rehearsal, counting from 600 or 60000. At most 62 seeds precede one: an estimated 4 to 6 CPU min.
-//
-//   current code   fc7917e6, 4d5a297d (600); b2a2d3fa, f44081b3, 090be222 (603);
-//                  b1bd1d8e, 7394750c, 32279934 (604); e55d6acc (608); d24b97d8 (612);
-//                  d546d03d (613); cd7907c8 (660); df97c53f (662); 4230a809 (60013)
-//   at 178fb5e4    92d20d56, 2957f668 (searched from 600); b4689db5 (618)
-//   at 9a2b325d    the three in sync (3, 9, 27)
 
 import assert from "node:assert/strict";
 import { cpSync } from "node:fs";
@@ -33,7 +24,7 @@ const { values } = parseArgs({ args: Deno.args, options, strict: false });
 /** The results of seeds without a patch. One seed often finds several bugs. */
 const controls = new Map<string, { failure: string | undefined }>();
 
-Deno.test("count the undone fixes that new seeds find", async (test) => {
+Deno.test("the stories find the bug of every undone fix", async (test) => {
   const selected = values.fix?.map((name) =>
     fixes.find(({ commit }) => commit === name) ??
       assert.fail(`Cannot undo ${name}: it is not listed in undone_fixes.ts`)
@@ -51,7 +42,8 @@ Deno.test("count the undone fixes that new seeds find", async (test) => {
   const faulty = new Set<number>();
   for (const fix of selected) {
     await test.step(`${fix.commit}: ${fix.bug}`, async () => {
-      if (await isFound(fix, { copy, faulty })) found++;
+      assert.ok(await isFound(fix, { copy, faulty }), "the bug has escaped");
+      found++;
     });
   }
   console.log(`Found ${found} of ${selected.length}, in up to ${values.seconds} CPU s each`);
@@ -63,7 +55,7 @@ async function isFound(
   fix: Fix,
   { copy, faulty }: { copy: string; faulty: Set<number> },
 ): Promise<boolean> {
-  const start = Number(values.seed ?? Math.floor(Math.random() * 1e9));
+  const start = Number(values.seed ?? fix.seed);
   let [first, spent] = [start, 0];
   do {
     using patched = undo(fix, copy);

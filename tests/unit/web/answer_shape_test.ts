@@ -1,11 +1,9 @@
 // Readers take their fields from the shapes of the API, and accept what later nodes may add.
 
 import assert from "node:assert/strict";
-import { fieldsOf, type Shaped } from "../../../shared/api/fields.ts";
+import { fieldsOf } from "../../../shared/api/fields.ts";
 import { keyAnswer } from "../../../shared/api/key_answers.ts";
 import { statusAnswer } from "../../../shared/api/node_answers.ts";
-import { jsonResponse } from "../../../server/api/http/responses.ts";
-import { emptyApp, route } from "../../../server/api/app/routes.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { status } from "../../http/app_fixture.ts";
 
@@ -19,18 +17,6 @@ Deno.test("fieldsOf() accepts new fields and new values, and needs only its own 
   assert.throws(() => readShape(shape, { used: 0, workers }), /state is invalid/);
 });
 
-Deno.test("a field that a shape lacks fails the type check in handler and reader", () => {
-  const key: Shaped<typeof keyAnswer> = { key: "a", type: "", size: 1, modifiedAt: 2, etag: null };
-  const { size, ...rest } = key;
-  const app = emptyApp();
-  route(app, "GET /right", { summary: "", gives: keyAnswer, handle: () => jsonResponse(key) });
-  route(app, "GET /renamed", {
-    summary: "",
-    gives: keyAnswer,
-    // @ts-expect-error: the shape calls it size
-    handle: () => jsonResponse({ ...rest, bytes: size }),
-  });
-  assert.deepEqual(app.operations.map(({ at }) => at), ["GET /right", "GET /renamed"]);
-  // @ts-expect-error: the shape calls it size
+Deno.test("fieldsOf() rejects a field that the shape lacks", () => {
   assert.throws(() => fieldsOf(keyAnswer, ["bytes"]));
 });

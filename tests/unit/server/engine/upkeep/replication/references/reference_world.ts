@@ -22,10 +22,10 @@ import { slotOfCid } from "../../../../../../../shared/cluster/ring/slot.ts";
 import { Collector } from "../../../../../../../server/engine/upkeep/replication/collect.ts";
 import type {
   ReferenceFile,
-  Tables,
 } from "../../../../../../../server/engine/upkeep/replication/references/reference_file.ts";
 import { ReferenceSweep } from "../../../../../../../server/engine/upkeep/replication/references/reference_sweep.ts";
 import { References } from "../../../../../../../server/engine/upkeep/replication/references/references.ts";
+import type { Tables } from "../../../../../../../server/platform/disk/memory_tables.ts";
 import type { WorkerOptions } from "../../../../../../../server/platform/work/workers.ts";
 import { createMemoryStore } from "../../../../../shared/blocks/memory_store.ts";
 import { MemoryCatalog, referenceFileInMemory } from "./memory_references.ts";
