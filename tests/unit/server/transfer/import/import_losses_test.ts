@@ -42,6 +42,9 @@ function answerTo({ method, url, headers: asked }: Request, move: Move): Respons
     if (id.startsWith("gzip") && asked.get("accept-encoding") !== "gzip") {
       return new Response("what Cloudflare R2 has decompressed");
     }
+    if (id === "replaced") {
+      return new Response("new text", { headers: { etag: hashOf("md5", "new text", "hex") } });
+    }
     const bytes = id.startsWith("rotten") ? "x".repeat(id.length) : id;
     return new Response(bytes, { headers: { ...headers, etag: hashOf("md5", id, "hex") } });
   }
@@ -271,4 +274,11 @@ Deno.test("an object that the store decompresses is fetched again as it was stor
     ids.push("gzip");
     assert.match((await bench.run(...line)).said, /box: imported 2 versions/);
     assert.deepEqual(downloads, ["v1", "gzip", "gzip"]);
+  }));
+
+Deno.test("import does not store an object that was replaced after it was listed", () =>
+  withMove(async ({ bench, pool, line, ids }) => {
+    ids.push("replaced");
+    assert.match(await failureOf(bench, ...line), /changed during the import/);
+    assert.equal((await pool.stat("box/db")).size, "v1".length);
   }));
