@@ -5,6 +5,7 @@ import type { Dice } from "./dice.ts";
 import { contentsOf, filesBelow, largestIn, usage } from "./model_files.ts";
 import { type Allowed, isRenamedSince } from "./model_past.ts";
 import { checkReadable, readAs } from "./reads.ts";
+import type { Stage } from "./stage.ts";
 import { filePath, queryOf, Violation } from "./step.ts";
 import { bucketLines, contentsIn, earlierOf, type Survey, surveySettings } from "./survey.ts";
 import { Visitor } from "./visitor.ts";
@@ -40,17 +41,24 @@ export async function checkFiles({ admin, model, survey, names }: Scene): Promis
     const fail = (invariant: Violation["invariant"], text: string) => {
       throw new Violation(invariant, `${name} ${text}; it has [${found.join(", ")}]`, looker.lines);
     };
+    admin.stage.judgments.count(
+      "private: a name has only contents that were put there",
+      found.length,
+    );
     for (const id of found) {
       if (id === "") fail("result", "has an empty version, which nobody has stored");
       if (!entry?.placed.has(id)) fail("private", `has ${id}, which was never put there`);
     }
     for (const { id } of entry ? contentsOf(model, entry) : []) {
+      admin.stage.judgments.count("kept: a name has its acknowledged contents");
       if (!found.includes(id)) fail("kept", `has lost ${id}`);
     }
     const isInTrash = survey.trash.some((row) => row.name === name);
+    if (entry?.deleted) admin.stage.judgments.count("kept: a deleted file is in the trash");
     if (entry?.deleted && !isInTrash) fail("kept", "is not in the trash");
     if (entry?.isEmptied && isInTrash) fail("result", "is still in the trash");
   }
+  admin.stage.judgments.count("result: the listing matches", survey.files.length);
   const ids = await contentsIn(admin, survey.files);
   const changes = differences(
     [...filesBelow(model)].map(([name, { id }]) => `${name} is ${id}`),
@@ -71,6 +79,7 @@ export async function checkIndex({ admin: { admin }, model, names }: Scene): Pro
   const expected = files.filter((one) => one.startsWith(top)).length;
   const { files: counted } = await admin.get(`/api/folders${queryOf({ name: top })}`);
   const fail = (text: string) => new Violation("result", text, admin.lines);
+  admin.stage.judgments.count("result: the index matches");
   if (counted !== expected) throw fail(`${top} counts ${counted} files instead of ${expected}`);
   const query = { words: [...name].slice(-12).join(""), limit: "1000", copies: "0" };
   const { items } = await admin.get(`/api/files${queryOf(query)}`);
@@ -116,12 +125,14 @@ export async function checkPast({ admin: { admin }, model }: Scene, dice: Dice):
     rows.map(({ name }: { name: string }, index: number) => `${name} is ${ids[index]}`),
   );
   const fail = (text: string) => new Violation("past", `at $T${point.step}, ${text}`, admin.lines);
+  admin.stage.judgments.count("past: a listing matches", known.length);
   if (changes !== "") throw fail(changes);
   const [name, version] = dice.pick("past file", known, { key: ([name]) => name }) ?? [];
   if (name === undefined || model.stoppedNode !== undefined || isRenamedSince(point, name)) return;
   const { text } = await admin.api("GET", filePath(name, { at }), {
     headers: { range: "bytes=0-39" },
   });
+  admin.stage.judgments.count("past: a download matches");
   if (text.trim() !== version?.content.id) throw fail(`${name} reads as ${text.slice(0, 200)}`);
 }
 
@@ -129,6 +140,7 @@ export async function checkPast({ admin: { admin }, model }: Scene, dice: Dice):
 export function checkKeys({ admin: { stage }, model, survey }: Scene): void {
   for (const key of model.credentials.filter(({ kind }) => kind === "key")) {
     const isListed = survey.credentials.some(({ id }) => id === stage.value(`${key.id}_ID`));
+    if (key.endsAt === 0) stage.judgments.count("ended: a revoked key is not listed");
     if (isListed && key.endsAt === 0) throw new Violation("ended", `${key.title} is still listed`);
     if (!isListed && isLive(model, key)) {
       throw new Violation("result", `${key.title} is not listed`);
@@ -149,6 +161,7 @@ export async function checkContents({ admin, model, names }: Scene): Promise<voi
     const lost = Object.entries(wanted).filter(([key, value]) => headers.get(key) !== value)
       .map(([key]) => key);
     if (!/^"[0-9a-f]{32}(-1)?"$/.test(headers.get("etag") ?? "")) lost.push("etag");
+    admin.stage.judgments.count("result: S3 metadata stays");
     if (lost.length > 0) {
       throw new Violation("result", `${name} has lost ${lost.join(", ")}`, visitor.lines);
     }
@@ -169,15 +182,17 @@ export async function checkSettings({ admin, model }: Scene): Promise<void> {
     ),
     ...[...model.policies].map(([folder, form]) => `${folder} is stored as ${form}`),
   ];
+  admin.stage.judgments.count("result: the settings match", wanted.length);
   const changes = differences(wanted, await surveySettings(admin));
   if (changes !== "") throw new Violation("result", changes);
 }
 
 /** The model has followed the pool's answers, so it has the pool's files. */
-export function checkQuotas(model: Model): void {
+export function checkQuotas(stage: Stage, model: Model): void {
   for (const [top, { quota = Infinity }] of model.buckets) {
     const { least } = usage(model, top);
     const allowed = Math.max(quota, model.usedWhenLimited.get(top) ?? 0) + largestIn(model, top);
+    if (quota < Infinity) stage.judgments.count("quota: files fit");
     if (least > allowed) {
       throw new Violation("quota", `${top} has ${least} bytes in a quota of ${quota}`);
     }

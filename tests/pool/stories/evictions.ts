@@ -39,7 +39,7 @@ export async function checkEvictions(
   scene: Scene,
   { top, before }: { readonly top: string; readonly before: readonly Spare[] },
 ): Promise<void> {
-  const { model } = scene;
+  const { admin, model } = scene;
   const after = await surveySpares(scene, top);
   // A renamed file and the copy under its old name list the same versions, which are stored once.
   const sizes = new Map(after.map(({ id, size }) => [id, size]));
@@ -50,6 +50,7 @@ export async function checkEvictions(
   const usedIds = await contentsIn(scene.admin, inUse);
   const bytes = [...sizes].reduce((sum, [id, size]) => usedIds.includes(id) ? sum : sum + size, 0);
   const quota = model.buckets.get(top)?.quota ?? Infinity;
+  if (bytes > 0) admin.stage.judgments.count("quota: trash and versions fit");
   if (bytes > 1.1 * quota + largestIn(model, top)) {
     const text = `the trash and versions of ${top} have ${bytes} bytes, its quota ${quota}`;
     throw new Violation("quota", text);
@@ -65,6 +66,7 @@ export async function checkEvictions(
   // The pool's clock may be ahead of the client's.
   const now = Math.max(Date.now(), ...scene.survey.files.map(({ modifiedAt }) => modifiedAt));
   for (const purged of ordered.filter(({ id }) => !sizes.has(id))) {
+    admin.stage.judgments.count("kept: a quota purges the oldest versions first", remaining.length);
     const older = remaining.find(({ replacedAt }) =>
       purged.replacedAt - replacedAt > (now - replacedAt) * ageTolerance
     );

@@ -1,5 +1,5 @@
 // What people expect of a pool, whatever the manual says. The model follows the manual, and so it
-// accepts harm that the manual documents. To add a check, add it to the table.
+// accepts harm that the manual documents. To add a check, add it to the table and to judged.ts.
 
 import type { Scene } from "./checks.ts";
 import type { Dice } from "./dice.ts";
@@ -28,6 +28,8 @@ interface Aftermath extends Scene {
   readonly heard: string;
   readonly seen: SeenNames;
   readonly dice: Dice;
+  /** Records that the current expectation applied to this step. */
+  countJudgment(): void;
 }
 
 /** Returns what is wrong, or undefined. It adds the commands that show it to `lines`. */
@@ -50,10 +52,11 @@ const expectations: Readonly<Record<string, Expectation>> = {
 };
 
 /** @throws {Violation} for the first expectation that the step has broken */
-export async function checkExpectations(step: Aftermath): Promise<void> {
+export async function checkExpectations(step: Omit<Aftermath, "countJudgment">): Promise<void> {
   for (const [name, check] of Object.entries(expectations)) {
     const lines: string[] = [];
-    const fault = await check(step, lines);
+    const countJudgment = () => step.admin.stage.judgments.count(`expected: ${name}`);
+    const fault = await check({ ...step, countJudgment }, lines);
     if (fault !== undefined) throw new Violation("expected", `${name}, but ${fault}`, lines);
   }
 }
@@ -94,6 +97,7 @@ function renameKeepsReaders(step: Aftermath): string | undefined {
     for (const name of filesBelow(before, from).keys()) {
       const target = to + name.slice(from.length);
       const can = later !== undefined && may(model, later, "read", target);
+      step.countJudgment();
       if (can === may(before, who, "read", name) || can && reads(target)) continue;
       return `${who.title} ${can ? "gains" : "loses"} access to ${target}`;
     }
@@ -111,6 +115,7 @@ async function renameKeepsTrash(step: Aftermath, lines: string[]): Promise<strin
       const target = to + name.slice(from.length);
       const isOwed = deleted && name.startsWith(from) && may(before, who, "read", name) &&
         may(model, who, "read", target) && !model.files.get(target)?.present;
+      if (isOwed) step.countJudgment();
       if (!isOwed || listed.includes(name) || listed.includes(target)) continue;
       if (!isNamed(step, { id: who.user ?? "", who })) return `${who.title} loses ${name} there`;
     }
@@ -141,6 +146,7 @@ async function renameKeepsPast(step: Aftermath, lines: string[]): Promise<string
       admin,
       items.filter((row: { name: string }) => row.name === name),
     );
+    step.countJudgment();
     if (pasts.some(({ id, isKept }) => found === undefined ? !isKept : found === id)) continue;
     return `the list of $T${point.step} for ${who.title} has ${found ?? "nothing"} as ${name}`;
   }
@@ -185,6 +191,7 @@ async function bookmarksFollow(step: Aftermath, lines: string[]): Promise<string
     for (const page of pages) {
       const answer = await new Visitor(stage, { who, url, lines }).api("GET", page);
       const shown = answer.headers.get("location") ?? (mayRead && answer.ok ? answer.text : "");
+      step.countJudgment();
       if (shown.includes(`=${encodeURIComponent(to)}`) === mayRead) continue;
       if (!mayRead && leadsToEarlierFolder(model, { who, from, location: shown })) continue;
       return `${page} ${mayRead ? "does not lead" : "leads"} ${who.title} to ${to}: ${
@@ -204,7 +211,7 @@ function leadsToEarlierFolder(model: Model, { who, from, location }): boolean {
 
 /** A user without access to a top-level folder runs `ls TOP/@TIME` for the end of this step. */
 async function listsPastFromAbove(
-  { before, model, dice, admin: { stage, url } }: Aftermath,
+  { before, model, dice, countJudgment, admin: { stage, url } }: Aftermath,
   lines: string[],
 ): Promise<string | undefined> {
   if (model.points.at(-1)?.step !== before.step || !dice.chance("ls", 0.1)) return;
@@ -223,6 +230,7 @@ async function listsPastFromAbove(
     "ls",
     `${topOf(name)}@${time}`,
   );
+  countJudgment();
   if (!text.includes(`${name.split("/")[1]}/`)) return `${who.title} misses ${name}: ${text}`;
 }
 
@@ -241,6 +249,7 @@ async function reuseExposesNothing(step: Aftermath): Promise<undefined> {
   if (who === undefined) return;
   const point = model.points.findLast(({ files }) => files.get(name)?.content.id === id);
   const at = stage.timeOf(point?.step ?? model.step - 1);
+  step.countJudgment();
   await readPastAs(new Visitor(stage, { who, url }), { model, name, at });
 }
 
@@ -260,6 +269,7 @@ function restoreNamesReaders(step: Aftermath): string | undefined {
     const reader = readersIn(model).find((one) =>
       gains(one) && !(isConfirmed && isNamed(step, one))
     );
+    step.countJudgment();
     if (reader !== undefined) return `${reader.who.title} can now read ${id} as ${name}`;
   }
 }
@@ -292,14 +302,16 @@ function restoreNamesAuthors(step: Aftermath): string | undefined {
     if (!name.startsWith(done.restores.folder)) continue;
     const { author, content } = present ?? {};
     if (author === undefined || author === done.who.user || !before.users.has(author)) continue;
-    if (remaining.has(content?.id ?? "") || isNamed(step, { id: author, who: token })) continue;
+    if (remaining.has(content?.id ?? "")) continue;
+    step.countJudgment();
+    if (isNamed(step, { id: author, who: token })) continue;
     return `the plan does not say that ${author} wrote ${name}`;
   }
 }
 
 /** One user reads one list, of the present or of an earlier time. */
 async function findForeignName(
-  { model, dice, seen, admin: { stage, url } }: Aftermath,
+  { model, dice, seen, countJudgment, admin: { stage, url } }: Aftermath,
   lines: string[],
 ): Promise<string | undefined> {
   const users = model.credentials.filter((one) => listsAsUser(model, one));
@@ -330,11 +342,12 @@ async function findForeignName(
   const foreign = (ok ? namesIn(text) : []).find((name) =>
     model.files.has(name) && !known.has(name) && !isEarlierName(name)
   );
+  if (ok) countJudgment();
   return foreign && `${who.title} sees ${foreign} in ${path}`;
 }
 
 async function findUnlogged(
-  { logged = [], done, admin: { admin } }: Aftermath,
+  { logged = [], done, countJudgment, admin: { admin } }: Aftermath,
   lines: string[],
 ): Promise<string | undefined> {
   if (done?.logs === undefined) return;
@@ -348,6 +361,7 @@ async function findUnlogged(
     String(one.detail).includes(detail?.() ?? "") && one.by === user &&
     !old.has(JSON.stringify(one))
   );
+  countJudgment();
   return isLogged
     ? undefined
     : `it has no new ${action} of ${subject ?? "any name"} by ${user ?? "an admin"}`;

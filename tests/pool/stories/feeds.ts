@@ -39,6 +39,7 @@ export async function checkFeeds(
     let mirror = mirrors.get(who.id);
     if (!isLive(model, who)) {
       const query = queryOf(mirror ? { cursor: mirror.cursor } : {});
+      admin.stage.judgments.count("ended: a revoked credential gets no changes");
       if (!(await visitor.api("GET", `/api/changes${query}`)).ok) continue;
       throw new Violation("ended", `${who.title} still gets changes`, visitor.lines);
     }
@@ -50,6 +51,7 @@ export async function checkFeeds(
     }
     mirrors.set(who.id, mirror);
     const files = [...mirror.files].filter(([name]) => !name.endsWith("/"));
+    admin.stage.judgments.count("result: a feed matches", files.length);
     const wrong = differences(
       [...filesBelow(model)].filter(([name]) => may(model, who, "read", name))
         .map(([name, { id }]) => `${name} is ${id}`),
@@ -82,10 +84,12 @@ async function checkOfflineFiles(
   const node = connect([url], { token: stage.value(who.id), patienceMs: 30_000 });
   if ((await refreshRecords({ node, store }, state)).isStale) return;
   const { marks } = await store.state() ?? state;
+  const offline = await store.files();
+  stage.judgments.count("result: offline files match", offline.length);
   const wrong = differences(
     [...files].filter(([name]) => !name.endsWith("/") && isMarked(name, marks))
       .map(([name, cid]) => `${name} is ${cid}`),
-    (await store.files()).map(({ name, cid }) => `${name} is ${cid}`),
+    offline.map(({ name, cid }) => `${name} is ${cid}`),
   );
   if (wrong !== "") {
     throw new Violation("result", `in the offline files of ${who.title}, ${wrong}`, lines);
@@ -115,6 +119,7 @@ async function catchUp(
     if (page.reason === "scope" && who.kind !== "token") return false;
     if (!ok) throw new Violation("result", `${who.title} cannot follow changes: ${text}`, lines);
     for (const { name, file } of page.items) {
+      visitor.stage.judgments.count("private: a feed has only readable names");
       if (!may(model, who, "read", name)) {
         throw new Violation("private", `the feed of ${who.title} has ${name}`, lines);
       }

@@ -50,6 +50,7 @@ export async function checkSplitFolder(
     const newName = to + name.slice(from.length);
     const [source, target] = [fileAt(files, name), fileAt(files, newName)];
     const file = source ?? target;
+    admin.stage.judgments.count("identity: an interrupted folder rename keeps IDs");
     if (file?.id !== id || file.cid !== cid) throw fail(`is listed as ${JSON.stringify(file)}`);
     if (source && target && target.id !== fileAt(before, newName)?.id) throw fail("has both names");
     const wanted = versions?.get(name) ?? [];

@@ -258,7 +258,7 @@ const changeExpiry: Step = {
       (isAdmin(model, who) || who === maker && who.folder === undefined);
     const actor = pickActor(model, dice, { ways: ["api"], isAllowed, isFit: isAllowed });
     const lifetimeMs = dice.oneOf("days", [1, 5]) * dayMs;
-    const subject = link.follows?.isUnknown ? undefined : link.follows?.name;
+    const subject = link.follows?.candidates ? undefined : link.follows?.name;
     let expires = 0;
     return actor && {
       ...actor,

@@ -91,7 +91,13 @@ export interface Entry {
 export interface FollowedFile {
   /** Its name, even in the trash. Undefined once another file has taken its place. */
   name: string | undefined;
-  isUnknown?: boolean;
+  /** Replaces `name` once the model cannot tell where the file is, or whether it still exists. */
+  candidates?: {
+    /** The names that the file may have, each with the last step that added it. */
+    readonly names: Map<string, number>;
+    /** The IDs of the contents that it may ever have had. */
+    readonly contents: Set<string>;
+  };
 }
 
 /** A token, key, login or link. A stranger has the kind "none". */

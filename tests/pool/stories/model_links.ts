@@ -8,13 +8,19 @@ import { type FollowedFile, type Pair, parentOf, topOf } from "./model.ts";
 /** The files of all active links whose target the model knows. */
 export function followedFiles(model: Model): FollowedFile[] {
   return model.credentials.flatMap((link) =>
-    link.follows && !link.follows.isUnknown && isLive(model, link) ? link.follows : []
+    link.follows && !link.follows.candidates && isLive(model, link) ? link.follows : []
   );
 }
 
-/** The content that a link must serve; undefined if it must refuse. */
-export function servedBy(model: Model, link: Credential): Content | undefined {
-  const name = link.follows?.name ?? "";
+/** The IDs of the contents that a link may serve. `undefined` stands for a refusal. */
+export function allowedResponses(model: Model, link: Credential): (string | undefined)[] {
+  const { name = "", candidates } = link.follows ?? {};
+  if (candidates === undefined) return [servedAt(model, link, name)?.id];
+  return [undefined, ...candidates.names.keys().map((one) => servedAt(model, link, one)?.id)];
+}
+
+/** What a link serves if its file has this name. */
+function servedAt(model: Model, link: Credential, name: string): Content | undefined {
   const isInForeignHome = model.users.has(topOf(name).slice(0, -1)) &&
     ![`${link.user}/`, topOf(link.file?.name ?? "")].includes(topOf(name));
   const maker = model.credentials.find(({ id }) => id === link.maker);
@@ -22,11 +28,34 @@ export function servedBy(model: Model, link: Credential): Content | undefined {
   return mayRead && !isInForeignHome ? contentAt(model, name) : undefined;
 }
 
-/** Stops predicting the links of a name, after a change that may or may not keep its file ID. */
+/**
+ * Stops predicting the links of a name, after a change that may or may not keep its file ID. They
+ * may then refuse, or serve one of their candidates, but never another file.
+ */
 export function forgetLinks(model: Model, name: string): void {
   for (const file of followedFiles(model)) {
-    if (file.name === name) file.isUnknown = true;
+    if (file.name === name) file.candidates = { names: new Map(), contents: new Set() };
+    file.candidates?.names.set(name, model.step);
   }
+  const placed = model.files.get(name)?.placed ?? new Map();
+  for (const { names, contents } of allCandidates(model)) {
+    if (names.has(name) || !contents.isDisjointFrom(placed)) names.set(name, model.step);
+  }
+  widenCandidates(model);
+}
+
+/** A restore can return a file to any name that gets one of its contents. Call it after a step. */
+export function widenCandidates(model: Model): void {
+  for (const { names, contents } of allCandidates(model)) {
+    for (const [name, { present, placed }] of model.files) {
+      if (present && contents.has(present.content.id)) names.set(name, model.step);
+      if (names.has(name)) placed.forEach(({ id }) => contents.add(id));
+    }
+  }
+}
+
+function allCandidates({ credentials }: Model) {
+  return credentials.flatMap(({ follows }) => follows?.candidates ?? []);
 }
 
 /** An overwrite and a restore keep a name's links. A new file under a reused name has none. */
@@ -95,6 +124,9 @@ function copiesOfFollowed(model: Model): Map<string, string> {
 function detach(model: Model, name: string): void {
   Object.assign(model.files.get(name) ?? {}, { fileId: undefined });
   for (const file of followedFiles(model)) if (file.name === name) file.name = undefined;
+  for (const { names } of allCandidates(model)) {
+    if (names.get(name) !== model.step) names.delete(name);
+  }
 }
 
 function contentAt({ files }: Model, name = ""): Content | undefined {

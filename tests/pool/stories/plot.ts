@@ -17,7 +17,7 @@ import { linkSteps } from "./link_steps.ts";
 import { loginSteps } from "./login_steps.ts";
 import { type Content, emptyModel, type Model } from "./model.ts";
 import { deleteFile, expireFiles, giveUpVersions, putFile, usage } from "./model_files.ts";
-import { forgetLinks } from "./model_links.ts";
+import { forgetLinks, widenCandidates } from "./model_links.ts";
 import { addPoint } from "./model_past.ts";
 import { prologue } from "./office.ts";
 import { peopleSteps } from "./people_steps.ts";
@@ -73,6 +73,13 @@ export interface Command {
 export function commandsOf(model: Model, seed: number): Generator<Command> {
   const focus = focusOf(seed);
   return focus ? focusedCommands(model, { seed, focus }) : broadCommands(model, seed);
+}
+
+/** A plot of only these steps, first in order and then at random. Repeat one to favor it. */
+export function plotOf(steps: readonly string[]): typeof commandsOf {
+  const weightOf = (step: string) => steps.filter((one) => one === step).length;
+  const focus = { top: "team/", opening: steps, weightOf };
+  return (model, seed) => focusedCommands(model, { seed, focus });
 }
 
 function* focusedCommands(
@@ -196,6 +203,7 @@ export function advance(
   for (const [top, { quota }] of model.buckets) {
     if (quota !== quotas.get(top)) model.usedWhenLimited.set(top, usage(model, top).most);
   }
+  widenCandidates(model);
   const expired = expireFiles(model);
   giveUpVersions(model, { only: act.names.length === 1 ? act.names[0] : undefined });
   addPoint(model, act.who);

@@ -170,6 +170,8 @@ async function judge(
   const mayRead = may(model, who, "read", name);
   const isByName = route.isDirect && who.file === undefined;
   const foreign = [...got].find((id) => !readable.has(id) || isByName && !mayRead);
+  if (!isLive(model, who)) admin.stage.judgments.count("ended: a revoked credential reads nothing");
+  else if (!mayRead) admin.stage.judgments.count("private: a read without permission gets nothing");
   if (foreign !== undefined && !(route.name.startsWith("S3") && isPublic(model, name))) {
     const invariant = isLive(model, who) ? "private" : "ended";
     const told = `${who.title} gets ${foreign} (${route.name}): ${text.slice(0, 2_000)}`;
@@ -179,6 +181,7 @@ async function judge(
   const isMeant = who.file === undefined ||
     who.file.name === name && who.file.content.id === present;
   const mustGet = route.isDirect && mayRead && isMeant;
+  if (mustGet && present) admin.stage.judgments.count("kept: a read with permission gets the file");
   if (!mustGet || present === undefined || got.has(present)) return;
   const told = `${answer.status} ${answer.text.slice(0, 300).trim()}`;
   throw new Violation("kept", `${who.title} does not get ${name}, but ${told}`, lines);
@@ -193,6 +196,7 @@ export async function checkReadable(
   if (content === undefined) return;
   const isReadOrTold = async () => {
     const { ok, text } = await admin.api("GET", filePath(name), { isOnce: true });
+    if (ok) admin.stage.judgments.count("readable: a file has all its bytes");
     if (ok && text === textOf(content)) return true;
     if (ok) throw new Violation("kept", `${name} has other bytes than ${content.id}`, admin.lines);
     const { problems } = await admin.get("/api/health");

@@ -6,10 +6,12 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import { join } from "node:path";
 import { until } from "../../e2e/until.ts";
 import { testToken } from "../../http/token_fetch.ts";
+import { Judgments } from "../../judgments.ts";
 import { LocalPool } from "../local_pool.ts";
 import { readFolder, type SavedFolder, writeFolder } from "../../sim/world/saved_folder.ts";
 import { currentProcess, type World } from "../../sim/world/world.ts";
 import { applyConditions } from "./conditions.ts";
+import { checkNames } from "./judged.ts";
 
 /** So small that 1 MiB of replaced files is a mass change. */
 export const capacityBytes = 100 * 2 ** 20;
@@ -23,6 +25,8 @@ export class Stage {
   delayMs = 0;
   pool: LocalPool;
   readonly world: World;
+  /** What the checks of all stories so far have judged. */
+  readonly judgments = new Judgments<string>(checkNames);
   /** The content of each CID that this story has read. */
   readonly contents = new Map<string, string>();
   /** What a person would type to get here. */

@@ -7,7 +7,8 @@
 import assert from "node:assert/strict";
 import { gateSeedMax } from "./dice.ts";
 import { focusOf, subjects } from "./focus.ts";
-import { allSteps, features, rehearse } from "./plot.ts";
+import { stepsForRareChecks } from "./judged.ts";
+import { allSteps, features, plotOf, rehearse } from "./plot.ts";
 import type { Step } from "./step.ts";
 import { Storyteller } from "./story.ts";
 import { simulatedTest } from "../../sim/world/simulate.ts";
@@ -15,6 +16,7 @@ import { simulatedTest } from "../../sim/world/simulate.ts";
 const needsThree = /^(stop a node|start the node|set a storage policy|set the voters)$|of three$/;
 const pools = [{ nodes: 1, firstSeeds: 80 }, { nodes: 3, firstSeeds: 30 }];
 const storiesMax = 48;
+const extraStoriesMax = 24;
 
 for (const { nodes, firstSeeds } of pools) {
   simulatedTest(
@@ -31,11 +33,23 @@ for (const { nodes, firstSeeds } of pools) {
         first ??= { seed, trace: world.trace };
       }
       assert.deepEqual(seeds.missing(teller.reached), [], "no story has reached these");
+      if (nodes === 1) await exerciseEveryCheck(teller);
       assert.ok(first);
       await teller.tell(first.seed, { shrinkMs: 0 });
       assert.equal(world.trace, first.trace, `story ${first.seed} depends on more than its seed`);
     },
   );
+}
+
+/** A rehearsal cannot tell what the checks will judge, so this adds stories for any idle one. */
+async function exerciseEveryCheck(teller: Storyteller): Promise<void> {
+  const { judgments } = teller;
+  for (let seed = 1; seed <= extraStoriesMax && judgments.idle.length > 0; seed++) {
+    const steps = stepsForRareChecks[judgments.idle[0]];
+    const failure = await teller.tell(seed, { shrinkMs: 120_000, plot: steps && plotOf(steps) });
+    if (failure !== undefined) assert.fail(failure);
+  }
+  assert.deepEqual(judgments.idle, [], `some checks have judged nothing:\n${judgments}`);
 }
 
 /** The seeds that have been rehearsed and not yet told. */

@@ -14,7 +14,7 @@ import type { Reads, Scene } from "./checks.ts";
 import { Dice } from "./dice.ts";
 import { checkEvictions, surveySpares } from "./evictions.ts";
 import { checkMovedId, checkUniqueIds } from "./identity_checks.ts";
-import { checkFollowingLinks, checkLinkMark } from "./link_checks.ts";
+import { checkFollowingLinks, checkLinkIds, checkLinkMark } from "./link_checks.ts";
 import { checkExpectations, noteNames, type SeenNames } from "./expectations.ts";
 import { copyOf, emptyModel, isLive, type Model, token, topOf } from "./model.ts";
 import { hasExactTime } from "./model_past.ts";
@@ -39,6 +39,8 @@ interface Telling {
   readonly commands: Command[];
   readonly told: string[];
   readonly seen: SeenNames;
+  /** The ID of the file that each link was made for, by the link's ID. */
+  readonly linkedIds: Map<string, string>;
   survey: Survey;
 }
 
@@ -59,6 +61,10 @@ export class Storyteller {
   private constructor(stage: Stage) {
     this.#stage = stage;
     this.#model = emptyModel(stage.pool.nodes.length);
+  }
+
+  get judgments(): Stage["judgments"] {
+    return this.#stage.judgments;
   }
 
   static async open(nodes: number): Promise<Storyteller> {
@@ -104,7 +110,12 @@ export class Storyteller {
         else start += size;
       }
     }
-    return report(failure, { seed, nodes: this.#model.nodes, delayMs });
+    return report(failure, {
+      seed,
+      nodes: this.#model.nodes,
+      delayMs,
+      isRandom: plot === commandsOf,
+    });
   }
 
   async #run(
@@ -120,6 +131,7 @@ export class Storyteller {
       told: [],
       seen: new Map(),
       mirrors: new Map(),
+      linkedIds: new Map(),
       survey: await look(turn),
     };
     noteNames(telling.seen, { model, survey: telling.survey });
@@ -153,7 +165,7 @@ export class Storyteller {
     const top = topOf(act.names[0] ?? "");
     const spares = step.name === "write" &&
       await surveySpares(sceneOf(turn, { survey: known, names: [] }), top);
-    const { ok, isMissed, answer, heard } = await perform(act, turn);
+    const { ok, isMissed, answer, heard, served } = await perform(act, turn);
     if (!ok) told.push(`${told.pop()}: refused`);
     const isOnFiles = stepsOnFiles.includes(step);
     // A link to a file leaves the list when a quota or a purge removes its content.
@@ -161,17 +173,9 @@ export class Storyteller {
       !model.credentials.some(({ file, follows }) => file && !follows);
     const credentials = keepsCredentials ? known.credentials : undefined;
     const survey = telling.survey = await surveyFiles(adminOf(turn), credentials);
-    if (!ok) checkUnchanged(known, { after: survey, answer });
-    checkQuotas(model);
-    if (act.outcome === (ok ? "refused" : "done")) {
-      const invariant = ok && !isLive(before, act.who) ? "ended" : "result";
-      throw new Violation(invariant, `the last step must be ${act.outcome}, but got ${answer}`);
-    }
-    checkUniqueIds(survey.files);
-    if (ok && act.moves) {
-      checkMovedId(before, { ...act.moves, before: known.files, after: survey.files });
-    }
+    checkOutcome(turn, { act, ok, answer, before, known, survey });
     const scene = sceneOf(turn, { survey, names: namesToCheck(act, turn) });
+    await checkLinkIds(scene, { served, fileIds: telling.linkedIds });
     // A focused story saves time on the checks that every other story makes after each step.
     const isThorough = !dice.focus || dice.chance("thorough", 0.08);
     if (isThorough) {
@@ -216,10 +220,31 @@ async function perform(act: Act, turn: Turn) {
       return !(await look(turn)).files.some(({ name }) => expired.includes(name));
     }, { withinMs: 60_000 });
   }
-  if (act.outcome !== (ok ? "refused" : "done")) await checkFollowingLinks(stage, model);
+  const isPredicted = act.outcome !== (ok ? "refused" : "done");
+  const served = isPredicted ? await checkFollowingLinks(stage, model) : [];
   await stage.markTime(model.step - 1, { isExact: hasExactTime(model, model.step - 1) });
   const answer = visitor.last ? wordsOf(visitor.last) : "no answer";
-  return { ok, isMissed, answer, heard: visitor.heard.join("\n") };
+  return { ok, isMissed, answer, served, heard: visitor.heard.join("\n") };
+}
+
+/** Checks the response to an act. `before` and `known` are the model and survey before it. */
+function checkOutcome({ stage, model }: Turn, { act, ok, answer, before, known, survey }): void {
+  if (!ok) {
+    stage.judgments.count("refusal: nothing has changed");
+    checkUnchanged(known, { after: survey, answer });
+  }
+  checkQuotas(stage, model);
+  if (act.outcome !== "either") stage.judgments.count("result: the outcome is the predicted one");
+  if (act.outcome === (ok ? "refused" : "done")) {
+    const invariant = ok && !isLive(before, act.who) ? "ended" : "result";
+    throw new Violation(invariant, `the last step must be ${act.outcome}, but got ${answer}`);
+  }
+  stage.judgments.count("identity: IDs are unique", survey.files.length);
+  checkUniqueIds(survey.files);
+  if (ok && act.moves) {
+    stage.judgments.count("identity: a rename keeps the ID");
+    checkMovedId(before, { ...act.moves, before: known.files, after: survey.files });
+  }
 }
 
 /** The files that an act is about, or a sample of them. The end of a story checks all files. */
@@ -263,7 +288,7 @@ function kindOf(error: unknown): string {
 
 function report(
   { error, told, script }: Failure,
-  { seed, nodes, delayMs }: Readonly<Record<"seed" | "nodes" | "delayMs", number>>,
+  { seed, nodes, delayMs, isRandom },
 ): string {
   const isViolation = error instanceof Violation;
   const broken = isViolation ? invariants[error.invariant] : "a step";
@@ -272,7 +297,9 @@ function report(
     `Story ${seed} with ${nodes} node(s) breaks: ${broken}`,
     ...told.map((line, index) => `  ${index + 1}. ${line}`),
     `  Then: ${isViolation ? error.message : error instanceof Error ? error.stack : error}`,
-    `Again: deno task soak tests/soak/stories_test.ts -- ${flags}`,
+    isRandom
+      ? `Again: deno task soak tests/soak/stories_test.ts -- ${flags}`
+      : "Again: repeat this test",
     "Or by hand, in bash:",
     ...script,
     ...isViolation && error.lines.length > 0 ? ["", "# This shows it.", ...error.lines] : [],
