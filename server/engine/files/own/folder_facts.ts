@@ -60,6 +60,11 @@ export class FolderFacts {
     return id !== undefined && id === await idOf(to);
   }
 
+  /** Whether the local catalog shows the file with this ID under this name. */
+  async hasFile(name: string, { id }: { readonly id: string }): Promise<boolean> {
+    return (await this.#pool.peek(name))?.id === id;
+  }
+
   /** Whether a file or a folder has this name, which is given without a trailing slash. */
   async isTaken(name: string): Promise<boolean> {
     const { items } = await this.#pool.find([name]);

@@ -262,16 +262,21 @@ async function moveLinks(
   { isReusedName, ...pair }: Pair & { readonly isReusedName: boolean },
 ): Promise<void> {
   const move = (name: string): string => renamed(name, pair);
-  await forEachConcurrent(links, linksAtOnce, async ({ id, folder, showsSince }) => {
+  await forEachConcurrent(links, linksAtOnce, async ({ id, folder, showsSince, fileId, picks }) => {
     const isExposing = showsSince !== undefined &&
       (await own.facts.lastDeletedAt(move(folder)) !== undefined ||
         isReusedName && await own.facts.hasCoveredTrash(move(folder)));
     const moved = isExposing && { movedAt: own.clock.tick() };
+    // A file stays behind if its new name was taken meanwhile. Its link must still find it.
+    const [name] = picks ?? [];
+    const hasStayed = name !== undefined && fileId !== undefined &&
+      await own.facts.hasFile(name, { id: fileId });
     await own.changeIfThere(linkRecords, {
       id,
       edit: (link) => ({
         ...link,
         ...moved,
+        ...hasStayed && { location: link.location ?? name },
         folder: move(link.folder),
         names: link.names.map(move),
       }),
