@@ -11,14 +11,16 @@ function memoryBucket() {
   const objects = new Map();
   return {
     name: "bucket",
-    list: (prefix) =>
-      Promise.resolve([...objects.values()].filter(({ name }) => name.startsWith(prefix))),
+    async *list(prefix) {
+      yield [...objects.values()].filter(({ name }) => name.startsWith(prefix));
+    },
     read: ({ name }) => Promise.resolve({ bytes: objects.get(name).content, lockedUntil: 0 }),
     write(name, content) {
       objects.set(name, { name, content, writtenAt: Date.now() });
       return Promise.resolve(objects.get(name));
     },
     remove: ({ name }) => Promise.resolve(objects.delete(name)),
+    blindSpots: () => Promise.resolve({}),
     retentionMs: () => Promise.resolve(0),
   };
 }
