@@ -52,3 +52,44 @@ Deno.test("object lock is switched on by its form, only after the tick", () =>
       "Enabled",
     ]);
   }));
+
+/** The hidden fields of a page's first form that posts to `action`. */
+function hiddenFields(html: string, action: string): string[][] {
+  const form = html.split(`action="${action}"`)[1].split("</form>")[0];
+  return [...form.matchAll(/type="hidden" name="(.*?)" value="(.*?)"/g)].map((one) => one.slice(1));
+}
+
+Deno.test("forms ask before a limit deletes data, but scripts need no confirmation", () =>
+  withOffice(async (office) => {
+    const { admin, order } = office;
+    for (const folder of ["team", "anna", "dora"]) {
+      for (const letter of "abc") await order(`PUT /api/files/${folder}/f`, letter.repeat(1_000));
+    }
+    const send = (path: string, fields: string[][]) =>
+      admin(`POST ${path}`, { body: new URLSearchParams(fields) });
+    const submit = async (path: string, typed: Record<string, string>) => {
+      const { text } = await admin(`GET ${path}?name=${typed.name}`);
+      return await send(path, [...hiddenFields(text, path), ...Object.entries(typed)]);
+    };
+    assert.equal((await submit("/ui/buckets", { name: "team", quota: "2kB" })).status, 303);
+    const cases = [
+      ["/ui/buckets", "team", "expireDays", 9, /All files older than 9 days/],
+      ["/ui/buckets", "team", "expireVersionDays", 1, /deleted 1 day after/],
+      ["/ui/buckets", "team", "trashDays", 0, /up to 2\S* kB, will be permanently deleted/],
+      ["/ui/buckets", "team", "quota", 500, /to 500 B. They now total up to 2/],
+      ["/ui/person", "anna", "quota", 500, /limits of anna.*to 500 B/],
+      ["/ui/people", "dora", "quota", 500, /limits of dora.*to 500 B/],
+    ] as const;
+    for (const [path, name, field, value, warning] of cases) {
+      const saved = async () => (await order(`GET /api/buckets/${name}`))[field];
+      const before = await saved();
+      const { text } = await submit(path, { name, takes: `${name}/`, [field]: `${value}` });
+      assert.match(text, warning);
+      assert.equal(await saved(), before);
+      await send(path, hiddenFields(text, path));
+      assert.equal(await saved(), value);
+    }
+    const raised = { name: "team", quota: "600", expireDays: "10", trashDays: "" };
+    assert.equal((await submit("/ui/buckets", raised)).status, 303);
+    assert.equal((await post(office, "/ui/buckets", { trashDays: "1", quota: "1" })).status, 303);
+  }));

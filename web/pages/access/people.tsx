@@ -5,7 +5,7 @@ import { accountNameRule } from "../../../shared/access/people/account_forms.ts"
 import { grantsText, loginText, usedText } from "../../../shared/words/people_words.ts";
 import { Checkbox, InputField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
-import { FormerAccessField, type FormOutcome, Outcome } from "../base/outcome.tsx";
+import { FormerAccessField, type FormOutcome, Outcome, reviewField } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
 import { DisplayNameField } from "./invitation.tsx";
 import { groupHref, personHref, QuotaField, RoleField } from "./rights.tsx";
@@ -117,6 +117,7 @@ function NewUser({ view: { typed, takenFolder, hasFormerAccess } }: { readonly v
       small="You get an invitation link that lets the new user choose a password."
     >
       <form method="post" action="/ui/people" class="tools">
+        <input type="hidden" name={reviewField} value="1" />
         <NameField label="Name" name="name" typed={typed} />
         <DisplayNameField label="Display name (optional)" value={typed.get("displayName") ?? ""} />
         <RoleField role={typed.get("role") ?? "member"} />

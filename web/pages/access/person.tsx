@@ -14,7 +14,7 @@ import { Checkbox, SelectField } from "../base/fields.tsx";
 import { AttachmentList } from "../files/attachments.tsx";
 import type { ShareLink } from "../base/file_view.ts";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
-import { type FormOutcome, Outcome } from "../base/outcome.tsx";
+import { type FormOutcome, Outcome, reviewField } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
 import { QuotaField, Rights, RoleField } from "./rights.tsx";
 import { Address } from "../files/share_box.tsx";
@@ -151,6 +151,7 @@ function Settings({ view: { user, groups } }: { readonly view: PersonView }) {
   return (
     <Section id="settings" title="Settings">
       <form method="post" action="/ui/person" class="form">
+        <input type="hidden" name={reviewField} value="1" />
         <input type="hidden" name="name" value={user.name} />
         <div class="tools">
           <DisplayNameField label="Display name" value={user.displayName} />

@@ -3,20 +3,55 @@
 import type { Child } from "hono/jsx";
 import { Refusal, TextNotice } from "./picture.tsx";
 
-/** Both are null on a page that no form led to. */
+/**
+ * A form with this field is refused with a warning if it would delete data. The confirmation sends
+ * it again without the field, so scripts that post the form need no extra field.
+ */
+export const reviewField = "review";
+
+/** A change that awaits confirmation. */
+export interface PendingChange {
+  readonly warning: string;
+  readonly action: string;
+  readonly fields: URLSearchParams;
+  /** Where "Cancel" leads. */
+  readonly back: string;
+}
+
+/** `told` and `refusal` are null on a page that no form led to. */
 export interface FormOutcome {
   readonly told: string | null;
   readonly refusal: string | null;
+  readonly pendingChange?: PendingChange | undefined;
 }
 
 /** The notice at the top of the page. */
-export function Outcome({ told, refusal }: FormOutcome) {
+export function Outcome({ told, refusal, pendingChange }: FormOutcome) {
+  if (pendingChange) return <ConfirmChange {...pendingChange} label="Save anyway" />;
   if (told === null && refusal === null) return null;
   return (
     <div class="outcome" role={refusal === null ? "status" : "alert"}>
       <Refusal text={refusal} />
       {told !== null && <TextNotice sign="seeding">{told}</TextNotice>}
     </div>
+  );
+}
+
+/** A warning with a button that submits the change. */
+export function ConfirmChange(
+  { warning, action, fields, back, label }: PendingChange & { readonly label: string },
+) {
+  return (
+    <form method="post" action={action} class="stack block-end">
+      <div role="alert">
+        <TextNotice sign="suspect" tone="wanted">{warning}</TextNotice>
+      </div>
+      {[...fields].map(([name, value]) => <input type="hidden" name={name} value={value} />)}
+      <div class="acts">
+        <button type="submit" class="btn btn-risk">{label}</button>
+        <a class="btn" href={back}>Cancel</a>
+      </div>
+    </form>
   );
 }
 

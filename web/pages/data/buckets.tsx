@@ -8,7 +8,7 @@ import { Checkbox, InputField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { versionsHref } from "../files/kept_versions.tsx";
 import { policiesHref } from "../pool/policies.tsx";
-import { FormerAccessField, type FormOutcome, Outcome } from "../base/outcome.tsx";
+import { FormerAccessField, type FormOutcome, Outcome, reviewField } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { counted, sizeOf } from "../base/words.ts";
@@ -98,6 +98,7 @@ export function BucketPage(
         <a class="btn" href={policiesHref(`${name}/`)}>Copies or erasure code…</a>
       </div>
       <form method="post" action="/ui/buckets" class="stack block-s">
+        <input type="hidden" name={reviewField} value="1" />
         <input type="hidden" name="name" value={name} />
         <div class="fields">
           <Text

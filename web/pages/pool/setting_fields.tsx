@@ -7,8 +7,8 @@ import {
   settingLabels,
   spellSettingText,
 } from "../../../shared/words/setting_words.ts";
-import { Hidden, InputField, SelectField, TextField } from "../base/fields.tsx";
-import { TextNotice } from "../base/picture.tsx";
+import { InputField, SelectField, TextField } from "../base/fields.tsx";
+import { ConfirmChange } from "../base/outcome.tsx";
 
 /** A submitted value that awaits confirmation, and what it would delete. */
 export type UnconfirmedSetting = Readonly<Record<"flag" | "value" | "warning", string>>;
@@ -38,17 +38,12 @@ export function ConfirmLowering({ action, back, fields, setting: { flag, value, 
   readonly setting: UnconfirmedSetting;
 }) {
   return (
-    <form method="post" action={action} class="stack block-end">
-      <div role="alert">
-        <TextNotice sign="suspect" tone="wanted">{warning}</TextNotice>
-      </div>
-      <Hidden confirmed="1" flag={flag} value={value} {...fields} />
-      <div class="acts">
-        <button type="submit" class="btn btn-risk">
-          {value === "" ? "Reset it" : `Lower it to ${spellSettingText(flag, value)}`}
-        </button>
-        <a class="btn" href={back}>Cancel</a>
-      </div>
-    </form>
+    <ConfirmChange
+      action={action}
+      back={back}
+      warning={warning}
+      fields={new URLSearchParams({ confirmed: "1", flag, value, ...fields })}
+      label={value === "" ? "Reset it" : `Lower it to ${spellSettingText(flag, value)}`}
+    />
   );
 }

@@ -34,6 +34,7 @@ import { linkTo } from "../base/address.ts";
 import type { Ui } from "../base/page_routes.ts";
 import { viewLoginPolicy } from "../../../engine/access/people/login_policy.ts";
 import { addPolicyForms, addUserLoginForms } from "./login_controls.ts";
+import { reviewLimits } from "../base/limit_review.ts";
 
 const done = {
   saved: "The change was saved and applies to all nodes.",
@@ -86,16 +87,7 @@ export function routePeoplePages(app: App, ui: Ui): void {
     },
   });
   form("/ui/people", async (asked) => {
-    const name = fieldOf(asked, "name").toLowerCase();
-    const takesFolder = fieldOf(asked, "takes") === `${name}/`;
-    await addUser(services, {
-      name,
-      displayName: fieldOf(asked, "displayName") || undefined,
-      role: roleIn(asked),
-      quota: quotaIn(asked),
-      takesFolder,
-      formerAccess: formerAccessIn(asked.fields),
-    });
+    const name = await addUserFrom(services, asked);
     if ((await ssoView(services)).setting?.passwords === false) return personHref(name);
     return await invite({ ...asked, fields: new URLSearchParams({ name }) });
   });
@@ -116,6 +108,23 @@ export function routePeoplePages(app: App, ui: Ui): void {
     const { name } = await changeGroup(services, { name: fieldOf(asked, "group").toLowerCase() });
     return groupHref(name);
   });
+}
+
+/** @returns the new user's name */
+async function addUserFrom(services: Ui["services"], asked: Asked): Promise<string> {
+  const { fields } = asked;
+  const name = fieldOf(asked, "name").toLowerCase();
+  const quota = quotaIn(asked);
+  await reviewLimits(services, { fields, bucket: name, before: {}, change: { quota } });
+  await addUser(services, {
+    name,
+    displayName: fieldOf(asked, "displayName") || undefined,
+    role: roleIn(asked),
+    quota,
+    takesFolder: fieldOf(asked, "takes") === `${name}/`,
+    formerAccess: formerAccessIn(fields),
+  });
+  return name;
 }
 
 /** @returns what answers with a new invitation */
@@ -148,26 +157,7 @@ function routePerson(app: App, ui: Ui): (asked: Asked) => Promise<Response> {
     return await show(asked, { ...linkTo(path, asked.request, ui), expires });
   };
   form("/ui/person/invite", invite);
-  form("/ui/person", async (asked) => {
-    const user = await findUser(services, fieldOf(asked, "name"));
-    const { name } = user;
-    const [role, maySeed] = [roleIn(asked), asked.fields.has("seeds")];
-    const displayName = asked.fields.get("displayName") ?? user.displayName ?? "";
-    const change: UserChange = {
-      ...(displayName !== (user.displayName ?? "") && { displayName }),
-      ...(role !== user.role && { role }),
-      ...(maySeed !== user.maySeed && { maySeed }),
-      // The form shows the quota rounded.
-      ...(fieldOf(asked, "quota") !== quotaText(user) && { quota: quotaIn(asked) }),
-    };
-    for (const group of await listGroups(services)) {
-      const isIn = asked.fields.getAll("in").includes(group.name);
-      if (isIn === group.members.includes(name)) continue;
-      await changeGroup(services, { name: group.name, [isIn ? "add" : "remove"]: [name] });
-    }
-    if (Object.keys(change).length > 0) await changeUser(services, { name, ...change });
-    return `${personHref(name)}&done=saved`;
-  });
+  form("/ui/person", (asked) => saveUser(services, asked));
   form("/ui/person/rights", async (asked) => {
     const name = fieldOf(asked, "name");
     await changeUser(services, { name, ...await grantIn(services, { asked, kind: "user", name }) });
@@ -199,6 +189,30 @@ function routePerson(app: App, ui: Ui): (asked: Asked) => Promise<Response> {
     return "/ui/people?done=removed";
   });
   return invite;
+}
+
+/** @returns the address of the next page */
+async function saveUser(services: Ui["services"], asked: Asked): Promise<string> {
+  const user = await findUser(services, fieldOf(asked, "name"));
+  const { name } = user;
+  const role = roleIn(asked);
+  const maySeed = asked.fields.has("seeds");
+  const displayName = asked.fields.get("displayName") ?? user.displayName ?? "";
+  const change: UserChange = {
+    ...(displayName !== (user.displayName ?? "") && { displayName }),
+    ...(role !== user.role && { role }),
+    ...(maySeed !== user.maySeed && { maySeed }),
+    // The form shows the quota rounded.
+    ...(fieldOf(asked, "quota") !== quotaText(user) && { quota: quotaIn(asked) }),
+  };
+  await reviewLimits(services, { fields: asked.fields, bucket: name, before: user, change });
+  for (const group of await listGroups(services)) {
+    const isIn = asked.fields.getAll("in").includes(group.name);
+    if (isIn === group.members.includes(name)) continue;
+    await changeGroup(services, { name: group.name, [isIn ? "add" : "remove"]: [name] });
+  }
+  if (Object.keys(change).length > 0) await changeUser(services, { name, ...change });
+  return `${personHref(name)}&done=saved`;
 }
 
 function routeGroup(app: App, ui: Ui): void {

@@ -2,7 +2,11 @@
 
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
 import type { FrameView } from "../../../../web/pages/base/frame.tsx";
-import type { FormOutcome } from "../../../../web/pages/base/outcome.tsx";
+import {
+  type FormOutcome,
+  type PendingChange,
+  reviewField,
+} from "../../../../web/pages/base/outcome.tsx";
 import type { Connection } from "../../http/http_sockets.ts";
 import { statusOf } from "../../http/problems.ts";
 import { type App, openTo, type RouteAccess } from "../../app/routes.ts";
@@ -55,7 +59,7 @@ export function formPage<Secret = never>(
     const html = await render({
       ...asked,
       frame: { ...frame, here },
-      outcome,
+      outcome: { ...outcome, pendingChange: pendingChangeOf(asked, back) },
       secret: secret ?? null,
     });
     return uiResponse(String(await html), { request, status: error ? statusOf(error.code) : 200 });
@@ -76,6 +80,17 @@ export function formPage<Secret = never>(
       }
     });
   return { form, show };
+}
+
+function pendingChangeOf(
+  { request, fields, error }: Asked,
+  back: string,
+): PendingChange | undefined {
+  const warning = error?.data["warning"];
+  if (typeof warning !== "string" || !fields.has(reviewField)) return undefined;
+  const confirmed = new URLSearchParams(fields);
+  confirmed.delete(reviewField);
+  return { warning, action: new URL(request.url).pathname, fields: confirmed, back };
 }
 
 /** A field without the spaces around it; "" if it is missing. */

@@ -15,6 +15,7 @@ import { formerAccessIn } from "../../../../shared/api/people_answers.ts";
 import { claimBucket } from "../../../engine/jobs/folders/reused_names.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
+import { reviewLimits } from "../base/limit_review.ts";
 
 const path = "/ui/buckets";
 
@@ -47,7 +48,14 @@ export function routeBucketPages(app: App, ui: Ui): void {
     await changeBucket(services, { bucket, signal, ...order });
     return bucketHref(bucket) + (order.claim ? "" : "&done=saved");
   };
-  page.form(path, (asked) => save(asked, { change: checked(changeIn(asked.fields)) }));
+  page.form(path, async (asked) => {
+    const { fields } = asked;
+    const bucket = nameOf(fields);
+    const change = checked(changeIn(fields));
+    const before = await bucketView(services, bucket);
+    await reviewLimits(services, { fields, bucket, before, change });
+    return await save(asked, { change });
+  });
   page.form(`${path}/lock`, (asked) => save(asked, { change: checked(lockIn(asked)) }));
   page.form(`${path}/create`, (asked) => {
     const wish = { name: nameOf(asked.fields), formerAccess: formerAccessIn(asked.fields) };

@@ -39,6 +39,8 @@ export type VersioningChange = {
 export interface Buckets extends Pick<BucketRules, "lockMsMax"> {
   /** The bytes that count for a quota. */
   usedBy(bucket: string): Promise<number>;
+  /** An upper bound for the bytes of earlier versions and the trash. */
+  spareBytesOf(bucket: string): Promise<number>;
   /** The bytes that are used and left of a quota; undefined without one. */
   quotaOf(bucket: string): Promise<{ readonly used: number; readonly left: number } | undefined>;
   /**
@@ -74,6 +76,7 @@ export function createBucketRules(ports: BucketRulesPorts): BucketRules & Bucket
     lockMsMax,
     quotas: new Quotas({ catalog, usage, settingsOf: known, freshCatalog }),
     usedBy: async (bucket) => (await usage.of(bucket)).bytes,
+    spareBytesOf: async (bucket) => (await usage.of(bucket)).spareBytes,
     async quotaOf(bucket) {
       const { quota } = await known(bucket);
       if (quota === undefined) return undefined;

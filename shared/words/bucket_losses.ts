@@ -1,0 +1,49 @@
+// Describes what a change to the settings of a bucket would delete.
+
+import type { BucketChange } from "../api/bucket_answers.ts";
+import { formatCount, formatSize } from "../base/units.ts";
+
+/** The settings that delete data. A missing or null one sets no limit. */
+export type BucketLimits = Pick<
+  BucketChange,
+  "quota" | "expireDays" | "expireVersionDays" | "trashDays"
+>;
+
+/**
+ * One sentence for each new or lower limit that can delete data. `spareBytes` is an upper bound for
+ * the size of the bucket's earlier versions and trash.
+ */
+export function describeLosses(
+  change: BucketLimits,
+  { before, spareBytes }: { readonly before: BucketLimits; readonly spareBytes: number },
+): string[] {
+  const isLowered = (limit: keyof BucketLimits) =>
+    (change[limit] ?? Infinity) < (before[limit] ?? Infinity);
+  const days = (limit: keyof BucketLimits) => formatCount(change[limit] ?? 0, "day");
+  const quota = change.quota ?? Infinity;
+  const losses: string[] = [];
+  if (isLowered("expireDays")) {
+    losses.push(
+      `All files older than ${days("expireDays")} will be deleted, including existing ones`,
+    );
+  }
+  if (isLowered("expireVersionDays")) {
+    losses.push(
+      `Kept versions will be deleted ${days("expireVersionDays")} after they were replaced`,
+    );
+  }
+  if (isLowered("trashDays")) {
+    losses.push(
+      `Earlier versions and the trash, now up to ${formatSize(spareBytes)}, will be ` +
+        `permanently deleted after ${days("trashDays")}`,
+    );
+  }
+  if (isLowered("quota") && spareBytes > quota) {
+    losses.push(
+      `The quota also limits earlier versions and the trash to ${formatSize(quota)}. ` +
+        `They now total up to ${formatSize(spareBytes)}, so the next upload may permanently ` +
+        "delete the oldest",
+    );
+  }
+  return losses;
+}
