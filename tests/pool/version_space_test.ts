@@ -77,7 +77,7 @@ simulatedTest("versions that share most of their blocks do not displace the tras
   assert.deepEqual(await trashedNames(node), ["vm/notes"]);
 });
 
-simulatedTest("a quota purges no trash for copies of a current file", async () => {
+simulatedTest("a quota ignores copies of a current file, and reports what it purges", async () => {
   await using pool = await LocalPool.start({ nodes: 1 });
   const node = pool.node(0);
   await put(node, "/api/buckets/docs", { quota: 3_000 });
@@ -85,8 +85,16 @@ simulatedTest("a quota purges no trash for copies of a current file", async () =
   await store(node, "docs/current", bytesOf(2, 1_000));
   for (let copy = 0; copy < 5; copy++) await trash(node, `docs/copy${copy}`, bytesOf(2, 1_000));
   assert.ok((await trashedNames(node)).includes("docs/only"));
+  const advice = async () => (await node.json("/api/health")).advice ?? [];
+  await waitFor(minuteMs);
+  assert.deepEqual(await advice(), []);
   for (let seed = 3; seed < 7; seed++) await trash(node, `docs/new${seed}`, bytesOf(seed, 1_000));
-  assert.ok(!(await trashedNames(node)).includes("docs/only"));
+  const remaining = await trashedNames(node);
+  assert.ok(!remaining.includes("docs/only"));
+  assert.equal(remaining.filter((name) => name.startsWith("docs/new")).length, 4);
+  await waitFor(minuteMs);
+  assert.match((await advice())[0].message, /in docs\/ were purged after \d+ \w+ instead of 30/);
+  assert.equal(warningOf(node), undefined);
 });
 
 simulatedTest("every node reports an early purge, even after a restart", async () => {

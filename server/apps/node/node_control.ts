@@ -47,7 +47,6 @@ import { BulkJobs } from "../../engine/jobs/bulk/bulk_jobs.ts";
 import { followJobs } from "../../engine/jobs/bulk/job_records.ts";
 import { createRenameSweep } from "../../engine/files/abandoned_renames.ts";
 import { incompleteMembers } from "../../engine/blocks/place.ts";
-import { earlyPurgeRecords } from "../../../shared/upkeep/health/early_purge.ts";
 import type { NodeTokens } from "./node_tokens.ts";
 
 export interface NodeControlOptions extends CommonParts, NodeTokens {
@@ -313,12 +312,7 @@ function limitVersions(
     share: () => live.get("versions-share"),
     retention: live.retention,
     nodeCount: () => nodes().filter(({ capacity }) => capacity > 0).length,
-    async reportPurge(purge) {
-      options.log.warn("retention_shortened", { ageMs: purge.ageMs, isFull: purge.isFull });
-      // A pool that is too full for this record must still be able to free space.
-      await engines.own.change(earlyPurgeRecords, { id: "last", edit: () => purge })
-        .catch((error) => options.log.warn("purge_not_recorded", { error }));
-    },
+    reportPurge: engines.files.reportPurge,
     isConverting: () =>
       actions.jobs().some((job) =>
         takesRoom(job, Date.now()) && options.network.netmap.isUsable(asNodeId(job.node))

@@ -64,6 +64,7 @@ import { waitUntilResumed } from "../../engine/cluster/membership/netmap.ts";
 import { Presence, presenceChannelLimits } from "../../engine/team/computers/presence.ts";
 import { isSplit } from "../../engine/jobs/folders/split_folders.ts";
 import type { PoolPorts } from "../../engine/files/pool_ports.ts";
+import { type EarlyPurge, earlyPurgeRecords } from "../../../shared/upkeep/health/early_purge.ts";
 
 export interface NodeEngines extends NodeCatalog {
   readonly store: BlockStore;
@@ -76,7 +77,7 @@ export interface NodeEngines extends NodeCatalog {
   /** Also reaches the pool's own records. It must not become part of `Services`. */
   readonly wholePool: Pool;
   /** What the pool is made of. */
-  readonly files: PoolPorts & { readonly holds: Holds };
+  readonly files: PoolPorts & Required<Pick<PoolPorts, "reportPurge">> & { readonly holds: Holds };
   readonly buckets: Buckets;
   readonly own: OwnRecords;
   readonly policies: KnownPolicies;
@@ -134,6 +135,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     holds: makeHolds(options, { ...named, ports, engines: () => ({ own, accounts }) }),
     buckets: createBucketRules({ ...named, own: () => own, useFeature, lockMsMax }),
     ...linkHooksOf(() => own),
+    reportPurge: purgeReporter(options, () => own),
     renames: new KnownRenames({ ...named, own: () => own, now: network.clock.now, retention }),
     nodeName: options.seat.name,
     sleptMs: network.sleptMs,
@@ -147,7 +149,6 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   const pool = createPool({ ...files, ...accessRules(accounts) });
   const isWritable = () => network.consensus.status().member && named.sync.synced;
   const channel = network.host.channel("sets", setChannelLimits);
-  const members = () => network.netmap.roster()?.members.length ?? 0;
   return {
     ...named,
     store: ports.store,
@@ -168,7 +169,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     links: makeLinks(files, { wholePool, useFeature }),
     poolRecords: createPoolRecords({ ...files, pool, useFeature }),
     sets: createSets({ ...service, workers, writable, channel }),
-    keys: createKeys({ ...service, members }),
+    keys: createKeys({ ...service, members: () => network.netmap.roster()?.members.length ?? 0 }),
     changes: await makeChangeFeed(options, { ...service, isSplit: (names) => isSplit(own, names) }),
     presence: makePresence(options, named),
     holdersOf: (cids) => sourcesOf(ports, cids),
@@ -248,6 +249,20 @@ function makeHolds(
     callerOf: async (author) =>
       (await findAuthor({ ...engines(), poolKeys, now: Date.now }, author))?.caller,
   });
+}
+
+function purgeReporter(
+  { log }: EngineParts,
+  own: () => OwnRecords,
+): (purge: EarlyPurge) => Promise<void> {
+  return async (purge) => {
+    const { ageMs, isFull, quotaFolder } = purge;
+    if (quotaFolder === undefined) log.warn("retention_shortened", { ageMs, isFull });
+    const id = quotaFolder === undefined ? "last" : `quota-${quotaFolder}`;
+    // A pool that is too full for this record must still be able to free space.
+    await own().change(earlyPurgeRecords, { id, edit: () => purge })
+      .catch((error) => log.warn("purge_not_recorded", { error }));
+  };
 }
 
 async function makeActivity({ config: { keepMs }, seat }: EngineParts): Promise<Activity> {

@@ -106,7 +106,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
 function withAdvice(report: HealthReport, { config, address }: HealthParts): HealthReport {
   // A node cannot know how many machines serve the domain of --https.
   const advice = config.https.length > 0 ? [] : address.pool.status().advice;
-  return advice.length === 0 ? report : { ...report, advice };
+  return advice.length === 0 ? report : { ...report, advice: [...advice, ...report.advice ?? []] };
 }
 
 /** How this node reaches the members, if it needs a relay for any. */

@@ -13,6 +13,7 @@ import type { Activity } from "./activity.ts";
 import type { BucketRules } from "./new_versions.ts";
 import type { ChangePorts } from "./pool.ts";
 import type { VersionRetention } from "../../../shared/files/version_retention.ts";
+import type { EarlyPurge } from "../../../shared/upkeep/health/early_purge.ts";
 
 /** The engines, rules and settings on which all parts of a pool run. */
 export interface PoolPorts extends PullPorts, ChangePorts {
@@ -44,6 +45,8 @@ export interface PoolPorts extends PullPorts, ChangePorts {
   readonly linkedUntil?: LinkedUntil;
   /** Records a renamed file's new name in the share links that serve its current version. */
   readonly relocateLinks?: (catalog: Catalog, relocation: Relocation) => Promise<void>;
+  /** Records a purge for the health report. It never rejects. */
+  readonly reportPurge?: (purge: EarlyPurge) => Promise<void>;
 }
 
 /** What holds ask of the pool (engine/jobs/undo/holds.ts). Times in ms since the epoch. */

@@ -27,8 +27,8 @@ interface Trim {
   /** The bytes that may stay. */
   readonly allowed: number;
   readonly giveUp: Pool["giveUp"];
-  /** Called before each batch of purges, with the age of the newest versions to be purged. */
-  readonly beforePurge?: (ageMs: number) => Promise<void>;
+  /** Called before the first purge, with the age of the newest versions to be purged. */
+  readonly beforePurge: (ageMs: number) => Promise<void>;
   readonly now: number;
   readonly signal?: AbortSignal | undefined;
 }
@@ -47,7 +47,12 @@ export async function trimToQuota(ports: FilePorts, name: string): Promise<void>
     // They are the oldest, so counting them does not displace newer versions.
     const measure: VersionMeasure = { cutoff: -Infinity, bytesOf: ({ size }) => size };
     const tally = await tallyContents(ports, { measure, prefix: `${folder}/` });
-    await trimFolder(ports, { folder, allowed, giveUp, now: ports.now(), tally });
+    if ((tally.totals().spareBytes.get(folder) ?? 0) <= allowed) return;
+    const beforePurge = async (ageMs: number): Promise<void> => {
+      if (ageMs >= ports.retention.periodMs()) return;
+      await ports.reportPurge?.({ at: ports.now(), ageMs, isFull: false, quotaFolder: folder });
+    };
+    await trimFolder(ports, { folder, allowed, giveUp, beforePurge, now: ports.now(), tally });
   });
   // The write itself has succeeded.
   await undefinedIf(isSkyringError, trimming);
@@ -79,7 +84,9 @@ export async function trimFolder(
   const excess = ages.excessOver(trim.allowed);
   if (excess === undefined) return 0;
   const { before, until } = excess;
-  let [left, freed] = [excess.bytes, 0];
+  let left = excess.bytes;
+  let freed = 0;
+  let hasPurged = false;
   // Content that several names list is freed only if it is removed from all of them.
   const evicted = new Set<Cid>();
   for await (const page of versionsIn(ports, trim)) {
@@ -103,7 +110,9 @@ export async function trimFolder(
       }
       return last === undefined ? [] : [{ name, last, keeps: [...keeps] }];
     });
-    if (due.length > 0) await trim.beforePurge?.(Math.max(0, trim.now - until));
+    if (due.length === 0) continue;
+    if (!hasPurged) await trim.beforePurge(Math.max(0, trim.now - until));
+    hasPurged = true;
     await forEachConcurrent(due, namesAtOnce, async ({ name, last, keeps }) => {
       await trim.giveUp(name, last, keeps);
     });

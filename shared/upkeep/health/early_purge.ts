@@ -1,37 +1,46 @@
 // Reports that the pool has purged earlier versions or trash before their retention ended. The last
-// such purge is an internal record, so every node reports it, even after a restart.
+// such purge, and the last one for each quota, is an internal record. So every node reports it,
+// even after a restart.
 
 import * as v from "valibot";
 import { spellRoughDuration } from "../../base/duration_words.ts";
 import { utcText } from "../../jobs/undo/hold.ts";
 import { earlyPurgeFolder } from "../../names/own_names.ts";
-import { type Problem, problem } from "./problem.ts";
+import { type Advice, type Problem, problem } from "./problem.ts";
 
 /** Long enough for a purge on a Friday night to be seen on Monday. */
 const reportedMs = 3 * 86_400_000;
 
-/** The internal record of the last early purge. */
+/** The code of the advice that a quota has purged versions early. */
+export const quotaPurgeCode = "quota_shortened_retention";
+
+/** The internal records of the last early purges. */
 export const earlyPurgeRecords = {
   folder: earlyPurgeFolder,
   shape: v.object({
     at: v.pipe(v.number(), v.minValue(0), v.maxValue(1e14)),
     /** The age of the newest purged versions. */
     ageMs: v.number(),
-    /** False if the versions only exceeded their share of the pool. */
+    /** False if the versions only exceeded their share of the pool, or a quota. */
     isFull: v.boolean(),
+    /** The top-level folder whose quota caused the purge. */
+    quotaFolder: v.optional(v.string()),
   }),
 } as const;
 
 export type EarlyPurge = v.InferOutput<typeof earlyPurgeRecords.shape>;
 
-/** One problem for each recent purge of versions that the current retention would have kept. */
-export function earlyPurgeProblems({ earlyPurges = [], retentionMs = 0, now }: {
+interface PurgeFacts {
   readonly earlyPurges?: readonly EarlyPurge[];
   readonly retentionMs?: number;
   readonly now: number;
-}): Problem[] {
-  return earlyPurges
-    .filter(({ at, ageMs }) => Math.abs(now - at) < reportedMs && ageMs < retentionMs)
+}
+
+/** One problem for each recent purge that the pool needed for space. */
+export function earlyPurgeProblems(facts: PurgeFacts): Problem[] {
+  const { retentionMs = 0 } = facts;
+  return recentPurges(facts)
+    .filter(({ quotaFolder }) => quotaFolder === undefined)
     .map(({ at, ageMs, isFull }) =>
       problem("retention_shortened", {
         message: "Some earlier versions or deleted files were purged after " +
@@ -43,4 +52,25 @@ export function earlyPurgeProblems({ earlyPurges = [], retentionMs = 0, now }: {
           `clears ${spellRoughDuration(reportedMs)} later.`,
       })
     );
+}
+
+/** Quotas purge versions in normal use, so this is advice: a user must not trigger alerts. */
+export function quotaPurgeAdvice(facts: PurgeFacts): Advice[] {
+  const { retentionMs = 0 } = facts;
+  return recentPurges(facts)
+    .filter(({ quotaFolder }) => quotaFolder !== undefined)
+    .map(({ at, ageMs, quotaFolder }) => ({
+      code: quotaPurgeCode,
+      message: `Some earlier versions or deleted files in ${quotaFolder}/ were purged after ` +
+        `${spellRoughDuration(ageMs)} instead of ${spellRoughDuration(retentionMs)}, because ` +
+        "they exceeded the folder's quota.",
+      action: `To keep them longer, raise the quota. The last purge was at ${utcText(at)}.`,
+    }));
+}
+
+/** The recent purges of versions that the current retention would have kept. */
+function recentPurges({ earlyPurges = [], retentionMs = 0, now }: PurgeFacts): EarlyPurge[] {
+  return earlyPurges.filter(({ at, ageMs }) =>
+    Math.abs(now - at) < reportedMs && ageMs < retentionMs
+  );
 }

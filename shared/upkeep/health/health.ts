@@ -19,7 +19,7 @@ import { type HealthReport, isCalmChange, type Problem, problem, problemCodes } 
 import { roomOf } from "./room.ts";
 import { surveyOf } from "./survey.ts";
 import { backlogProblems, zoneBacklogOf } from "./zone_backlog.ts";
-import { earlyPurgeProblems } from "./early_purge.ts";
+import { earlyPurgeProblems, quotaPurgeAdvice } from "./early_purge.ts";
 
 /** Judges a pool. */
 export function healthOf(facts: PoolFacts): HealthReport {
@@ -49,11 +49,13 @@ export function healthOf(facts: PoolFacts): HealthReport {
   ];
   const unready = isKnown ? [...ownProblems(facts, found), ...unreadyProblems(pool, found)] : [];
   const problems = [...found, ...unready, ...holdProblems(facts.holds ?? [])].sort(byRank);
+  const advice = quotaPurgeAdvice(facts);
   return {
     status: problems[0]?.severity ?? "ok",
     summary: problems.find((one) => !isCalmChange(one))?.message ?? wellSummary(pool, accepted),
     problems,
     accepted,
+    ...advice.length > 0 && { advice },
     expelled: facts.expelled.filter(({ epoch }) => !isEpochAccepted(facts, epoch))
       .map(({ id, name }) => ({ id, name })),
     room,

@@ -26,6 +26,7 @@ import { agreeing, counted, sinceText, sizeOf, whole } from "../base/words.ts";
 import { Advice } from "./advice.tsx";
 import { ProblemList, Remedies } from "./problem_list.tsx";
 import { BackupReminder } from "./backup.tsx";
+import { quotaPurgeCode } from "../../../shared/upkeep/health/early_purge.ts";
 
 /** The pool, and the headline about it. */
 interface Overview {
@@ -108,8 +109,10 @@ export function OverviewPart(
           cluster={view.cluster}
         />
         {view.health.advice?.map(({ code, message }) => (
-          <p key={code} class="block-end">
-            {message} <a href="/ui/settings#address">Review the pool's address</a>
+          <p key={message} class="block-end">
+            {message} {code === quotaPurgeCode
+              ? <a href="/ui/buckets">Review quotas</a>
+              : <a href="/ui/settings#address">Review the pool's address</a>}
           </p>
         ))}
         <div class="cols cols-21">

@@ -89,7 +89,7 @@ Deno.test("nobody gives up held versions, also before the watch has looked", asy
     now: ports.now(),
     giveUp: pool.giveUp,
   };
-  assert.equal(await trimFolder({ ...ports, holds }, trim), 1);
+  assert.equal(await trimFolder({ ...ports, holds }, { ...trim, beforePurge() {} }), 1);
   const emptied = await changeOnePage(pool, {
     kind: "purge",
     purger: plainPurger,
