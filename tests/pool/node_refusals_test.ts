@@ -2,8 +2,10 @@
 
 import assert from "node:assert/strict";
 import { get, store } from "../e2e/content.ts";
+import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { LocalPool } from "./local_pool.ts";
+import { runVerb } from "./local_verbs.ts";
 
 simulatedTest("the last node can neither leave nor forget itself", async () => {
   await using pool = await LocalPool.start({ nodes: 1 });
@@ -40,4 +42,35 @@ simulatedTest("a node without a quorum does not list its records for a backup", 
   const response = await pool.node(0).fetch("/api/backup/records");
   assert.match(await response.text(), /Cannot list all files for the backup/);
   assert.equal(response.status, 504);
+});
+
+simulatedTest("a backup and a restore fail if they lose the quorum midway", async () => {
+  await using pool = await LocalPool.start({ nodes: 3 });
+  const node = pool.node(0);
+  for (const key of ["a", "b"]) await node.fetch(`/api/kv/${key}`, { method: "PUT", body: key });
+  const { items } = await (await node.fetch("/api/backup/records")).json();
+  const { next } = await (await node.fetch("/api/backup/records?limit=1")).json();
+  for (const other of pool.nodes.slice(1)) other.kill();
+  const page = await node.fetch(`/api/backup/records?cursor=${next}`);
+  assert.match(await page.text(), /no_quorum/);
+  const restored = await node.fetch("/api/backup/records", {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: JSON.stringify({ items }),
+  });
+  assert.match(await restored.text(), /read_only|no_quorum/);
+});
+
+simulatedTest("a restarted node collects nothing while earlier holds may apply", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const node = pool.node(0);
+  await store(node, "a", "a");
+  for (const path of ["/api/files/a", "/api/trash"]) await node.fetch(path, { method: "DELETE" });
+  await node.stop();
+  const restartedAt = Date.now();
+  await node.start();
+  const { url, folder } = node;
+  const { text } = await runVerb(["collect"], { url, folder, token: testToken });
+  assert.match(text, /started less than a minute ago/);
+  assert.ok(Date.now() - restartedAt >= 60_000, text);
 });

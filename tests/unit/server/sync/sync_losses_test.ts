@@ -297,3 +297,12 @@ Deno.test("sync knows a file again whose CID comes from uneven parts", () =>
     await syncBoth(bench);
     assert.deepEqual([textsOf(bench.two), bench.asked], [{}, ["download"]]);
   }));
+
+Deno.test("sync does not rename a folder in the pool onto a colleague's new file", () =>
+  inStep({ "old/a": "mine" }, async (bench) => {
+    await bench.store("shared/new", "theirs");
+    Deno.renameSync(join(bench.one, "old"), join(bench.one, "new"));
+    await syncBoth(bench);
+    assert.deepEqual(Object.values(textsOf(bench.one)).sort(), ["mine", "theirs"]);
+    assert.deepEqual(textsOf(bench.two), textsOf(bench.one));
+  }));

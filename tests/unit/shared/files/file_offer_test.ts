@@ -6,7 +6,12 @@ import { asNodeId, type Cid } from "../../../../shared/base/ids.ts";
 import { nameBytesMax } from "../../../../shared/base/limits.ts";
 import { cidOfDigest } from "../../../../shared/blocks/cid.ts";
 import type { Value } from "../../../../shared/cluster/consensus/value.ts";
-import { decodeCurrent, decodeEntry, historyOf } from "../../../../shared/files/file_entry.ts";
+import {
+  decodeCurrent,
+  decodeEntry,
+  encodeEntry,
+  historyOf,
+} from "../../../../shared/files/file_entry.ts";
 import type { HistoryItem } from "../../../../shared/files/kept_list.ts";
 import { assertLocksKept } from "../../../../shared/files/object_lock.ts";
 import { offerOfFile, secondName } from "../../../../shared/files/file_offer.ts";
@@ -131,4 +136,18 @@ Deno.test("a joined history keeps the order of both, and compliance beats govern
   const files = after.filter((item) => item.kind === "file");
   assert.equal(files.map(({ versionId }) => versionId).join(""), "edcba");
   assert.deepEqual(files[1]?.retention, { mode: "COMPLIANCE", until: 90 });
+});
+
+Deno.test("a change cannot drop an unread page that has locked versions", () => {
+  const content = { cid: cidOf("page"), size: 1 };
+  const page = { kind: "page", ...content, list: content, replicas: 3, empty: [], hasNull: false };
+  const after = valueOf("a", { at: 1 });
+  const drop = (locks: { lockedUntil: number; holds: number }) => {
+    const objectVersions = [{ ...page, count: 1, bytes: 1, ...locks }];
+    const before = { ...after, ...encodeEntry({ ...decodeEntry(after), objectVersions }) };
+    assertLocksKept({ name: "a", before, after, now: 5 });
+  };
+  assert.throws(() => drop({ lockedUntil: 6, holds: 0 }), /has locked versions/);
+  assert.throws(() => drop({ lockedUntil: 0, holds: 1 }), /has locked versions/);
+  drop({ lockedUntil: 5, holds: 0 });
 });
