@@ -82,7 +82,7 @@ static Kind kind_of(int fd) {
   int length = readlink(link, path, sizeof path - 1);
   if (length < 3) return ignored;
   files[fd].first_page = first_page_of(fd);
-  if (strstr(path, "/blocks/")) return files[fd].kind = segment;
+  if (strstr(path, "/segments/") || strstr(path, "/lists/")) return files[fd].kind = segment;
   return files[fd].kind = strcmp(path + length - 3, ".db") == 0 ? database : ignored;
 }
 
