@@ -9,6 +9,9 @@ export const fileHeaderBytes = 100;
 export const lockPage = 2 ** 30 / pageBytes + 1;
 /** The first byte of each kind of B-tree page. */
 export const pageKinds = { innerIndex: 2, innerTable: 5, leafIndex: 10, leafTable: 13 } as const;
+/** A set of storage classes has these four bits for each of a record's first columns. */
+export const classBits = { null: 1, number: 2, text: 4, blob: 8 } as const;
+export const classColumnsMax = 8;
 
 const { innerIndex, innerTable, leafIndex, leafTable } = pageKinds;
 const fixedColumnBytes = [0, 1, 2, 3, 4, 6, 8, 8, 0, 0];
@@ -34,6 +37,8 @@ export interface BtreePage {
   /** The rowids of a table's page, ascending. Those beyond 2^53 are rounded. */
   readonly rowids: number[];
   readonly overflows: OverflowChain[];
+  /** The set of storage classes in its records. */
+  classes: number;
 }
 
 /** Parses pages one at a time. */
@@ -47,7 +52,7 @@ export class BtreePageParser {
     const isInner = kind === innerIndex || kind === innerTable;
     if (!isInner && kind !== leafIndex && kind !== leafTable) return undefined;
     const cells = view.getUint16(start + 3);
-    const page: BtreePage = { kind, cells, children: [], rowids: [], overflows: [] };
+    const page: BtreePage = { kind, cells, children: [], rowids: [], overflows: [], classes: 0 };
     const pointers = start + (isInner ? 12 : 8);
     if (pointers + 2 * cells > view.getUint16(start + 5)) return undefined;
     this.#sizes.fill(0);
@@ -134,7 +139,11 @@ function takeCell(cursor: Cursor, page: BtreePage): void {
   const start = cursor.at;
   const headerBytes = takeVarint(cursor);
   let bytes = headerBytes;
-  while (cursor.at < start + headerBytes) bytes += columnBytesOf(takeVarint(cursor));
+  for (let column = 0; cursor.at < start + headerBytes; column++) {
+    const type = takeVarint(cursor);
+    bytes += columnBytesOf(type);
+    if (column < classColumnsMax) page.classes |= classOf(type) << 4 * column;
+  }
   if (headerBytes < 2 || cursor.at > start + headerBytes) throw new RangeError("wrong header size");
   if (bytes !== recordBytes) throw new RangeError("wrong column sizes");
   const localBytes = localBytesOf({ kind, recordBytes });
@@ -142,6 +151,11 @@ function takeCell(cursor: Cursor, page: BtreePage): void {
   if (localBytes === recordBytes) return;
   const pages = Math.ceil((recordBytes - localBytes) / (pageBytes - 4));
   page.overflows.push({ first: takePageNumber(cursor), pages });
+}
+
+function classOf(type: number): number {
+  if (type >= 12) return type % 2 === 0 ? classBits.blob : classBits.text;
+  return type >= 1 && type <= 9 ? classBits.number : classBits.null;
 }
 
 function takePageNumber(cursor: Cursor): number {

@@ -220,7 +220,8 @@ function assemble({ thread, checking, options, opened }: Parts): Database {
   };
 }
 
-interface CheckParts extends Pick<Parts, "checking" | "readAhead" | "options"> {
+interface CheckParts extends Pick<Parts, "checking" | "options"> {
+  readonly readAhead: ReadAhead;
   readonly queue: CommitQueue;
   readonly reader: DatabaseReader;
   readonly ended: Promise<"stopped">;
@@ -233,10 +234,12 @@ async function checkPages(
   const state = new Int32Array(checking);
   Atomics.store(state, 0, checkStates.requested);
   try {
-    // Without the checkpoint of this commit, the scan may find the file inconsistent.
     await undefinedIf((error) => hasCode(error, "busy", "metadata_full"), queue.write([]));
-    const scanned = readAhead.scan(reader.read<Tree>(treesSql, []), onProgress);
-    if (await unlessStopped(scanned, ended)) return "scan";
+    // The scan reads only the file, so it needs the checkpoint that follows this commit.
+    if (Atomics.load(state, 0) === checkStates.complete) {
+      const scanned = readAhead.scan(reader.read<Tree>(treesSql, []), onProgress);
+      if (await unlessStopped(scanned, ended)) return "scan";
+    } else await unlessStopped(readAhead.load(), ended);
     await checkWithSqlite(options.path, ended);
     return "sqlite";
   } finally {

@@ -52,9 +52,10 @@ export interface Opening {
 
 /**
  * A check needs a complete file that does not change. After `requested`, the writer's next commit
- * runs a checkpoint and sets `running`. No other checkpoint follows until the state is `none`.
+ * runs a checkpoint, and says whether it was `partial` or `complete`. No other checkpoint follows
+ * until the state is `none`.
  */
-export const checkStates = { none: 0, requested: 1, running: 2 } as const;
+export const checkStates = { none: 0, requested: 1, partial: 2, complete: 3 } as const;
 
 /** Why SQLite refused. With `statement`, only that transaction failed. */
 export interface Failure {

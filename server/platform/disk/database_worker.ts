@@ -127,9 +127,12 @@ class Writer {
     }
     const failures = this.#commitWhatWorks(this.#database, this.#transactionsIn(question));
     this.#requireFiles(this.#database);
-    const { requested, running } = checkStates;
-    if (Atomics.compareExchange(this.#checking, 0, requested, running) === requested) {
+    const { requested, partial, complete } = checkStates;
+    if (Atomics.compareExchange(this.#checking, 0, requested, partial) === requested) {
       this.#checkpoint(this.#database, "FULL");
+      if (logPages(this.#database) === 0) {
+        Atomics.compareExchange(this.#checking, 0, partial, complete);
+      }
     }
     if (this.#unchecked >= uncheckedMax) {
       this.#checkpointWhenLong(this.#database);

@@ -40,7 +40,7 @@ const [logHeaderBytes, frameHeaderBytes] = [32, 24];
 const logMagic = 0x377f0682;
 /** No row of a node is longer, so a greater length is damage. */
 const rowBytesMax = 4 * 2 ** 20;
-const { innerIndex, innerTable, leafIndex, leafTable } = pageKinds;
+const { innerIndex, innerTable, leafTable } = pageKinds;
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /** Every readable row of the database at `path`. @throws system errors when it cannot be opened */
@@ -135,7 +135,7 @@ function rowsOfPage(pages: Pages, page: number): { rows: Column[][]; isWhole: bo
   const start = page === 1 ? fileHeaderBytes : 0;
   const kind = view.getUint8(start);
   const result = { rows: [] as Column[][], isWhole: true };
-  if (![innerIndex, innerTable, leafIndex, leafTable].includes(kind)) return result;
+  if (!Object.values<number>(pageKinds).includes(kind)) return result;
   pages.known[page] = 1;
   if (kind === innerTable) return result;
   const pointers = start + (kind === innerIndex ? 12 : 8);

@@ -1,11 +1,11 @@
 // Checks the structure of a SQLite file in one sequential read. SQLite's own check follows the
 // trees, which takes a hard disk one seek per page once the file exceeds the page cache.
 //
-//   read and summarize every page (24 bytes each) -> follow the links in memory
+//   read and summarize every page (28 bytes each) -> follow the links in memory
 //
 // It looks for the damage of lost, torn and misplaced writes, as `PRAGMA quick_check` does: every
 // page is valid and used exactly once, trees are balanced, rowids ascend, and each index has as
-// many entries as its table. It does not check column constraints.
+// many entries as its table. Of the constraints, it checks only NOT NULL and STRICT types.
 //
 // The scan can only clear a file. If it finds anything unexpected, SQLite decides.
 // Source: https://sqlite.org/fileformat2.html
@@ -13,6 +13,8 @@
 import {
   type BtreePage,
   BtreePageParser,
+  classBits,
+  classColumnsMax,
   fileHeaderBytes,
   lockPage,
   pageBytes,
@@ -20,13 +22,28 @@ import {
   precedes,
 } from "./btree_page.ts";
 
-/** Selects a `Tree` for each table and index. */
-export const treesSql = `SELECT rootpage AS root,
-    iif(type = 'index' AND sql LIKE '%WHERE%', name, tbl_name) AS rowsOf,
-    name IN (SELECT name FROM pragma_table_list WHERE NOT wr) AS hasRowids
-  FROM sqlite_schema WHERE rootpage > 0`;
+/**
+ * The storage classes that each column of the table `list` must not have. A table without rowids
+ * stores its key first, and one with rowids stores NULL for an integer key.
+ */
+const columnsSql = `SELECT
+    row_number() OVER (ORDER BY iif(wr AND pk, pk, 1e6), cid) - 1 AS position,
+    iif("notnull" AND (wr OR NOT pk), ${classBits.null}, 0) + strict * CASE upper(info.type)
+      WHEN 'ANY' THEN 0
+      WHEN 'TEXT' THEN ${classBits.number | classBits.blob}
+      WHEN 'BLOB' THEN ${classBits.number | classBits.text}
+      ELSE ${classBits.text | classBits.blob}
+    END AS classes
+  FROM pragma_table_xinfo(list.name) AS info WHERE hidden <> 2`;
 
-const schemaTree: Tree = { root: 1, rowsOf: "sqlite_schema", hasRowids: 1 };
+/** Selects a `Tree` for each table and index. */
+export const treesSql = `SELECT rootpage AS root, wr IS 0 AS hasRowids,
+    iif(tree.type = 'index' AND sql LIKE '%WHERE%', name, tbl_name) AS rowsOf,
+    (SELECT total(classes << 4 * position) FROM (${columnsSql})
+      WHERE position < ${classColumnsMax}) AS wrongClasses
+  FROM sqlite_schema AS tree LEFT JOIN pragma_table_list AS list USING (name) WHERE rootpage > 0`;
+
+const schemaTree: Tree = { root: 1, rowsOf: "sqlite_schema", hasRowids: 1, wrongClasses: 0 };
 const pagesPerRead = 1_024;
 /** Source: BTCURSOR_MAX_DEPTH in SQLite */
 const depthMax = 20;
@@ -38,6 +55,8 @@ export interface Tree {
   readonly root: number;
   readonly rowsOf: string;
   readonly hasRowids: 0 | 1;
+  /** The set of storage classes that its records must not have. */
+  readonly wrongClasses: number;
 }
 
 /** A file that does not change during the scan. */
@@ -47,7 +66,7 @@ export interface ScannedFile {
 }
 
 /** The state of the in-order walk through one tree. */
-interface Walk {
+interface Walk extends Pick<Tree, "wrongClasses"> {
   readonly isTable: boolean;
   entries: number;
   lastRowid: number;
@@ -120,6 +139,7 @@ class PageSummaries {
   /** Zero for anything but a valid B-tree page. */
   readonly #kinds: Uint8Array<ArrayBuffer>;
   readonly #cells: Uint16Array<ArrayBuffer>;
+  readonly #classes: Uint32Array<ArrayBuffer>;
   readonly #nextOverflow: Uint32Array<ArrayBuffer>;
   readonly #firstRowids: Float64Array<ArrayBuffer>;
   readonly #lastRowids: Float64Array<ArrayBuffer>;
@@ -130,6 +150,7 @@ class PageSummaries {
     this.#claimed = new Uint8Array(count + 1);
     this.#kinds = new Uint8Array(count + 1);
     this.#cells = new Uint16Array(count + 1);
+    this.#classes = new Uint32Array(count + 1);
     this.#nextOverflow = new Uint32Array(count + 1);
     this.#firstRowids = new Float64Array(count + 1);
     this.#lastRowids = new Float64Array(count + 1);
@@ -146,6 +167,7 @@ class PageSummaries {
     const page = this.#parser.parse(view, number === 1 ? fileHeaderBytes : 0);
     if (page === undefined) return;
     this.#kinds[number] = page.kind;
+    this.#classes[number] = page.classes;
     this.#cells[number] = page.cells;
     this.#firstRowids[number] = page.rowids[0] ?? 0;
     this.#lastRowids[number] = page.rowids.at(-1) ?? 0;
@@ -168,14 +190,14 @@ class PageSummaries {
   }
 
   /** Claims the pages of a tree. @returns its number of entries, or undefined if it is damaged */
-  claimTree({ root, hasRowids }: Tree): number | undefined {
-    const walk = { isTable: hasRowids === 1, entries: 0, lastRowid: -Infinity };
+  claimTree({ root, hasRowids, wrongClasses }: Tree): number | undefined {
+    const walk = { isTable: hasRowids === 1, wrongClasses, entries: 0, lastRowid: -Infinity };
     return this.#claimSubtree(root, walk, 0) ? walk.entries : undefined;
   }
 
   /** Releases the arrays at once, since an idle thread may never collect them. */
   free(): void {
-    const arrays = [this.#claimed, this.#kinds, this.#cells, this.#nextOverflow];
+    const arrays = [this.#claimed, this.#kinds, this.#cells, this.#classes, this.#nextOverflow];
     for (const { buffer } of [...arrays, this.#firstRowids, this.#lastRowids]) buffer.transfer(0);
   }
 
@@ -187,6 +209,7 @@ class PageSummaries {
     const cells = this.#cells[page] ?? 0;
     if (!this.claim(page) || this.#kinds[page] === 0 || depth > depthMax) return false;
     if (this.#isOfTable(page) !== walk.isTable || cells === 0 && depth > 0) return false;
+    if (((this.#classes[page] ?? 0) & walk.wrongClasses) !== 0) return false;
     const { children = [], rowids = [], overflows = [] } = this.#linking.get(page) ?? {};
     if (!overflows.every((chain) => this.#claimChain(chain))) return false;
     if (this.#kinds[page] !== pageKinds.innerTable) walk.entries += cells;

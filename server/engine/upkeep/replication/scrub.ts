@@ -53,6 +53,11 @@ const stepBlocks = 16;
 /** After so many bytes or blocks, the results are saved, and the loop pauses. */
 const stepBytes = 16 * MiB;
 const readBlocksMax = 64;
+/**
+ * A pass reads about this many blocks as a download would, which also checks their rows and renews
+ * their checksums. That costs seeks, so a larger node takes a different share each week.
+ */
+const lookupsPerPass = 250_000;
 /** One step of a full check. Its answer must come well within the time of a request. */
 const readStepMs = 1_000;
 /** Without a complete pass for this long, the scrubber does not keep up. */
@@ -155,7 +160,7 @@ export class Scrub {
 
   /** Verifies the next blocks of a pass. @returns its new position, and the work done */
   async #readNext(
-    { after, blocksLeft }: ScrubState,
+    { after, beganAt, blocks, blocksLeft }: ScrubState,
     signal: AbortSignal,
   ): Promise<Pick<ScrubState, "after" | "blocksLeft"> & Record<"bytes" | "read", number>> {
     const { store } = this.#options;
@@ -163,11 +168,14 @@ export class Scrub {
     const list = () => store.listByPlace(after ?? undefined, limit);
     await store.preload?.([after], list);
     const page = list();
+    const stride = Math.ceil(blocks / lookupsPerPass);
+    const week = Math.floor(beganAt / scrubAgainMs);
     let bytes = 0;
     let read = 0;
     for (const block of page) {
       if (signal.aborted || bytes >= stepBytes) break;
-      bytes += await this.#verify(block);
+      const position = blocks - blocksLeft + read;
+      bytes += await this.#verify(block, { looksUp: (position + week) % stride === 0 });
       read++;
     }
     const isEnd = read === page.length && page.length < limit;
@@ -180,9 +188,9 @@ export class Scrub {
   }
 
   /** @returns the bytes that were read, including the other shards of the block's leaf */
-  async #verify(block: BlockAtPlace): Promise<number> {
+  async #verify(block: BlockAtPlace, { looksUp }: { readonly looksUp: boolean }): Promise<number> {
     const { store, checkShards } = this.#options;
-    let bytes = await store.verifyInPlace?.(block);
+    let bytes = looksUp ? undefined : await store.verifyInPlace?.(block);
     if (bytes !== undefined) this.#read++;
     else if (await this.#check(block.cid) === "good") bytes = store.sizeOf(block.cid) ?? 0;
     else return 0;

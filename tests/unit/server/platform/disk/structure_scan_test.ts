@@ -1,6 +1,7 @@
 // The sequential scan of a database, compared with SQLite's own check.
 
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { DatabaseSync } from "node:sqlite";
 import { pageBytes } from "../../../../../server/platform/disk/btree_page.ts";
 import { openDatabase } from "../../../../../server/platform/disk/database.ts";
@@ -16,10 +17,10 @@ import { inFolder } from "../../../../temp_folder.ts";
 
 const sectorBytes = 512;
 const schema = `
-  CREATE TABLE numbered (id INTEGER PRIMARY KEY, name TEXT, body BLOB);
+  CREATE TABLE numbered (id INTEGER PRIMARY KEY, name TEXT NOT NULL, body BLOB) STRICT;
   CREATE INDEX by_name ON numbered (name);
   CREATE INDEX negative ON numbered (name) WHERE id < 0;
-  CREATE TABLE keyed (name TEXT PRIMARY KEY, id INTEGER, body BLOB) WITHOUT ROWID;
+  CREATE TABLE keyed (id INTEGER, name TEXT PRIMARY KEY, body BLOB) STRICT, WITHOUT ROWID;
   CREATE INDEX by_id ON keyed (id);
   CREATE TABLE unindexed (id INTEGER PRIMARY KEY, name TEXT, body BLOB);
   CREATE TABLE empty (id)`;
@@ -76,6 +77,17 @@ Deno.test("scanStructure() clears sound files, and no bad write that SQLite woul
       }
     }
     assert.ok(rejected > 400, `${rejected} files were rejected`);
+  }));
+
+Deno.test("scanStructure() rejects a key that one flipped bit has turned into a blob", () =>
+  inFolder(async (folder) => {
+    using database = new DatabaseSync(`${folder}/sound.db`);
+    database.exec(`${schema}; INSERT INTO keyed VALUES (1, 'the key', NULL)`);
+    const trees = database.prepare(treesSql).all() as unknown as Tree[];
+    const bytes = await Deno.readFile(`${folder}/sound.db`);
+    const typeAt = Buffer.from(bytes).indexOf("the key") - 3;
+    assert.ok(isCleared(bytes, trees));
+    assert.ok(!isCleared(bytes.with(typeAt, (bytes[typeAt] ?? 0) ^ 1), trees));
   }));
 
 Deno.test("Database.check() needs only its scan, even while writes fill the log", () =>

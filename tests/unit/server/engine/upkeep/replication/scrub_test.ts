@@ -3,22 +3,22 @@
 import assert from "node:assert/strict";
 import { Scrub } from "../../../../../../server/engine/upkeep/replication/scrub.ts";
 import type { WorkerOptions } from "../../../../../../server/platform/work/workers.ts";
-import { asCid } from "../../../../../../shared/base/ids.ts";
 import { GiB } from "../../../../../../shared/base/limits.ts";
 import type {
   BlockAtPlace,
   ScrubState,
   VerifiableStore,
 } from "../../../../../../shared/blocks/block_store.ts";
+import { testBlock } from "../../../../../contract/block_fixture.ts";
 
 const hour = 3_600_000;
 const day = 24 * hour;
 const startAt = 100 * day;
 
 /** A node whose blocks were verified at these times. It counts how often each is read. */
-function createNode(times: readonly number[], bytes = 1) {
+function createNode(times: readonly number[], bytes = 1, blocks = times.length) {
   const rows = times.map((verifiedAt, at) => ({
-    cid: asCid(`${at}`),
+    ...testBlock(at, 16),
     place: `${at}`,
     touchedAt: startAt,
     verifiedAt,
@@ -26,11 +26,25 @@ function createNode(times: readonly number[], bytes = 1) {
   const page = (after = "-1", limit = 0) =>
     rows.slice(Number(after) + 1, Number(after) + 1 + limit);
   let saved: ScrubState | undefined;
-  const node = { now: startAt, reads: times.map(() => 0), progress: "", runFor };
+  const node = {
+    now: startAt,
+    reads: times.map(() => 0),
+    lookups: [] as number[],
+    progress: "",
+    runFor,
+  };
+  const places = new Map<string, number>(rows.map(({ cid }, at) => [cid, at]));
   const store = {
+    sizeOf: () => bytes,
+    get: (cid: string) => {
+      const at = places.get(cid) ?? assert.fail();
+      node.reads[at] = (node.reads[at] ?? 0) + 1;
+      node.lookups.push(at);
+      return Promise.resolve(rows[at]?.bytes);
+    },
     list: page,
     listByPlace: page,
-    use: () => ({ blocks: rows.length, blockBytes: rows.length * bytes }),
+    use: () => ({ blocks, blockBytes: rows.length * bytes }),
     verifyInPlace: ({ place }: BlockAtPlace) => {
       node.reads[Number(place)] = (node.reads[Number(place)] ?? 0) + 1;
       return Promise.resolve(bytes);
@@ -104,4 +118,11 @@ Deno.test("Scrub reports its progress, and is overdue on a node that rarely runs
   }
   assert.deepEqual(overdue, [false, false, false, true, true]);
   assert.match(node.progress, /^15 % verified, about .+ left; \d+ blocks read back, 0 bad$/);
+});
+
+Deno.test("Scrub looks up a different share of a large node's blocks in each pass", async () => {
+  const node = createNode(recent(100), 1, 1_000_000);
+  await node.runFor(28 * day);
+  assert.deepEqual(new Set(node.reads), new Set([4]));
+  assert.deepEqual([node.lookups.length, new Set(node.lookups).size], [100, 100]);
 });
