@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { type Ask, asking, teamAt } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
 import { inProcess, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
@@ -35,6 +36,7 @@ async function findLeaks(ask: Ask, text: string): Promise<string[]> {
       await check(`${route.replace("*", folder)}?prefix=${folder}&folder=${folder}`);
     }
   }
+  await check("GET /ui/node/log?level=debug");
   await check("GET /ui/part/find?q=records&prefix=.skyring/");
   const lists = folders.flatMap((folder) =>
     ["", "&words=records"]
@@ -101,4 +103,22 @@ Deno.test({
       assert.equal(await probe(lineage.slice(0, 17)), await probe(`${lineage.slice(0, 16)}x`));
     }
   },
+});
+
+simulatedTest("errors and logs of a pool without a quorum do not show its whole ID", async () => {
+  await using pool = await LocalPool.start({ nodes: 3, flags: ["--log-level=debug"] });
+  const { url, folder } = pool.node(0);
+  const { admin, add, keyOf } = teamAt(url);
+  await add("boss", { role: "admin" });
+  const reader = await keyOf("boss", { access: "read" });
+  const { lineage } = (await admin("GET /api/status")).json.roster;
+  await run(pool, "settings set keep-versions 90d");
+  await run(pool, "address https://files.test");
+  for (const node of pool.nodes.slice(1)) node.kill();
+  for (const line of ["settings set keep-versions 99d", "address https://other.test"]) {
+    const { code, text } = await runVerb(line.split(" "), { url, folder, token: testToken });
+    assert.notEqual(code, 0, text);
+  }
+  assert.match((await reader("GET /ui/node/log?level=debug")).text, /http_refused/);
+  assert.deepEqual(await findLeaks(reader, lineage.slice(16, 32)), []);
 });

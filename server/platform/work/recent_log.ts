@@ -1,6 +1,7 @@
 // Keeps a node's latest log lines in memory for the dashboard. Secrets are removed before a line is
 // stored, so a search cannot reveal them either.
 
+import { addressFolder, settingsFolder } from "../../../shared/names/own_names.ts";
 import type { CallInput, CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { createLog, type Log, type LogFields, type LogLevel, logLevels } from "./log.ts";
 
@@ -16,6 +17,8 @@ const secretPatterns = [
   /()\bsky1[a-z0-9]{16,}/gi,
   /(\/\/)[^\s/@"]+(?=@)/g,
   /(\/(?:s|invitation|api\/package)\/)[^\s"]+/g,
+  // These records are named after the pool's ID, from which it may derive its keys.
+  new RegExp(`(${settingsFolder}|${addressFolder})\\w+`, "g"),
   /(\bBearer )[^\s"]+/g,
   /((?:token|secret|password|signature|credential|cookie)\w*=)("(\\.|[^"\\])*"|[^\s"&]+)/gi,
   /((?:token|secret|password)\w*\\":\\")[^"]+/gi,

@@ -23,6 +23,8 @@ Deno.test("RecentLog hides secrets from readers and from searches", () => {
     "/?token=HUSH",
     "/b?X-Amz-Signature=HUSH",
     "Bearer HUSH",
+    new Error("Cannot read .skyring/records/pool-settings/HUSH: no quorum"),
+    new Error("Cannot read .skyring/records/address/HUSH: no quorum"),
     { secret: "HUSH" },
   ];
   for (const value of values) log.warn("failed", { value, password: "two HUSH words", size: 5 });
