@@ -92,7 +92,7 @@ export interface BlockFiles extends VerifiableStore {
   isDiskFull(): boolean;
   /** Whether the disk will soon be full unless compaction reclaims space. */
   needsSpace(): boolean;
-  /** About how many bytes compaction can reclaim if the disk needs them. */
+  /** About how many bytes compaction can reclaim. The figure may be as old as the last call. */
   reclaimableBytes(): number;
   /** How many blocks the index had at this start, and the segments had not. */
   readonly missingAtStart: number;
@@ -191,7 +191,7 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
     noteDiskFull: async () => void await parts.space.noteDiskFull(),
     isDiskFull: () => parts.space.isDiskFull(),
     needsSpace: () => parts.space.pressure(parts.segmentBytes) === "urgent",
-    reclaimableBytes: () => sumWaste(parts.database, segmentWasteShareFull * parts.segmentBytes),
+    reclaimableBytes: watchWaste(parts),
     compact: async (read) => {
       throwIfOver(parts);
       // Nobody sends blocks to a full node, so no put would notice that there is space again.
@@ -207,6 +207,17 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
       parts.writer.close();
       parts.reader.close();
     },
+  };
+}
+
+/** The capacity is polled on the main thread, which must not wait for this query. */
+function watchWaste({ database, segmentBytes }: Parts): () => number {
+  const read = () => sumWaste(database, segmentWasteShareFull * segmentBytes);
+  let bytes = read();
+  const refresh = async () => await database.whenCached(() => bytes = read());
+  return () => {
+    refresh().catch(() => undefined); // the next read or write reports a failed database
+    return bytes;
   };
 }
 

@@ -290,11 +290,11 @@ Deno.test({
           const blocks = await fill(store, 18);
           const removed = blocks.filter((_, at) => at % 4 === 0);
           await Promise.all(removed.map(({ cid }) => store.remove(cid)));
-          assert.ok(store.reclaimableBytes() > 0.9 * removed.length * blockBytes);
+          await until("waste", () => store.reclaimableBytes() > 0.9 * removed.length * blockBytes);
           clock.at += 60_000;
           assert.deepEqual([store.isDiskFull(), store.needsSpace()], [false, true]);
           await compactAll(store);
-          assert.equal(store.reclaimableBytes(), 0);
+          await until("no waste", () => store.reclaimableBytes() === 0);
           for (const block of removed) assert.equal((await put(store, block)).ok, true);
           await allThere(store, blocks);
         });
