@@ -39,11 +39,18 @@ export function describeLosses(
     );
   }
   if (isLowered("quota") && spareBytes > quota) {
+    const old = typeof before.quota === "number" ? formatSize(before.quota) : "unlimited";
     losses.push(
-      `The quota also limits earlier versions and the trash to ${formatSize(quota)}. ` +
-        `They now total up to ${formatSize(spareBytes)}, so the next upload may permanently ` +
-        "delete the oldest",
+      `The quota falls from ${old} to ${formatSize(quota)}, which also limits earlier versions ` +
+        `and the trash. They now total up to ${formatSize(spareBytes)}, so the next upload may ` +
+        "permanently delete the oldest",
     );
   }
   return losses;
+}
+
+/** What a command says after it has set a quota. Nothing is deleted until the next upload. */
+export function quotaNotice(quota: number): string {
+  return `the next upload permanently deletes the oldest earlier versions and trash in this ` +
+    `folder if they exceed ${formatSize(quota)}`;
 }

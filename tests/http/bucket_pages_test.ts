@@ -76,7 +76,7 @@ Deno.test("forms ask before a limit deletes data, but scripts need no confirmati
       ["/ui/buckets", "team", "expireDays", 9, /All files older than 9 days/],
       ["/ui/buckets", "team", "expireVersionDays", 1, /deleted 1 day after/],
       ["/ui/buckets", "team", "trashDays", 0, /up to 2\S* kB, will be permanently deleted/],
-      ["/ui/buckets", "team", "quota", 500, /to 500 B. They now total up to 2/],
+      ["/ui/buckets", "team", "quota", 500, /from 2\S* kB to 500 B.* total up to 2/],
       ["/ui/person", "anna", "quota", 500, /limits of anna.*to 500 B/],
       ["/ui/people", "dora", "quota", 500, /limits of dora.*to 500 B/],
     ] as const;

@@ -19,7 +19,7 @@ const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
   failed: "failure",
   usage: "invalid command line",
   notFound: "not found",
-  notEnough: "not enough nodes, copies or space",
+  notEnough: "not enough nodes, copies or space, or a risk that needs `--force`",
   notAllowed: "access denied: missing or invalid token",
   interrupted: "interrupted by Ctrl-C",
 };

@@ -23,7 +23,7 @@ export const lockSensitiveFlags: readonly string[] = ["replicas", "grace", "away
 const purged = "earlier versions and files in the trash are permanently deleted";
 /** What lowering a setting costs, for those that need a confirmation. */
 export const lossOf: Readonly<Partial<Record<PoolFlag, string>>> = {
-  "keep-versions": `${purged} once they are older than the new limit, even during a hold`,
+  "keep-versions": `${purged} once they are older than the new limit, even during a later hold`,
   "versions-share": `${purged} until they fit in the new limit`,
   replicas: "new files get fewer copies, and survive fewer failures",
 };

@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { type BucketChange, bucketChangeShape } from "../../../../shared/api/bucket_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { parseSize } from "../../../../shared/base/units.ts";
+import { parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
 import { bucketHref, BucketPage, BucketsPage } from "../../../../web/pages/data/buckets.tsx";
 import {
   bucketView,
@@ -87,7 +87,7 @@ function changeIn(form: URLSearchParams): object {
     const hasNewError = field === "index" && isEdited("error");
     if (field.startsWith("shown-") || !(isEdited(field) || hasNewError)) continue;
     if (field.endsWith("Days")) change[field] = text === "" ? null : Number(text);
-    if (field === "quota") change[field] = text === "" ? null : parseSize(text) ?? text;
+    if (field === "quota") change[field] = text === "" ? null : quotaOf(text);
     if ((field === "public" || field === "versioning") && text !== "") change[field] = text;
     if (field !== "index") continue;
     change.website = text === ""
@@ -95,6 +95,12 @@ function changeIn(form: URLSearchParams): object {
       : { index: text, error: form.get("error")?.trim() || undefined };
   }
   return change;
+}
+
+function quotaOf(text: string): number {
+  const bytes = parseSize(text);
+  if (bytes !== undefined) return bytes;
+  throw new SkyringError("bad_setting", `Cannot use that quota: ${sizeAdvice(text)}`);
 }
 
 function checked(change: object): BucketChange {

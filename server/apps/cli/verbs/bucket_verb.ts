@@ -11,6 +11,7 @@ import { formatSize, parseDuration, parseSize, sizeAdvice } from "../../../../sh
 import { dayMs } from "../../../../shared/files/buckets/lifecycle.ts";
 import { publicLevels } from "../../../../shared/files/buckets/policy.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
+import { quotaNotice } from "../../../../shared/words/bucket_losses.ts";
 import { publicWords, settingRows, settingsLine } from "../../../../shared/words/bucket_words.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
 import {
@@ -113,6 +114,9 @@ async function bucket(command: Command): Promise<void> {
     [["bucket", view.name], ["size", formatSize(view.used)], ...settingRows(view)],
     view,
   );
+  if (flags.has("quota") && !flags.has("create") && typeof view.quota === "number") {
+    terminal.remark(quotaNotice(view.quota));
+  }
 }
 
 async function list({ client, terminal }: Command): Promise<void> {

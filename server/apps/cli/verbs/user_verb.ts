@@ -13,6 +13,7 @@ import {
   secondFactorText,
   usedText,
 } from "../../../../shared/words/people_words.ts";
+import { quotaNotice } from "../../../../shared/words/bucket_losses.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { type Command, sharedLinkIn, type Verb } from "../../../command/command.ts";
@@ -170,6 +171,7 @@ async function set(command: Command, [name = ""]: readonly string[]): Promise<vo
   await (role === "member"
     ? namingEndedKeys(command, { user: name, isDemotion: true, end: change })
     : change());
+  if (typeof json.quota === "number") command.terminal.remark(quotaNotice(json.quota));
 }
 
 async function grant(command: Command, [name = "", ...right]: readonly string[]): Promise<void> {

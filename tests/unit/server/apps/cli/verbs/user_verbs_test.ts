@@ -66,3 +66,10 @@ Deno.test("share creates each kind of link, and links lists and ends them", () =
     assert.match(await say("links"), /^id .*\n\S+ .* inbox\/ \(uploads, 5 B of 1\.00 kB\)$/);
     await assert.rejects(say("share --upload much inbox"), /Cannot use --upload much/);
   }));
+
+Deno.test("setting a quota says that it also limits the folder's history", () =>
+  withPool(async (say, { run }) => {
+    await say("user add anna");
+    const output = await run("user", "set", "anna", "--quota", "1MB");
+    assert.match(Object.values(output).join(), /permanently deletes .* exceed 1\.00 MB/);
+  }));
