@@ -3,7 +3,7 @@
 
 import { Buffer } from "node:buffer";
 import type { Cid } from "../../shared/base/ids.ts";
-import { MiB } from "../../shared/base/limits.ts";
+import { KiB, MiB } from "../../shared/base/limits.ts";
 import { encodeCarHeader, encodeCarSection } from "../../shared/blocks/car.ts";
 import type { Content } from "../../shared/upkeep/replication/contents.ts";
 import { bodyOf } from "../../web/client/sent_body.ts";
@@ -20,7 +20,9 @@ export interface SenderPorts extends Pick<BackupPorts, "client"> {
 }
 
 const carBytes = 8 * MiB;
-const windowBlocksMax = 1_024;
+const windowBlocksMax = 128;
+/** Reading a block takes about this much memory, however small the block is. */
+const blockCostBytes = 16 * KiB;
 
 /** Gathers blocks into requests. Methods throw as the client, and the errors of a target. */
 export class BlockSender {
@@ -69,7 +71,7 @@ export class BlockSender {
     const all = blocksOf(file, (cid) => this.#ports.blocks.require(cid));
     for await (const { cid, size, kind } of all) {
       window.cids.push(cid);
-      window.bytes += kind === "leaf" ? size : 0;
+      window.bytes += Math.max(blockCostBytes, kind === "leaf" ? size : 0);
       if (window.bytes < carBytes && window.cids.length < windowBlocksMax) continue;
       yield window;
       window = { cids: [], bytes: 0 };

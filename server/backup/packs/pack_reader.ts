@@ -31,7 +31,9 @@ const requestBytesMax = 4 * MiB;
 const requestsAtOnce = 8;
 /** A file is read in windows of this size, the next one while the caller takes this one. */
 const windowBytes = 8 * MiB;
-const windowBlocksMax = 1_024;
+const windowBlocksMax = 128;
+/** Callers limit the bytes that they read ahead, which does not limit the number of tiny blocks. */
+const windowsAtOnce = 32;
 
 /** The blocks of an encrypted backup. Methods throw as the store, unless they say otherwise. */
 export class PackReader implements BlockSource {
@@ -39,6 +41,7 @@ export class PackReader implements BlockSource {
   badCopies = 0;
   readonly #ports: PackPorts;
   readonly #requests = new Semaphore(() => requestsAtOnce);
+  readonly #windows = new Semaphore(() => windowsAtOnce);
   readonly #batches = new Batches((_, copies: readonly Copy[]) => this.#readBatch(copies), {
     batchMax: Infinity,
   });
@@ -79,7 +82,7 @@ export class PackReader implements BlockSource {
     let begun = Promise.resolve<Uint8Array[]>([]);
     for await (const window of this.#windowsOf({ cid, size, start, end })) {
       const before = begun;
-      begun = Promise.all(window.map((read) => read()));
+      begun = this.#windows.run(() => Promise.all(window.map((read) => read())));
       // Its failure is thrown when its turn has come.
       begun.catch(() => undefined);
       yield* await before;
