@@ -1,6 +1,6 @@
 // What a large encrypted backup costs the command line. The backup is real, but its leaves are tiny
 // (backup_model.ts). The pool and the bucket are mocks, so the node's own work is not included.
-// Building the model takes about 0.6 GB of memory per TiB.
+// The model is kept in this process's memory.
 
 import { dirname, join } from "node:path";
 import { BackupKey } from "../../../server/backup/packs/backup_key.ts";
