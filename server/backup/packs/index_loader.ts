@@ -12,7 +12,7 @@ import type { PackPorts } from "./pack_reader.ts";
 
 const namePattern = /^(?:(?:packs|index)\/[0-9a-f]{2}\/|merged\/\d{10}-)[0-9a-f]{32}$/;
 const indexesAtOnce = 16;
-/** A writer reads this many cached indexes again, which finds a store that corrupts many. */
+/** A writer reads this many cached indexes again, to detect widespread corruption. */
 const sampleIndexes = 4;
 
 /** Loads the index. The caller closes its database. @throws {CacheFailure}, and as the store */
@@ -64,7 +64,10 @@ async function listObjects({ store, index }: PackPorts): Promise<void> {
 
 async function dropStalePacks(ports: PackPorts, use: IndexUse): Promise<void> {
   const { index } = ports;
-  for (const pack of index.packs("changed")) index.reset(pack);
+  for (const pack of index.packs("changed")) {
+    index.reset(pack);
+    index.database.run("INSERT INTO touched VALUES (?)", pack.number);
+  }
   if (use === "read") return;
   const sample = new Map(index.samplePacks(sampleIndexes).map((pack) => [pack.id, pack]));
   await forEachConcurrent(sample.values(), indexesAtOnce, (pack) => confirmIndex(ports, pack));

@@ -30,6 +30,8 @@ export function indexTables(schema: "main" | "temp"): string {
       name TEXT PRIMARY KEY, stamp TEXT, bytes INTEGER, written_at REAL, versions TEXT, version TEXT
     ) WITHOUT ROWID;
     CREATE TEMP TABLE bad (place INTEGER PRIMARY KEY);
+    -- The packs whose objects have changed since they were cached.
+    CREATE TEMP TABLE touched (number INTEGER PRIMARY KEY);
     -- The packs that the current run relies on.
     CREATE TEMP TABLE used (number INTEGER PRIMARY KEY);
     -- The marks of a prune.

@@ -37,7 +37,14 @@ const loosePartsMax = 16;
 /** Reads the merged indexes that the cache lacks, newest first. @throws as the store */
 export async function readMergedIndexes(ports: PackPorts, use: IndexUse): Promise<void> {
   const { index, index: { database } } = ports;
+  // If a pack's own index is damaged, any merged index may still have a good copy for a reader.
+  if (use === "read") {
+    database.run(`DELETE FROM merged WHERE EXISTS (SELECT 1 FROM pack
+      WHERE at IS NULL AND is_suspect AND 'index/' || id IN (SELECT name FROM object))`);
+  }
+  // An interrupted check has registered merged indexes without using their entries.
   database.exec(`
+    DELETE FROM merged WHERE number IN (SELECT merged FROM pack WHERE at IS NULL);
     DELETE FROM merged WHERE stamp IS NOT (SELECT stamp FROM object WHERE name = merged.name);
     UPDATE pack SET merged = NULL WHERE merged > 0 AND merged NOT IN (SELECT number FROM merged)`);
   const unread = database.all<{ name: string }>(`SELECT name FROM object
@@ -169,7 +176,9 @@ async function writeMerged(
 }
 
 /** The merged indexes that have no pack apart from those in `moved`, oldest first. */
-function obsoleteNames({ database }: PackIndex, moved: readonly Pack[]): string[] {
+function obsoleteNames({ database, faults }: PackIndex, moved: readonly Pack[]): string[] {
+  // One of them may have the last good copy of a damaged index.
+  if (faults.length > 0) return [];
   return database.all<{ name: string }>(
     `SELECT name FROM merged AS candidate WHERE NOT EXISTS (
        SELECT 1 FROM pack WHERE merged = candidate.number

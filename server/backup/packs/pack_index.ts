@@ -71,6 +71,7 @@ const packFilters = {
   unread: "at IS NULL",
   changed: `at IS NOT NULL AND (stamp IS NULL OR stamp IS NOT ${listedStamp})`,
   suspect: "at IS NOT NULL AND is_suspect",
+  touched: "number IN touched",
   damaged: "number IN (SELECT place >> 32 FROM bad)",
   used: "EXISTS (SELECT 1 FROM used WHERE used.number = pack.number)",
 } as const;

@@ -77,8 +77,18 @@ export class PackRun implements BackupWriter {
     };
     const readPacks = (packs: Iterable<Pack>) =>
       forEachConcurrent(packs, checksAtOnce, (pack) => read(index.copiesIn(pack)));
+    const readSamples = async () => {
+      if (share === 0) await read(sampleCopies(index));
+      // A pack that has changed may have been overwritten, or merely copied.
+      const touched = index.packs("touched");
+      await forEachConcurrent(
+        touched,
+        checksAtOnce,
+        (pack) => read(index.copiesIn(pack).slice(0, 1)),
+      );
+    };
     // A new run needs only the indexes, so archived packs stop only a check that was asked for.
-    await read(share === 0 ? sampleCopies(index) : []).catch((error) => {
+    await readSamples().catch((error) => {
       if (refusalCauseOf(error) !== "archived") throw error;
       this.archived = error;
     });

@@ -186,8 +186,11 @@ async function targetOf({ plan, dataFolder, lockFolder, allowedFolder }: OnPlan)
   return { ...place, reportedAs: name, pace, cacheFolder, encrypted };
 }
 
-function requireRun({ runs, name }: Backup, at: number | undefined): number {
+function requireRun({ runs, name, checkpoint }: Backup, at: number | undefined): number {
   if (at !== undefined && runs.includes(at)) return at;
   const why = runs.length === 0 ? "it has no finished run" : "that run has been pruned";
-  throw misuse(`Cannot read ${name}: ${why}`);
+  const advice = checkpoint === undefined
+    ? ""
+    : ". To recover the files saved so far, run skyring backup --restore";
+  throw misuse(`Cannot read ${name}: ${why}${advice}`);
 }

@@ -139,8 +139,36 @@ sceneTest("a check finds silent damage to indexes, and later runs remember it", 
     assert.equal(await scene.run({ checkedShare }), 0);
     assert.match(scene.lines.join(), /index\/\S+ was modified/);
   }
-  assert.deepEqual(scene.store.names("merged/").map((name) => name === merged), [false]);
+  assert.deepEqual(scene.store.names("merged/").map((name) => name === merged), [true, false]);
   await scene.verify();
+});
+
+sceneTest("a damaged index does not cost its merged copy", async (scene) => {
+  const [{ cid, bytes }] = modelFile("film", 1).leaves;
+  scene.store.get(scene.store.names("index/")[0]).bytes[20] ^= 1;
+  scene.pool.records = [];
+  await scene.scatter("other", 16);
+  assert.equal(await scene.run({ checkedShare: 1 }), 4);
+  for (const computer of ["a", "new"]) {
+    using backup = await scene.open(computer);
+    await backup.loadIndex("read");
+    assert.deepEqual(await backup.reader.require(cid), bytes);
+  }
+});
+
+sceneTest("a run replaces packs that were overwritten at the same size", async (scene) => {
+  const { store } = scene;
+  for (const name of store.names("packs/")) {
+    await store.write(name, Buffer.alloc(store.get(name).bytes.length));
+  }
+  assert.equal(await scene.run(), 0);
+  await scene.verify();
+});
+
+sceneTest("merged indexes are still used after an interrupted check", async (scene) => {
+  scene.store.onRequest = (request) => assert.ok(!request.startsWith("read index/"), "unplugged");
+  await assert.rejects(scene.run({ checkedShare: 1 }), /unplugged/);
+  assert.equal(await scene.requestsOf(() => scene.run(), "read index/"), 0);
 });
 
 sceneTest("a cache with a wrong row is not used, although SQLite accepts it", async (scene) => {
