@@ -118,7 +118,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
       return local.obey(order);
     },
     jobs: () => jobs.list(),
-    collect: () => engines.repair.collect(),
+    collect: engines.repair.collect,
     release: options.disk.brake.release,
     onTold: (job) => events.publish("job", { ...job }),
   });
@@ -201,7 +201,7 @@ function collectPorts(options: NodeControlOptions, control: Control): CollectPor
       (netmap.roster()?.members ?? []).filter(({ id }) => id !== self)
         .map(({ id }) => ({ id, state: netmap.stateOf(id) })),
     nameOf: netmap.nameOf,
-    collect: (signal) => engines.repair.collect(signal),
+    collect: engines.repair.collect,
     release: options.disk.brake.release,
     clock: systemClock,
   };

@@ -105,6 +105,8 @@ const request = v.variant("kind", [
   v.strictObject({ kind: v.literal("settings") }),
   /** Delete unreferenced blocks now. */
   v.strictObject({ kind: v.literal("collect") }),
+  /** The same without a deadline: starts the collection `id`, or polls it. 0.8.0 rejects it. */
+  v.strictObject({ kind: v.literal("pollCollect"), id: jobId }),
   /** Give up blocks that have lost their names. */
   v.strictObject({ kind: v.literal("release") }),
   /** A remote procedure call, as defined in node_calls.ts. */
@@ -137,6 +139,8 @@ const reply = v.variant("kind", [
   }),
   v.strictObject({ kind: v.literal("time"), at: whole }),
   v.strictObject({ kind: v.literal("done") }),
+  /** The collection is still running, and has walked this many records. */
+  v.strictObject({ kind: v.literal("collecting"), done: whole, total: whole }),
   v.strictObject({ kind: v.literal("result"), json: v.string() }),
   v.strictObject({ kind: v.literal("looked"), look }),
   v.strictObject({

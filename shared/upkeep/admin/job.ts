@@ -42,7 +42,12 @@ export type JobState = JobSnapshot["state"];
 /** The progress of a job. Missing fields keep their last value. */
 export interface JobReport extends Partial<Pick<JobSnapshot, "note" | "blocks" | "bytes">> {
   readonly state?: "waiting" | "running";
+  /** The progress from which the remaining time is estimated, if that is not `bytes`. */
+  readonly work?: Progress;
 }
+
+/** How much of some work is done, in any unit. */
+export type Progress = Readonly<v.InferOutput<typeof amount>>;
 
 /** Returns the snapshot of a job that has just started. */
 export function newSnapshot(

@@ -5,14 +5,20 @@
 // A node refuses for some seconds after each start and each join, until all members have checked
 // their metadata (settlement.ts), and for a minute after a restart. Such a refusal is waited out.
 
-import { hasCode, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
+import { hasCode, messageOf, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
-import { counted } from "../../../../shared/base/words.ts";
+import { counted, whole } from "../../../../shared/base/words.ts";
 import { isGone, type Liveness } from "../../../../shared/cluster/membership/status.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
-import type { Collected, Control } from "./control.ts";
-import type { JobRun } from "./jobs.ts";
+import type { Control } from "./control.ts";
+import { type JobRun, newJobId } from "./jobs.ts";
+import type { Collected, CollectHere } from "./polled_collections.ts";
+import type { Progress } from "../../../../shared/upkeep/admin/job.ts";
+import type {
+  ControlReply,
+  ControlRequest,
+} from "../../../../shared/upkeep/admin/control_message.ts";
 
 export interface CollectPorts {
   readonly self: NodeId;
@@ -20,7 +26,7 @@ export interface CollectPorts {
   /** The members of the roster, without this node. */
   readonly others: () => readonly Member[];
   readonly nameOf: (id: NodeId) => string;
-  readonly collect: (signal: AbortSignal) => Promise<Collected>;
+  readonly collect: CollectHere;
   /** Releases the brake of this node's collector. */
   readonly release: () => void;
   readonly clock: Clock;
@@ -34,8 +40,18 @@ interface Member {
 /** Without `params` and `report`, it is a step of other work. */
 type CollectRun = Pick<JobRun, "signal"> & Partial<Pick<JobRun, "params" | "report">>;
 
-/** The limit is long, because a member walks all its files first. */
-const collectMsMax = 600_000;
+/** One node's part of a collection. */
+interface NodeCollection {
+  readonly ports: CollectPorts;
+  readonly id: string;
+  readonly isForced: boolean;
+  readonly signal: AbortSignal;
+  readonly onProgress: (records: Progress) => void;
+}
+
+const pollMsMax = 30_000;
+/** A node of 0.8.0 cannot be polled, and responds only after it has walked all its files. */
+const unpolledMsMax = 600_000;
 /** Enough for the check of a million names after a start (record_sweep.ts). */
 const patienceMs = 150_000;
 const pauseMs = 2_000;
@@ -71,12 +87,23 @@ export async function collectAll(run: CollectRun, ports: CollectPorts): Promise<
     nodes.reduce((text, id) => text.replaceAll(id, () => ports.nameOf(id)), messageOf(error))
       .replace(/^Cannot collect: /, "").replace(/^this node/, () => ports.nameOf(node));
   const isForced = run.params?.["force"] === true;
-  const until = clock.now() + patienceMs;
+  const id = newJobId();
+  const showWalk = walkReporter(run);
   const failures: { readonly node: NodeId; readonly error: unknown }[] = [];
   await Promise.all(nodes.map(async (node) => {
+    let until = clock.now() + patienceMs;
+    let walked = 0;
+    const onProgress = (records: Progress): void => {
+      // A walk that has run for hours must survive a short loss of the connection.
+      if (records.done > walked) until = clock.now() + patienceMs;
+      walked = Math.max(walked, records.done);
+      showWalk(node, records);
+    };
     while (!signal.aborted) {
       try {
-        return add(await collectOn(node, { ports, isForced, signal }));
+        const collected = await collectOn(node, { ports, id, isForced, signal, onProgress });
+        showWalk(node, undefined);
+        return add(collected);
       } catch (error) {
         // While a member is offline, no node collects, however long it waits.
         const mayWait = isPassing(error) && !ports.others().some(isOffline) && clock.now() < until;
@@ -105,21 +132,35 @@ function keptWords(bytes: number): string {
     "minutes, or until the running uploads and imports finish";
 }
 
+/** Returns a function that notes the progress or end of a node's walk, and reports the slowest. */
+function walkReporter(run: CollectRun): (node: NodeId, records: Progress | undefined) => void {
+  const walks = new Map<NodeId, Progress>();
+  return (node, records) => {
+    if (records === undefined || records.total === 0) return void walks.delete(node);
+    walks.set(node, records);
+    const work = walks.values().reduce((one, other) => one.done <= other.done ? one : other);
+    const note = `checked ${whole(work.done)} of ${counted(work.total, "name")}`;
+    run.report?.({ state: "running", note, work });
+  };
+}
+
 async function collectOn(
   node: NodeId,
-  { ports, isForced, signal }: {
-    readonly ports: CollectPorts;
-    readonly isForced: boolean;
-    readonly signal: AbortSignal;
-  },
+  { ports, id, isForced, signal, onProgress }: NodeCollection,
 ): Promise<Collected> {
   if (node === ports.self) {
     if (isForced) ports.release();
-    return await ports.collect(signal);
+    return await ports.collect(signal, onProgress);
   }
-  const options = { timeoutMs: collectMsMax, signal };
-  if (isForced) await ports.control.ask(node, { kind: "release" }, options);
-  const reply = await ports.control.ask(node, { kind: "collect" }, options);
+  const ask = (request: ControlRequest, timeoutMs = pollMsMax): Promise<ControlReply> =>
+    ports.control.ask(node, request, { timeoutMs, signal });
+  if (isForced) await ask({ kind: "release" });
+  let reply = await undefinedIf("bad_message", ask({ kind: "pollCollect", id })) ??
+    await ask({ kind: "collect" }, unpolledMsMax);
+  while (reply.kind === "collecting") {
+    onProgress(reply);
+    reply = await ask({ kind: "pollCollect", id });
+  }
   if (reply.kind === "collected") return reply;
   throw new SkyringError("bad_message", `Cannot read the response: unexpected ${reply.kind}`);
 }
@@ -131,6 +172,6 @@ function isOffline({ state }: Member): boolean {
 
 /** A refusal that names a damaged file stays, and each try would walk all files again. */
 function isPassing(error: unknown): boolean {
-  return hasCode(error, "unavailable", "read_only", "busy", "unreachable") &&
+  return hasCode(error, "unavailable", "read_only", "busy", "unreachable", "timeout") &&
     !("name" in error.data);
 }

@@ -25,6 +25,8 @@ import {
 } from "../../../../shared/upkeep/admin/control_message.ts";
 import type { Channel, ChannelLimits, RequestOptions } from "../../../platform/net/network.ts";
 import { type CallName, nodeCalls } from "../../../../shared/upkeep/admin/node_calls.ts";
+import { type CollectHere, createPolledCollections } from "./polled_collections.ts";
+import { systemClock } from "../../../platform/work/clock.ts";
 
 /** The limits of the channel "control": messages are rare and small, but some answers take long. */
 export const controlChannelLimits: ChannelLimits = {
@@ -36,9 +38,6 @@ export const controlChannelLimits: ChannelLimits = {
 
 /** Requests that change this node. With `--control self` only this node itself may give them. */
 export type Order = Extract<ControlRequest, { kind: "leave" | "stop" | "resize" | "cancel" }>;
-
-/** What one node has removed, and the unreferenced bytes that it has to keep for now. */
-export type Collected = Omit<Extract<ControlReply, { kind: "collected" }>, "kind">;
 
 export interface ControlOptions {
   readonly channel: Channel;
@@ -53,7 +52,7 @@ export interface ControlOptions {
   readonly look: () => NodeLook;
   readonly settings: readonly NodeSetting[];
   /** Removes unreferenced blocks of this node. @throws {SkyringError} why not */
-  readonly collect: () => Promise<Collected>;
+  readonly collect: CollectHere;
   /** Releases the brake of the collector. */
   readonly release: () => void;
   /** Called with news of a job on another node. Must not throw. */
@@ -66,10 +65,12 @@ type CallHandler = (name: CallName, input: unknown) => Promise<unknown>;
 export class Control {
   readonly #options: ControlOptions;
   readonly #told = new RecentMap<string, JobSnapshot>(jobsToldMax);
+  readonly #pollCollection: (id: string) => Promise<ControlReply>;
   #handleCall: CallHandler | undefined;
 
   constructor(options: ControlOptions) {
     this.#options = options;
+    this.#pollCollection = createPolledCollections(options.collect, systemClock);
     options.channel.handle(async (from, bytes) => {
       return encodeControlReply(await this.#answer(from, bytes));
     });
@@ -172,6 +173,8 @@ export class Control {
         };
       case "collect":
         return this.#options.collect().then((done) => ({ kind: "collected", ...done }));
+      case "pollCollect":
+        return this.#pollCollection(request.id);
       case "release":
         this.#options.release();
         return { kind: "done" };

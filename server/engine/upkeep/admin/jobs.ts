@@ -14,6 +14,7 @@ import {
   type JobSnapshot,
   type JobState,
   newSnapshot,
+  type Progress,
 } from "../../../../shared/upkeep/admin/job.ts";
 import { toHex } from "../../../../shared/base/hash.ts";
 import type { Database, Migrations } from "../../../platform/disk/database.ts";
@@ -70,8 +71,9 @@ interface Job {
   cancelled: boolean;
   ended: Promise<void>;
   shownAt: number;
-  /** The time and the bytes when this run began to count, to estimate the time left. */
-  base: { readonly at: number; readonly bytes: number } | undefined;
+  /** The time and progress when the current pass began, to estimate the time left. */
+  base: { readonly at: number; readonly done: number } | undefined;
+  lastDone: number;
 }
 
 /** The shortest time between two progress reports. Changes of state are reported at once. */
@@ -261,19 +263,20 @@ export class Jobs {
     }
   }
 
-  #report(job: Job, report: JobReport): void {
+  #report(job: Job, { work, ...report }: JobReport): void {
     const before = job.snapshot;
-    const bytes = report.bytes ?? before.bytes;
+    const progress = work ?? report.bytes ?? before.bytes;
     const now = this.#options.now();
     // Each pass over the blocks counts from zero, and has its own speed.
-    if (bytes.done < before.bytes.done) job.base = undefined;
-    job.base ??= { at: now, bytes: bytes.done };
+    if (progress.done < job.lastDone) job.base = undefined;
+    job.base ??= { at: now, done: progress.done };
+    job.lastDone = progress.done;
     job.snapshot = {
       ...before,
       ...report,
       note: (report.note ?? before.note).slice(0, 512),
       updatedAt: now,
-      timeLeftMs: timeLeft(bytes, job.base, now),
+      timeLeftMs: timeLeft(progress, job.base, now),
     };
     const changed = before.state !== job.snapshot.state;
     if (!changed && now - job.shownAt < showMs) return;
@@ -360,6 +363,7 @@ function jobOf(
     cancelled: false,
     shownAt: 0,
     base: undefined,
+    lastDone: 0,
     abort: new AbortController(),
     ended: Promise.resolve(),
   };
@@ -372,12 +376,12 @@ function whole({ done, total }: { readonly done: number; readonly total: number 
 
 /** Estimates the time left from the mean rate of this run; null before there is a rate. */
 function timeLeft(
-  bytes: { readonly done: number; readonly total: number },
-  base: { readonly at: number; readonly bytes: number },
+  { done, total }: Progress,
+  base: NonNullable<Job["base"]>,
   now: number,
 ): number | null {
-  const moved = bytes.done - base.bytes;
-  const left = bytes.total - bytes.done;
+  const moved = done - base.done;
+  const left = total - done;
   // When all bytes have moved, other steps may follow, and they have no rate.
   if (left <= 0 || moved <= 0 || now <= base.at) return null;
   return Math.round(left / moved * (now - base.at));

@@ -27,8 +27,14 @@ import { dropUnused, type UnusedBlock } from "./references/reference_rows.ts";
 import type { ReferenceSweep } from "./references/reference_sweep.ts";
 import type { References } from "./references/references.ts";
 import { settledBefore, type SettlementPorts } from "./settlement.ts";
-import { type BlockSource, UnusedWalk, type UnusedWalkPorts } from "./unused_walk.ts";
+import {
+  type BlockSource,
+  UnusedWalk,
+  type UnusedWalkPorts,
+  type WalkOptions,
+} from "./unused_walk.ts";
 import { type RenameTargetPorts, RenameTargets } from "../../names/rename_targets.ts";
+import type { Progress } from "../../../../shared/upkeep/admin/job.ts";
 
 export interface CollectOptions
   extends SettlementPorts, UnusedWalkPorts, Pick<RenameTargetPorts, "fetchRecord"> {
@@ -95,7 +101,10 @@ export class Collector {
    * @throws {SkyringError} read_only, unavailable (a member or an inner block is missing, or this
    * node has just started again), conflict (the brake)
    */
-  async now(signal: AbortSignal = new AbortController().signal): Promise<CollectedNow> {
+  async now(
+    signal: AbortSignal = new AbortController().signal,
+    onProgress?: (records: Progress) => void,
+  ): Promise<CollectedNow> {
     const { sweep, writable, brake, references, holds, monotonic, identity, clock } = this.#options;
     if (!writable()) throw notWritable();
     if (this.#options.rebuilding()) {
@@ -122,7 +131,9 @@ export class Collector {
       throw new SkyringError("unavailable", text, { retriable: true });
     }
     const at = clock.now();
-    const collected = await this.#collect(source, { touchedBefore, targets, signal });
+    const total = this.#options.records();
+    const onWalked = (done: number): void => onProgress?.({ done: Math.min(done, total), total });
+    const collected = await this.#collect(source, { touchedBefore, targets, signal, onWalked });
     if (collected.keptBytes > 0) this.#order = { at, dueAt: at + followUpMs };
     return collected;
   }
@@ -265,16 +276,15 @@ export class Collector {
 
   async #collect(
     source: BlockSource,
-    { touchedBefore, targets, signal }: {
+    { touchedBefore, ...walk }: WalkOptions & {
       readonly touchedBefore: number;
       readonly targets: RenameTargets;
-      readonly signal: AbortSignal;
     },
   ): Promise<CollectedNow> {
     const { store, references, writable, rebuilding, brake } = this.#options;
     let [blocks, freedBytes, keptBytes] = [0, 0, 0];
     if (brake.doubts()) throw namesInDoubt();
-    for await (const unused of this.#walk.unusedOf(source, { signal, targets })) {
+    for await (const unused of this.#walk.unusedOf(source, walk)) {
       await brake.counted();
       if (rebuilding() || brake.doubts()) throw namesInDoubt();
       if (!writable()) throw notWritable();

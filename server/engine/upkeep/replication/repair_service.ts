@@ -14,7 +14,7 @@ import type { Channel } from "../../../platform/net/network.ts";
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
 import { BadBlocks, type BadBlocksOptions } from "./bad_blocks.ts";
 import { checkAllBlocks, type CheckRun } from "./full_check.ts";
-import { type CollectedNow, type CollectOptions, Collector } from "./collect.ts";
+import { type CollectOptions, Collector } from "./collect.ts";
 import { CopyCounter, type CopyCounterOptions } from "./copy_counter.ts";
 import {
   type CopyCount,
@@ -104,7 +104,7 @@ export interface RepairService {
   /** What this node knows about the state of its blocks. */
   report(): Pick<NodeReport, "badBlocks" | "scrub">;
   /** Removes unreferenced blocks of this node now. @throws as Collector.now() */
-  collect(signal?: AbortSignal): Promise<CollectedNow>;
+  readonly collect: Collector["now"];
 }
 
 /** Creates the service without starting it. */
@@ -191,7 +191,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     sureReplicasOf: (cid) => sweep.sureReplicasOf(cid),
     tallyPages: () => references.rows.tallyPages(),
     heal: (signal) => heal.run(signal),
-    collect: (signal) => collector.now(signal),
+    collect: (signal, onProgress) => collector.now(signal, onProgress),
   };
 }
 

@@ -37,6 +37,13 @@ export interface BlockSource {
   pages(): Iterable<readonly Cid[]>;
 }
 
+export interface WalkOptions {
+  readonly signal: AbortSignal;
+  readonly targets?: RenameTargets;
+  /** Receives the number of live records that were walked so far. */
+  readonly onWalked?: (records: number) => void;
+}
+
 /** One walk. */
 interface Round {
   readonly suspects: Suspects;
@@ -72,7 +79,7 @@ export class UnusedWalk {
    */
   async *unusedOf(
     source: BlockSource,
-    { signal, targets }: { readonly signal: AbortSignal; readonly targets?: RenameTargets },
+    { signal, targets, onWalked }: WalkOptions,
   ): AsyncGenerator<readonly Cid[]> {
     const parts = Math.max(1, Math.ceil(source.count / suspectsMax));
     for (let part = 0; part < parts; part++) {
@@ -84,7 +91,7 @@ export class UnusedWalk {
       if (round.suspects.size === 0) continue;
       this.#rounds.add(round);
       try {
-        await this.#walkAll(round);
+        await this.#walkAll(round, onWalked);
         for (const page of source.pages()) {
           await this.#turn(signal);
           for (let left = catchUpsMax; left > 0; left--) {
@@ -103,9 +110,12 @@ export class UnusedWalk {
     }
   }
 
-  async #walkAll(round: Round): Promise<void> {
+  async #walkAll(round: Round, onWalked: WalkOptions["onWalked"]): Promise<void> {
+    let records = 0;
     for await (const page of scanCatalog(this.#ports, { signal: round.signal })) {
       await this.#walk(page, round);
+      records += page.filter(({ value }) => !value.deleted).length;
+      onWalked?.(records);
     }
     await this.#turn(round.signal);
   }

@@ -5,6 +5,8 @@ import { collectAll } from "../../../../../../server/engine/upkeep/admin/collect
 import { SkyringError } from "../../../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../../../shared/base/ids.ts";
 import type { JobReport } from "../../../../../../shared/upkeep/admin/job.ts";
+import { createPolledCollections } from "../../../../../../server/engine/upkeep/admin/polled_collections.ts";
+import { inVirtualTime } from "../../blocks/test_pool.ts";
 
 const [attic, desk] = [asNodeId("12D3KooWA"), asNodeId("12D3KooWB")];
 const dead = { id: asNodeId("12D3KooWC"), state: "dead" } as const;
@@ -75,3 +77,66 @@ Deno.test("collectAll() adds up the bytes that stay on all nodes", async () => {
   });
   assert.match(kept, /^; 3(\.0+)? MB .* is kept for about two more minutes/);
 });
+
+/** A node whose walk takes 15 minutes. */
+function slowNode(clock) {
+  const seen = { starts: 0, minutes: 0 };
+  const poll = createPolledCollections(async (signal, onProgress) => {
+    seen.starts++;
+    while (seen.minutes < 15) {
+      await clock.sleep(60_000);
+      onProgress({ done: ++seen.minutes, total: 15 });
+      signal.throwIfAborted();
+    }
+    return { blocks: 1, freedBytes: 5 };
+  }, clock);
+  return { seen, poll };
+}
+
+async function notesOfCollection(clock, ask) {
+  const notes = [];
+  await collectAll(
+    { signal: new AbortController().signal, report: ({ note }) => notes.push(note) },
+    {
+      self: attic,
+      others: () => [{ id: desk, state: "alive" }],
+      nameOf: String,
+      control: { ask: (_to, request) => ask(request) },
+      collect: () => Promise.resolve({ blocks: 0, freedBytes: 0 }),
+      clock,
+    },
+  );
+  assert.equal(notes.at(-1), "1 block (5 bytes) removed on 2 of 2 nodes");
+  return notes;
+}
+
+Deno.test("collectAll() follows a long collection through a lost connection", () =>
+  inVirtualTime(async (clock) => {
+    const { seen, poll } = slowNode(clock);
+    const lost = new SkyringError("unreachable", "Cannot reach desk");
+    const notes = await notesOfCollection(
+      clock,
+      ({ id }) => seen.minutes === 12 ? Promise.reject(lost) : poll(id),
+    );
+    assert.ok(notes.includes("checked 14 of 15 names"));
+    assert.equal(seen.starts, 1);
+  }));
+
+Deno.test("collectAll() sends a single request to a node that cannot be polled", () =>
+  inVirtualTime((clock) =>
+    notesOfCollection(
+      clock,
+      ({ kind }) =>
+        kind === "collect"
+          ? Promise.resolve({ kind: "collected", blocks: 1, freedBytes: 5 })
+          : Promise.reject(new SkyringError("bad_message", "Cannot read the request")),
+    )
+  ));
+
+Deno.test("a collection stops when nobody polls it", () =>
+  inVirtualTime(async (clock) => {
+    const { seen, poll } = slowNode(clock);
+    await poll("a");
+    await clock.sleep(900_000);
+    assert.equal(seen.minutes, 6);
+  }));
