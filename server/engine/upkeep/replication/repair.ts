@@ -42,9 +42,11 @@ import type { References } from "./references/references.ts";
 import type { WantedBlock } from "./references/wanted.ts";
 import { forEachConcurrent, Semaphore } from "../../../platform/work/semaphore.ts";
 import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { FileOrder } from "./references/file_order.ts";
 
 export interface RepairOptions extends HoldersPorts {
   readonly references: References;
+  readonly order: FileOrder;
   readonly talk: RepairTalk;
   readonly activity: Pick<Activity, "busy">;
   readonly workers: Pick<Workers, "start">;
@@ -156,10 +158,8 @@ export class Repair {
   async #step(signal: AbortSignal): Promise<StepReport> {
     const { references: { wanted, stoodFor }, clock, writable } = this.#options;
     if (!writable()) return { more: false, progress: "waiting until the node is writable" };
-    const [own, others] = [wanted, stoodFor].map((list) =>
-      list.due(clock.now(), this.#windowBlocks)
-    );
-    const due = own?.length ? own : others ?? [];
+    const own = await this.#options.order.next(this.#windowBlocks, signal);
+    const due = own.length > 0 ? own : stoodFor.due(clock.now(), this.#windowBlocks);
     if (due.length === 0) {
       const isWhole = wanted.size + stoodFor.size === 0;
       return { more: false, restMs: isWhole ? restMs : everyMs, progress: this.#progress() };

@@ -31,6 +31,7 @@ import { ShardCheck } from "./shard_check.ts";
 import { Trim, type TrimOptions } from "./trim.ts";
 import type { SoughtBlock, WantedView } from "./references/wanted.ts";
 import type { SlotTally } from "./references/reference_rows.ts";
+import { FileOrder } from "./references/file_order.ts";
 
 type PartOptions =
   & CollectOptions
@@ -44,6 +45,7 @@ type PartOptions =
 /** What the parts give each other. */
 type Inner =
   | "references"
+  | "order"
   | "sweep"
   | "repair"
   | "talk"
@@ -113,7 +115,8 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
   const ready = () => options.roster() !== undefined && options.synced();
   const sweep = new ReferenceSweep({ ...options, references, ready });
   const talk = createRepairTalk(options.channel);
-  const repair = new Repair({ ...options, references, talk });
+  const order = new FileOrder({ ...options, references });
+  const repair = new Repair({ ...options, references, talk, order });
   const holds = new SlotHolds(options.monotonic());
   const upkeep = { ...options, references, talk, holds, sweep, repair };
   const trim = new Trim({ ...upkeep, known: () => sweep.known });

@@ -33,7 +33,7 @@ import {
 import { SlotDuties } from "./slot_duties.ts";
 import { holdingOf } from "./stored_forms.ts";
 import { Unlisted } from "./unlisted.ts";
-import { reportedNameOf, WantedBlocks } from "./wanted.ts";
+import { reportedNameOf, type WantedBlock, WantedBlocks } from "./wanted.ts";
 
 export interface ReferencesPorts {
   readonly store: BlockStore;
@@ -47,6 +47,8 @@ export interface ReferencesPorts {
 
 const surveyedAtOnce = 500;
 const statementsAtOnce = 3_000;
+/** Leaves room above a full wanted list for one repair window in file order. */
+const overfillMax = 1.5;
 const rotateMs = 60_000;
 const judgedEarlyMax = 10_000;
 
@@ -71,6 +73,7 @@ export class References {
   /** Blocks that were judged beside uses that wait for their commit; undefined if none wait. */
   #judgedEarly: Set<Cid> | undefined;
   readonly #statements: Statement[] = [];
+  #surveying: Slot | undefined;
   #commits = 0;
   #rotatedAt = 0;
 
@@ -141,7 +144,7 @@ export class References {
     // Another file may want more copies. That alone can make a held block this node's own.
     const isSurplus = judgeBlock(facts) === "surplus";
     const most = isSurplus ? Math.max(replicas, this.replicasOf(cid)) : replicas;
-    this.#enter(most === replicas ? facts : this.#factsAt(cid, most), use, () => file);
+    this.#enter(most === replicas ? facts : this.#factsAt(cid, most), use, () => ({ file }));
   }
 
   /** All noted uses are in the table now, so verdicts that came before them are made again. */
@@ -166,6 +169,26 @@ export class References {
     if (open.length === 0) return;
     await this.rows.preload(open, (cid) => this.rows.useOf(cid));
     this.rejudge(open);
+  }
+
+  /** Whether a leaf may be missing here although `wanted` does not list it. Needs no lookup. */
+  mayBeUnlisted({ cid, replicas }: Pick<Use, "cid" | "replicas">): boolean {
+    const slot = slotOfCid(cid);
+    const isOpen = this.#unlisted.wanted.at(slot) > 0 || this.#duties?.stale.has(slot) === true;
+    return isOpen && slot !== this.#surveying && !this.wanted.has(cid) && this.#owns(cid, replicas);
+  }
+
+  /** Lists a missing leaf of a whole root before its slot's turn, even if `wanted` is full. */
+  listEarly(block: WantedBlock): void {
+    const { cid, replicas } = block;
+    if (this.wanted.size >= overfillMax * this.wanted.max || !this.mayBeUnlisted(block)) return;
+    if (judgeBlock(this.#factsAt(cid, replicas)) !== "fetch") return;
+    this.wanted.add(block);
+    const slot = slotOfCid(cid);
+    const counts = this.#unlisted.wanted;
+    counts.take(slot, Math.min(1, counts.at(slot)));
+    // The count does not say which blocks it stands for, so only a survey may close the slot.
+    if (counts.at(slot) === 0) this.#duties?.stale.add(slot);
   }
 
   /** Notes that a wanted block has arrived, by repair or by a push. */
@@ -266,6 +289,7 @@ export class References {
       [counts, counts.at(slot)] as const
     );
     let [blocks, page] = [0, this.rows.usesIn(slot, undefined, surveyedAtOnce)];
+    this.#surveying = slot;
     try {
       for (;;) {
         for (const use of page) this.#judge(use.cid, use);
@@ -278,6 +302,8 @@ export class References {
     } catch (error) {
       this.#duties?.stale.add(slot);
       throw error;
+    } finally {
+      this.#surveying = undefined;
     }
     // The old counts go last, so that the node never says for a moment that it lacks nothing.
     for (const [counts, count] of before) counts.take(slot, count);
@@ -325,7 +351,8 @@ export class References {
   /** `use` is the one that wants the most copies, so the block leaves all other lists. */
   #judge(cid: Cid, use: Use | undefined): void {
     const facts = this.#factsAt(cid, use?.replicas ?? 0);
-    const listed = use && this.#enter(facts, use, () => this.fileOf(use));
+    const listed = use &&
+      this.#enter(facts, use, () => ({ file: this.fileOf(use), root: use.root }));
     for (const list of [this.wanted, this.stoodFor, this.#surplus]) {
       if (list !== listed) list.delete(cid);
     }
@@ -335,13 +362,13 @@ export class References {
   }
 
   /** @returns the list to which the block belongs */
-  #enter(facts: BlockFacts, use: Use, fileOf: () => string | null) {
+  #enter(facts: BlockFacts, use: Use, originOf: () => Pick<WantedBlock, "file" | "root">) {
     const { cid, bytes, replicas } = use;
     const seek = (list: WantedBlocks, unlisted: Unlisted) => {
       const isNew = !list.has(cid);
       this.#open(cid);
       if (isNew && list.size >= list.max) unlisted.add(slotOfCid(cid));
-      else list.add({ cid, kind: facts.kind, replicas, bytes, file: fileOf() });
+      else list.add({ cid, kind: facts.kind, replicas, bytes, ...originOf() });
       if (isNew) { for (const wake of this.#wakers) wake(); }
       return list;
     };

@@ -28,6 +28,8 @@ export interface WantedBlock {
   readonly bytes: number;
   /** A file with this block, if known. */
   readonly file: string | null;
+  /** Set if the block was found in hash order: a root in the reference table that has it. */
+  readonly root?: number | undefined;
 }
 
 /** A wanted block, and the result of the search for it. */
@@ -103,6 +105,12 @@ export class WantedBlocks {
       if (due.push(entry) === limit) break;
     }
     return due;
+  }
+
+  /** The block, if it is listed and no search for it has failed recently. */
+  ifDue(cid: Cid, now: number): WantedBlock | undefined {
+    const entry = this.#entries.get(cid);
+    return entry && now - entry.triedAt >= repairRetryMs ? entry : undefined;
   }
 
   /** Notes a failed search; `lost` when no answering node has the block. */

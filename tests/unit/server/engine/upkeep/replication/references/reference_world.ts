@@ -31,6 +31,7 @@ import { createMemoryStore } from "../../../../../shared/blocks/memory_store.ts"
 import { MemoryCatalog, referenceFileInMemory } from "./memory_references.ts";
 import { recordBody } from "../../../../../../record_bytes.ts";
 import { fixedRetention } from "../../../../../../fixed_retention.ts";
+import { FileOrder } from "../../../../../../../server/engine/upkeep/replication/references/file_order.ts";
 
 export const hour = 3_600_000;
 const keepVersionsMs = 10 * hour;
@@ -60,12 +61,14 @@ export class ReferenceWorld {
   /** After so many writes, the table's file takes no more, as if the process had died. */
   writesLeft = Infinity;
   hasInner = true;
+  /** The size that files claim for their leaves. */
+  leafBytes = 8;
   boot = 0;
   roster = 0;
   /** Blocks that were looked up in the store's index. */
   lookups = 0;
   tables: Tables | undefined;
-  node!: { references: References; sweep: ReferenceSweep; collector: Collector };
+  node!: { references: References; sweep: ReferenceSweep; collector: Collector; order: FileOrder };
   readonly #file: ReferenceFile;
   readonly #listedMax: number;
   readonly #leaves = new Map<Cid, readonly Cid[]>();
@@ -82,12 +85,14 @@ export class ReferenceWorld {
     const leaves = numbers.map((number) => cidOfDigest(sha256Text(`leaf ${number}`), "raw"));
     let [cid] = leaves as [Cid];
     if (leaves.length > 1) {
-      const bytes = encodeFileNode(leaves.map((cid) => ({ cid, size: 8, totalBytes: 8 })));
+      const bytes = encodeFileNode(
+        leaves.map((cid) => ({ cid, size: this.leafBytes, totalBytes: this.leafBytes })),
+      );
       cid = cidOfDigest(sha256(bytes), "dag-pb");
       this.inner.set(cid, bytes);
     }
     this.#leaves.set(cid, leaves);
-    const content = { cid, size: 8 * leaves.length, ...form };
+    const content = { cid, size: this.leafBytes * leaves.length, ...form };
     for (const id of this.blocksOf(content)) this.ids.add(id);
     return content;
   }
@@ -148,7 +153,7 @@ export class ReferenceWorld {
     const collector = new Collector({ ...ports, references, sweep });
     sweep.start();
     collector.start();
-    this.node = { references, sweep, collector };
+    this.node = { references, sweep, collector, order: new FileOrder({ ...ports, references }) };
   }
 
   /** Runs a loop until it rests, or for some steps. */
