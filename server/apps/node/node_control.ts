@@ -428,6 +428,7 @@ function lossPorts(options: NodeControlOptions, signal: AbortSignal): LossesPort
     ...ports,
     catalog,
     alive: netmap.alive,
+    usePages: options.engines.repair.usePages,
     nameOf: netmap.nameOf,
     retention: options.live.retention,
     loadInner: (cid) => fetchBlock(ports, cid, { signal }),

@@ -98,8 +98,8 @@ async function runForget(
   // Earlier rosters decide what is lost: the next one no longer has the node.
   const rosters = consensus.history().filter(({ epoch }) => epoch >= settledEpoch)
     .slice(-rostersJudged);
-  const onProgress: LossQuery["onProgress"] = ({ done, total }) =>
-    run.report({ note: `checked ${whole(done)} of ${counted(total, "name")}` });
+  const onProgress: LossQuery["onProgress"] = (work, unit) =>
+    run.report({ note: `checked ${whole(work.done)} of ${counted(work.total, unit)}`, work });
   let gone = new Set<NodeId>();
   let losses: Losses | undefined;
   // A result is valid until another operator forgets a further node.

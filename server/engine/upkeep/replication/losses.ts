@@ -25,14 +25,16 @@ import { type FoundHolders, type HoldersPorts, searchHolders } from "../../block
 import { batchesOf, blocksOf } from "../../blocks/dag_blocks.ts";
 import { scanCatalog, type ScanPorts } from "../../names/catalog_scan.ts";
 import type { VersionRetention } from "../../../../shared/files/version_retention.ts";
+import { findSafeContents, type SafeContentPorts, type SafeContents } from "./safe_contents.ts";
+import type { Progress } from "../../../../shared/upkeep/admin/job.ts";
+import { slotOfCid } from "../../../../shared/cluster/ring/slot.ts";
 
-export interface LossesPorts extends HoldersPorts {
+export interface LossesPorts extends HoldersPorts, SafeContentPorts {
   readonly alive: () => readonly NodeId[];
   readonly nameOf: (id: NodeId) => string;
   readonly catalog: Catalog;
   /** Fetches the records that this node lacks. Returns false if some may still be missing. */
   readonly syncCatalog: () => Promise<boolean>;
-  readonly loadInner: (cid: Cid) => Promise<Uint8Array>;
   readonly retention: VersionRetention;
 }
 
@@ -42,8 +44,8 @@ export interface LossQuery {
   readonly rosters: readonly Roster[];
   readonly gone: ReadonlySet<NodeId>;
   readonly signal: AbortSignal;
-  /** Receives the number of records that were checked. */
-  readonly onProgress?: (records: { readonly done: number; readonly total: number }) => void;
+  /** Receives the progress of the current pass. */
+  readonly onProgress?: (progress: Progress, unit: "ring slot" | "name") => void;
 }
 
 /** One search over all records. */
@@ -61,10 +63,18 @@ interface NeededBlock {
   readonly isExpiring: boolean;
 }
 
+/** The records to check, and which of their contents need no lookups. */
+interface Selection {
+  readonly entries: AsyncIterable<CatalogEntry> | Iterable<CatalogEntry>;
+  readonly isSafe: (content: Content, use: Pick<NeededBlock, "isExpiring">) => Promise<boolean>;
+}
+
 /** An `unknown` block is readable only if a silent member has it. */
 type Verdict = "safe" | "unknown" | "lost";
 
 const namesMax = 100;
+/** A smaller block index is in memory, so the order of the lookups does not matter. */
+const bySlotBlocksMin = 10_000;
 
 /**
  * Checks every block of every record, however long that takes.
@@ -75,8 +85,15 @@ export async function lossesOf(ports: LossesPorts, query: LossQuery): Promise<Lo
   const found = { blocksChecked: 0, blocksLost: 0, complete: await ports.syncCatalog() };
   const lost = new Map<string, string>();
   const [unknown, histories] = [new Set<string>(), new Set<string>()];
-  const check = async (entries: Parameters<typeof neededBlocks>[1]): Promise<void> => {
-    for await (const batch of batchesOf(neededBlocks(ports, entries))) {
+  const countIfSafe = await checkBySlot(ports, search);
+  const isSafe: Selection["isSafe"] = async (content, { isExpiring }) => {
+    const blocks = await countIfSafe?.(content);
+    query.signal.throwIfAborted();
+    if (!isExpiring) found.blocksChecked += blocks ?? 0;
+    return blocks !== undefined;
+  };
+  const check = async (entries: Selection["entries"]): Promise<void> => {
+    for await (const batch of batchesOf(neededBlocks(ports, { entries, isSafe }))) {
       const verdicts = await judgeBatch(ports, batch.map(({ id }) => id), search);
       for (const [index, { key, isExpiring }] of batch.entries()) {
         if (!isExpiring) found.blocksChecked++;
@@ -96,7 +113,8 @@ export async function lossesOf(ports: LossesPorts, query: LossQuery): Promise<Lo
     for (const { entry } of changes) changed.set(registerKey(entry.key), entry);
   });
   const total = contentKinds.reduce((sum, kind) => sum + ports.catalog.count(kind), 0);
-  const onRead = (done: number) => query.onProgress?.({ done: Math.min(done, total), total });
+  const onRead = (done: number) =>
+    query.onProgress?.({ done: Math.min(done, total), total }, "name");
   await check(entriesOf(ports, { signal: query.signal, onRead }));
   found.complete &&= await ports.syncCatalog();
   await check(
@@ -114,6 +132,16 @@ export async function lossesOf(ports: LossesPorts, query: LossQuery): Promise<Lo
     silent: filesUnknown === 0 ? [] : [...search.awaited].map(ports.nameOf).sort(),
     slots: slotCount,
   };
+}
+
+async function checkBySlot(ports: LossesPorts, search: Search): Promise<SafeContents | undefined> {
+  if (ports.store.use().blocks < bySlotBlocksMin) return undefined;
+  // Doubtful blocks are checked again by file, which decides who is waited for and reported.
+  const trial: Search = { ...search, isPatient: false, awaited: new Set() };
+  return await findSafeContents(ports, async (ids) => {
+    if (ids[0]) search.onProgress?.({ done: slotOfCid(ids[0]), total: slotCount }, "ring slot");
+    return (await judgeBatch(ports, ids, trial)).map((verdict) => verdict === "safe");
+  });
 }
 
 /** Files with lost blocks. */
@@ -202,13 +230,14 @@ function lostRegisters(
 
 async function* neededBlocks(
   { loadInner, clock, retention }: LossesPorts,
-  entries: AsyncIterable<CatalogEntry> | Iterable<CatalogEntry>,
+  { entries, isSafe }: Selection,
 ): AsyncGenerator<NeededBlock> {
   for await (const entry of entries) {
     const expiring = pastContentsOf(entry, retention.cutoff(clock.now()));
     for (const content of [...contentsOf(entry), ...expiring]) {
       const { cid: root, size, need = 1 } = content;
       const owner = { key: entry.key, isExpiring: expiring.includes(content) };
+      if (await isSafe(content, owner)) continue;
       try {
         for await (const { cid } of blocksOf({ root, size }, loadInner)) {
           yield { ...owner, id: storedIdOf(cid, need) };

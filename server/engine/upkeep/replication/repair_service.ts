@@ -30,7 +30,7 @@ import { Scrub, type ScrubOptions } from "./scrub.ts";
 import { ShardCheck } from "./shard_check.ts";
 import { Trim, type TrimOptions } from "./trim.ts";
 import type { SoughtBlock, WantedView } from "./references/wanted.ts";
-import type { SlotTally } from "./references/reference_rows.ts";
+import type { ReferenceRows, SlotTally } from "./references/reference_rows.ts";
 import { FileOrder } from "./references/file_order.ts";
 
 type PartOptions =
@@ -99,6 +99,7 @@ export interface RepairService {
   sureReplicasOf(cid: Cid): number;
   /** The number of referenced blocks in each slot of the whole pool, by form. */
   tallyPages(): AsyncIterable<readonly SlotTally[]>;
+  readonly usePages: ReferenceRows["usePages"];
   /** Fetches what is missing in the whole pool; the last line is the report. */
   heal(signal: AbortSignal): AsyncIterable<HealLine>;
   /** The job in which all members read their blocks back. @throws as checkAllBlocks() */
@@ -192,6 +193,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     copies: () => copies.count && withUnreadable(copies.count, undecodable().length),
     replicasOf: (cid) => references.replicasOf(cid),
     sureReplicasOf: (cid) => sweep.sureReplicasOf(cid),
+    usePages: () => references.rows.usePages(),
     tallyPages: () => references.rows.tallyPages(),
     heal: (signal) => heal.run(signal),
     collect: (signal, onProgress) => collector.now(signal, onProgress),

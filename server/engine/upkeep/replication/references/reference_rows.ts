@@ -23,6 +23,7 @@ import type { Migrations, SqlValue, Statement } from "../../../../platform/disk/
 import { readInterruption } from "../../../../platform/disk/database_reader.ts";
 import type { Tables } from "../../../../platform/disk/memory_tables.ts";
 import type { ReferenceFile } from "./reference_file.ts";
+import { haveCidsMax } from "../../../../../shared/base/limits.ts";
 
 const usesOf = (row: string) => `FROM uses WHERE slot = ${row}.slot AND block = ${row}.block`;
 const oneMore = "ON CONFLICT DO UPDATE SET blocks = blocks + 1";
@@ -261,6 +262,22 @@ export class ReferenceRows {
     const sql = `SELECT block, max(replicas) AS replicas, bytes, root FROM uses
       WHERE slot = ? AND block > ? GROUP BY block ORDER BY block LIMIT ?`;
     return this.#blocks(sql, slot, after === undefined ? noBlock : cidToBytes(after), limit);
+  }
+
+  /** Every block of every root, in hash order, which is also that of the block index. */
+  async *usePages(): AsyncGenerator<readonly Omit<Use, "bytes">[]> {
+    const sql = `SELECT block, replicas, root FROM uses
+      WHERE (slot, block, replicas, root) > (?, ?, ?, ?)
+      ORDER BY slot, block, replicas, root LIMIT ?`;
+    for (let from: SqlValue[] = [-1, noBlock, 0, 0];;) {
+      const page = await this.whenCached(() =>
+        this.#blocks<Omit<Use, "bytes">>(sql, ...from, haveCidsMax)
+      );
+      yield page;
+      const last = page[haveCidsMax - 1];
+      if (last === undefined) return;
+      from = [slotOfCid(last.cid), cidToBytes(last.cid), last.replicas, last.root];
+    }
   }
 
   /** The blocks of a root, in the order of their slots. */

@@ -156,3 +156,19 @@ Deno.test("lossesOf() reports renamed files, earlier versions and an outdated ca
     const syncCatalog = () => Promise.resolve(false);
     assert.equal((await lossesOf({ ...ports, syncCatalog }, query)).complete, false);
   }));
+
+Deno.test("lossesOf() on a large node checks by file only what the check by slot left in doubt", () =>
+  inVirtualTime(async (clock) => {
+    const pool = createTestPool({ nodes: 2, clock });
+    for (const at of [0, 1]) await pool.node(at).store.put(cidOf(at), bytesOf(at), "leaf");
+    pool.node(1).manner = "dead";
+    const ports = lossPorts(pool, [entryOf(0), entryOf(1)]);
+    const lookups = [];
+    const sizeOf = (cid) => lookups.push(cid) && ports.store.sizeOf(cid);
+    const { files, blocksChecked } = await lossesOf({
+      ...ports,
+      store: { ...ports.store, use: () => ({ blocks: 1e6 }), sizeOf },
+      usePages: () => [[0, 1].map((root) => ({ cid: cidOf(root), root }))],
+    }, { rosters: [], gone: new Set([pool.node(1).id]), signal: new AbortController().signal });
+    assert.deepEqual([files, blocksChecked, lookups], [["file-1"], 2, [0, 1, 1].map(cidOf)]);
+  }));
