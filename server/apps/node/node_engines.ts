@@ -65,6 +65,7 @@ import { Presence, presenceChannelLimits } from "../../engine/team/computers/pre
 import { isSplit } from "../../engine/jobs/folders/split_folders.ts";
 import type { PoolPorts } from "../../engine/files/pool_ports.ts";
 import { type EarlyPurge, earlyPurgeRecords } from "../../../shared/upkeep/health/early_purge.ts";
+import { isOlderRelease } from "../../../shared/base/version.ts";
 
 export interface NodeEngines extends NodeCatalog {
   readonly store: BlockStore;
@@ -309,6 +310,7 @@ async function makeRepair(
     nameOf: netmap.nameOf,
     roster: netmap.roster,
     stateOf: netmap.stateOf,
+    isOldRelease: (id) => isOlderRelease(netmap.profileOf(id)?.version ?? "0.8", { than: "0.9.0" }),
     lacksNothing: netmap.lacksNothing,
     compareWith: (peer, signal) => sync.compareWith(peer, signal),
     fetchRecord: (key) => records.read(key),

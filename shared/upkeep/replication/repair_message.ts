@@ -8,12 +8,19 @@
 //   read    [3, after]          read the next blocks back  -> [3, next, read, held, bad]
 //   remake  [4, shard id]       check your shard           -> [4]
 //   locate  [5, [cid, ...]]     where on your disk         -> [5, [position, ...]]
+//   gaps    [6, lineage, epoch] which slots lack blocks    -> [6, [slot, ...] or null]
 
 import { encode } from "cborg";
 import * as v from "valibot";
 import { readMessage } from "../../base/cbor.ts";
 import { asLineage, type Cid, type Lineage } from "../../base/ids.ts";
-import { haveCidsMax, lostCidsMax, replicasMax, vouchBlocksMax } from "../../base/limits.ts";
+import {
+  haveCidsMax,
+  lostCidsMax,
+  replicasMax,
+  slotCount,
+  vouchBlocksMax,
+} from "../../base/limits.ts";
 import { cidToBytes } from "../../blocks/cid.ts";
 import { parseBlockId } from "../../blocks/shard_id.ts";
 
@@ -34,6 +41,8 @@ export type RepairRequest =
   /** `begin` starts a walk and repair now. Without it, the node only reports its progress. */
   | { readonly kind: "heal"; readonly begin: boolean }
   | { readonly kind: "pushes" }
+  /** Nodes of 0.8.0 do not answer this. */
+  | { readonly kind: "gaps"; readonly lineage: Lineage; readonly epoch: number }
   | { readonly kind: "locate"; readonly cids: readonly Cid[] }
   /** Reads blocks back for about a second, in the order of their CIDs. null: from the first. */
   | { readonly kind: "read"; readonly after: Cid | null }
@@ -76,6 +85,8 @@ export type RepairReply =
   | { readonly kind: "healing"; readonly state: HealState }
   | { readonly kind: "read"; readonly step: ReadStep }
   | { readonly kind: "checked" }
+  /** The slots in which the answerer may lack blocks under that roster; null if it cannot tell. */
+  | { readonly kind: "gaps"; readonly slots: readonly number[] | null }
   | { readonly kind: "located"; readonly positions: readonly number[] }
   /**
    * `oldestMs`: ms since the oldest running push began, 0 when none runs. `quietMs`: ms since the
@@ -132,8 +143,16 @@ const request = v.union([
     v.strictTuple([v.literal(5), v.pipe(v.array(cid), v.maxLength(haveCidsMax))]),
     v.transform(([, cids]): RepairRequest => ({ kind: "locate", cids })),
   ),
+  v.pipe(
+    v.strictTuple([v.literal(6), lineage, count]),
+    v.transform(([, of, epoch]): RepairRequest => ({ kind: "gaps", lineage: of, epoch })),
+  ),
 ]);
 const reply = v.union([
+  v.pipe(
+    v.strictTuple([v.literal(6), v.nullable(v.pipe(v.array(count), v.maxLength(slotCount)))]),
+    v.transform(([, slots]): RepairReply => ({ kind: "gaps", slots })),
+  ),
   v.pipe(
     v.strictTuple([v.literal(5), v.pipe(v.array(v.number()), v.maxLength(haveCidsMax))]),
     v.transform(([, positions]): RepairReply => ({ kind: "located", positions })),
@@ -184,6 +203,8 @@ export function encodeRepairRequest(asked: RepairRequest): Uint8Array {
       return encode([3, asked.after && cidToBytes(asked.after)]);
     case "locate":
       return encode([5, asked.cids.map(cidToBytes)]);
+    case "gaps":
+      return encode([6, asked.lineage, asked.epoch]);
     case "remake":
       return encode([4, cidToBytes(asked.cid)]);
   }
@@ -205,6 +226,8 @@ export function encodeRepairReply(answer: RepairReply): Uint8Array {
     }
     case "located":
       return encode([5, answer.positions]);
+    case "gaps":
+      return encode([6, answer.slots]);
     case "checked":
       return encode([4]);
     case "pushing":

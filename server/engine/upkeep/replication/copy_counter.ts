@@ -1,15 +1,16 @@
 // Counts how many copies blocks have, for the pages and for health checks. This node counts the
 // slots on whose way it is the first that answers. The table of references has all their
 // blocks, also those of which every owner is away. An owner that says that it lacks nothing has a
-// copy of each. It asks the other owners, and all members about the rest. So a calm pool needs no
-// questions. A member whose shard has a foreign point says that it lacks it.
+// copy of each, as has one that lacks blocks only in other slots. It asks the other owners, and all
+// members about the rest. So a calm pool needs no questions.
+// A member whose shard has a foreign point says that it lacks it.
 //
 // Invariant: a count is published only if every member that was asked has answered, and the roster
 // and the dead members stayed the same. Until then, the old count with its old basis stays.
 
 import { counted } from "../../../../shared/base/words.ts";
 import type { Cid, NodeId, Slot } from "../../../../shared/base/ids.ts";
-import { haveCidsMax } from "../../../../shared/base/limits.ts";
+import { haveCidsMax, slotCount } from "../../../../shared/base/limits.ts";
 import { needOf } from "../../../../shared/blocks/shard_id.ts";
 import type { Liveness } from "../../../../shared/cluster/membership/status.ts";
 import {
@@ -27,6 +28,8 @@ import type { SlotTally, Use } from "./references/reference_rows.ts";
 import type { References } from "./references/references.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { RepairTalk } from "./repair_talk.ts";
+import type { RepairReply } from "../../../../shared/upkeep/replication/repair_message.ts";
 
 export interface CopyCounterOptions extends HoldersPorts {
   readonly references: References;
@@ -36,6 +39,9 @@ export interface CopyCounterOptions extends HoldersPorts {
   readonly stateOf: (id: NodeId) => Liveness | undefined;
   /** Whether a member says that it holds all blocks that it owns under the present roster. */
   readonly lacksNothing: (id: NodeId) => boolean;
+  readonly talk: Pick<RepairTalk, "ask">;
+  /** Whether a member may run 0.8.0, which leaves newer requests unanswered. */
+  readonly isOldRelease?: (id: NodeId) => boolean;
   readonly workers: Pick<Workers, "start">;
 }
 
@@ -100,6 +106,15 @@ export class CopyCounter {
   unreadableFiles(): string[] {
     const { references } = this.#options;
     return references.rows.isOpen ? this.#bare.flatMap((use) => references.fileOf(use) ?? []) : [];
+  }
+
+  /** Tells a counting member in which slots this node may lack blocks. */
+  gaps({ lineage, epoch }: Pick<Roster, "lineage" | "epoch">): RepairReply {
+    const { references, known, roster } = this.#options;
+    const isCurrent = known() && roster()?.lineage === lineage && roster()?.epoch === epoch;
+    // A larger backlog affects most slots anyway.
+    const isUseful = isCurrent && references.missing < slotCount;
+    return { kind: "gaps", slots: isUseful ? references.incompleteSlots() : null };
   }
 
   start(): void {
@@ -241,11 +256,11 @@ export class CopyCounter {
       inRingOrder(members).map(({ id }) => id),
       (slot) => placed.ownersOf(slot as Slot, 1)[0],
     );
-    const whole = new Set(this.#whole());
+    const isWhole = await this.#findGaps(signal);
     const counted = (use: Use, slot: Slot): Counted => {
       const form = { cid: use.cid, use, need: needOf(use.cid), replicas: use.replicas };
       const owners = placed.ownersOf(slot, widthOf(form));
-      return { ...form, slot, owners, holders: owners.filter((id) => whole.has(id)) };
+      return { ...form, slot, owners, holders: owners.filter((id) => isWhole(id, slot)) };
     };
     const tally = new CopyTally();
     const answering = members.filter(({ id }) => this.#answers(id)).length;
@@ -253,7 +268,7 @@ export class CopyCounter {
     const listed = new Set<Slot>();
     for await (const sum of this.#sums((slot) => this.#counts(slot))) {
       const owners = placed.ownersOf(sum.slot, widthOf(sum));
-      const holders = owners.filter((id) => whole.has(id)).length;
+      const holders = owners.filter((id) => isWhole(id, sum.slot)).length;
       // This node asks nobody if all owners, or all members that answer, have these blocks.
       if (holders === owners.length || holders === answering) sure.push({ ...sum, holders });
       else listed.add(sum.slot);
@@ -269,7 +284,7 @@ export class CopyCounter {
       signal.throwIfAborted();
       // A member that has just started says a moment later that it lacks nothing.
       if (this.#isCalm()) return await this.#countCalm(basis);
-      const unsure = ({ owners }: Counted) => owners.filter((id) => !whole.has(id));
+      const unsure = ({ owners, slot }: Counted) => owners.filter((id) => !isWhole(id, slot));
       if (!await this.#ask(page, unsure, { signal })) return undefined;
       const few = page.filter(({ holders, owners }) => holders.length < owners.length);
       const others = ({ owners }: Counted) =>
@@ -290,6 +305,23 @@ export class CopyCounter {
     // `zoneBacklog` is the number of bytes that still need a copy in a second zone. Report it only
     // if all members responded, since an offline member may already have such copies.
     return count.short > 0 && answering === members.length ? { ...count, zoneBacklog } : count;
+  }
+
+  /** Returns a test of whether a member reports that it has all its blocks of a slot. */
+  async #findGaps(signal: AbortSignal): Promise<(id: NodeId, slot: Slot) => boolean> {
+    const { ring, store, talk, isOldRelease } = this.#options;
+    const roster = this.#options.roster();
+    const gaps = new Map(this.#whole().map((id) => [id, new Set<number>()]));
+    // A few blocks are looked up as quickly, and with a more recent result.
+    if (roster !== undefined && store.use().blocks > haveCidsMax) {
+      const request = { kind: "gaps", lineage: roster.lineage, epoch: roster.epoch } as const;
+      await Promise.all(roster.members.map(async ({ id }) => {
+        if (gaps.has(id) || !ring.isUsable(id) || isOldRelease?.(id)) return;
+        const reply = id === ring.self ? this.gaps(request) : await talk.ask(id, request, signal);
+        if (reply?.kind === "gaps" && reply.slots !== null) gaps.set(id, new Set(reply.slots));
+      }));
+    }
+    return (id, slot) => gaps.get(id)?.has(slot) === false;
   }
 
   /** The blocks of these slots. An empty page only gives other work its turn. */

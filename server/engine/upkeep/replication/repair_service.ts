@@ -130,7 +130,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
   const undecodable = () => [...shards.undecodable].filter((id) => references.replicasOf(id) > 0);
   const heal = new Heal({ ...upkeep, self, members, undecodable });
   const scrub = new Scrub({ ...options, checkShards: (id) => shards.scrub(id) });
-  const copies = new CopyCounter({ ...options, references, known: () => sweep.known });
+  const copies = new CopyCounter({ ...upkeep, known: () => sweep.known });
   const bad = badBlocksOf(options, { references, sweep });
   const lost = (cid: Cid) => {
     references.recheck(cid);
@@ -138,7 +138,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     bad.note(cid);
   };
   let full = "";
-  talk.answer((asked) => answer(asked, { options, trim, heal, scrub, shards }));
+  talk.answer((asked) => answer(asked, { options, trim, heal, scrub, shards, copies }));
   return {
     view: sweep,
     start: () => {
@@ -203,12 +203,13 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
 /** Answers another member. */
 async function answer(
   asked: RepairRequest,
-  { options, trim, heal, scrub, shards }: {
+  { options, trim, heal, scrub, shards, copies }: {
     readonly options: RepairServiceOptions;
     readonly trim: Trim;
     readonly heal: Heal;
     readonly scrub: Scrub;
     readonly shards: ShardCheck;
+    readonly copies: CopyCounter;
   },
 ): Promise<RepairReply | undefined> {
   switch (asked.kind) {
@@ -223,6 +224,8 @@ async function answer(
       await options.store.preload?.(asked.cids, positionOf);
       return { kind: "located", positions: asked.cids.map(positionOf) };
     }
+    case "gaps":
+      return copies.gaps(asked);
     case "remake":
       await shards.remake(asked.cid);
       return { kind: "checked" };

@@ -104,6 +104,14 @@ export class References {
     return this.#duties?.stale.size ?? slotCount;
   }
 
+  /** The slots in which this node lacks blocks, or has yet to find that out. */
+  incompleteSlots(): Slot[] {
+    const slots = new Set([...this.#unlisted.wanted.slots(), ...this.#duties?.stale ?? []]);
+    if (this.#surveying !== undefined) slots.add(this.#surveying);
+    for (const { cid } of this.wanted.all()) slots.add(slotOfCid(cid));
+    return [...slots];
+  }
+
   /** Sets a function that is called whenever a block becomes wanted. */
   onWanted(wake: () => void): void {
     this.#wakers.push(wake);
