@@ -388,6 +388,8 @@ export const collectPageBlocks = 500;
 export const suspectsMax = 4_000_000;
 /** Time for a decided record to reach every catalog. It also covers small differences of clocks. */
 export const collectGraceMs = 30_000;
+/** From this many blocks on, the rename of a file avoids all work for each of them. */
+export const largeRenameBlocksMin = 256;
 /** Bytes that compaction moves a second, and while transfers run. */
 export const compactBytesPerSecond = 64 * MiB;
 export const compactBusyBytesPerSecond = 16 * MiB;

@@ -140,6 +140,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     renames: new KnownRenames({ ...named, own: () => own, now: network.clock.now, retention }),
     nodeName: options.seat.name,
     sleptMs: network.sleptMs,
+    leaseContent: repair.leaseContent,
     retention,
     now: network.clock.now,
     timings: options.timings,

@@ -2,7 +2,8 @@
 // pass one check before and one write after, so each keeps earlier versions, and follows the quota
 // and the settings of the name's bucket.
 //
-// Invariant: a name points only to content whose blocks all had their copies confirmed just before.
+// Invariant: a name points only to content whose blocks all had their copies confirmed just before,
+// or that it takes over from another name in an atomic rename (renamed_content.ts).
 // From the first block until the name is decided, the work counts as a push: the collector relies
 // on that.
 
@@ -64,6 +65,7 @@ import { type AtomicRename, attemptRename } from "./atomic_rename.ts";
 import { isArrival } from "../../../shared/files/move_leftovers.ts";
 import type { FilePorts } from "./history_changes.ts";
 import { recountAfterPauses, suspendedDuring } from "./paused_writes.ts";
+import { linkOrLease, type NamedContent } from "./renamed_content.ts";
 
 /** What a write has once its blocks are stored. */
 interface Stored {
@@ -73,7 +75,7 @@ interface Stored {
    * rename. If omitted, they are looked up during the write.
    */
   readonly predecessors?: readonly ExpiringVersion[];
-  readonly copies: { readonly least: number; readonly zones: number };
+  readonly copies: Pick<NamedContent, "least" | "zones" | "estimated" | "assertLeased">;
   readonly source?: Source;
 }
 
@@ -367,7 +369,7 @@ function link(ports: FilePorts, source: Source, options: NameOptions): Promise<P
     const { signal } = options;
     const linking = { cid, size: knownSize, replicas: form.replicas, need: form.need, signal };
     const [linked, predecessors] = await allInOrder([
-      linkContent(ports, linking),
+      linkOrLease(ports, { ...linking, rename: source.rename }),
       predecessorsOf(ports, options.name),
     ]);
     const { size, need, blocks, chunkBytes, ...copies } = linked;
@@ -487,6 +489,7 @@ async function decideName(
   const put = { file, inherits, restoresLabels, isImported: imported !== undefined, now, since };
   const edit: EntryEdit = (entry, open) => {
     recheck?.();
+    copies.assertLeased?.();
     if (!holdsFor(condition, { name, entry })) return undefined;
     if (options.ifChangedAt !== undefined && options.ifChangedAt !== entry.changedAt) {
       throw suspendedDuring(name, "the file has changed meanwhile");

@@ -14,6 +14,7 @@ import type { BucketRules } from "./new_versions.ts";
 import type { ChangePorts } from "./pool.ts";
 import type { VersionRetention } from "../../../shared/files/version_retention.ts";
 import type { EarlyPurge } from "../../../shared/upkeep/health/early_purge.ts";
+import type { Content } from "../../../shared/upkeep/replication/contents.ts";
 
 /** The engines, rules and settings on which all parts of a pool run. */
 export interface PoolPorts extends PullPorts, ChangePorts {
@@ -37,6 +38,8 @@ export interface PoolPorts extends PullPorts, ChangePorts {
   readonly now: () => number;
   /** How long this process has slept since its start. */
   readonly sleptMs: () => number;
+  /** Protects a content from all collectors during its rename. Returns false if it cannot. */
+  readonly leaseContent?: (content: Content, signal?: AbortSignal) => Promise<boolean>;
   /** Whether some user may read the first name, but not the second. Absent without users. */
   readonly losesReaders?: ((from: string, to: string) => Promise<boolean>) | undefined;
   /** Whether some member owns the second name, but not the first. Absent without users. */

@@ -9,6 +9,7 @@
 //   remake  [4, shard id]       check your shard           -> [4]
 //   locate  [5, [cid, ...]]     where on your disk         -> [5, [position, ...]]
 //   gaps    [6, lineage, epoch] which slots lack blocks    -> [6, [slot, ...] or null]
+//   lease   [7, cid, size, replicas, need]                 -> [7]
 
 import { encode } from "cborg";
 import * as v from "valibot";
@@ -23,6 +24,8 @@ import {
 } from "../../base/limits.ts";
 import { cidToBytes } from "../../blocks/cid.ts";
 import { parseBlockId } from "../../blocks/shard_id.ts";
+import type { Content } from "./contents.ts";
+import { needMax } from "../../base/code_limits.ts";
 
 /** A block in a question, and how many copies the asker expects. */
 export interface VouchBlock {
@@ -43,6 +46,8 @@ export type RepairRequest =
   | { readonly kind: "pushes" }
   /** Nodes of 0.8.0 do not answer this. */
   | { readonly kind: "gaps"; readonly lineage: Lineage; readonly epoch: number }
+  /** Protects a whole content from the collector. Nodes of 0.8.0 do not answer this. */
+  | { readonly kind: "lease"; readonly content: Content }
   | { readonly kind: "locate"; readonly cids: readonly Cid[] }
   /** Reads blocks back for about a second, in the order of their CIDs. null: from the first. */
   | { readonly kind: "read"; readonly after: Cid | null }
@@ -85,6 +90,7 @@ export type RepairReply =
   | { readonly kind: "healing"; readonly state: HealState }
   | { readonly kind: "read"; readonly step: ReadStep }
   | { readonly kind: "checked" }
+  | { readonly kind: "leased" }
   /** The slots in which the answerer may lack blocks under that roster; null if it cannot tell. */
   | { readonly kind: "gaps"; readonly slots: readonly number[] | null }
   | { readonly kind: "located"; readonly positions: readonly number[] }
@@ -147,8 +153,22 @@ const request = v.union([
     v.strictTuple([v.literal(6), lineage, count]),
     v.transform(([, of, epoch]): RepairRequest => ({ kind: "gaps", lineage: of, epoch })),
   ),
+  v.pipe(
+    v.strictTuple([
+      v.literal(7),
+      cid,
+      count,
+      copies,
+      v.pipe(count, v.minValue(1), v.maxValue(needMax)),
+    ]),
+    v.transform(([, root, size, replicas, need]): RepairRequest => ({
+      kind: "lease",
+      content: { cid: root, size, replicas, need },
+    })),
+  ),
 ]);
 const reply = v.union([
+  v.pipe(v.strictTuple([v.literal(7)]), v.transform((): RepairReply => ({ kind: "leased" }))),
   v.pipe(
     v.strictTuple([v.literal(6), v.nullable(v.pipe(v.array(count), v.maxLength(slotCount)))]),
     v.transform(([, slots]): RepairReply => ({ kind: "gaps", slots })),
@@ -205,6 +225,10 @@ export function encodeRepairRequest(asked: RepairRequest): Uint8Array {
       return encode([5, asked.cids.map(cidToBytes)]);
     case "gaps":
       return encode([6, asked.lineage, asked.epoch]);
+    case "lease": {
+      const { cid: root, size, replicas, need = 1 } = asked.content;
+      return encode([7, cidToBytes(root), size, replicas, need]);
+    }
     case "remake":
       return encode([4, cidToBytes(asked.cid)]);
   }
@@ -228,6 +252,8 @@ export function encodeRepairReply(answer: RepairReply): Uint8Array {
       return encode([5, answer.positions]);
     case "gaps":
       return encode([6, answer.slots]);
+    case "leased":
+      return encode([7]);
     case "checked":
       return encode([4]);
     case "pushing":

@@ -35,6 +35,7 @@ import {
 } from "./unused_walk.ts";
 import { type RenameTargetPorts, RenameTargets } from "../../names/rename_targets.ts";
 import type { Progress } from "../../../../shared/upkeep/admin/job.ts";
+import type { ContentLeases } from "./content_leases.ts";
 
 export interface CollectOptions
   extends SettlementPorts, UnusedWalkPorts, Pick<RenameTargetPorts, "fetchRecord"> {
@@ -42,6 +43,7 @@ export interface CollectOptions
   readonly references: References;
   readonly sweep: Pick<ReferenceSweep, "isFilled" | "caughtUp" | "unknownFiles" | "watchedSince">;
   readonly holds: SlotHolds;
+  readonly leases: Pick<ContentLeases, "since">;
   readonly workers: Pick<Workers, "start">;
   readonly clock: Clock;
   readonly monotonic: () => number;
@@ -112,7 +114,7 @@ export class Collector {
       throw new SkyringError("unavailable", text, { retriable: true });
     }
     using targets = new RenameTargets(this.#options);
-    const touchedBefore = await settledBefore(this.#options, signal);
+    const settledAt = await settledBefore(this.#options, signal);
     const isCurrent = await sweep.caughtUp(signal);
     // On a full disk the table may be unable to follow, and that is when space is needed most.
     const hasAll = isCurrent && sweep.unknownFiles === 0;
@@ -133,7 +135,7 @@ export class Collector {
     const at = clock.now();
     const total = this.#options.records();
     const onWalked = (done: number): void => onProgress?.({ done: Math.min(done, total), total });
-    const collected = await this.#collect(source, { touchedBefore, targets, signal, onWalked });
+    const collected = await this.#collect(source, { settledAt, targets, signal, onWalked });
     if (collected.keptBytes > 0) this.#order = { at, dueAt: at + followUpMs };
     return collected;
   }
@@ -215,9 +217,10 @@ export class Collector {
       dueAt: clock.now() + Math.max(followUpAgainMs, waitedMs / 8),
     };
     using targets = new RenameTargets(this.#options);
-    if (await settledBefore(this.#options, signal) < order.at) return;
+    const settledAt = await settledBefore(this.#options, signal);
+    if (settledAt < order.at) return;
     await brake.countNames(signal);
-    await this.#collect(this.#unusedBy(order.at), { touchedBefore: order.at, targets, signal });
+    await this.#collect(this.#unusedBy(order.at), { settledAt, dueBy: order.at, targets, signal });
     const isHeld = references.rows.unusedBy(order.at, undefined, collectPageBlocks)
       .some(({ cid }) => holds.isHeld(slotOfCid(cid), monotonic()));
     if (this.#order === next && !isHeld) this.#order = undefined;
@@ -233,10 +236,10 @@ export class Collector {
         .length === 0
     ) return;
     using targets = new RenameTargets(this.#options);
-    const touchedBefore = Math.min(dueBy, await settledBefore(this.#options, signal));
+    const settledAt = await settledBefore(this.#options, signal);
     await this.#withRest(async () => {
       await brake.countNames(signal);
-      return await this.#collect(this.#unusedBy(dueBy), { touchedBefore, targets, signal });
+      return await this.#collect(this.#unusedBy(dueBy), { settledAt, dueBy, targets, signal });
     });
   }
 
@@ -276,13 +279,21 @@ export class Collector {
 
   async #collect(
     source: BlockSource,
-    { touchedBefore, ...walk }: WalkOptions & {
-      readonly touchedBefore: number;
+    { settledAt, dueBy = settledAt, ...options }: WalkOptions & {
+      readonly settledAt: number;
+      /** Blocks that were touched since then are left for a later collection. */
+      readonly dueBy?: number;
       readonly targets: RenameTargets;
     },
   ): Promise<CollectedNow> {
     const { store, references, writable, rebuilding, brake } = this.#options;
     let [blocks, freedBytes, keptBytes] = [0, 0, 0];
+    const touchedBefore = Math.min(settledAt, dueBy);
+    const walk: WalkOptions = {
+      ...options,
+      leased: () => this.#options.leases.since(settledAt),
+      onLeased: (cid) => keptBytes += store.sizeOf(cid) ?? 0,
+    };
     if (brake.doubts()) throw namesInDoubt();
     for await (const unused of this.#walk.unusedOf(source, walk)) {
       await brake.counted();

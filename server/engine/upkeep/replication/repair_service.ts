@@ -32,6 +32,7 @@ import { Trim, type TrimOptions } from "./trim.ts";
 import type { SoughtBlock, WantedView } from "./references/wanted.ts";
 import type { ReferenceRows, SlotTally } from "./references/reference_rows.ts";
 import { FileOrder } from "./references/file_order.ts";
+import { ContentLeases } from "./content_leases.ts";
 
 type PartOptions =
   & CollectOptions
@@ -46,6 +47,7 @@ type PartOptions =
 type Inner =
   | "references"
   | "order"
+  | "leases"
   | "sweep"
   | "repair"
   | "talk"
@@ -99,6 +101,7 @@ export interface RepairService {
   sureReplicasOf(cid: Cid): number;
   /** The number of referenced blocks in each slot of the whole pool, by form. */
   tallyPages(): AsyncIterable<readonly SlotTally[]>;
+  readonly leaseContent: ContentLeases["acquire"];
   readonly usePages: ReferenceRows["usePages"];
   /** Fetches what is missing in the whole pool; the last line is the report. */
   heal(signal: AbortSignal): AsyncIterable<HealLine>;
@@ -125,7 +128,8 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
   const members = () => (options.roster()?.members ?? []).map(({ id }) => id);
   const others = () => members().filter((id) => id !== self);
   const rebuilding = () => options.catalog.rebuilding;
-  const collector = new Collector({ ...upkeep, others, rebuilding });
+  const leases = new ContentLeases(upkeep);
+  const collector = new Collector({ ...upkeep, leases, others, rebuilding });
   const shards = new ShardCheck({ ...options, talk, onWrong: (id) => lost(id) });
   const undecodable = () => [...shards.undecodable].filter((id) => references.replicasOf(id) > 0);
   const heal = new Heal({ ...upkeep, self, members, undecodable });
@@ -138,7 +142,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     bad.note(cid);
   };
   let full = "";
-  talk.answer((asked) => answer(asked, { options, trim, heal, scrub, shards, copies }));
+  talk.answer((asked) => answer(asked, { options, trim, heal, scrub, shards, copies, leases }));
   return {
     view: sweep,
     start: () => {
@@ -193,6 +197,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     copies: () => copies.count && withUnreadable(copies.count, undecodable().length),
     replicasOf: (cid) => references.replicasOf(cid),
     sureReplicasOf: (cid) => sweep.sureReplicasOf(cid),
+    leaseContent: (content, signal) => leases.acquire(content, signal),
     usePages: () => references.rows.usePages(),
     tallyPages: () => references.rows.tallyPages(),
     heal: (signal) => heal.run(signal),
@@ -203,12 +208,13 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
 /** Answers another member. */
 async function answer(
   asked: RepairRequest,
-  { options, trim, heal, scrub, shards, copies }: {
+  { options, trim, heal, scrub, shards, copies, leases }: {
     readonly options: RepairServiceOptions;
     readonly trim: Trim;
     readonly heal: Heal;
     readonly scrub: Scrub;
     readonly shards: ShardCheck;
+    readonly leases: ContentLeases;
     readonly copies: CopyCounter;
   },
 ): Promise<RepairReply | undefined> {
@@ -226,6 +232,9 @@ async function answer(
     }
     case "gaps":
       return copies.gaps(asked);
+    case "lease":
+      leases.grant(asked.content);
+      return { kind: "leased" };
     case "remake":
       await shards.remake(asked.cid);
       return { kind: "checked" };

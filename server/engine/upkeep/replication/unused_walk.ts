@@ -22,6 +22,7 @@ import {
 } from "./references/content_walk.ts";
 import { scanCatalog } from "../../names/catalog_scan.ts";
 import type { RenameTargets } from "../../names/rename_targets.ts";
+import type { Content } from "../../../../shared/upkeep/replication/contents.ts";
 
 export interface UnusedWalkPorts extends WalkPorts {
   readonly catalog: Pick<
@@ -40,6 +41,10 @@ export interface BlockSource {
 export interface WalkOptions {
   readonly signal: AbortSignal;
   readonly targets?: RenameTargets;
+  /** The leased contents (content_leases.ts). It is called after the walk over the records. */
+  readonly leased?: () => readonly Content[];
+  /** Receives the unused blocks that are not listed because of such a lease. */
+  readonly onLeased?: (cid: Cid) => void;
   /** Receives the number of live records that were walked so far. */
   readonly onWalked?: (records: number) => void;
 }
@@ -79,7 +84,7 @@ export class UnusedWalk {
    */
   async *unusedOf(
     source: BlockSource,
-    { signal, targets, onWalked }: WalkOptions,
+    { signal, targets, onWalked, ...leases }: WalkOptions,
   ): AsyncGenerator<readonly Cid[]> {
     const parts = Math.max(1, Math.ceil(source.count / suspectsMax));
     for (let part = 0; part < parts; part++) {
@@ -92,6 +97,7 @@ export class UnusedWalk {
       this.#rounds.add(round);
       try {
         await this.#walkAll(round, onWalked);
+        await this.#walkLeased(round, leases);
         for (const page of source.pages()) {
           await this.#turn(signal);
           for (let left = catchUpsMax; left > 0; left--) {
@@ -118,6 +124,22 @@ export class UnusedWalk {
       onWalked?.(records);
     }
     await this.#turn(round.signal);
+  }
+
+  /** A rename takes its lease before it clears the old name, so a later one hid no record. */
+  async #walkLeased(
+    { suspects, signal }: Round,
+    { leased, onLeased }: Pick<WalkOptions, "leased" | "onLeased">,
+  ): Promise<void> {
+    const visit = ({ cid }: DagBlock): void => {
+      if (suspects.isUnmet(cid)) onLeased?.(cid);
+      suspects.meet(cid);
+    };
+    for (const content of leased?.() ?? []) {
+      if (await walkContent(content, { ports: this.#ports, signal, visit })) continue;
+      const text = "Cannot collect: the list of blocks in a renamed file is unavailable";
+      throw new SkyringError("unavailable", text, { retriable: true });
+    }
   }
 
   /** Walks these records, and those that have changed. */

@@ -1,6 +1,7 @@
 // Writes what records need into the table of references (reference_rows.ts). It compares the
 // contents of a record with its roots, so only new contents are walked: a file that moves into the
-// trash changes one row. Everything here can be repeated after a crash.
+// trash changes one row, and so does a rename whose two records come together. Everything here can
+// be repeated after a crash.
 //
 // Invariants: one call runs at a time. New roots are written before old ones go. While the catalog
 // is being rebuilt, a root does not go just because its record is absent.
@@ -35,7 +36,7 @@ import {
 } from "./content_walk.ts";
 import { addUnused, addUse, dropRoot, dropUse, putRoot, type Root } from "./reference_rows.ts";
 import type { References } from "./references.ts";
-import { reportedNameOf } from "./wanted.ts";
+import { reportedNameOf, type WantedBlocks } from "./wanted.ts";
 
 export interface FeedPorts extends WalkPorts {
   readonly catalog: Pick<
@@ -53,8 +54,10 @@ export interface MarkedEntry {
 
 /** A catalog record, the contents that it references, and the rows stored under its key's hash. */
 interface BatchRecord extends MarkedEntry {
-  readonly contents: readonly NeededContent[];
-  readonly atPoint: readonly Root[];
+  readonly record: number;
+  readonly contents: ReadonlyMap<number, NeededContent>;
+  /** Its own roots by content, and those that it takes over. */
+  readonly roots: Map<number, Root>;
 }
 
 /** The work of one call. */
@@ -121,10 +124,19 @@ export class ReferenceFeed {
     const roots = await rows.rootsAt(records.map(({ mark }) => mark.point));
     const { store } = this.#ports;
     const batch = records.map(({ entry, mark }): BatchRecord => {
-      const contents = neededBy(entry, this.#ports);
-      return { entry, mark, contents, atPoint: roots.get(mark.point) ?? [] };
+      const contents = contentsByHash(neededBy(entry, this.#ports));
+      const record = recordHashOf(entry);
+      const own = (roots.get(mark.point) ?? []).filter((root) => root.record === record);
+      return {
+        entry,
+        mark,
+        record,
+        contents,
+        roots: new Map(own.map((root) => [root.content, root])),
+      };
     });
-    const blocks = batch.values().flatMap(({ contents }) => contents).map(onlyBlockOf);
+    handOverRoots(batch, this.#ports.references.wanted);
+    const blocks = batch.values().flatMap(({ contents }) => contents.values()).map(onlyBlockOf);
     await store.preload?.(blocks, (block) => block && store.has(block.cid));
     const unneeded: Root[] = [];
     await forEachConcurrent(batch, recordsAtOnce, async (record) => {
@@ -139,7 +151,12 @@ export class ReferenceFeed {
     const records = this.#recordsOf([...marks.values()]);
     await this.enter(records, { signal });
     for (const { mark } of records) marks.delete(toHex(mark.id));
-    await this.#dropAbsent(roots.filter(({ id }) => marks.has(toHex(id))), signal);
+    const isAbsent = ({ id }: Root): boolean => marks.has(toHex(id));
+    // Read them again, since one of the entered records may have taken a root over.
+    const left = roots.filter(isAbsent).flatMap(({ root }) =>
+      this.#ports.references.rows.root(root) ?? []
+    );
+    await this.#dropAbsent(left.filter(isAbsent), signal);
   }
 
   /** Enters the records of a range that have no roots, and drops the roots of other versions. */
@@ -202,16 +219,13 @@ export class ReferenceFeed {
 
   /** @returns the roots that the record does not need any more */
   async #enterRecord(
-    { entry, mark: { point, id }, contents, atPoint }: BatchRecord,
+    { entry, mark: { point, id }, record, contents, roots: left }: BatchRecord,
     work: Work,
   ): Promise<Iterable<Root>> {
-    const record = recordHashOf(entry);
-    const left = new Map<number, Root>();
-    for (const root of atPoint) if (root.record === record) left.set(root.content, root);
     const walks: { readonly root: Root; readonly needed: NeededContent }[] = [];
     const file = reportedNameOf(entry.key);
     // All roots of a record are in one commit, so that a root with its mark stands for all.
-    for (const [content, needed] of contentsByHash(contents)) {
+    for (const [content, needed] of contents) {
       const old = left.get(content);
       left.delete(content);
       const only = onlyBlockOf(needed);
@@ -311,6 +325,29 @@ export class ReferenceFeed {
     references.rejudge(dropped);
     work.statements.push(...references.takeStatements());
   }
+}
+
+/** Moves each root that one record gives up to another that needs it, so that its uses stay. */
+function handOverRoots(batch: readonly BatchRecord[], wanted: WantedBlocks): void {
+  const donors = new Map<number, BatchRecord>();
+  for (const one of batch) {
+    for (const content of one.roots.keys()) {
+      if (!one.contents.has(content)) donors.set(content, one);
+    }
+  }
+  if (donors.size === 0) return;
+  const newNames = new Map<string | null, string | null>();
+  for (const { entry, contents, roots } of batch) {
+    for (const [content, needed] of contents) {
+      const donor = donors.get(content);
+      const root = donor?.roots.get(content);
+      if (!donor || !root?.isWhole || roots.has(content) || onlyBlockOf(needed)) continue;
+      donor.roots.delete(content);
+      roots.set(content, root);
+      if (donor.contents.size === 0) newNames.set(donor.entry.key.name, reportedNameOf(entry.key));
+    }
+  }
+  if (newNames.size > 0) wanted.renameFiles(newNames);
 }
 
 function newWork(how: Pick<Work, "signal" | "checks">): Work {

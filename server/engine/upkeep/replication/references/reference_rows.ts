@@ -385,7 +385,7 @@ export function putRoot(row: Root): Statement {
   const { root, point, id, record, content, replacedAt, isWhole } = row;
   return {
     sql: `INSERT INTO roots VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)
-      ON CONFLICT DO UPDATE SET id = ?3, replaced_at = ?6, is_whole = ?7`,
+      ON CONFLICT DO UPDATE SET point = ?2, id = ?3, record = ?4, replaced_at = ?6, is_whole = ?7`,
     params: [root, point, id, record, content, replacedAt, isWhole],
   };
 }

@@ -33,6 +33,7 @@ import { type FeedPorts, type MarkedEntry, ReferenceFeed } from "./reference_fee
 import { save, unusedNoLaterThan } from "./reference_rows.ts";
 import type { References } from "./references.ts";
 import type { WantedView } from "./wanted.ts";
+import { isPending, type RenamePair, RenamePairs } from "./rename_pairs.ts";
 
 export interface ReferenceSweepOptions extends Omit<FeedPorts, "catalog" | "store"> {
   readonly catalog:
@@ -67,6 +68,10 @@ const stateSchema = v.object({
 
 type State = v.InferOutput<typeof stateSchema>;
 
+interface ChangedRecord extends MarkedEntry {
+  readonly pair: RenamePair | undefined;
+}
+
 const everyMs = 2_000;
 /** Changes wait for others, unless they fill a commit. They wait longer after a `busy` batch. */
 const gathering = { ms: 250, busyMs: 1_500, busyRecords: 10 } as const;
@@ -86,7 +91,8 @@ const checkpointing = {
 export class ReferenceSweep implements WantedView {
   readonly #options: ReferenceSweepOptions;
   readonly #feed: ReferenceFeed;
-  readonly #changed = new Map<string, MarkedEntry>();
+  readonly #changed = new Map<string, ChangedRecord>();
+  readonly #renames = new RenamePairs();
   /** Leaves of the catalog's tree with changes that did not fit. */
   readonly #missed = new Set<number>();
   readonly #waiting: ((isCurrent: boolean) => void)[] = [];
@@ -122,12 +128,15 @@ export class ReferenceSweep implements WantedView {
   }
 
   start(): void {
-    const { catalog, workers } = this.#options;
+    const { catalog, workers, clock } = this.#options;
     const step = (signal: AbortSignal, isDiskResting = false) => this.#step(signal, isDiskResting);
     this.#wake = workers.start({ name: "references", everyMs, step }).wake;
     catalog.onChange((changes) => {
       this.#unsaved += changes.length;
-      for (const { entry, mark } of changes.filter(concernsBlocks)) this.#note({ entry, mark });
+      for (const change of changes.filter(concernsBlocks)) {
+        const { entry, mark } = change;
+        this.#note({ entry, mark, pair: this.#renames.note(change, clock.now()) });
+      }
     });
   }
 
@@ -217,7 +226,7 @@ export class ReferenceSweep implements WantedView {
     return await promise.finally(() => signal?.removeEventListener("abort", left));
   }
 
-  #note(record: MarkedEntry): void {
+  #note(record: ChangedRecord): void {
     const key = registerKey(record.entry.key);
     if (this.#changed.size < changedFilesMax || this.#changed.has(key)) {
       this.#changed.set(key, record);
@@ -346,13 +355,18 @@ export class ReferenceSweep implements WantedView {
     if (size === 0 || !isAwaited && size < recordsAtOnce && this.#gatherMs() > 0) {
       return false;
     }
-    const batch = [...this.#changed.entries().take(recordsAtOnce)];
-    [this.#at.feed, this.#lastBatch] = [this.#options.clock.now(), batch.length];
+    const now = this.#options.clock.now();
+    const ready = this.#changed.entries().filter(([, { pair }]) =>
+      isAwaited || !isPending(pair, now)
+    );
+    const batch = [...ready.take(recordsAtOnce)];
+    this.#at.feed = now;
+    this.#lastBatch = batch.length;
     await this.#feed.enter(batch.map(([, record]) => record), { signal });
     for (const [key, record] of batch) {
       if (this.#changed.get(key) === record) this.#changed.delete(key);
     }
-    return size > recordsAtOnce;
+    return size > recordsAtOnce && batch.length === recordsAtOnce;
   }
 
   async #compareMissed(signal: AbortSignal): Promise<boolean> {

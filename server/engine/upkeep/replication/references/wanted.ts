@@ -81,6 +81,14 @@ export class WantedBlocks {
     }
   }
 
+  /** Reports the blocks of renamed files under their new names. */
+  renameFiles(newNames: ReadonlyMap<string | null, string | null>): void {
+    for (const entry of this.#entries.values()) {
+      const file = newNames.get(entry.file);
+      if (file !== undefined) this.#entries.set(entry.cid, { ...entry, file });
+    }
+  }
+
   delete(cid: Cid): void {
     this.#entries.delete(cid);
   }

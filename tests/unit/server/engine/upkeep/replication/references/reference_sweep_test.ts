@@ -8,16 +8,23 @@ import { changedFilesMax } from "../../../../../../../shared/base/limits.ts";
 import { createPrng, type Prng } from "../../../../../../../shared/base/prng.ts";
 import { referenceFileAt } from "../../../../../../../server/engine/upkeep/replication/references/reference_file.ts";
 import { assertKnowsAll, hour, ReferenceWorld } from "./reference_world.ts";
+import { contentsOf } from "../../../../../../../shared/upkeep/replication/contents.ts";
 
 const seeds = Number(Deno.env.get("SKYRING_SEEDS") ?? 3);
 const copied = { replicas: 3 };
 const range = (from: number, length: number) => Array.from({ length }, (_, at) => from + at);
 
-/** Writes or deletes one of a few names. Its leaves are often those of other files. */
+/** Writes, renames or deletes one of a few names. Its leaves are often those of other files. */
 function change(world: ReferenceWorld, prng: Prng): Cid[] {
   const [name, keepsPast] = [`f${prng.int(12)}`, prng.chance(0.5)];
   if (prng.chance(0.3)) {
     world.write(name, undefined, { keepsPast });
+    return [];
+  }
+  const source = world.catalog.entries.get(`f${prng.int(12)}`);
+  if (source?.value.deleted === false && prng.chance(0.3)) {
+    world.write(source.key.name, undefined);
+    world.write(name, contentsOf(source)[0], { keepsPast });
     return [];
   }
   const length = prng.chance(0.03) ? 600 : prng.pick([1, 1, 2, 5]) ?? 1;

@@ -32,6 +32,7 @@ import { MemoryCatalog, referenceFileInMemory } from "./memory_references.ts";
 import { recordBody } from "../../../../../../record_bytes.ts";
 import { fixedRetention } from "../../../../../../fixed_retention.ts";
 import { FileOrder } from "../../../../../../../server/engine/upkeep/replication/references/file_order.ts";
+import { ContentLeases } from "../../../../../../../server/engine/upkeep/replication/content_leases.ts";
 
 export const hour = 3_600_000;
 const keepVersionsMs = 10 * hour;
@@ -67,6 +68,7 @@ export class ReferenceWorld {
   roster = 0;
   /** Blocks that were looked up in the store's index. */
   lookups = 0;
+  leases!: ContentLeases;
   tables: Tables | undefined;
   node!: { references: References; sweep: ReferenceSweep; collector: Collector; order: FileOrder };
   readonly #file: ReferenceFile;
@@ -150,7 +152,8 @@ export class ReferenceWorld {
     const ports = this.#ports();
     const references = new References(ports);
     const sweep = new ReferenceSweep({ ...ports, references });
-    const collector = new Collector({ ...ports, references, sweep });
+    this.leases = new ContentLeases(ports);
+    const collector = new Collector({ ...ports, leases: this.leases, references, sweep });
     sweep.start();
     collector.start();
     this.node = { references, sweep, collector, order: new FileOrder({ ...ports, references }) };
