@@ -22,8 +22,10 @@ import { ModelNode } from "./model_node.ts";
 import type { Model, ModelRows } from "./model_row.ts";
 import { segmentRows } from "./segment_rows.ts";
 import { storeRows } from "./store_rows.ts";
+import { fileRows } from "./file_rows.ts";
 
 const allRows: ModelRows = {
+  ...fileRows,
   ...storeRows,
   ...backupRows,
   ...segmentRows,

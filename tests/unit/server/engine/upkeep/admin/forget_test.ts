@@ -93,7 +93,7 @@ Deno.test("forget keeps the node if it returns, or the job is cancelled, during 
 
 Deno.test("forget shows progress, and shares a check only with identical requests and polls", async () => {
   const { forget, checked, jobs } = setUp(({ onProgress }) => {
-    onProgress?.({ done: 500, total: 2_000 });
+    onProgress?.({ done: 500, total: 2_000 }, "name");
     assert.equal(jobs.list().at(-1)?.note, "checked 500 of 2,000 names");
   });
   const dry = { ...plain, dryRun: true };

@@ -16,6 +16,7 @@ async function lostInRename({ turn, isLeased, need }) {
   await world.hold([content, garbage].flatMap((one) => world.blocksOf(one)));
   world.write("old", content);
   await world.run();
+  assert.equal(world.needed().size, 4);
   world.now += 120_000;
   let turns = 0;
   world.onTurn = () => {
@@ -35,7 +36,7 @@ async function lostInRename({ turn, isLeased, need }) {
 }
 
 Deno.test("the collector keeps a leased content, whenever its old name is purged", async () => {
-  for (const need of [1, 2]) {
+  for (const need of [undefined, 2]) {
     assert.equal(await lostInRename({ turn: 0, isLeased: false, need }), 4, "the race is real");
     for (
       let turn = 0, lost;

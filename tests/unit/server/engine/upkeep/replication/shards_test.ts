@@ -328,7 +328,7 @@ codedTest("A node that shrinks gives its shards away first", { nodes: 7 }, async
     setHandingOff: (on) => void (upkeep.at(0).writable = !on),
     keep: async () => void whenProposed.push(await rightShards(upkeep.nodes.slice(1))),
   };
-  const plan = await planResize(ports, MiB, signal);
+  const plan = await planResize(ports, MiB, { signal });
   assertPlan(plan, { force: false });
   assert.ok(plan.heldBytes > bytes && plan.neededBytes === plan.heldBytes);
   const run = { signal, params: { bytes }, report: () => undefined, setMark: () => undefined };
