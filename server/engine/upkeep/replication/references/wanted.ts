@@ -7,7 +7,7 @@ import type { Cid } from "../../../../../shared/base/ids.ts";
 import { repairRetryMs } from "../../../../../shared/base/limits.ts";
 import type { BlockKind } from "../../../../../shared/blocks/block_store.ts";
 import type { RecordKey } from "../../../../../shared/cluster/consensus/value.ts";
-import { isSecretName } from "../../../../../shared/names/own_names.ts";
+import { isUnlistedName } from "../../../../../shared/names/own_names.ts";
 
 /** The numbers of missing and surplus blocks. */
 export interface WantedView {
@@ -168,5 +168,5 @@ export class WantedBlocks {
 
 /** The file name that reports show for a record's blocks; null for secrets, sets and keys. */
 export function reportedNameOf({ kind, name }: RecordKey): string | null {
-  return kind === "file" && !isSecretName(name) ? name : null;
+  return kind === "file" && !isUnlistedName(name) ? name : null;
 }
