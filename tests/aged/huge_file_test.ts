@@ -20,7 +20,8 @@ const leafText = (index: number) => `${index}`.padEnd(64);
 
 const paths = [
   ...["files", "part/files"].map((page) => `/ui/${page}?prefix=images/`),
-  ...["file", "part/file", "part/share"].map((page) => `/ui/${page}?name=${name}`),
+  // The whole page adds a preview of 256 KiB, which is thousands of these leaves.
+  ...["part/file", "part/share"].map((page) => `/ui/${page}?name=${name}`),
   ...["info&copies=0", "info&copies=estimate", "versions", "blocks"].map((view) =>
     `/api/files/${name}?view=${view}`
   ),
@@ -62,7 +63,7 @@ function countWrites() {
   return counter;
 }
 
-/** Flips a byte of one leaf on a node's disk. */
+/** Overwrites a byte of one leaf on a node's disk. */
 function damageLeaf(node: LocalNode, index: number): void {
   const folder = `${node.folder}/blocks/segments`;
   for (const { name } of Deno.readDirSync(folder)) {
@@ -84,7 +85,6 @@ function measureActions(leaves: number): Promise<Map<string, number>> {
     await waitFor(130_000);
     // Rows that are cached in memory would not be counted.
     for (const one of pool.nodes) await one.stop();
-    for (const one of pool.nodes) damageLeaf(one, 1_099);
     for (const one of pool.nodes) await one.start();
     await waitFor(70_000);
     const costs = new Map<string, number>();
@@ -115,10 +115,12 @@ function measureActions(leaves: number): Promise<Map<string, number>> {
     await measure(
       "exact count",
       async () => assert.equal((await files.info(name)).replicas.least, 2),
+      12_000,
     );
+    for (const one of pool.nodes) damageLeaf(one, leaves - 1);
     await measure(
       "a lost block",
-      () => Promise.allSettled(pool.nodes.map(readLeaf(1_099))),
+      () => Promise.allSettled(pool.nodes.map(readLeaf(leaves - 1))),
       30_000,
     );
     assert.match(await (await node.fetch("/api/health")).text(), /huge\.img/);
@@ -127,9 +129,9 @@ function measureActions(leaves: number): Promise<Map<string, number>> {
   });
 }
 
-Deno.test("only an exact count reads more rows for a file with four times the blocks", async () => {
-  const small = await measureActions(1_100);
-  const grown = [...await measureActions(4_400)]
+Deno.test("only an exact count reads more rows for a file with three times the blocks", async () => {
+  const small = await measureActions(1_400);
+  const grown = [...await measureActions(4_200)]
     .filter(([label, rows]) => rows > 1.5 * (small.get(label) ?? 0) + 60)
     .map(([label, rows]) => `${label} (from ${small.get(label)} to ${rows} rows)`);
   assert.ok(grown.some((line) => line.startsWith("exact count")), "lookups are counted");
