@@ -10,7 +10,7 @@ import { copiesWorth, storedIdOf } from "../../../../shared/blocks/shard_id.ts";
 import type { CatalogEntry } from "../../../../shared/names/catalog_entry.ts";
 import { registerKey } from "../../../../shared/cluster/consensus/register_key.ts";
 import type { RecordKey } from "../../../../shared/cluster/consensus/value.ts";
-import { isSecretName } from "../../../../shared/names/own_names.ts";
+import { isUnlistedName } from "../../../../shared/names/own_names.ts";
 import {
   type Content,
   contentKinds,
@@ -201,9 +201,9 @@ async function* entriesOf(
   }
 }
 
-/** Records with secrets have no content to lose, and no report may name them. */
+/** Unlisted records have no content to lose, and no report may name them. */
 function isReportable({ kind, name }: RecordKey): boolean {
-  return kind !== "file" || !isSecretName(name);
+  return kind !== "file" || !isUnlistedName(name);
 }
 
 function lostRegisters(

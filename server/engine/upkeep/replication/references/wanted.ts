@@ -166,7 +166,7 @@ export class WantedBlocks {
   }
 }
 
-/** The file name that reports show for a record's blocks; null for secrets, sets and keys. */
+/** The name that reports show for a record's blocks; null for unlisted names, sets and keys. */
 export function reportedNameOf({ kind, name }: RecordKey): string | null {
   return kind === "file" && !isUnlistedName(name) ? name : null;
 }
