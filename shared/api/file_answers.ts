@@ -50,6 +50,9 @@ export const fileAnswer = answer(
       wanted: count,
       least: count,
       zones: count,
+      uncertain: v.exactOptional(
+        v.pipe(v.boolean(), v.description("True if it is an estimate while copies may be missing")),
+      ),
       estimated: v.exactOptional(
         v.pipe(v.boolean(), v.description("True if no block was looked up")),
       ),

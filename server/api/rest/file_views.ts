@@ -36,7 +36,8 @@ export async function listFiles(
   const page = await pool.list({ prefix, words, after, limit, fresh, counted });
   const body = { items: page.items, next: encodeCursor(page.next) };
   const stale = page.stale || may(caller, "list", prefix) && await isSplit(own, [prefix]);
-  return jsonResponse(body, { headers: doubtHeaders({ stale, known: known && counted }) });
+  const isCertain = counted && !page.items.some(({ replicas }) => replicas.uncertain);
+  return jsonResponse(body, { headers: doubtHeaders({ stale, known: known && isCertain }) });
 }
 
 /** GET /api/files?at=... @throws {SkyringError} bad_setting, bad_request */
@@ -77,7 +78,7 @@ export async function viewFile(
     const asked = new URL(request.url).searchParams.get("copies");
     const copies = asked === "0" ? "none" : asked === "estimate" ? asked : "exact";
     const info = await pool.stat(name, { copies, signal: request.signal });
-    return infoResponse(info, options.known && copies !== "none");
+    return infoResponse(info, options.known && copies !== "none" && !info.replicas.uncertain);
   }
   if (view === "versions") return await versionsResponse(name, pool);
   if (view !== "blocks") {

@@ -64,6 +64,8 @@ export interface CopyCount {
   readonly zones: number;
   /** Set if the numbers follow from the states of the nodes, and no block was looked up. */
   readonly estimated?: true;
+  /** Set for an estimate while nodes are offline or lack blocks: the file may be unreadable. */
+  readonly uncertain?: true;
 }
 
 const haveTimeoutMs = 5_000;

@@ -91,7 +91,13 @@ export function estimateCopies(ports: Pick<CountPorts, "ring">, file: FileRecord
   const least = Math.min(online.least, Math.max(1, certain));
   const sections = lacking.length === 0 ? Math.min(stretchesMax, file.blocks) : 0;
   const pieces = new Array<number>(sections).fill(least);
-  return { least, zones: Math.min(least, online.zones), pieces, estimated: true };
+  return {
+    least,
+    zones: Math.min(least, online.zones),
+    pieces,
+    estimated: true,
+    ...lacking.length > 0 && { uncertain: true },
+  };
 }
 
 /**

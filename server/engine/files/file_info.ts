@@ -89,8 +89,14 @@ export function infoOf(
   },
 ): FileInfo {
   const { file, value, stale, copies } = of;
-  const { least, zones, estimated } = copies;
-  const replicas = { wanted: file.replicas, least, zones, ...estimated && { estimated } };
+  const { least, zones, estimated, uncertain } = copies;
+  const replicas = {
+    wanted: file.replicas,
+    least,
+    zones,
+    ...estimated && { estimated },
+    ...uncertain && { uncertain },
+  };
   return Object.assign(knownOf(name, { file, value }), { replicas, stale });
 }
 

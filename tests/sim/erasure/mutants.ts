@@ -27,9 +27,9 @@ export const erasureMutants: readonly ErasureMutant[] = [
   }),
   broken("record-before-form", 2, {
     file: "server/engine/upkeep/policies/converter.ts",
-    from: "await storeInForm(ports, { cid, to, signal });",
+    from: "const sleptMs = await storeInForm(ports, { cid, to, signal });",
     to:
-      "await histories.change(name, { edit, signal });\n await storeInForm(ports, { cid, to, signal });",
+      "await histories.change(name, { edit, signal });\n const sleptMs = await storeInForm(ports, { cid, to, signal });",
   }),
   broken("search-without-shards", 3, {
     file: `${blocks}/block_fetcher.ts`,

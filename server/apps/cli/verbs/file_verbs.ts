@@ -108,7 +108,7 @@ export const statVerb: Verb = {
 async function stat(command: Command): Promise<void> {
   const { args, client, terminal } = command;
   const [name = ""] = args.operands;
-  const found = await ifKnown(client.files.info(name, { copies: "estimate" }));
+  const found = await ifKnown(client.files.info(name, countingFor(command)));
   const isFile = found !== undefined && kindOf(found) !== "folder" && !name.endsWith("/");
   const folder = isFile ? undefined : await ifKnown(client.folders.info(name));
   // Programs may read the fields of the folder's marker.
@@ -140,6 +140,11 @@ async function stat(command: Command): Promise<void> {
   terminal.table(rows, file);
   if (stale) terminal.remark(olderVersion);
   tellDoubts(terminal, { stale: false, copiesUnknown });
+}
+
+/** A script may delete its own copy on the basis of the JSON, so that gets an exact count. */
+function countingFor({ args }: Command): { readonly copies: true | "estimate" } {
+  return { copies: args.flags.has("json") || "estimate" };
 }
 
 /** The size with its unit, and the exact bytes where the unit rounds. */
@@ -185,7 +190,7 @@ async function mv(command: Command): Promise<ExitCode | void> {
       : `Cannot move onto ${to}: the file exists; --force replaces it`;
     throw new CliFailure(exitCodes.failed, message, { cause: error });
   });
-  const { copiesUnknown: _unknown, ...moved } = await client.files.info(to, { copies: "estimate" });
+  const { copiesUnknown: _unknown, ...moved } = await client.files.info(to, countingFor(command));
   terminal.report(`moved ${from} to ${to}`, moved);
 }
 

@@ -36,6 +36,8 @@ export function assertOrder(
   plan: MovePlan,
   order: Extract<Order, { kind: "leave" | "resize" }>,
 ): void {
+  // Estimated sizes include unused blocks, so only the exact plan may refuse for lack of space.
+  if (plan.estimated) return assertPlan({ ...plan, neededBytes: 0 }, order);
   if (order.kind === "resize" && !order.force) assertFits(plan, order.bytes);
   assertPlan(plan, order);
 }

@@ -107,12 +107,13 @@ export class Collector {
     signal: AbortSignal = new AbortController().signal,
     onProgress?: (records: Progress) => void,
   ): Promise<CollectedNow> {
-    const { sweep, writable, brake, references, holds, monotonic, identity, clock } = this.#options;
+    const { sweep, writable, brake, references, clock } = this.#options;
     if (!writable()) throw notWritable();
     if (this.#options.rebuilding()) {
       const text = "Cannot collect: this node is still rebuilding its file catalog";
       throw new SkyringError("unavailable", text, { retriable: true });
     }
+    const hasJustRestarted = this.#hasJustRestarted();
     using targets = new RenameTargets(this.#options);
     const settledAt = await settledBefore(this.#options, signal);
     const isCurrent = await sweep.caughtUp(signal);
@@ -127,8 +128,7 @@ export class Collector {
     }
     await brake.note(this.#options.records());
     const source = isListed ? this.#unusedBy(Number.MAX_SAFE_INTEGER) : this.#held();
-    // At the first start, all blocks are too new to go anyway.
-    if (source.count > 0 && identity.boot > 1 && holds.holdsAll(monotonic())) {
+    if (source.count > 0 && hasJustRestarted) {
       const text = "Cannot collect: this node started less than a minute ago";
       throw new SkyringError("unavailable", text, { retriable: true });
     }
@@ -230,7 +230,7 @@ export class Collector {
   async #collectDue(signal: AbortSignal): Promise<void> {
     const { sweep, clock, keepMs, brake, references } = this.#options;
     const dueBy = clock.now() - keepMs;
-    if (!this.#hasRested() || sweep.watchedSince > dueBy) return;
+    if (!this.#hasRested() || this.#hasJustRestarted() || sweep.watchedSince > dueBy) return;
     if (
       (await references.rows.whenCached(() => references.rows.unusedBy(dueBy, undefined, 1)))
         .length === 0
@@ -241,6 +241,15 @@ export class Collector {
       await brake.countNames(signal);
       return await this.#collect(this.#unusedBy(dueBy), { settledAt, dueBy, targets, signal });
     });
+  }
+
+  /**
+   * Whether promises and content leases from before a restart may still apply. A collection must
+   * not even begin then. At the first start, all blocks are too new to go anyway.
+   */
+  #hasJustRestarted(): boolean {
+    const { identity, holds, monotonic } = this.#options;
+    return identity.boot > 1 && holds.holdsAll(monotonic());
   }
 
   #hasRested(): boolean {

@@ -87,7 +87,8 @@ async function largeFile(clock: Clock) {
   const file = { cid: stored.root, size: stored.size, blocks: stored.blocks, replicas: 3 };
   const counts = createCopyCounts(ports);
   const count = async () => {
-    const [{ least, estimated }] = await counts([file]);
+    const [{ least, estimated, uncertain }] = await counts([file]);
+    assert.equal(uncertain, state.repairing.length > 0 ? estimated : undefined);
     return `${estimated ? "about " : ""}${least}`;
   };
   return { pool, ports, file, state, count };
