@@ -105,7 +105,7 @@ export class Collector {
    */
   async now(
     signal: AbortSignal = new AbortController().signal,
-    onProgress?: (records: Progress) => void,
+    onProgress: (records: Progress) => void = () => undefined,
   ): Promise<CollectedNow> {
     const { sweep, writable, brake, references, clock } = this.#options;
     if (!writable()) throw notWritable();
@@ -134,7 +134,7 @@ export class Collector {
     }
     const at = clock.now();
     const total = this.#options.records();
-    const onWalked = (done: number): void => onProgress?.({ done: Math.min(done, total), total });
+    const onWalked = (done: number): void => onProgress({ done: Math.min(done, total), total });
     const collected = await this.#collect(source, { settledAt, targets, signal, onWalked });
     if (collected.keptBytes > 0) this.#order = { at, dueAt: at + followUpMs };
     return collected;
