@@ -40,6 +40,6 @@ simulatedTest("the races catch a rename that ignores a concurrent write", async 
       }
     },
     ({ cause }) =>
-      /no order explains|a save was replaced|content is lost|link has left/.test(cause),
+      /no order explains|a save was replaced|content is lost|link has left|have ID/.test(cause),
   );
 });

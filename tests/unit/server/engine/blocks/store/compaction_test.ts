@@ -241,6 +241,8 @@ Deno.test("compact() frees an unused segment while a new row finds no room", () 
   inFolder((folder) =>
     during(folder, async ({ store, database }) => {
       const blocks = await fill(store, 2);
+      // This commits the waiting rows. Until then, the first segment may count as the open one.
+      await compactAll(store);
       for (const { cid } of blocks.slice(0, perSegment)) await store.remove(cid);
       const { write } = database;
       database.write = () => Promise.reject(new SkyringError("metadata_full", "no room"));
