@@ -29,10 +29,11 @@ import { writePlainBackup } from "./backup_folder.ts";
 import { pruneBackup, PrunePostponed, updateMergedIndexes } from "./backup_prune.ts";
 import { Reporter } from "./backup_reporter.ts";
 import { compareWithPool, runBackup, type RunResult } from "./backup_run.ts";
-import { lockBackup, readBackup, type Target } from "./backup_target.ts";
+import { lockBackup, readBackup, type Target, withCacheFallback } from "./backup_target.ts";
 import { futureRunsText } from "./chosen_run.ts";
 import { CacheFailure } from "./packs/index_database.ts";
 import { NeededBlocks } from "./packs/needed_blocks.ts";
+import { repairLostIndexes } from "./packs/index_repair.ts";
 
 /** What to do, and where. */
 export interface JobOrder {
@@ -61,6 +62,8 @@ interface PoolFacts {
 
 interface Job extends BackupPorts, JobOrder, PoolFacts {
   readonly reporter: Reporter;
+  /** The times of the runs that it has written: two if the cache failed after the first. */
+  readonly addedRuns: number[];
 }
 
 /** A run that was written. */
@@ -89,7 +92,7 @@ export async function backUp(ports: BackupPorts, order: JobOrder): Promise<ExitC
   let written: Written;
   try {
     // This also finds a pool that does not answer, before anything is made at the target.
-    const job = { ...ports, ...order, reporter, ...await readPoolFacts(ports) };
+    const job = { ...ports, ...order, reporter, addedRuns: [], ...await readPoolFacts(ports) };
     if (everyMs !== undefined || target.encrypted && !order.createsKey) {
       await requireTarget(job);
     }
@@ -195,23 +198,20 @@ async function requireTarget({ target, reporter, everyMs }: Job): Promise<void> 
 }
 
 async function toTarget(job: Job): Promise<Written> {
-  const { target, target: { name, pace, encrypted }, latestTime: now } = job;
+  const { target: { name, pace, encrypted }, latestTime: now } = job;
   if (!encrypted) return await copyPool(job, await writePlainBackup(name, { pace, now }));
-  return await toEncrypted(job, encrypted).catch((error) => {
-    if (!(error instanceof CacheFailure)) throw error;
-    job.output.warn(`${error.message}. Continuing without it`);
-    return toEncrypted({ ...job, target: { ...target, cacheFolder: undefined } }, encrypted);
-  });
+  return await withCacheFallback(job, (target) => toEncrypted({ ...job, target }, encrypted));
 }
 
 async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): Promise<Written> {
   const { output, target, signal, createsKey, keptAgeMs, latestTime: now } = job;
   const keep = parseKeepRule(job.keep ?? "");
-  const options = { isForPrune: false, createsKey, now, cacheFolder: target.cacheFolder };
+  const [repeatedRun] = job.addedRuns;
+  const { cacheFolder, terminating } = target;
+  const options = { isForPrune: false, createsKey, now, cacheFolder, terminating };
   await using locked = await lockBackup(job, { ...encrypted, ...options });
   const { backup, lock } = locked;
   await backup.loadIndex(job.checkedShare > 0 ? "check" : "write");
-  if (backup.cacheFailure) output.warn(`${backup.cacheFailure.message}. Continuing without it`);
   for (const fault of backup.index.faults) output.warn(`in ${backup.name}, ${fault}`);
   const writer = new PackRun(backup, { lock, hasContent: await hadFiles(backup) });
   const isFaulty = backup.index.faults.length > 0;
@@ -224,17 +224,20 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   const attempt = (work: Promise<unknown>) =>
     work.then(() => undefined, (error) => {
       signal.throwIfAborted();
+      if (error instanceof CacheFailure) throw error;
       return written.faults[written.faults.length] = failureAt(target, error);
     });
   await attempt(extendLocks(backup, writer).then((warning) => written.warning = warning));
   if (written.warning !== undefined) output.warn(written.warning);
-  const hasDamage = isFaulty || written.badBlocks > 0;
+  await attempt(repairLostIndexes(backup));
+  const hasDamage = isFaulty || writer.badCopies > 0;
   if (job.checkedShare > 0 || hasDamage) await attempt(requireWholeRuns(backup));
   await updateMergedIndexes(job, backup);
   if (keep === undefined) return written;
   if (written.totals.failed > 0) output.warn("skipped pruning because this run is incomplete");
   else {
-    const pruning = pruneBackup(job, { backup, lock, keep, now, keptAgeMs, followsRun: true });
+    const request = { backup, lock, keep, now, keptAgeMs, repeatedRun, followsRun: true };
+    const pruning = pruneBackup(job, request);
     written.pruneFault = await attempt(
       pruning.then((pruned) => written.pruned = pruned, (error) => {
         if (!(error instanceof PrunePostponed)) throw error;
@@ -252,6 +255,7 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
  */
 async function extendLocks({ store, name }: PackBackup, run: PackRun): Promise<string | undefined> {
   await run.extendLocks().catch((error) => {
+    if (error instanceof CacheFailure) throw error;
     const text = `Cannot extend the object lock of older backup data: ${messageOf(error)}`;
     const code = hasCode(error, "forbidden") ? exitCodes.notAllowed : exitCodes.failed;
     throw new CliFailure(code, text);
@@ -342,6 +346,7 @@ async function copyPool(
       poolBytes,
       lineage,
     });
+    job.addedRuns.push(place.at);
   } catch (error) {
     // The first failure is the one that tells what happened.
     await writer.close().catch(() => undefined);

@@ -31,6 +31,8 @@ interface PruneRequest extends Pick<LockedBackup, "backup" | "lock"> {
   readonly isForced?: boolean;
   /** Whether this prune is the last step of a backup run. */
   readonly followsRun?: boolean;
+  /** A run that this command had to repeat. It stays, but must not displace an older run. */
+  readonly repeatedRun?: number | undefined;
   /** The latest of all known clocks. */
   readonly now: number;
 }
@@ -41,8 +43,9 @@ export class PrunePostponed extends CliFailure {}
 /** Prunes by a rule, and says so. @throws {CliFailure} with the reason if it may not, or cannot */
 export async function pruneBackup(
   { client, output, signal }: BackupPorts,
-  { backup, lock, keep, now, keptAgeMs = -Infinity, isForced = false, followsRun }: PruneRequest,
+  request: PruneRequest,
 ): Promise<Pruned> {
+  const { backup, lock, keep, now, keptAgeMs = -Infinity, isForced = false, followsRun } = request;
   const refusal = (why: string) =>
     new CliFailure(exitCodes.failed, `Cannot prune ${backup.name}: ${why}`);
   const { problems } = readShape(healthShape, await client.json("GET", "/api/health"));
@@ -52,7 +55,7 @@ export async function pruneBackup(
   const all = await runsOf(backup);
   if (all.length === 0) throw refusal("it has no finished run");
   const dated = runsUpTo(backup.runs, now);
-  const runs = all.filter(({ at }) => dated.includes(at));
+  const runs = all.filter(({ at }) => dated.includes(at) && at !== request.repeatedRun);
   const dropped = droppedRuns(runs, keep).filter((at) => now - at >= keptAgeMs);
   if (problems.some(({ code }) => code === "mass_change")) {
     const text = `Pruning of ${backup.name} is postponed: the pool has a hold after a mass ` +

@@ -103,6 +103,7 @@ export async function restoreBackup(
     run.progress.end();
   }
   const code = tell(run, saved.at);
+  if (saved.at === backup.checkpoint) return exitCodes.notEnough;
   const isDefault = folder === undefined && until === undefined;
   const larger = isDefault ? await largerRunBefore(backup, saved.at) : undefined;
   if (larger === undefined) return code;

@@ -31,7 +31,8 @@ export async function backUpRegularly(
   let dueAt = Math.min(Date.now(), await lastRunAt(order)) + everyMs;
   const pause = pauseAfter(await readCrashes(cacheFolder), Date.now());
   if (pause !== undefined) {
-    output.warn(`the backup is paused. ${pause.error}`);
+    const state = pause.retryAt > Date.now() ? "is paused" : "keeps crashing";
+    output.warn(`the backup ${state}. ${pause.error}`);
     await new Reporter(ports, order).end({ state: "failed", error: pause.error });
     dueAt = Math.max(dueAt, pause.retryAt);
   }

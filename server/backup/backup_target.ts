@@ -18,6 +18,8 @@ import { markName, PackBackup } from "./packs/pack_backup.ts";
 import { readPlainBackup } from "./backup_folder.ts";
 import type { S3Login } from "../transfer/s3/signed_headers.ts";
 import type { Pace } from "../platform/work/pace.ts";
+import { CacheFailure } from "./packs/index_database.ts";
+import type { CacheOptions } from "./packs/index_loader.ts";
 
 /** Where a backup is. */
 export interface Place {
@@ -32,10 +34,8 @@ export interface Place {
 }
 
 /** A place with the means to use it. */
-export interface Target extends Place {
+export interface Target extends Place, CacheOptions {
   readonly pace: Pace | undefined;
-  /** This computer's folder for the target (local_state.ts). Without one, nothing is cached. */
-  readonly cacheFolder?: string | undefined;
   /** For an encrypted backup, its object store and its key (or the path of the key file). */
   readonly encrypted?: { readonly key: BackupKey | string; readonly store: () => ObjectStore };
 }
@@ -86,13 +86,30 @@ export function isEncryptedFolder(folder: string): boolean {
   return namesIn(folder).includes(markName);
 }
 
+/** Performs work on a target, and repeats it without the cache if that fails. @throws as `work` */
+export async function withCacheFallback<Result>(
+  { target, output }: { readonly target: Target; readonly output?: BackupPorts["output"] },
+  work: (target: Target) => Promise<Result>,
+): Promise<Result> {
+  try {
+    return await work(target);
+  } catch (error) {
+    if (!(error instanceof CacheFailure)) throw error;
+    output?.warn(`${error.message}. Continuing without it`);
+    return await work({ ...target, cacheFolder: undefined });
+  }
+}
+
 /** Opens a backup to read it. An empty place has no runs. @throws as PackBackup.find() */
 export async function readBackup(
-  { name, encrypted, cacheFolder }: Target,
+  { name, encrypted, cacheFolder, terminating }: Target,
   now = Date.now(),
 ): Promise<Backup> {
   if (encrypted === undefined) return readPlainBackup(name, now);
-  const backup = new PackBackup(encrypted.store(), loadKey(encrypted.key), { cacheFolder });
+  const backup = new PackBackup(encrypted.store(), loadKey(encrypted.key), {
+    cacheFolder,
+    terminating,
+  });
   await backup.find(now);
   return backup;
 }
@@ -103,9 +120,9 @@ export async function readBackup(
  */
 export async function lockBackup(
   { output }: BackupPorts,
-  { key: source, store: storeOf, isForPrune, createsKey = false, now, cacheFolder }:
+  { key: source, store: storeOf, isForPrune, createsKey = false, now, ...cache }:
     & Required<Target>["encrypted"]
-    & Pick<Target, "cacheFolder">
+    & CacheOptions
     & {
       isForPrune: boolean;
       createsKey?: boolean | undefined;
@@ -121,7 +138,7 @@ export async function lockBackup(
   const isUnusedKey = isNewKey ||
     keyPath !== undefined && await statIfThere(unusedMarker) !== undefined;
   const [store, key] = [storeOf(), isNewKey ? new BackupKey() : loadKey(source)];
-  const backup = new PackBackup(store, key, { cacheFolder });
+  const backup = new PackBackup(store, key, cache);
   await using undo = new AsyncDisposableStack();
   undo.use(backup);
   if (!await backup.find(now)) {

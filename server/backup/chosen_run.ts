@@ -47,10 +47,10 @@ export async function chooseRun(
   const at = (checkpoint === undefined ? backup.runs : [checkpoint]).find((time) => time <= latest);
   if (at === undefined) throw noRunIn(backup);
   if (at === checkpoint) {
-    const reason = `its first run has not finished, so it has only the files saved by ${
-      timeText(at)
-    }`;
-    onDamage(backup.name, reason);
+    output.warn(
+      `${backup.name}: its first run has not finished, so it has only the files saved by ` +
+        timeText(at),
+    );
   }
   const run = await backup.open(at, onDamage);
   // A Mac may write an accent as a character of its own.

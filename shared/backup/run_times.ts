@@ -38,7 +38,7 @@ export interface Crashes {
 /**
  * Delays a backup that keeps crashing, since it may be the cause. The delay counts from the start
  * of the last attempt, so a long backup on a computer that loses power every night still resumes.
- * @returns undefined if the backup may start now
+ * @returns undefined if there is nothing to report. After a long attempt, `retryAt` has passed.
  */
 export function pauseAfter(
   crashes: Crashes | undefined,
@@ -48,6 +48,7 @@ export function pauseAfter(
   const delayMs = backoffMs(crashes.count - 2, { firstMs: 15 * 60_000, maxMs: 12 * 3_600_000 });
   const retryAt = crashes.startedAt + delayMs;
   const error = `Its process crashed or was killed during ${crashes.count} attempts in a row, so ` +
-    `attempts are now ${sinceText(delayMs)} apart. Check whether that computer ran out of memory`;
-  return retryAt > now ? { retryAt, error } : undefined;
+    `attempts now start at least ${sinceText(delayMs)} apart. Check whether that computer ran ` +
+    "out of memory";
+  return { retryAt, error };
 }

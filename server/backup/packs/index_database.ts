@@ -15,6 +15,7 @@ import { messageOf } from "../../../shared/base/errors.ts";
 import { MiB } from "../../../shared/base/limits.ts";
 import { ifExists } from "../../platform/disk/disk_errors.ts";
 import { readAt } from "../../platform/disk/durable_file.ts";
+import { usableBytes } from "../../transfer/local/space_budget.ts";
 
 interface CachePlace {
   readonly folder: string;
@@ -28,6 +29,7 @@ interface LockedCache extends CachePlace {
 
 const sealBytes = 4;
 const pageRows = 256;
+const writesPerSpaceCheck = 512;
 
 /** The cache has failed, for example on a full disk. The work can be repeated without it. */
 export class CacheFailure extends Error {
@@ -44,6 +46,8 @@ export class IndexDatabase implements Disposable {
   readonly #cache: LockedCache | undefined;
   readonly #statements = new Map<string, StatementSync>();
   #failure: Error | undefined;
+  #writes = 0;
+  #isClosed = false;
 
   constructor(cache?: LockedCache) {
     this.#cache = cache;
@@ -80,11 +84,20 @@ export class IndexDatabase implements Disposable {
     }
   }
 
+  /** Fails a cache that cannot grow by `bytes`. It may share its disk with a node's data. */
+  requireSpace(bytes: number): void {
+    this.#guard(() => {
+      if (this.#cache === undefined || usableBytes(this.#cache.folder) > bytes) return;
+      throw new Error("its disk has too little free space");
+    });
+  }
+
   exec(sql: string): void {
     this.#guard(() => this.#database.exec(sql));
   }
 
   run(sql: string, ...values: SQLInputValue[]): void {
+    if (++this.#writes % writesPerSpaceCheck === 0) this.requireSpace(0);
     this.#guard(() => this.#prepare(sql).run(...values));
   }
 
@@ -107,6 +120,8 @@ export class IndexDatabase implements Disposable {
 
   /** Closes the database, and seals a cache that has not failed. @throws never */
   [Symbol.dispose](): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     const cache = this.#cache;
     if (cache === undefined) return this.#database.close();
     try {
@@ -122,6 +137,7 @@ export class IndexDatabase implements Disposable {
     } catch {
       // Without a matching seal, the next command rebuilds the cache.
     }
+    this.#failure ??= new Error("Cannot use the index: it is closed");
   }
 
   /** A failed statement can roll back the whole transaction, so all later ones fail too. */

@@ -1,25 +1,39 @@
 // Brings a backup's index up to date with its store. It lists all packs and indexes, and drops the
 // cached packs that have changed. It reads the missing ones from merged indexes where possible, and
 // the rest from their own indexes.
+//
+// If a pack's own index is damaged, its cached or merged copy is used, and the pack stays suspect.
 
 import { isDamage, unlessDamaged } from "../../engine/upkeep/rescue/backup_port.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { IndexDatabase } from "./index_database.ts";
 import { cidIndex, indexTables } from "./index_tables.ts";
-import { type IndexUse, readMergedIndexes } from "./merged_indexes.ts";
+import { type IndexUse, readMergedIndexes, recoverFromMerged } from "./merged_indexes.ts";
 import { type IndexDocument, indexShape, type Pack, PackIndex } from "./pack_index.ts";
 import type { PackPorts } from "./pack_reader.ts";
+import { KiB } from "../../../shared/base/limits.ts";
 
 const namePattern = /^(?:(?:packs|index)\/[0-9a-f]{2}\/|merged\/\d{10}-)[0-9a-f]{32}$/;
 const indexesAtOnce = 16;
 /** A writer reads this many cached indexes again, to detect widespread corruption. */
 const sampleIndexes = 4;
+/** What a pack of large blocks takes in the cache. Small blocks take more. */
+const cacheBytesPerPack = 3 * KiB;
+
+/** Where an index is cached. */
+export interface CacheOptions {
+  /** This computer's folder for the target (local_state.ts). Without one, nothing is cached. */
+  readonly cacheFolder?: string | undefined;
+  /** Aborts just before the thread is terminated. The index then closes, which saves its cache. */
+  readonly terminating?: AbortSignal | undefined;
+}
 
 /** Loads the index. The caller closes its database. @throws {CacheFailure}, and as the store */
 export async function loadIndex(
   { store, key }: Omit<PackPorts, "index">,
-  { use, cacheFolder }: { readonly use: IndexUse; readonly cacheFolder?: string | undefined },
+  { use, cacheFolder, terminating }: CacheOptions & { readonly use: IndexUse },
 ): Promise<PackIndex> {
+  terminating?.throwIfAborted();
   using undo = new DisposableStack();
   const database = undo.use(
     cacheFolder === undefined ? new IndexDatabase() : IndexDatabase.openCache({
@@ -28,12 +42,17 @@ export async function loadIndex(
       startsEmpty: use === "check",
     }),
   );
+  terminating?.addEventListener("abort", () => database[Symbol.dispose]());
   database.exec(indexTables(database.schema));
-  const ports = { store, key, index: new PackIndex(database) };
+  const ports = { store, key, index: new PackIndex(database, key) };
   await listObjects(ports);
+  const [unread] = database.all<{ n: number }>("SELECT count(*) AS n FROM pack WHERE at IS NULL");
+  database.requireSpace((unread?.n ?? 0) * cacheBytesPerPack);
   await dropStalePacks(ports, use);
   await readMergedIndexes(ports, use);
-  await forEachConcurrent(ports.index.packs("unread"), indexesAtOnce, (one) => fill(ports, one));
+  const packs = ports.index.packs(use === "read" ? "unread" : "unconfirmed");
+  await forEachConcurrent(packs, indexesAtOnce, (pack) => fill(ports, pack));
+  await recoverFromMerged(ports);
   // Sorting all rows once is much faster than inserting them at random places.
   database.exec(cidIndex(database.schema));
   undo.move();
@@ -65,21 +84,23 @@ async function listObjects({ store, index }: PackPorts): Promise<void> {
 async function dropStalePacks(ports: PackPorts, use: IndexUse): Promise<void> {
   const { index } = ports;
   for (const pack of index.packs("changed")) {
-    index.reset(pack);
+    if (index.hasSameData(pack)) index.suspect(pack);
+    else index.reset(pack);
     index.database.run("INSERT INTO touched VALUES (?)", pack.number);
   }
   if (use === "read") return;
   const sample = new Map(index.samplePacks(sampleIndexes).map((pack) => [pack.id, pack]));
   await forEachConcurrent(sample.values(), indexesAtOnce, (pack) => confirmIndex(ports, pack));
-  for (const pack of index.packs("suspect")) index.reset(pack);
 }
 
 async function fill(ports: PackPorts, pack: Pack): Promise<void> {
   const { index } = ports;
   try {
     const document = await readOwnIndex(ports, pack);
-    if (document !== undefined) index.fill(pack, document);
-    else if (index.object(`packs/${pack.id}`) === undefined) index.remove(pack);
+    if (document !== undefined) {
+      if (pack.at !== null) index.reset(pack);
+      index.fill(pack, document);
+    } else if (index.object(`packs/${pack.id}`) === undefined) index.remove(pack);
   } catch (error) {
     if (!isDamage(error)) throw error;
     index.addFault(error.message);

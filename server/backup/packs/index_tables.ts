@@ -9,7 +9,7 @@ export function indexTables(schema: "main" | "temp"): string {
       id TEXT UNIQUE,
       at REAL,                      -- NULL while its blocks are unknown
       stamp TEXT,                   -- identifies both objects; NULL if unfinished or faulty
-      is_suspect INTEGER DEFAULT 0, -- a writer must read the pack's own index
+      is_suspect INTEGER DEFAULT 0, -- its own index may be damaged, so no new run may rely on it
       locked_until REAL DEFAULT 0,  -- only a date that the store has reported or accepted
       index_bytes INTEGER,          -- the approximate size of its index as JSON
       merged INTEGER                -- the merged index that includes it
@@ -17,7 +17,8 @@ export function indexTables(schema: "main" | "temp"): string {
     CREATE INDEX IF NOT EXISTS ${schema}.pack_merged ON pack (merged) WHERE merged IS NOT NULL;
     -- A place is the pack's number times 2^32, plus the offset in the pack.
     CREATE TABLE IF NOT EXISTS ${schema}.copy (
-      place INTEGER PRIMARY KEY, cid TEXT, length INTEGER, inner BLOB
+      place INTEGER PRIMARY KEY, cid TEXT, length INTEGER,
+      inner BLOB                    -- encrypted, since it can contain names and file data
     );
     CREATE TABLE IF NOT EXISTS ${schema}.merged (
       number INTEGER PRIMARY KEY AUTOINCREMENT, name TEXT UNIQUE, stamp TEXT

@@ -3,8 +3,8 @@
 //
 //   merged/SEQUENCE-ID   the indexes of some packs, and the names of obsolete merged indexes
 //
-// Invariant: they are redundant. An entry counts only while the store lists its pack and that
-// pack's own index, so a release that prunes without updating them does no harm.
+// Invariant: a new run relies on an entry only while the store lists its pack and that pack's own
+// index, so a release that prunes without updating them does no harm.
 
 import * as v from "valibot";
 import { MiB } from "../../../shared/base/limits.ts";
@@ -37,26 +37,28 @@ const loosePartsMax = 16;
 /** Reads the merged indexes that the cache lacks, newest first. @throws as the store */
 export async function readMergedIndexes(ports: PackPorts, use: IndexUse): Promise<void> {
   const { index, index: { database } } = ports;
-  // If a pack's own index is damaged, any merged index may still have a good copy for a reader.
-  if (use === "read") {
-    database.run(`DELETE FROM merged WHERE EXISTS (SELECT 1 FROM pack
-      WHERE at IS NULL AND is_suspect AND 'index/' || id IN (SELECT name FROM object))`);
-  }
   // An interrupted check has registered merged indexes without using their entries.
   database.exec(`
     DELETE FROM merged WHERE number IN (SELECT merged FROM pack WHERE at IS NULL);
     DELETE FROM merged WHERE stamp IS NOT (SELECT stamp FROM object WHERE name = merged.name);
     UPDATE pack SET merged = NULL WHERE merged > 0 AND merged NOT IN (SELECT number FROM merged)`);
-  const unread = database.all<{ name: string }>(`SELECT name FROM object
-    WHERE name GLOB 'merged/*' AND name NOT IN (SELECT name FROM merged) ORDER BY name DESC`);
-  const obsolete = new Set<string>();
-  for (const object of unread.flatMap(({ name }) => index.object(name) ?? [])) {
-    const document = obsolete.has(object.name) ? undefined : await readDocument(ports, object);
+  for await (const { object, entries } of readNewestFirst(ports, { skipsCached: true })) {
     const number = register(index, object.name);
-    for (const name of document?.obsolete ?? []) obsolete.add(name);
-    for (const entry of document?.packs ?? []) adopt(index, { entry, object, number, use });
-    // Reading from a folder never waits, and signals need a turn.
-    await nextTurn();
+    for (const entry of entries) adopt(index, { entry, object, number, use });
+  }
+}
+
+/** Fills the packs whose own index is lost from any merged copy of it. @throws as the store */
+export async function recoverFromMerged(ports: PackPorts): Promise<void> {
+  const { index } = ports;
+  if (!index.hasPacks("unindexed")) return;
+  for await (const { entries } of readNewestFirst(ports, { skipsCached: false })) {
+    for (const entry of entries) {
+      const pack = findPack(index, entry.id);
+      if (pack?.at !== null || index.object(`packs/${pack.id}`) === undefined) continue;
+      index.fill(pack, entry);
+      index.suspect(pack);
+    }
   }
 }
 
@@ -79,6 +81,31 @@ export async function mergeIndexes(ports: PackPorts): Promise<void> {
     if (!await tryRemoveAll(store, [object])) return;
     database.run("DELETE FROM merged WHERE name = ?", object.name);
   }
+}
+
+/** Reads the listed merged indexes. An obsolete or unreadable one has no entries. */
+async function* readNewestFirst(
+  ports: PackPorts,
+  { skipsCached }: { readonly skipsCached: boolean },
+): AsyncGenerator<{ object: StoredObject; entries: MergedDocument["packs"] }> {
+  const { index } = ports;
+  const filter = skipsCached ? "AND name NOT IN (SELECT name FROM merged)" : "";
+  const listed = index.database.all<{ name: string }>(
+    `SELECT name FROM object WHERE name GLOB 'merged/*' ${filter} ORDER BY name DESC`,
+  );
+  const obsolete = new Set<string>();
+  for (const object of listed.flatMap(({ name }) => index.object(name) ?? [])) {
+    const document = obsolete.has(object.name) ? undefined : await readDocument(ports, object);
+    for (const name of document?.obsolete ?? []) obsolete.add(name);
+    yield { object, entries: document?.packs ?? [] };
+    // Reading from a folder never waits, and signals need a turn.
+    await nextTurn();
+  }
+}
+
+function findPack({ database }: PackIndex, id: string): Pack & { isSuspect: number } | undefined {
+  const sql = "SELECT number, id, at, is_suspect AS isSuspect FROM pack WHERE id = ?";
+  return database.all<Pack & { isSuspect: number }>(sql, id)[0];
 }
 
 /** Returns undefined if it is unreadable. Its packs are then merged again by the next run. */
@@ -109,12 +136,10 @@ function adopt(index: PackIndex, { entry, object, number, use }: {
   readonly number: number;
   readonly use: IndexUse;
 }): void {
-  const [pack] = index.database.all<Pack & { isSuspect: number }>(
-    "SELECT number, id, at, is_suspect AS isSuspect FROM pack WHERE id = ?",
-    entry.id,
-  );
+  const pack = findPack(index, entry.id);
+  if (pack === undefined) return;
   const own = index.object(`index/${entry.id}`);
-  if (pack === undefined || own?.bytes !== entry.indexBytes) return;
+  if (own?.bytes !== entry.indexBytes) return index.suspect(pack);
   // An index that is newer than its merged copy was overwritten, or the backup was copied.
   const isUnchanged = !pack.isSuspect && own.writtenAt <= object.writtenAt;
   if (isUnchanged) assign(index, { pack, number });
@@ -176,10 +201,10 @@ async function writeMerged(
 }
 
 /** The merged indexes that have no pack apart from those in `moved`, oldest first. */
-function obsoleteNames({ database, faults }: PackIndex, moved: readonly Pack[]): string[] {
+function obsoleteNames(index: PackIndex, moved: readonly Pack[]): string[] {
   // One of them may have the last good copy of a damaged index.
-  if (faults.length > 0) return [];
-  return database.all<{ name: string }>(
+  if (index.faults.length > 0 || index.hasPacks("suspect")) return [];
+  return index.database.all<{ name: string }>(
     `SELECT name FROM merged AS candidate WHERE NOT EXISTS (
        SELECT 1 FROM pack WHERE merged = candidate.number
          AND number NOT IN (SELECT value FROM json_each(?))

@@ -30,8 +30,7 @@ import type { PackIndex } from "./pack_index.ts";
 import { type PackPorts, PackReader } from "./pack_reader.ts";
 import { runsByTime } from "../../../shared/formats/v0_5/backup_runs.ts";
 import { assert } from "../../../shared/base/assert.ts";
-import { CacheFailure } from "./index_database.ts";
-import { loadIndex } from "./index_loader.ts";
+import { type CacheOptions, loadIndex } from "./index_loader.ts";
 import type { IndexUse } from "./merged_indexes.ts";
 
 /** Not the name that format 1 has: earlier releases would add blocks in the clear beside it. */
@@ -60,31 +59,25 @@ const format = 2;
 /** Lists of records that are read before their turn. */
 const listsAhead = 8;
 
-/** An encrypted backup. Methods throw as its store, unless they say otherwise. */
+/** An encrypted backup. Methods throw CacheFailure or as its store, unless they say otherwise. */
 export class PackBackup implements Backup, PackPorts {
   readonly name: string;
   readonly store: ObjectStore;
   readonly key: BackupKey;
   readonly reader: PackReader;
-  /** Why the index was loaded without its cache, if the cache has failed. */
-  cacheFailure: CacheFailure | undefined;
-  readonly #cacheFolder: string | undefined;
+  readonly #cache: CacheOptions;
   #runs = new Map<number, StoredObject>();
   /** The oldest first. */
   #checkpoints: DatedObject[] = [];
   #index: PackIndex | undefined;
   #loading: Promise<PackIndex> | undefined;
 
-  constructor(
-    store: ObjectStore,
-    key: BackupKey,
-    { cacheFolder }: { readonly cacheFolder?: string | undefined } = {},
-  ) {
+  constructor(store: ObjectStore, key: BackupKey, cache: CacheOptions = {}) {
     this.name = store.name;
     this.store = store;
     this.key = key;
     this.reader = new PackReader(this);
-    this.#cacheFolder = cacheFolder;
+    this.#cache = cache;
   }
 
   get index(): PackIndex {
@@ -140,11 +133,7 @@ export class PackBackup implements Backup, PackPorts {
 
   /** Loads the index, at the first call only. A writer must have the lock by then. */
   async loadIndex(use: IndexUse = "write"): Promise<void> {
-    this.#loading ??= loadIndex(this, { use, cacheFolder: this.#cacheFolder }).catch((error) => {
-      if (!(error instanceof CacheFailure)) throw error;
-      this.cacheFailure = error;
-      return loadIndex(this, { use });
-    });
+    this.#loading ??= loadIndex(this, { ...this.#cache, use });
     this.#index = await this.#loading;
   }
 

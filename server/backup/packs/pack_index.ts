@@ -6,7 +6,7 @@
 //
 // With those copies, the blocks of a file can be listed without a request.
 //
-// Invariant: a later command trusts a pack's rows only if its stamp matches a new listing, and a
+// Invariant: a later run relies on a pack's rows only if its stamp matches a new listing, and a
 // pack gets its stamp only when the store has both of its objects.
 
 import { Buffer } from "node:buffer";
@@ -15,6 +15,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import type { IndexDatabase } from "./index_database.ts";
 import { inPack, ofBlock } from "./index_tables.ts";
 import type { StoredObject } from "./object_store.ts";
+import { type BackupKey, seal, unseal } from "./backup_key.ts";
 
 /** A pack, or what is left of it. */
 export interface Pack {
@@ -69,6 +70,9 @@ const packFilters = {
   all: "true",
   readable: "at IS NOT NULL",
   unread: "at IS NULL",
+  unconfirmed: "(at IS NULL OR is_suspect)",
+  /** The store has the pack, but the index that it once had is damaged or missing. */
+  unindexed: "at IS NULL AND is_suspect AND 'packs/' || id IN (SELECT name FROM object)",
   changed: `at IS NOT NULL AND (stamp IS NULL OR stamp IS NOT ${listedStamp})`,
   suspect: "at IS NOT NULL AND is_suspect",
   touched: "number IN touched",
@@ -84,9 +88,11 @@ const faultsMax = 100;
 export class PackIndex {
   readonly database: IndexDatabase;
   readonly #faults: string[] = [];
+  readonly #innerKey: Uint8Array;
   #faultCount = 0;
 
-  constructor(database: IndexDatabase) {
+  constructor(database: IndexDatabase, key: BackupKey) {
+    this.#innerKey = key.keyFor("cached inner blocks");
     this.database = database;
   }
 
@@ -129,6 +135,22 @@ export class PackIndex {
     return this.database.scan(`SELECT number, id, at FROM pack WHERE ${packFilters[filter]}`);
   }
 
+  hasPacks(filter: keyof typeof packFilters): boolean {
+    return !this.packs(filter).next().done;
+  }
+
+  isSuspect({ number }: Pack): boolean {
+    const sql = "SELECT 1 FROM pack WHERE number = ? AND is_suspect";
+    return this.database.all(sql, number).length > 0;
+  }
+
+  /** Whether a pack's data still matches its stamp, whatever has happened to its index. */
+  hasSameData({ number }: Pack): boolean {
+    const sql = `SELECT 1 FROM pack JOIN object ON name = 'packs/' || id
+      WHERE number = ? AND substr(pack.stamp, -1 - length(object.stamp)) = ' ' || object.stamp`;
+    return this.database.all(sql, number).length > 0;
+  }
+
   /** The number of packs whose blocks are known. */
   countPacks(): number {
     return this.database.all<{ n: number }>("SELECT count(at) AS n FROM pack")[0]?.n ?? 0;
@@ -149,7 +171,9 @@ export class PackIndex {
   }
 
   add(pack: Pack, [cid, offset, length, inner]: IndexEntry): void {
-    const bytes = inner === undefined ? null : Buffer.from(inner, "base64");
+    const bytes = inner === undefined
+      ? null
+      : Buffer.concat(seal(Buffer.from(inner, "base64"), { key: this.#innerKey, label: cid }));
     const sql = "INSERT INTO copy VALUES (? << 32 | ?, ?, ?, ?)";
     this.database.run(sql, pack.number, offset, cid, length, bytes);
   }
@@ -158,7 +182,7 @@ export class PackIndex {
   finish(pack: Pack, blocks: readonly IndexEntry[]): void {
     const bytes = blocks.reduce((sum, entry) => sum + entryBytes + (entry[3]?.length ?? 0), 0);
     this.database.run(
-      `UPDATE pack SET stamp = ${listedStamp}, is_suspect = 0, index_bytes = ? WHERE number = ?`,
+      `UPDATE pack SET stamp = ${listedStamp}, index_bytes = ? WHERE number = ?`,
       bytes,
       pack.number,
     );
@@ -168,7 +192,7 @@ export class PackIndex {
   fill(pack: Pack, { at, blocks }: IndexDocument): void {
     // The pack may replace damaged copies that another computer has found.
     this.#forgetWholeContent();
-    this.database.run("UPDATE pack SET at = ? WHERE number = ?", at, pack.number);
+    this.database.run("UPDATE pack SET at = ?, is_suspect = 0 WHERE number = ?", at, pack.number);
     const data = this.object(`packs/${pack.id}`);
     let end = 0;
     for (const entry of blocks) {
@@ -212,11 +236,11 @@ export class PackIndex {
     this.database.run(sql, until === Infinity ? 0 : until, number);
   }
 
-  /** The number of the newest pack with a copy that is not known to be bad. */
+  /** The number of the newest pack with a copy that a new run may rely on. */
   packOf(cid: Cid): number | undefined {
     return this.database.all<{ number: number | null }>(
       `SELECT number, max(at) FROM copy CROSS JOIN pack ON number = place >> 32
-       WHERE ${ofBlock} AND place NOT IN bad`,
+       WHERE ${ofBlock} AND place NOT IN bad AND NOT is_suspect`,
       cid,
     )[0]?.number ?? undefined;
   }
@@ -248,9 +272,14 @@ export class PackIndex {
          place IN bad AS isBad
        FROM copy CROSS JOIN pack ON number = place >> 32 WHERE ${where}`,
       value,
-    ).map(({ number, id, at, cid, offset, length, inner, isBad }) => (
-      { cid, pack: { number, id, at }, offset, length, inner: inner ?? undefined, isBad: !!isBad }
-    ));
+    ).map(({ number, id, at, cid, offset, length, inner, isBad }) => ({
+      cid,
+      pack: { number, id, at },
+      offset,
+      length,
+      inner: inner === null ? undefined : unseal(inner, { key: this.#innerKey, label: cid }),
+      isBad: !!isBad,
+    }));
   }
 }
 

@@ -1,5 +1,6 @@
 // Gives back the space of runs that are no longer kept. It deletes those runs, marks what the
-// others need, deletes the packs without any of that, and rewrites those that are under half used.
+// others need, deletes the packs without any of that, and rewrites those that are under half used
+// or have lost their own index.
 //
 // Invariant: after a break at any step, every run that is left is whole. A copy is given up only
 // for one that was read back or has just been written.
@@ -121,9 +122,8 @@ async function rewriteSparsePacks(prune: Prune): Promise<void> {
   for (const pack of index.packs("readable")) {
     // The packs that this loop writes have no marks, so it skips them.
     const usedBytes = needed.bytesIn(pack);
-    if (usedBytes === 0 || 2 * usedBytes >= (index.object(`packs/${pack.id}`)?.bytes ?? 0)) {
-      continue;
-    }
+    const isSparse = 2 * usedBytes < (index.object(`packs/${pack.id}`)?.bytes ?? 0);
+    if (usedBytes === 0 || !isSparse && !index.isSuspect(pack)) continue;
     if (await isLocked(backup, pack)) continue;
     const copies = index.copiesIn(pack, { isNeeded: true });
     const read = await Promise.all(copies.map((copy) => copy.inner ?? reader.readCopy(copy)));

@@ -12,8 +12,8 @@ import { Semaphore } from "../../platform/work/semaphore.ts";
 import { backUp, failureAt } from "../backup_job.ts";
 import { reportedName } from "../backup_reporter.ts";
 import { restoreBackup } from "../backup_restore.ts";
-import { placeOf, readBackup, storeAt, type Target } from "../backup_target.ts";
-import { misuse } from "../../command/cli_failure.ts";
+import { placeOf, readBackup, storeAt, type Target, withCacheFallback } from "../backup_target.ts";
+import { type ExitCode, misuse } from "../../command/cli_failure.ts";
 import type { BackupPorts, BackupProgress } from "../backup_ports.ts";
 import { BackupKey } from "../packs/backup_key.ts";
 import { paceOf } from "../../platform/work/pace.ts";
@@ -58,6 +58,7 @@ const { signal } = new AbortController();
 export class BackupOperations {
   readonly #onProgress: (progress: ProgressState) => void;
   readonly #turn = new Semaphore(() => 1);
+  readonly #terminating = new AbortController();
   #browsed: { readonly backup: Backup; readonly listing: RunListing } | undefined;
 
   constructor(onProgress: (progress: ProgressState) => void) {
@@ -107,10 +108,12 @@ export class BackupOperations {
   async perform(
     { task, ...on }: OnPlan & { readonly task: BackupTask },
   ): Promise<{ isOk: boolean; lines: string[] }> {
-    const [{ everyMs, keep }, target] = [on.plan, await targetOf(on)];
+    const { everyMs, keep } = on.plan;
+    const target = await targetOf(on, this.#terminating.signal);
     const lines: string[] = [];
+    const ports = this.#ports(lines);
     if (task.kind !== "restore") {
-      const code = await backUp(this.#ports(lines), {
+      const code = await backUp(ports, {
         target,
         everyMs,
         keep,
@@ -119,37 +122,44 @@ export class BackupOperations {
       });
       return { isOk: code === 0, lines };
     }
-    using backup = await readBackup(target);
-    const code = await restoreBackup(this.#ports(lines), {
-      backup,
-      until: requireRun(backup, task.at),
-      replaces: true,
-      folder: task.name,
-      now: Date.now(),
-      keepsChanged: !task.replaces,
-      summarize: ({ files, equal, changed }) =>
-        [
-          `restored ${counted(files, "file")}`,
-          equal > 0 && `${counted(equal, "file")} already matched the backup`,
-          changed > 0 && !task.replaces && `kept ${counted(changed, "file")} with newer changes`,
-        ].filter(Boolean).join("; "),
-    });
+    const code = await withCacheFallback(
+      { ...ports, target },
+      (target) => restore(ports, { target, task }),
+    );
     return { isOk: code === 0, lines };
   }
 
   /** Lists a folder as it was saved by one backup run, by default the newest run. */
   async browse(place: OnPlan & CallInput<"backup.browse">): Promise<CallOutput<"backup.browse">> {
-    return await this.#turn.run(async () => {
-      const { backup, listing } = this.#browsed ??= {
-        backup: await readBackup(await targetOf(place)),
-        listing: new RunListing(),
-      };
+    const target = await targetOf(place, this.#terminating.signal);
+    const list = (target: Target) => this.#list(target, place);
+    return await this.#turn.run(() => withCacheFallback({ target }, list));
+  }
+
+  /** Saves the cache, even in the middle of an operation. The thread must then be terminated. */
+  saveCache(): Promise<void> {
+    this.#terminating.abort();
+    return Promise.resolve();
+  }
+
+  async #list(
+    target: Target,
+    place: CallInput<"backup.browse">,
+  ): Promise<CallOutput<"backup.browse">> {
+    const { backup, listing } = this.#browsed ??= {
+      backup: await readBackup(target),
+      listing: new RunListing(),
+    };
+    try {
       const at = requireRun(backup, place.at ?? backup.runs[0]);
-      return {
-        ...await listing.list(backup, { ...place, at }),
-        runs: backup.runs.slice(0, runsMax),
-      };
-    });
+      const isCheckpoint = at === backup.checkpoint;
+      const runs = isCheckpoint ? [at] : backup.runs.slice(0, runsMax);
+      return { ...await listing.list(backup, { ...place, at }), runs, isCheckpoint };
+    } catch (error) {
+      this.#browsed = undefined;
+      backup[Symbol.dispose]();
+      throw error;
+    }
   }
 
   /** Creates ports that keep the last output lines in `lines`. */
@@ -174,7 +184,31 @@ export class BackupOperations {
   }
 }
 
-async function targetOf({ plan, dataFolder, lockFolder, allowedFolder }: OnPlan): Promise<Target> {
+async function restore(
+  ports: BackupPorts,
+  { target, task }: { readonly target: Target; readonly task: BackupTask & { kind: "restore" } },
+): Promise<ExitCode> {
+  using backup = await readBackup(target);
+  return await restoreBackup(ports, {
+    backup,
+    until: requireRun(backup, task.at),
+    replaces: true,
+    folder: task.name,
+    now: Date.now(),
+    keepsChanged: !task.replaces,
+    summarize: ({ files, equal, changed }) =>
+      [
+        `restored ${counted(files, "file")}`,
+        equal > 0 && `${counted(equal, "file")} already matched the backup`,
+        changed > 0 && !task.replaces && `kept ${counted(changed, "file")} with newer changes`,
+      ].filter(Boolean).join("; "),
+  });
+}
+
+async function targetOf(
+  { plan, dataFolder, lockFolder, allowedFolder }: OnPlan,
+  terminating: AbortSignal,
+): Promise<Target> {
   const { login, target, name } = plan;
   // Check a disk target again, since --backup-folder may have changed after the plan was saved.
   const place = placeOf(login ? target : await allowedPath(target, allowedFolder), dataFolder);
@@ -183,14 +217,13 @@ async function targetOf({ plan, dataFolder, lockFolder, allowedFolder }: OnPlan)
   const store = () => storeAt(place, { login, pace, signal, lockFolder });
   const encrypted = { key: BackupKey.parse(plan.key), store };
   const cacheFolder = cacheFolderOf(lockFolder, target);
-  return { ...place, reportedAs: name, pace, cacheFolder, encrypted };
+  return { ...place, reportedAs: name, pace, cacheFolder, terminating, encrypted };
 }
 
 function requireRun({ runs, name, checkpoint }: Backup, at: number | undefined): number {
+  // Each checkpoint replaces the one before it, and includes its files.
+  if (checkpoint !== undefined) return checkpoint;
   if (at !== undefined && runs.includes(at)) return at;
   const why = runs.length === 0 ? "it has no finished run" : "that run has been pruned";
-  const advice = checkpoint === undefined
-    ? ""
-    : ". To recover the files saved so far, run skyring backup --restore";
-  throw misuse(`Cannot read ${name}: ${why}${advice}`);
+  throw misuse(`Cannot read ${name}: ${why}`);
 }

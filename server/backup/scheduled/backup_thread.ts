@@ -4,9 +4,14 @@
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import type { BackupOperations, ProgressState } from "./backup_operations.ts";
 import type { FromWorker, ToWorker } from "./backup_worker.ts";
+import { within } from "../../platform/work/until_aborted.ts";
+import { interruptedError } from "../../../shared/backup/backup_report.ts";
 
 /** Serves the worker's requests to the pool. */
 export type PoolFetch = (request: Request) => Promise<Response>;
+
+/** A node has only a few seconds to stop, and a lost cache costs only time. */
+const saveMsMax = 2_000;
 
 /** A backup worker thread. Disposal kills it abruptly, which the backup format tolerates. */
 export class BackupThread implements Disposable {
@@ -15,11 +20,12 @@ export class BackupThread implements Disposable {
   readonly #waiting = new Map<number, PromiseWithResolvers<unknown>>();
   readonly #closed = new AbortController();
   #lastId = 0;
+  #stopping: Promise<void> | undefined;
 
   constructor(fetch: PoolFetch) {
     this.#worker.onerror = (event) => {
       event.preventDefault();
-      this.close(event.message);
+      this.#terminate(event.message);
     };
     this.#worker.onmessage = ({ data }: MessageEvent<FromWorker>) => {
       if (data.kind === "progress") return void (this.progress = data.progress);
@@ -33,7 +39,7 @@ export class BackupThread implements Disposable {
 
   /**
    * Runs a backup operation in the worker.
-   * @throws {SkyringError} bad_setting if the operation fails; conflict after close()
+   * @throws {SkyringError} bad_setting if the operation fails; conflict after stop()
    */
   run<Name extends keyof BackupOperations>(
     name: Name,
@@ -46,21 +52,38 @@ export class BackupThread implements Disposable {
     return waiting.promise as ReturnType<BackupOperations[Name]>;
   }
 
-  /** Stops the worker, and fails its operations with this message. */
-  close(message: string): void {
-    this.#closed.abort(new SkyringError("conflict", message));
-    this.#worker.terminate();
-    for (const { reject } of this.#waiting.values()) reject(this.#closed.signal.reason);
+  /** Fails all operations with this message, lets the worker save its cache, and terminates it. */
+  stop(message: string = interruptedError): Promise<void> {
+    return this.#stopping ??= this.#saveAndTerminate(message);
   }
 
   [Symbol.dispose](): void {
-    this.close("It was interrupted");
+    this.#terminate(interruptedError);
+  }
+
+  async #saveAndTerminate(message: string): Promise<void> {
+    const operations = [...this.#waiting.values()];
+    const saved = this.run("saveCache", undefined).catch(() => undefined);
+    this.#close(message, operations);
+    await within(saved, saveMsMax);
+    this.#terminate(message);
+  }
+
+  #terminate(message: string): void {
+    this.#close(message, this.#waiting.values());
+    this.#worker.terminate();
+  }
+
+  #close(message: string, operations: Iterable<PromiseWithResolvers<unknown>>): void {
+    this.#closed.abort(new SkyringError("conflict", message));
+    for (const { reject } of operations) reject(this.#closed.signal.reason);
   }
 
   async #serve(
     { id, url, init }: Extract<FromWorker, { kind: "fetch" }>,
     fetch: PoolFetch,
   ): Promise<void> {
+    if (this.#closed.signal.aborted) return;
     try {
       const response = await fetch(new Request(url, { ...init, signal: this.#closed.signal }));
       const [{ status, headers }, body] = [response, await response.arrayBuffer()];

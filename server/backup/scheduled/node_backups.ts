@@ -55,6 +55,7 @@ export class NodeBackups {
   readonly #failures = new Map<string, { readonly count: number; readonly retryAt: number }>();
   readonly #stopped = new AbortController();
   #timer: ReturnType<typeof setTimeout> | undefined;
+  #closingReaders: Promise<unknown> = Promise.resolve();
   #ticking: Promise<void> = Promise.resolve();
 
   constructor(ports: BackupPorts) {
@@ -72,8 +73,13 @@ export class NodeBackups {
     this.#stopped.abort();
     clearTimeout(this.#timer);
     const running = [...this.#running.values()];
-    for (const { thread } of [...running, ...this.#readers.values()]) thread[Symbol.dispose]();
-    await Promise.all([this.#ticking, ...running.map(({ ended }) => ended)]);
+    const stopping = [...running, ...this.#readers.values()].map(({ thread }) => thread.stop());
+    await Promise.all([
+      this.#ticking,
+      this.#closingReaders,
+      ...stopping,
+      ...running.map(({ ended }) => ended),
+    ]);
   }
 
   /** Starts due backups, sends notifications, and schedules the next check if one is needed. */
@@ -112,7 +118,8 @@ export class NodeBackups {
     this.#running.set(id, running);
     // Run the task even if it cannot be saved: a failing data disk must not prevent a backup.
     const saved = this.#amend(id, { task }).catch(this.#warn);
-    running.ended = saved.then(() => this.#perform(id, { task, running })).catch(this.#warn)
+    running.ended = Promise.all([saved, this.#closingReaders])
+      .then(() => this.#perform(id, { task, running })).catch(this.#warn)
       .finally(() => {
         running.thread[Symbol.dispose]();
         this.#running.delete(id);
@@ -124,7 +131,7 @@ export class NodeBackups {
     const running = this.#running.get(id);
     if (running === undefined) return;
     running.isCancelled = true;
-    running.thread.close("It was cancelled");
+    await running.thread.stop("It was cancelled");
     await running.ended;
   }
 
@@ -137,6 +144,7 @@ export class NodeBackups {
     });
     await this.cancel(id);
     this.reset(id);
+    await this.#closingReaders;
     await removeCacheFolder(cacheFolderOf(this.plans.folder, target));
     await undefinedIf("not_found", removeBackupReport(this.ports.own, id));
   }
@@ -199,17 +207,23 @@ export class NodeBackups {
     }
   }
 
-  /** Postpones a backup that may be crashing this node, and reports it. @returns whether it did */
+  /** Reports a backup that may be crashing this node. @returns whether it must still wait */
   async #pauseAfterCrashes({ id, target, task }: Plan): Promise<boolean> {
     const crashes = await readCrashes(cacheFolderOf(this.plans.folder, target));
     const now = Date.now();
     const pause = pauseAfter(crashes, now);
     if (crashes === undefined || pause === undefined || this.#running.has(id)) return false;
     const { retryAt, error } = pause;
+    const report = () =>
+      noteFailedRun(this.ports.own, { id, error, startedAt: crashes.startedAt, now });
+    if (retryAt <= now) {
+      if (task !== undefined) await report().catch(this.#warn);
+      return false;
+    }
     this.#failures.set(id, { count: 0, retryAt });
     if (task === undefined) return true;
     // The task is cleared last, so that the next tick repeats a report that has failed.
-    await noteFailedRun(this.ports.own, { id, error, startedAt: crashes.startedAt, now });
+    await report();
     const result = { task, at: now, isOk: false, lines: [error] };
     await this.#amend(id, { task: undefined, result });
     return true;
@@ -231,6 +245,7 @@ export class NodeBackups {
     const outcome =
       await (task.kind === "restore" ? perform() : countingCrashes(cacheFolder, perform))
         .catch((cause) => ({ isOk: false, lines: [error = messageOf(cause)] }));
+    await running.thread.stop();
     if (this.#stopped.signal.aborted || !this.plans.all().some((one) => one.id === id)) return;
     const [isRun, now] = [task.kind !== "restore", Date.now()];
     const mustRetry = error !== undefined && !running.isCancelled;
@@ -257,7 +272,8 @@ export class NodeBackups {
   }
 
   #closeReader(id: string): void {
-    this.#readers.get(id)?.thread[Symbol.dispose]();
+    const stopping = this.#readers.get(id)?.thread.stop();
+    this.#closingReaders = this.#closingReaders.then(() => stopping);
     this.#readers.delete(id);
   }
 }

@@ -107,6 +107,7 @@ export const nodeCalls = {
       entries: v.array(v.object({ name: text, files: number, bytes: number })),
       hasMore: flag,
       isDamaged: flag,
+      isCheckpoint: v.optional(flag),
     })),
   },
 } as const;

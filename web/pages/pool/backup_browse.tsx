@@ -40,6 +40,9 @@ export function BrowsePage(
             ? "Part of this run's file list is damaged, so some files are missing."
             : error}
         />
+        {listing?.isCheckpoint && (
+          <Refusal text="The first run has not finished. These are the files saved so far." />
+        )}
         {listing && <Folder {...view} {...listing} />}
       </div>
     </Page>

@@ -19,7 +19,13 @@ import { pruneBackup } from "../../../backup/backup_prune.ts";
 import { reportedName, Reporter } from "../../../backup/backup_reporter.ts";
 import { restoreBackup } from "../../../backup/backup_restore.ts";
 import { backUpRegularly } from "../../../backup/backup_schedule.ts";
-import { lockBackup, placeOf, readBackup, type Target } from "../../../backup/backup_target.ts";
+import {
+  lockBackup,
+  placeOf,
+  readBackup,
+  type Target,
+  withCacheFallback,
+} from "../../../backup/backup_target.ts";
 import { cacheFolderOf, removeCacheFolder } from "../../../backup/local_state.ts";
 
 /** The verb `backup`. */
@@ -61,7 +67,8 @@ export const backupVerb: Verb = {
     const ports = { ...command, ...backupPortsOf(command) };
     if (everyMs !== undefined) return await backUpRegularly(ports, { ...order, everyMs });
     if (wish.action === "run") return await backUp(ports, order);
-    return await useRuns(command, order).catch((error) => {
+    const work = (target: Target) => useRuns(command, { ...order, target });
+    return await withCacheFallback({ ...ports, target: order.target }, work).catch((error) => {
       throw failureAt(order.target, error);
     });
   },

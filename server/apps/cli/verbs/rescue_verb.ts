@@ -22,7 +22,12 @@ import { type Command, operandsMax, type Verb } from "../../../command/command.t
 import { type Progress, startProgress } from "../../../command/progress.ts";
 import { isStoreUrl } from "../../../transfer/s3/store_login.ts";
 import { failureAt } from "../../../backup/backup_job.ts";
-import { isEncryptedFolder, readBackup } from "../../../backup/backup_target.ts";
+import {
+  isEncryptedFolder,
+  readBackup,
+  type Target,
+  withCacheFallback,
+} from "../../../backup/backup_target.ts";
 import { chooseRun } from "../../../backup/chosen_run.ts";
 import { isUsableOutput, openOutput, type RescueOutput } from "../../../backup/rescue_output.ts";
 import { timeText } from "../../../command/terminal.ts";
@@ -74,12 +79,15 @@ const aheadBytesMax = 8 * MiB;
 const aheadItemsMax = 1_024;
 const reasonsMax = 5;
 
-function rescue(command: Command): Promise<ExitCode> {
+async function rescue(command: Command): Promise<ExitCode> {
   const { args: { flags, operands }, userFolder } = command;
   const runFlags = ["at", "folder", ...Object.keys(flagsOf({ flagHelp: targetFlagHelp }))];
   const isRun = runFlags.some((flag) => flags.has(flag)) ||
     operands.some((one) => isStoreUrl(one) || isEncryptedFolder(resolve(userFolder, one)));
-  return isRun ? rescueRun(command) : rescueFolders(command);
+  if (!isRun) return await rescueFolders(command);
+  if (operands.length > 1) throw misuse("Cannot select a backup run: expected exactly one backup");
+  const options = { target: targetOf(command), output: command.terminal };
+  return await withCacheFallback(options, (source) => rescueRun(command, source));
 }
 
 /** Takes all that it finds, also content without a name. */
@@ -102,10 +110,8 @@ async function rescueFolders(command: Command): Promise<ExitCode> {
 }
 
 /** Takes one run of one backup. */
-async function rescueRun(command: Command): Promise<ExitCode> {
-  const { args: { flags, operands }, terminal } = command;
-  if (operands.length > 1) throw misuse("Cannot select a backup run: expected exactly one backup");
-  const source = targetOf(command);
+async function rescueRun(command: Command, source: Target): Promise<ExitCode> {
+  const { args: { flags }, terminal } = command;
   const target = await outputOf(command, source.inBucket ? [] : await pathsOf(command));
   // --list verifies what a new computer could recover, so it must not rely on this one's cache.
   const cacheFolder = flags.has("list") ? undefined : source.cacheFolder;
@@ -126,7 +132,7 @@ async function rescueRun(command: Command): Promise<ExitCode> {
   for (const reason of tally.reasons) terminal.warn(`in ${backup.name}, ${reason}`);
   const advice = "from this run. Use --at to try another run";
   const code = tally.end({ target, hasNames: true, badCopies: 0, advice });
-  return isDamaged ? exitCodes.notEnough : code;
+  return isDamaged || run.at === backup.checkpoint ? exitCodes.notEnough : code;
 }
 
 async function saveAll(

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { cpSync, existsSync } from "node:fs";
+import fs, { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync, StatementSync } from "node:sqlite";
 import { backUp } from "../../../../server/backup/backup_job.ts";
@@ -16,6 +16,7 @@ import { allContentsOf } from "../../../../server/engine/upkeep/rescue/saved_rec
 import { fc } from "../../../property.ts";
 import { inFolder } from "../../../temp_folder.ts";
 import { MemoryStore, modelFile, ModelPool } from "./backup_model.ts";
+import { confirmIndex } from "../../../../server/backup/packs/index_loader.ts";
 
 const dayMs = 86_400_000;
 const { signal } = new AbortController();
@@ -85,7 +86,12 @@ class Scene {
       for (const record of records) {
         const [content] = allContentsOf(record);
         const bytes = Buffer.concat(await Array.fromAsync(run.blocks.read(content)));
-        assert.deepEqual(bytes, modelFile(record.key.name, content.size / 32).bytes);
+        const file = modelFile(record.key.name, content.size / 32);
+        assert.deepEqual(bytes, file.bytes);
+        if (use === "read") continue;
+        for (const { cid } of [...file.inner, ...file.leaves]) {
+          assert.ok(backup.index.packOf(cid), "some pack's own index lists each block");
+        }
       }
     }
   }
@@ -143,17 +149,76 @@ sceneTest("a check finds silent damage to indexes, and later runs remember it", 
   await scene.verify();
 });
 
-sceneTest("a damaged index does not cost its merged copy", async (scene) => {
-  const [{ cid, bytes }] = modelFile("film", 1).leaves;
-  scene.store.get(scene.store.names("index/")[0]).bytes[20] ^= 1;
-  scene.pool.records = [];
-  await scene.scatter("other", 16);
-  assert.equal(await scene.run({ checkedShare: 1 }), 4);
-  for (const computer of ["a", "new"]) {
-    using backup = await scene.open(computer);
+const indexHarms: Record<string, (store: MemoryStore, name: string) => unknown> = {
+  damaged: (store, name) => store.get(name).bytes[20] ^= 1,
+  truncated: (store, name) => store.write(name, store.get(name).bytes.subarray(1)),
+  missing: (store, name) => store.objects.delete(name),
+};
+
+for (const [state, harm] of Object.entries(indexHarms)) {
+  sceneTest(`a check repairs a ${state} index without the pool's help`, async (scene) => {
+    const { store } = scene;
+    const [{ cid, bytes }] = modelFile("film", 1).leaves;
+    await harm(store, store.names("index/")[0]);
+    scene.pool.records = [];
+    await scene.scatter("other", 16);
+    assert.equal(await scene.run({ checkedShare: 1 }), 0);
+    assert.equal(await scene.requestsOf(() => scene.run(), "write packs/"), 0);
+    for (const name of store.names("merged/")) store.objects.delete(name);
+    using backup = await scene.open();
     await backup.loadIndex("read");
     assert.deepEqual(await backup.reader.require(cid), bytes);
+  });
+
+  for (const copy of ["cached", "merged"]) {
+    sceneTest(`a forced prune uses the ${copy} copy of a ${state} index`, async (scene) => {
+      const { store } = scene;
+      // With all of them harmed, the sample is certain to find some.
+      const harmed = store.names("index/");
+      for (const name of harmed) await harm(store, name);
+      if (copy === "cached") store.objects.delete(store.names("merged/")[0]);
+      using backup = await scene.open(copy === "cached" ? "a" : "new");
+      await backup.loadIndex(copy === "cached" ? "write" : "check");
+      for (const pack of backup.index.packs("all")) await confirmIndex(backup, pack);
+      await prunePacks(backup, { dropped: [], lock: await store.lock(), isForced: true, signal });
+      assert.ok(harmed.every((name) => !store.objects.has(name)));
+      await scene.verify();
+    });
   }
+}
+
+sceneTest("the cache has no inner block in plaintext", async (scene) => {
+  const cache = Buffer.from(await Deno.readFile(join(scene.folder, "a/index")));
+  const [{ cid, bytes }] = modelFile("film", 40).inner;
+  assert.ok(cache.includes(cid));
+  assert.ok(!cache.includes(bytes.subarray(0, 40)));
+});
+
+sceneTest("a cache gives way before its disk is full", async (scene) => {
+  const { statfsSync } = fs;
+  using _ = { [Symbol.dispose]: () => void (fs.statfsSync = statfsSync) };
+  // The disk is nearly full from the start, or becomes so during the run.
+  for (let checksWithSpace of [0, 1]) {
+    scene.pool.add(modelFile(`new ${checksWithSpace}`, 600));
+    fs.statfsSync = () => ({ bsize: 1, blocks: 1e12, bavail: checksWithSpace-- > 0 ? 1e11 : 1e9 });
+    assert.equal(await scene.run(), 0);
+    assert.match(scene.lines.join(), /too little free space. Continuing without it/);
+    assert.ok(!existsSync(join(scene.folder, "a/index")));
+  }
+  await scene.verify();
+});
+
+sceneTest("a cache that fails after the run costs neither the prune nor a run", async (scene) => {
+  await scene.run();
+  const [dropped, kept] = scene.store.names("runs/");
+  let failures = 1;
+  using _ = watch(StatementSync.prototype, "run", ({ sourceSQL }) => {
+    if (/INTO needed/.test(sourceSQL) && failures-- > 0) throw new Error("disk I/O error");
+  });
+  assert.equal(await scene.run({ keep: "2" }), 0);
+  assert.match(scene.lines.join(), /Continuing without it/);
+  assert.ok(scene.store.objects.has(kept) && !scene.store.objects.has(dropped));
+  await scene.verify();
 });
 
 sceneTest("a run replaces packs that were overwritten at the same size", async (scene) => {
