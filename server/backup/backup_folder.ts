@@ -182,6 +182,7 @@ class FolderWriter implements BackupWriter {
   readonly #folder: string;
   readonly #blocks = new FoundBlocks();
   readonly #turn = new Semaphore(() => 1);
+  #onStored: NewRun["onStored"];
   #segment: number;
   #open: { readonly file: Deno.FsFile; readonly path: string; end: number } | undefined;
 
@@ -225,13 +226,17 @@ class FolderWriter implements BackupWriter {
       const offset = open.end + recordHeaderBytes;
       this.#blocks.add(cid, { path: open.path, offset, bytes: bytes.length });
       open.end = offset + bytes.length;
+      this.#onStored?.(bytes.length);
       if (open.end >= segmentBytesMax) await this.#end();
     });
   }
 
-  async write({ at, pages, own, keys }: NewRun): Promise<void> {
+  async write(run: NewRun): Promise<void> {
+    const { at, pages } = run;
+    this.#onStored = run.onStored;
     // A run without its revocations would let revoked access keys work again.
     const beforeNaming = async (path: string) => {
+      const { own, keys } = run;
       await this.#sync();
       await writeDurably(beside(path, "own"), own.map((line) => `${line}\n`).join(""));
       if (keys !== undefined) await writeDurably(beside(path, "keys"), JSON.stringify(keys));

@@ -34,6 +34,7 @@ import { futureRunsText } from "./chosen_run.ts";
 import { CacheFailure } from "./packs/index_database.ts";
 import { NeededBlocks } from "./packs/needed_blocks.ts";
 import { repairLostIndexes } from "./packs/index_repair.ts";
+import { OwnSnapshot } from "./own_snapshot.ts";
 
 /** What to do, and where. */
 export interface JobOrder {
@@ -62,6 +63,7 @@ interface PoolFacts {
 
 interface Job extends BackupPorts, JobOrder, PoolFacts {
   readonly reporter: Reporter;
+  readonly own: OwnSnapshot;
   /** The times of the runs that it has written: two if the cache failed after the first. */
   readonly addedRuns: number[];
 }
@@ -89,13 +91,15 @@ export async function backUp(ports: BackupPorts, order: JobOrder): Promise<ExitC
   using reporter = new Reporter(ports, order);
   const warning = target.inBucket && proxyWarning(target.inBucket.url, Deno.env.get);
   if (warning) output.warn(warning);
+  const own = new OwnSnapshot({ ...ports, isEncrypted: target.encrypted !== undefined });
   let written: Written;
   try {
     // This also finds a pool that does not answer, before anything is made at the target.
-    const job = { ...ports, ...order, reporter, addedRuns: [], ...await readPoolFacts(ports) };
+    const job = { ...ports, ...order, reporter, own, addedRuns: [], ...await readPoolFacts(ports) };
     if (everyMs !== undefined || target.encrypted && !order.createsKey) {
       await requireTarget(job);
     }
+    await own.authorize();
     written = await toTarget(job);
   } catch (error) {
     const failure = failureAt(target, error);
@@ -326,7 +330,7 @@ async function copyPool(
   writer: BackupWriter,
   { isFaulty = false } = {},
 ): Promise<Written> {
-  const { output, checkedShare, target: { name, encrypted }, poolBytes, lineage, signal } = job;
+  const { output, checkedShare, target: { name }, own, poolBytes, lineage, signal } = job;
   let checkedBytes = 0;
   let result: RunResult;
   try {
@@ -338,14 +342,7 @@ async function copyPool(
       checkedBytes += bytes;
       progress.add(bytes);
     }).finally(progress.end);
-    result = await runBackup(job, {
-      ...place,
-      writer,
-      name,
-      isEncrypted: !!encrypted,
-      poolBytes,
-      lineage,
-    });
+    result = await runBackup(job, { ...place, writer, name, own, poolBytes, lineage });
     job.addedRuns.push(place.at);
   } catch (error) {
     // The first failure is the one that tells what happened.

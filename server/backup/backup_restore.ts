@@ -31,7 +31,7 @@ import { type ExitCode, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import { timeText } from "../command/terminal.ts";
 import { chooseRun, type ChosenRun } from "./chosen_run.ts";
-import { RecordCounts } from "./record_counts.ts";
+import { isFolderMarker, RecordCounts } from "./record_counts.ts";
 import { BlockSender, type SenderPorts } from "./restored_blocks.ts";
 import { nodeTooOld } from "../../web/client/old_node.ts";
 
@@ -263,7 +263,7 @@ async function post(
     if (outcome === "present") run.present++;
     if (outcome === "failed") run.counts.fail(key.name, reason);
     if (dryRun && state !== undefined) {
-      run.states[state]++;
+      if (state !== "equal" || !isFolderMarker(key)) run.states[state]++;
       if (state === "changed" && run.keepsChanged) return false;
       if (state !== "equal" && (!replaces || outcome === "present")) run.left++;
     }

@@ -4,13 +4,7 @@
 // Days can pass between listing a file and copying it, and by then the pool may have collected that
 // version. So if content is missing, the run lists the pool again, and saves its newer state.
 
-import * as v from "valibot";
-import { savedRecordListAnswer } from "../../shared/api/access_answers.ts";
-import {
-  type PoolKeys,
-  poolKeysAnswer,
-  savedRecordsAnswer,
-} from "../../shared/api/backup_answers.ts";
+import { savedRecordsAnswer } from "../../shared/api/backup_answers.ts";
 import { hasCode, messageOf } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { MiB } from "../../shared/base/limits.ts";
@@ -30,7 +24,8 @@ import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts, BackupProgress } from "./backup_ports.ts";
 import { PoolBlocks } from "./pool_blocks.ts";
 import { RecordCounts } from "./record_counts.ts";
-import { requireRoute } from "../../web/client/old_node.ts";
+import type { OwnSnapshot } from "./own_snapshot.ts";
+import { answersOf } from "./pool_pages.ts";
 import { LatestRecords } from "../engine/upkeep/rescue/latest_records.ts";
 import type { Content } from "../../shared/upkeep/replication/contents.ts";
 import { nextTurn } from "../platform/work/clock.ts";
@@ -40,7 +35,7 @@ export interface RunOrder {
   readonly writer: BackupWriter;
   /** The path or URL of the backup. */
   readonly name: string;
-  readonly isEncrypted: boolean;
+  readonly own: OwnSnapshot;
   /** About how many bytes the pool has, for the progress bar. */
   readonly poolBytes: number;
   /** The time of the run. */
@@ -70,13 +65,12 @@ interface Run extends BackupPorts, RunOrder, RunResult {
   readonly fetching: Map<Cid, Promise<Uint8Array>>;
   /** Bytes of those blocks. */
   readonly room: Semaphore;
+  /** The progress of the current pass: one listing of the pool, with the copying of its blocks. */
+  progress: BackupProgress;
 }
 
-/** One listing of the pool, with the copying of its blocks. */
-interface Pass extends Run {
-  readonly progress: BackupProgress;
-}
-
+/** How old the pool's own records may be when a run ends, and in a checkpoint. */
+const ownAgeMsMax = { run: 60_000, checkpoint: 6 * 3_600_000 };
 const passesMax = 3;
 /** Large files take turns, so that each finishes early, and its blocks share few packs. */
 const largeFilesAtOnce = 2;
@@ -89,8 +83,8 @@ const roomBytes = 8 * MiB;
 /** Copies the pool. @throws {CliFailure}, and as the client and the writer */
 export async function runBackup(ports: BackupPorts, order: RunOrder): Promise<RunResult> {
   await requireRestored(ports, order);
-  const keys = await poolKeys(ports, order);
-  const own = await ownRecords(ports);
+  const { own } = order;
+  await own.refresh(ownAgeMsMax.run);
   const run: Run = {
     ...ports,
     ...order,
@@ -103,33 +97,28 @@ export async function runBackup(ports: BackupPorts, order: RunOrder): Promise<Ru
     fetching: new Map(),
     room: new Semaphore(() => roomBytes),
     fetched: { blocks: 0, bytes: 0 },
+    progress: startPass({ ...ports, ...order }),
   };
   const { counts, fetched } = run;
-  for (const name of own.unreadable) counts.fail(name, "its content is missing from the pool");
   const totals = () => ({ ...run.totals, failed: counts.failures, pool: order.lineage });
-  await order.writer.write({ at: order.at, pages: savedPages(run), own: own.lines, keys, totals });
+  await order.writer.write({
+    at: order.at,
+    pages: savedPages(run),
+    get own() {
+      return own.lines;
+    },
+    get keys() {
+      return own.keys;
+    },
+    totals,
+    onStored: (bytes) => run.progress.add(bytes),
+  }).finally(() => run.progress.end());
   counts.own = own.lines.length;
   return { counts, totals: totals(), fetched };
 }
 
-/** Whoever reads a folder without encryption must not get what follows from a pool's secret. */
-async function poolKeys(
-  { client, output }: BackupPorts,
-  { isEncrypted }: RunOrder,
-): Promise<PoolKeys | undefined> {
-  try {
-    const answer = client.json("POST", "/api/backup/keys", { isRepeatable: true });
-    const { keys, hasSecret } = readShape(poolKeysAnswer, await requireRoute("back up", answer));
-    return isEncrypted || !hasSecret ? keys : undefined;
-  } catch (error) {
-    if (!hasCode(error, "forbidden")) throw error;
-    if (isEncrypted) {
-      const why = "otherwise users, keys and links could not be restored";
-      throw new CliFailure(exitCodes.notAllowed, `Cannot back up: use the admin token; ${why}`);
-    }
-    const needed = "you will need the pool secret to restore users, keys and links";
-    return void output.remark?.(`this node cannot export the pool's keys, so ${needed}`);
-  }
+function startPass({ startProgress, poolBytes }: BackupPorts & RunOrder): BackupProgress {
+  return startProgress("backing up", poolBytes || undefined);
 }
 
 /**
@@ -137,12 +126,22 @@ async function poolKeys(
  * readers of a run expect each name once.
  */
 async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
+  const { missing, own, counts } = run;
   for (let pass = 1;; pass++) {
     using records = new LatestRecords();
-    const missingBefore = run.missing.size;
-    const progress = run.startProgress("backing up", run.poolBytes || undefined);
-    await copyListing({ ...run, progress }, records).finally(progress.end);
-    if (run.missing.size > missingBefore && pass < passesMax) continue;
+    // Content that was missing may be back, for example after a node has restarted.
+    const missingBefore = new Set(missing.keys());
+    missing.clear();
+    await copyListing(run, records);
+    if (pass < passesMax && missing.keys().some((cid) => !missingBefore.has(cid))) {
+      run.progress.end();
+      run.progress = startPass(run);
+      continue;
+    }
+    await own.refresh(ownAgeMsMax.run);
+    // Warnings follow, which must not share a line with the progress bar.
+    if (missing.size + own.unreadable.length > 0) run.progress.end();
+    for (const name of own.unreadable) counts.fail(name, "its content is missing from the pool");
     for await (const page of batchesOf(ReadableStream.from(records.all()))) {
       for (const record of page) countRecord(run, record);
       yield page;
@@ -152,7 +151,7 @@ async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
 }
 
 /** Lists the pool into `records`, and copies their blocks. */
-async function copyListing(run: Pass, records: LatestRecords): Promise<void> {
+async function copyListing(run: Run, records: LatestRecords): Promise<void> {
   const listed = new RecordCounts(run);
   let count = 0;
   for await (const answer of answersOf(run, "/api/backup/records", { renames: "1" })) {
@@ -212,38 +211,7 @@ export async function compareWithPool(
   return { isEmpty, doubt: 2 * files < foreign.files ? doubt : undefined };
 }
 
-/** The node makes the next page while the caller works on this one. */
-async function* answersOf(
-  { client }: BackupPorts,
-  path: string,
-  options: Readonly<Record<string, string>> = {},
-): AsyncGenerator<unknown> {
-  const ask = (cursor?: string) => {
-    const query = new URLSearchParams({ ...options, limit: "1000", ...cursor && { cursor } });
-    const answer = client.json("GET", `${path}?${query}`);
-    // Its failure is thrown when its turn has come.
-    answer.catch(() => undefined);
-    return answer;
-  };
-  for (let coming: ReturnType<typeof ask> | undefined = ask(); coming !== undefined;) {
-    const answer: Record<string, unknown> = await coming;
-    coming = typeof answer["next"] === "string" ? ask(answer["next"]) : undefined;
-    yield answer;
-  }
-}
-
-async function ownRecords(ports: BackupPorts): Promise<Record<"lines" | "unreadable", string[]>> {
-  const own = { lines: [] as string[], unreadable: [] as string[] };
-  const { unreadable } = savedRecordListAnswer.entries;
-  for await (const answer of answersOf(ports, "/api/records")) {
-    const page = readShape(v.object({ items: v.array(v.unknown()), unreadable }), answer);
-    own.lines.push(...page.items.map((item) => JSON.stringify(item)));
-    own.unreadable.push(...page.unreadable);
-  }
-  return own;
-}
-
-async function saveBlocks(run: Pass, record: SavedRecord): Promise<void> {
+async function saveBlocks(run: Run, record: SavedRecord): Promise<void> {
   if (lacksContent(record)) return;
   const { writer, missing } = run;
   const contents = allContentsOf(record);
@@ -263,14 +231,16 @@ async function saveBlocks(run: Pass, record: SavedRecord): Promise<void> {
       missing.set(content.cid, messageOf(error));
     }
   }
-  if (!contents.some(({ cid }) => missing.has(cid))) await writer.noteSaved?.(record);
+  if (contents.some(({ cid }) => missing.has(cid))) return;
+  if (writer.earlier.checkpoint !== undefined) await run.own.refresh(ownAgeMsMax.checkpoint);
+  await writer.noteSaved?.(record);
 }
 
 function isLoss(error: unknown): boolean {
   return hasCode(error, "unavailable", "not_found", "corrupt", "bad_block");
 }
 
-async function saveTree(run: Pass, content: Content): Promise<void> {
+async function saveTree(run: Run, content: Content): Promise<void> {
   const { writer } = run;
   const tracker = writer.contents?.track(content);
   const loadInner = async (cid: Cid) => {
@@ -306,7 +276,7 @@ function countRecord({ counts, totals, missing }: Run, record: SavedRecord): voi
 }
 
 async function saveLeaf(
-  run: Pass,
+  run: Run,
   leaf: { readonly cid: Cid; readonly size: number },
 ): Promise<void> {
   const { writer, progress } = run;
@@ -321,7 +291,7 @@ async function saveLeaf(
 }
 
 function fetchBlock(
-  { pool, writer, fetching, fetched, progress, failed }: Pass,
+  { pool, writer, fetching, fetched, failed }: Run,
   { cid, size = 0 }: { readonly cid: Cid; readonly size?: number },
 ): Promise<Uint8Array> {
   async function fetchOnce(): Promise<Uint8Array> {
@@ -331,7 +301,6 @@ function fetchBlock(
     await writer.add(cid, bytes);
     fetched.blocks++;
     fetched.bytes += bytes.length;
-    progress.add(bytes.length);
     return bytes;
   }
   const work = fetching.get(cid) ?? fetchOnce().finally(() => fetching.delete(cid));

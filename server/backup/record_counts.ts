@@ -17,7 +17,8 @@ export class RecordCounts {
     this.#output = output;
   }
 
-  add({ key: { kind }, value: { deleted } }: SavedRecord): void {
+  add({ key, key: { kind }, value: { deleted } }: SavedRecord): void {
+    if (isFolderMarker(key)) return;
     if (kind !== "member") this.#counts[deleted ? "deletedFiles" : `${kind}s` as const]++;
   }
 
@@ -55,4 +56,9 @@ export class RecordCounts {
     );
     return exitCodes.notEnough;
   }
+}
+
+/** Whether a record only holds a folder's attributes. Users do not count it as a file. */
+export function isFolderMarker({ kind, name }: SavedRecord["key"]): boolean {
+  return kind === "file" && name.endsWith("/");
 }

@@ -2,6 +2,8 @@
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
+import { readdirSync } from "node:fs";
+import { StatementSync } from "node:sqlite";
 import { join } from "node:path";
 import { BackupKey } from "../../server/backup/packs/backup_key.ts";
 import { lockBucket } from "../../server/backup/packs/bucket_lock.ts";
@@ -56,6 +58,26 @@ Deno.test({
       await run("backup --forget holed");
     });
 
+    await step("a failing cache stops no prune, restore or rescue", async () => {
+      await run("backup --key-file key cached");
+      const text = await ours.read("stays");
+      await destroy(ours, "stays");
+      const { all } = StatementSync.prototype;
+      using _ = { [Symbol.dispose]: () => void (StatementSync.prototype.all = all) };
+      const lines = ["backup --prune --keep 1", "backup --restore --replace", "rescue --to out"];
+      for (const line of lines) {
+        // The first look-up is for a list, so the failure comes after the work has begun.
+        let lookups = 0;
+        StatementSync.prototype.all = function (...values) {
+          if (/FROM copy /.test(this.sourceSQL) && ++lookups === 2) throw new Error("I/O error");
+          return all.apply(this, values);
+        };
+        assert.match(await run(`${line} --key-file key cached`), /Continuing without it/);
+      }
+      assert.equal(Deno.readTextFileSync(join(folder, "out/stays")), text);
+      assert.equal(await ours.read("stays"), text);
+    });
+
     await step("a kept run that was incomplete from the start stops no prune", async () => {
       await run("backup --key-file key gaps");
       await send("PUT /api/files/lost", randomText());
@@ -95,6 +117,9 @@ Deno.test({
       const words = "backup --key-file key gaps".split(" ");
       const { code, text } = await runVerb(words, { url, token: readToken, folder });
       assert.deepEqual([code === 0, /admin/.test(text)], [false, true], text);
+      const fresh = "backup --new-key --key-file refused-key refused".split(" ");
+      assert.equal((await runVerb(fresh, { url, token: readToken, folder })).code, code);
+      assert.deepEqual(readdirSync(folder).filter((name) => name.startsWith("refused")), []);
     });
 
     await step("a run that finds another at work raises no alarm", async () => {

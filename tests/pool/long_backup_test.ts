@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { cacheFolderOf, countingCrashes } from "../../server/backup/local_state.ts";
+import { PackBackup } from "../../server/backup/packs/pack_backup.ts";
 import { randomBytes } from "../../server/platform/work/random.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { until } from "../e2e/until.ts";
@@ -28,8 +29,12 @@ function start(pool: LocalPool, line: string) {
   };
 }
 
-async function setUpInDashboard(pool: LocalPool, rate: string): Promise<void> {
+async function setUpInDashboard(pool: LocalPool, fields: Record<string, string>) {
   const node = pool.node(0);
+  node.overrides = { backupFolder: pool.folder };
+  await node.stop();
+  await node.start();
+  await pool.formed();
   const post = async (form: string, fields: Record<string, string>) => {
     const body = new URLSearchParams({ node: node.running.id, ...fields });
     return await (await node.fetch(`/ui/backup/${form}`, { method: "POST", body })).text();
@@ -39,12 +44,13 @@ async function setUpInDashboard(pool: LocalPool, rate: string): Promise<void> {
     target: "vault",
     everyMs: "86400000",
     keep: "all",
-    rate,
+    ...fields,
   });
   const [, draft, key] = /name="draft" value="(.*?)".*?recovery-key">(\S+)/s.exec(page) ??
     assert.fail(page);
   await post("create", { draft, key });
   Deno.writeTextFileSync(join(pool.folder, "key"), key);
+  return post;
 }
 
 simulatedTest("an unfinished first backup can be rescued, and resumes at its rate", async () => {
@@ -75,7 +81,7 @@ simulatedTest("an unfinished first backup can be rescued, and resumes at its rat
     assert.match(await fresh.run("backup --keep 1 --key-file key vault", 1), /the pool is empty/);
     await fresh.send("PUT /api/files/hello", "hello");
     assert.match(await fresh.run("backup --keep 1 --key-file key vault", 1), /from another pool/);
-    await fresh.run("backup --restore --key-file key vault", 4);
+    assert.doesNotMatch(await fresh.run("backup --restore --key-file key vault", 4), /1 name/);
     assert.equal(await fresh.read("letter"), "dear");
   }
 
@@ -110,19 +116,17 @@ simulatedTest("a run saves the new state of files that vanish before their turn"
 simulatedTest("a node pauses a backup after repeated crashes, but not after restarts", async () => {
   await using pool = await LocalPool.start({ nodes: 1 });
   const node = pool.node(0);
-  node.overrides = { backupFolder: pool.folder };
-  await node.stop();
-  await node.start();
-  await pool.formed();
   const lastRun = async () => (await node.json("/api/backups")).items[0].runs[0];
   await operate(pool).send("PUT /api/files/large", textOf(2 * MiB));
-  await setUpInDashboard(pool, "16KiB/s");
+  await setUpInDashboard(pool, { rate: "16KiB/s" });
   for (const end of ["stop", "stop", "kill", "kill"] as const) {
     const startedAt = Date.now();
     await waitFor(40_000);
     const { state, seenAt } = await lastRun();
     assert.ok(state === "running" && seenAt > startedAt - 10_000, `it runs before the ${end}`);
     await node[end]();
+    const seal = filesIn(pool.folder).find((path) => path.endsWith("/seal"));
+    if (end === "stop") assert.ok(Deno.statSync(seal).size > 0, "a stop saves the cache");
     await node.start();
   }
   await waitFor(10 * minuteMs);
@@ -150,4 +154,81 @@ simulatedTest("backup --every pauses after repeated crashes", async () => {
   await waitFor(2 * minuteMs);
   assert.deepEqual(await problemsOf(ours), []);
   assert.match((await stop()).text, /the backup is paused/);
+});
+
+simulatedTest("a node reports crashes that are too far apart for a pause", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const node = pool.node(0);
+  await operate(pool).send("PUT /api/files/large", textOf(2 * MiB));
+  await setUpInDashboard(pool, { rate: "16KiB/s" });
+  for (const downMs of [0, 20 * minuteMs]) {
+    await waitFor(40_000);
+    await node.kill();
+    await waitFor(downMs);
+    await node.start();
+  }
+  await waitFor(40_000);
+  assert.match(JSON.stringify(await node.json("/api/health")), /backup_failed.*2 attempts/);
+  assert.equal((await node.json("/api/backups")).items[0].runs[0].state, "running");
+});
+
+simulatedTest("progress follows the rate limit, and folders do not count as files", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const { send, run } = operate(pool);
+  await send("MKCOL /dav/films/");
+  await send("PUT /api/files/films/one", textOf(6e6));
+  await waitFor(minuteMs);
+  const text = await run("backup --new-key --key-file key --limit-rate 200kB/s vault");
+  const lines = [...text.matchAll(/([\d.]+) MB of .*? ([\d.]+) kB\/s/g)];
+  assert.ok(lines.length >= 5, text);
+  for (const [at, [, megabytes, rate]] of lines.entries()) {
+    // A line is printed every five seconds.
+    assert.ok(Math.abs(megabytes / (at + 1) - 1) < 0.1 && Math.abs(rate - 200) < 20, text);
+  }
+  assert.match(text, /backed up 1 file\b/);
+  assert.match(await run("rescue --key-file key vault --to out"), /rescued 1 file /);
+  await run("rm -r films");
+  assert.match(await run("backup --restore --replace --key-file key vault"), /restored 1 file\b/);
+});
+
+simulatedTest("a long run saves the users that were added meanwhile", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  await using other = await LocalPool.start({ nodes: 1 });
+  const { send, run } = operate(pool);
+  await send("PUT /api/files/letter", "dear");
+  const { fetch } = globalThis;
+  for (const [name, target] of [["anna", "plain"], ["ben", "--key-file key vault"]]) {
+    globalThis.fetch = async (input, init) => {
+      if (!String(input).includes("/backup/blocks")) return fetch(input, init);
+      globalThis.fetch = fetch;
+      await send("POST /api/users", { name });
+      await waitFor(2 * minuteMs);
+      return fetch(input, init);
+    };
+    await run(`backup ${target.replace("--", "--new-key --")}`);
+    const restored = await operate(other, pool.folder).run(`backup --restore ${target}`);
+    assert.match(restored, new RegExp(`added user ${name}`));
+  }
+});
+
+simulatedTest("the dashboard of a new pool restores from a checkpoint", async () => {
+  await using lost = await LocalPool.start({ nodes: 1 });
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const old = operate(lost, pool.folder);
+  await old.send("PUT /api/files/letter", "dear");
+  const { addRun } = PackBackup.prototype;
+  PackBackup.prototype.addRun = () => Promise.reject(new Error("unplugged"));
+  await old.run("backup --new-key --key-file key vault", 1)
+    .finally(() => PackBackup.prototype.addRun = addRun);
+  const key = Deno.readTextFileSync(join(pool.folder, "key"));
+  const post = await setUpInDashboard(pool, { key });
+  await waitFor(20_000);
+  const get = async (path: string) => await (await pool.node(0).fetch(path)).text();
+  const [link, id] = /\/ui\/backup\/browse\?id=(\w+)/.exec(await get("/ui/backup"));
+  const page = await get(link);
+  assert.match(page, /first run has not finished.*letter/s);
+  await post("restore", { id, at: /at=(\d+)/.exec(page)[1], name: "" });
+  await waitFor(10_000);
+  assert.equal(await operate(pool).read("letter"), "dear");
+  assert.match(await get("/ui/backup"), /first run has not finished/);
 });

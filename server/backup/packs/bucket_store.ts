@@ -19,6 +19,7 @@ import {
   type ObjectStore,
   type StoredObject,
   type StoreLock,
+  type WriteOptions,
 } from "./object_store.ts";
 import type { Pace } from "../../platform/work/pace.ts";
 
@@ -116,8 +117,13 @@ export class BucketStore implements ObjectStore {
     }
   }
 
-  async write(name: string, body: Uint8Array): Promise<StoredObject> {
-    const { pace } = this.#place;
+  async write(
+    name: string,
+    body: Uint8Array,
+    { onSent }: WriteOptions = {},
+  ): Promise<StoredObject> {
+    const limit = this.#place.pace;
+    const pace = limit && ((bytes: number) => limit(bytes).then(() => onSent?.(bytes)));
     const ask = { ...this.#askFor({ name }), ...pace && { pace } };
     const { headers } = await this.#put(ask, body);
     const version = (headers["x-goog-generation"] ?? headers["x-amz-version-id"])?.toString();

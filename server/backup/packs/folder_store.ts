@@ -18,9 +18,12 @@ import { flushNames } from "../../platform/disk/flush.ts";
 import type { Pace } from "../../platform/work/pace.ts";
 import { ifExists } from "../../platform/disk/disk_errors.ts";
 import { nextTurn } from "../../platform/work/clock.ts";
+import { KiB } from "../../../shared/base/limits.ts";
 
 /** What writeDurably() leaves when it is killed. */
 const unfinished = /\.new$/;
+/** A write waits for the rate limit in pieces of this size, so that its progress is steady. */
+const pacedBytes = 64 * KiB;
 
 /** The store in a folder, which need not exist yet. */
 export function folderStore(folder: string, pace: Pace | undefined): ObjectStore {
@@ -40,9 +43,13 @@ export function folderStore(folder: string, pace: Pace | undefined): ObjectStore
         throw new SkyringError("unavailable", `${name} cannot be read`, { cause: error });
       }
     },
-    async write(name, bytes) {
+    async write(name, bytes, { onSent } = {}) {
       const path = join(folder, name);
-      await pace?.(bytes.length);
+      for (let at = 0; pace !== undefined && at < bytes.length; at += pacedBytes) {
+        const length = Math.min(pacedBytes, bytes.length - at);
+        await pace(length);
+        onSent?.(length);
+      }
       await makeFolder(dirname(path), folder);
       await writeDurably(path, bytes).finally(() => removeIfThere(`${path}.new`));
       return objectOf(name, await Deno.stat(path));

@@ -25,6 +25,12 @@ export interface ByteRange {
   readonly end: number;
 }
 
+/** How a write reports its progress. */
+export interface WriteOptions {
+  /** Under a rate limit, it receives the size of each piece that the limit lets through. */
+  readonly onSent?: (bytes: number) => void;
+}
+
 /** Who wants to change a backup. */
 export interface LockWish {
   readonly key: BackupKey;
@@ -61,7 +67,7 @@ export interface ObjectStore {
     object: StoredObject,
     range?: ByteRange,
   ): Promise<{ readonly bytes: Uint8Array; readonly lockedUntil: number }>;
-  write(name: string, bytes: Uint8Array): Promise<StoredObject>;
+  write(name: string, bytes: Uint8Array, options?: WriteOptions): Promise<StoredObject>;
   /** Frees its space. @returns false while object lock protects it */
   remove(object: StoredObject): Promise<boolean>;
   /** How long object lock protects a new object, in ms; 0 without it. */

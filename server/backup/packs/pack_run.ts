@@ -120,6 +120,7 @@ export class PackRun implements BackupWriter {
 
   async write(run: NewRun): Promise<void> {
     const backup = this.#backup;
+    this.#packs.onStored = run.onStored;
     using checkpoints = backup.runs.length > 0
       ? undefined
       : new Checkpoints(backup, (pages) => this.#saveLists({ ...run, pages }));
@@ -173,15 +174,16 @@ export class PackRun implements BackupWriter {
   }
 
   /** Stores the lists of a run, and waits until the store has all blocks added so far. */
-  async #saveLists({ pages, own, keys, totals }: NewRun): Promise<RunDocument> {
+  async #saveLists(run: NewRun): Promise<RunDocument> {
     const blocks = { has: this.has.bind(this), add: this.#addBlock.bind(this) };
     const records = new ListWriter(blocks);
-    for await (const page of pages) {
+    for await (const page of run.pages) {
       for (const record of page) {
         const isLast = crc32(record.key.name) % recordsPerList === 0;
         if (records.add(JSON.stringify(jsonOfRecord(record))) || isLast) await records.cut();
       }
     }
+    const { own, keys, totals } = run;
     const owns = new ListWriter(blocks);
     for (const line of own) if (owns.add(line)) await owns.cut();
     const lists = { records: await records.cut(), own: await owns.cut() };

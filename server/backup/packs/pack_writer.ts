@@ -33,6 +33,8 @@ const innerBytesMax = 128 * KiB;
 export class PackWriter {
   /** The size of the packs and indexes that it has stored. */
   writtenBytes = 0;
+  /** Receives the number of bytes of each part of a pack that has been sent. */
+  onStored: ((bytes: number) => void) | undefined;
   readonly #ports: PackPorts;
   readonly #places = new Semaphore(() => packsAtOnce);
   /** Buffers of packs that were sent. New ones would pile up until the next collection. */
@@ -97,7 +99,15 @@ export class PackWriter {
   async #write({ pack, buffer, bytes, entries }: OpenPack): Promise<void> {
     if (this.#failure) return;
     const { store, key, index } = this.#ports;
-    index.addObject(await store.write(`packs/${pack.id}`, buffer.subarray(0, bytes)));
+    let unreported = bytes;
+    const onSent = (sent: number): void => {
+      // A request that is retried sends its bytes again.
+      const count = Math.min(sent, unreported);
+      unreported -= count;
+      this.onStored?.(count);
+    };
+    index.addObject(await store.write(`packs/${pack.id}`, buffer.subarray(0, bytes), { onSent }));
+    onSent(unreported);
     this.#spare.push(buffer);
     const name = `index/${pack.id}`;
     const document = key.sealDocument(name, { at: pack.at, blocks: entries });

@@ -12,6 +12,7 @@ import { type Act, byQuota, lacksQuotaForVersion, pickName, type Step, Violation
 import { contentsIn, surveyFiles } from "./survey.ts";
 import { textOf, Visitor } from "./visitor.ts";
 import { until } from "../../e2e/until.ts";
+import { filesIn, flipByte } from "../backup_fixture.ts";
 
 const byOperator = { who: token, way: "cli", names: [], outcome: "done" } as const;
 
@@ -20,6 +21,31 @@ const runsKept = 2;
 
 function targetOf({ backupRuns }: Model): string[] {
   return backupRuns?.target ?? [];
+}
+
+const cacheHarms = { deleting: (path: string) => Deno.removeSync(path), damaging: flipByte };
+
+/** Often harms the command line's cache before a step, which must not change its result. */
+function withHarmedCache(step: Step): Step {
+  return {
+    ...step,
+    plan(model, dice) {
+      const act = step.plan(model, dice);
+      const hasCache = targetOf(model).includes("--key-file");
+      if (act === undefined || !hasCache || dice.chance("intact cache", 0.5)) return act;
+      const harm = dice.oneOf("cache harm", ["deleting", "damaging"]);
+      return {
+        ...act,
+        says: `${act.says}, after ${harm} its cache`,
+        perform(visitor) {
+          for (const path of filesIn(join(visitor.stage.folder, "backup-cache"))) {
+            if (path.endsWith("/index")) cacheHarms[harm](path);
+          }
+          return act.perform(visitor);
+        },
+      };
+    },
+  };
 }
 
 const backUp: Step = {
@@ -235,4 +261,9 @@ const restoreElsewhere: Step = {
   },
 };
 
-export const backupSteps = [backUp, backUpInDashboard, restore, restoreElsewhere];
+export const backupSteps = [
+  withHarmedCache(backUp),
+  backUpInDashboard,
+  withHarmedCache(restore),
+  withHarmedCache(restoreElsewhere),
+];

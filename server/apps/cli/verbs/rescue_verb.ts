@@ -296,7 +296,8 @@ class Tally {
   add(outcome: Outcome, isLine: boolean): void {
     const { kind, path, size, missing, writtenAs } = outcome;
     if (missing === undefined) {
-      this.#whole[kind]++;
+      const isFolder = kind === "file" && path.endsWith("/") && size === 0;
+      if (!isFolder) this.#whole[kind]++;
       this.#bytes += size;
     } else if (kind === "unnamed") this.#unnamedParts++;
     else this.#missing++;

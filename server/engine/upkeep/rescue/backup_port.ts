@@ -58,10 +58,13 @@ export interface NewRun {
   readonly at: number;
   /** Each page comes after its blocks were added. */
   readonly pages: AsyncIterable<readonly SavedRecord[]>;
+  /** Like `keys`, it can change until the last page. */
   readonly own: readonly string[];
   readonly keys: PoolKeys | undefined;
   /** Final after the last page. */
   readonly totals: () => RunTotals;
+  /** Reports bytes as they reach the target, which can be minutes after they were added. */
+  readonly onStored?: (bytes: number) => void;
 }
 
 /** Remembers the content that a backup has completely, so that a run can skip its blocks. */

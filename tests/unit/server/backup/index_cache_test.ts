@@ -17,6 +17,7 @@ import { fc } from "../../../property.ts";
 import { inFolder } from "../../../temp_folder.ts";
 import { MemoryStore, modelFile, ModelPool } from "./backup_model.ts";
 import { confirmIndex } from "../../../../server/backup/packs/index_loader.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
 
 const dayMs = 86_400_000;
 const { signal } = new AbortController();
@@ -186,6 +187,19 @@ for (const [state, harm] of Object.entries(indexHarms)) {
     });
   }
 }
+
+sceneTest("a run retries content that was briefly unavailable", async (scene) => {
+  const { pool } = scene;
+  pool.add(modelFile("new", 1));
+  const answer = pool.answer.bind(pool);
+  let failures = 1;
+  pool.answer = (request) =>
+    request.url.endsWith("/blocks") && failures-- > 0
+      ? Promise.reject(new SkyringError("unavailable", "its node is restarting"))
+      : answer(request);
+  assert.equal(await scene.run(), 0);
+  await scene.verify();
+});
 
 sceneTest("the cache has no inner block in plaintext", async (scene) => {
   const cache = Buffer.from(await Deno.readFile(join(scene.folder, "a/index")));
