@@ -65,6 +65,7 @@ const batchesAtOnce = 4;
 /** A month of daily runs. */
 const comparedRunsMax = 31;
 const readAheadBytes = 32 * MiB;
+const treesAtOnce = 16;
 /** The node answers after it has counted the copies of every block of these records. */
 const restoreQuietMs = 3_600_000;
 
@@ -87,6 +88,7 @@ export async function restoreBackup(
     blocks: saved.blocks,
     progress: ports.startProgress("restoring"),
     room: new Semaphore(() => readAheadBytes),
+    trees: new Semaphore(() => treesAtOnce),
     counts,
     subjects: { added: [], deleted: [] },
     states: { equal: 0, changed: 0, deleted: 0 },

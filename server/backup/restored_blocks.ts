@@ -11,18 +11,21 @@ import { blocksOf } from "../engine/blocks/dag_blocks.ts";
 import { type BlockSource, isDamage } from "../engine/upkeep/rescue/backup_port.ts";
 import type { Semaphore } from "../platform/work/semaphore.ts";
 import type { BackupPorts, BackupProgress } from "./backup_ports.ts";
+import { codecOf } from "../../shared/blocks/cid.ts";
 
 export interface SenderPorts extends Pick<BackupPorts, "client"> {
   readonly blocks: BlockSource;
   readonly progress: BackupProgress;
   /** Bytes that all senders together may hold outside of their CARs. */
   readonly room: Semaphore;
+  /** Limits the open files that have several blocks. Each holds its decoded inner blocks. */
+  readonly trees: Semaphore;
 }
 
 const carBytes = 8 * MiB;
 const windowBlocksMax = 128;
-/** Reading a block takes about this much memory, however small the block is. */
-const blockCostBytes = 16 * KiB;
+/** A smaller block counts as this size, because each read has a fixed cost in memory. */
+const blockCostBytes = 64 * KiB;
 
 /** Gathers blocks into requests. Methods throw as the client, and the errors of a target. */
 export class BlockSender {
@@ -35,7 +38,17 @@ export class BlockSender {
   }
 
   /** Sends content, or keeps its end for flush(). @returns why the backup cannot give it, if so */
-  async send({ cid: root, size, replicas, need }: Content): Promise<string | undefined> {
+  send(content: Content): Promise<string | undefined> {
+    if (codecOf(content.cid) === "raw") return this.#send(content);
+    return this.#ports.trees.run(() => this.#send(content));
+  }
+
+  /** Sends all that waits. */
+  async flush(): Promise<void> {
+    for (const form of [...this.#cars.keys()]) await this.#post(form);
+  }
+
+  async #send({ cid: root, size, replicas, need }: Content): Promise<string | undefined> {
     const form = `replicas=${replicas}${need === undefined ? "" : `&need=${need}`}`;
     const windows = this.#windowsOf({ root, size });
     for (;;) {
@@ -57,11 +70,6 @@ export class BlockSender {
         leave();
       }
     }
-  }
-
-  /** Sends all that waits. */
-  async flush(): Promise<void> {
-    for (const form of [...this.#cars.keys()]) await this.#post(form);
   }
 
   async *#windowsOf(

@@ -33,7 +33,7 @@ const requestsAtOnce = 8;
 const windowBytes = 8 * MiB;
 const windowBlocksMax = 128;
 /** Callers limit the bytes that they read ahead, which does not limit the number of tiny blocks. */
-const windowsAtOnce = 32;
+const treesAtOnce = 8;
 
 /** The blocks of an encrypted backup. Methods throw as the store, unless they say otherwise. */
 export class PackReader implements BlockSource {
@@ -41,7 +41,7 @@ export class PackReader implements BlockSource {
   badCopies = 0;
   readonly #ports: PackPorts;
   readonly #requests = new Semaphore(() => requestsAtOnce);
-  readonly #windows = new Semaphore(() => windowsAtOnce);
+  readonly #trees = new Semaphore(() => treesAtOnce);
   readonly #batches = new Batches((_, copies: readonly Copy[]) => this.#readBatch(copies), {
     batchMax: Infinity,
   });
@@ -79,10 +79,11 @@ export class PackReader implements BlockSource {
 
   async *read({ cid, size, start = 0, end = size }: ContentPart): AsyncGenerator<Uint8Array> {
     if (codecOf(cid) === "raw") return yield (await this.require(cid)).subarray(start, end);
+    using _turn = { [Symbol.dispose]: await this.#trees.take() };
     let begun = Promise.resolve<Uint8Array[]>([]);
     for await (const window of this.#windowsOf({ cid, size, start, end })) {
       const before = begun;
-      begun = this.#windows.run(() => Promise.all(window.map((read) => read())));
+      begun = Promise.all(window.map((read) => read()));
       // Its failure is thrown when its turn has come.
       begun.catch(() => undefined);
       yield* await before;
