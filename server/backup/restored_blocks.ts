@@ -23,6 +23,8 @@ export interface SenderPorts extends Pick<BackupPorts, "client"> {
 }
 
 const carBytes = 8 * MiB;
+/** Each block adds two pieces to a CAR, and a tiny piece takes far more memory than its size. */
+const carPiecesMax = 2_048;
 const windowBlocksMax = 128;
 /** A smaller block counts as this size, because each read has a fixed cost in memory. */
 const blockCostBytes = 64 * KiB;
@@ -93,7 +95,7 @@ export class BlockSender {
       this.#cars.set(form, car);
       car.pieces.push(encodeCarSection(cid, bytes.length), bytes);
       car.bytes += bytes.length;
-      if (car.bytes >= carBytes) await this.#post(form);
+      if (car.bytes >= carBytes || car.pieces.length >= carPiecesMax) await this.#post(form);
     }
   }
 

@@ -64,12 +64,13 @@ Deno.test({
       Deno.writeFileSync(join(pool.folder, name), Buffer.from(String(text), "base64"));
     }
     const restored = await run("backup --restore --key-file key vault");
-    assert.match(restored, /^restored 4 files, 1 deleted file, 1 key.*added user anna/ms);
+    assert.match(restored, /^restored 2 files, 1 deleted file, 1 key.*added user anna/ms);
     const large = randomBytes(1_500_000).toString("hex");
     await send("PUT /api/files/large", large);
     await run("backup --check --keep 1 --key-file key vault");
     const files = readBackup(join(pool.folder, "vault"), join(pool.folder, "key"));
     assert.ok(files["large"] === large);
     assert.deepEqual([files["docs/ä.txt"], files["docs/empty"]], ["second", ""]);
+    assert.equal(Object.keys(files).filter((name) => name.endsWith("/")).length, 2, "folders");
   },
 });

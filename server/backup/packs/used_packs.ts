@@ -34,7 +34,8 @@ export class UsedPacks implements ContentCache {
 
   isWhole(content: Content): boolean {
     const packs = this.#index.database.all<{ number: number | null }>(
-      `SELECT number FROM whole, json_each(packs) LEFT JOIN pack ON number = value AND NOT is_suspect
+      `SELECT number FROM whole, json_each(packs)
+       LEFT JOIN pack ON number = value AND NOT is_suspect
        WHERE content = ?`,
       contentKey(content),
     );
