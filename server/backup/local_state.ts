@@ -1,6 +1,5 @@
-// What a computer keeps about a backup between commands: one folder for each target, with the cache
-// of its index and a count of crashed runs. Losing the folder costs only time, so no failure here
-// stops a backup.
+// Stores a backup's local state between commands: one folder for each target, with the cache of its
+// index and a count of crashed runs. Losing the folder costs only time, so errors here are ignored.
 
 import { join } from "node:path";
 import * as v from "valibot";

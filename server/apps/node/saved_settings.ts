@@ -61,7 +61,7 @@ export class SavedSettings {
     } catch (error) {
       log.warn("saved_settings_ignored", { path: this.#path, error });
     }
-    // Nobody confirms a flag, a variable or skyring.json.
+    // Flags, variables and skyring.json have no confirmation step, so the node warns instead.
     for (const { flag, value } of base.settings) {
       const advice = minutesWarning(flag, value ?? "");
       if (advice !== undefined) log.warn("short_retention", { advice });

@@ -180,7 +180,7 @@ export class PackBackup implements Backup, PackPorts {
     return await this.store.remove(this.#objectOf(at)) && this.#runs.delete(at);
   }
 
-  /** Reads a run or the checkpoint. @throws what isDamage() knows */
+  /** Reads a run or the checkpoint. @throws if it is damaged (see isDamage()) or unreadable */
   async documentOf(at: number): Promise<RunDocument> {
     const object = this.#objectOf(at);
     const { bytes } = await this.store.read(object);

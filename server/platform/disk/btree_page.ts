@@ -3,7 +3,7 @@
 
 /** The size that database_worker.ts sets. A damaged header cannot change it. */
 export const pageBytes = 4_096;
-/** The first page begins with the file's header. */
+/** The size of SQLite's file header, which precedes the B-tree header on the first page. */
 export const fileHeaderBytes = 100;
 /** The page at 1 GiB holds no data. */
 export const lockPage = 2 ** 30 / pageBytes + 1;

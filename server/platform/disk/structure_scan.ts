@@ -130,7 +130,7 @@ function claimFreePages(file: ScannedFile, pages: PageSummaries): boolean {
 }
 
 /**
- * What each page would be as a B-tree page and as an overflow page, by page number. Only the link
+ * Summarizes each page twice: parsed as a B-tree page, and as an overflow page. Only the link
  * that claims a page says which it is, because a free page keeps its old content.
  */
 class PageSummaries {

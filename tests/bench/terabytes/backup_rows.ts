@@ -1,4 +1,4 @@
-// What a large encrypted backup costs the command line. The backup is real, but its leaves are tiny
+// Measures the commands on a large encrypted backup. The backup is real, but its leaves are tiny
 // (backup_model.ts). The pool and the bucket are mocks, so the node's own work is not included.
 // The model is kept in this process's memory.
 

@@ -1,4 +1,4 @@
-// What a row of the `terabytes` benchmark works with.
+// The inputs of each row of the `terabytes` benchmark.
 
 import type { ModelNode } from "./model_node.ts";
 

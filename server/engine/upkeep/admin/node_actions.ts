@@ -176,7 +176,7 @@ function refusalOf(...planned: Parameters<typeof assertOrder>): Pick<MovePlan, "
   }
 }
 
-/** Gives an order to any node, and lets it estimate the plan of a dry run. */
+/** Sends a command to any node, which may estimate the plan of a dry run. */
 async function deliver(
   options: NodeActionsOptions,
   to: NodeId,

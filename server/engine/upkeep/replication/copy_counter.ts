@@ -312,7 +312,7 @@ export class CopyCounter {
     const { ring, store, talk, isOldRelease } = this.#options;
     const roster = this.#options.roster();
     const gaps = new Map(this.#whole().map((id) => [id, new Set<number>()]));
-    // A few blocks are looked up as quickly, and with a more recent result.
+    // With few blocks, a direct lookup is as fast as asking members for their gaps, and fresher.
     if (roster !== undefined && store.use().blocks > haveCidsMax) {
       const request = { kind: "gaps", lineage: roster.lineage, epoch: roster.epoch } as const;
       await Promise.all(roster.members.map(async ({ id }) => {

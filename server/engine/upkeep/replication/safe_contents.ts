@@ -48,7 +48,7 @@ export async function findSafeContents(
     for await (const { cid } of blocksOf({ root, size }, loadInner)) {
       hashes.push(hashOfText(storedIdOf(cid, need)));
     }
-    // The table has a repeated block only once.
+    // The reference table lists a repeated block once, so the checksum must skip duplicates too.
     const distinct = Float64Array.from(hashes).sort().filter((hash, at, all) =>
       hash !== all[at - 1]
     );
