@@ -128,6 +128,8 @@ export interface VerifiableStore extends BlockStore {
    * @returns its size; undefined if that fails for any reason, and get() must decide
    */
   verifyInPlace?(block: BlockAtPlace): Promise<number | undefined>;
+  /** Like verifyInPlace(), but returns the verified bytes. */
+  readInPlace?(block: BlockAtPlace): Promise<Uint8Array | undefined>;
   /** The last saved state. The store discards it when it recovers blocks of unknown age. */
   scrubState(): ScrubState | undefined;
   /** A power failure may undo this. */

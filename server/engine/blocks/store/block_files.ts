@@ -185,6 +185,7 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
     },
     list: (after, limit) => index.list(after, limit),
     listByPlace: (after, limit) => listBlocksByPlace(parts.database, { after, limit }),
+    readInPlace: (block) => readInPlace(parts, block).catch(() => undefined),
     verifyInPlace: (block) => verifyInPlace(parts, block).catch(() => undefined),
     scrubState: () => readScrubState(parts.database),
     saveScrubState: (state) => parts.database.write([putScrubState(state)], { synced: false }),
@@ -333,8 +334,8 @@ async function getSummed(
 }
 
 /** Takes the block's size from its record's header, which is on the disk just before it. */
-async function verifyInPlace(parts: Parts, block: BlockAtPlace): Promise<number | undefined> {
-  const { paths, reader, release } = parts;
+async function readInPlace(parts: Parts, block: BlockAtPlace): Promise<Uint8Array | undefined> {
+  const { paths, reader } = parts;
   const place = placeOfListed(block);
   if (segmentOf(place) < 1) return undefined;
   const path = paths.segment(segmentOf(place));
@@ -345,8 +346,13 @@ async function verifyInPlace(parts: Parts, block: BlockAtPlace): Promise<number 
   const size = start && parseHeader(start)?.bytes;
   if (size === undefined) return undefined;
   const bytes = await readRow(parts, block.cid, { place, bytes: size, fromDisk: true });
-  if (bytes === undefined || !matches(block.cid, bytes)) return undefined;
-  release?.(bytes);
+  return bytes !== undefined && matches(block.cid, bytes) ? bytes : undefined;
+}
+
+async function verifyInPlace(parts: Parts, block: BlockAtPlace): Promise<number | undefined> {
+  const bytes = await readInPlace(parts, block);
+  const size = bytes?.length;
+  if (bytes !== undefined) parts.release?.(bytes);
   return size;
 }
 

@@ -265,11 +265,11 @@ export class ReferenceRows {
   }
 
   /** Every block of every root, in hash order, which is also that of the block index. */
-  async *usePages(): AsyncGenerator<readonly Omit<Use, "bytes">[]> {
+  async *usePages(firstSlot = 0): AsyncGenerator<readonly Omit<Use, "bytes">[]> {
     const sql = `SELECT block, replicas, root FROM uses
       WHERE (slot, block, replicas, root) > (?, ?, ?, ?)
       ORDER BY slot, block, replicas, root LIMIT ?`;
-    for (let from: SqlValue[] = [-1, noBlock, 0, 0];;) {
+    for (let from: SqlValue[] = [firstSlot, noBlock, 0, 0];;) {
       const page = await this.whenCached(() =>
         this.#blocks<Omit<Use, "bytes">>(sql, ...from, haveCidsMax)
       );
@@ -320,6 +320,11 @@ export class ReferenceRows {
       WHERE (since, block) > (?, ?) AND since <= ? ORDER BY since, block LIMIT ?`;
     const from = after === undefined ? [-1, noBlock] : [after.since, cidToBytes(after.cid)];
     return this.#blocks(sql, ...from, time, limit);
+  }
+
+  /** Whether a held block is listed as unused. That table is small, so this rarely costs a seek. */
+  isUnused(cid: Cid): boolean {
+    return this.#read("SELECT 1 FROM unused WHERE block = ?", cidToBytes(cid)).length > 0;
   }
 
   unusedCount(): number {
