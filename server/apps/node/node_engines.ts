@@ -273,7 +273,7 @@ async function makeActivity({ config: { keepMs }, seat }: EngineParts): Promise<
 }
 
 async function makeRepair(
-  { config, network: { host, netmap, healthFile }, workers, ...options }: EngineParts,
+  { config, network: { host, netmap, healthFile, features }, workers, ...options }: EngineParts,
   { named: { catalog, records, sync }, blocks: { watched, ports }, activity }: {
     readonly named: NodeCatalog;
     readonly blocks: Pick<NodeBlocks, "watched" | "ports">;
@@ -297,6 +297,7 @@ async function makeRepair(
     channel: host.channel("repair", repairChannelLimits),
     checkMark,
     referenceFile: referenceFileAt(`${options.seat.lock.folder}/${referenceFileName}`),
+    mayMigrate: () => features.isUpgradedTo("0.9.0"),
     identity: options.disk.identity,
     log: options.log,
     missingAtStart: watched.missingAtStart,

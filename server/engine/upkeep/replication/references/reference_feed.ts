@@ -288,9 +288,9 @@ export class ReferenceFeed {
     // A root that is not whole may still get uses from this work.
     if (unneeded.length > 0) await this.#commit(work);
     for (const root of unneeded) {
-      let page = await rows.whenCached(() =>
-        rows.blocksOfRoot(root.root, undefined, statementsAtOnce)
-      );
+      const pageAfter = (cid: Cid | undefined) =>
+        rows.whenCached(() => rows.blocksOfRoot(root.root, cid, statementsAtOnce));
+      let page = await pageAfter(undefined);
       if (page.length === statementsAtOnce) this.#putRoot({ ...root, isWhole: 0 }, work);
       for (;;) {
         await store.preload?.(page, ({ cid }) => store.sizeOf(cid));
@@ -301,7 +301,7 @@ export class ReferenceFeed {
         work.dropped.push(...page.map(({ cid }) => cid));
         if (page.length < statementsAtOnce) break;
         await this.#commit(work);
-        page = rows.blocksOfRoot(root.root, page.at(-1)?.cid, statementsAtOnce);
+        page = await pageAfter(page.at(-1)?.cid);
       }
       work.statements.push(dropRoot(root));
       await this.#commitWhenFull(work);

@@ -4,6 +4,9 @@
 //
 // A small table moves into memory when the disk has no room for it, until the next start.
 
+import { dirname } from "node:path";
+import { MiB } from "../../../../../shared/base/limits.ts";
+import { freeBytes } from "../../../../platform/disk/disk_space.ts";
 import { type Migrations, openDatabase } from "../../../../platform/disk/database.ts";
 import { removeIfThere, statIfThere } from "../../../../platform/disk/durable_file.ts";
 import {
@@ -21,7 +24,12 @@ export interface ReferenceFile {
    * @returns false if they stay, because a full disk is their only fault and memory is too small
    */
   discard(why: "damaged" | "full"): Promise<boolean>;
+  /** Whether the disk has room for writes that can wait. */
+  hasRoom?(): boolean;
 }
+
+/** Leaves room for the longest write-ahead logs of this database and of the node's own. */
+const spareBytesMin = 128 * MiB;
 
 /** The name of the file in a data folder. */
 export const referenceFileName = "references.db";
@@ -38,6 +46,7 @@ export function referenceFileAt(path: string): ReferenceFile {
       isNew = false;
       return tables;
     },
+    hasRoom: () => freeBytes(dirname(path)) >= spareBytesMin,
     async discard(why) {
       if (why === "full") {
         const bytes = (await statIfThere(path))?.size ?? 0;

@@ -1,7 +1,7 @@
 // The tables of references (reference_file.ts).
 //
 //   roots       one row for each content of each record, with the mark of the record's version
-//   uses        one row for each block of each root, in the order of the slots
+//   uses        one row for each block of each root, in slot order (by root: root_prefixes.ts)
 //   tally       how many different blocks of a slot want each number of copies
 //   unused      held blocks that no root has, and since when
 //   open_slots  slots in which blocks became missing or surplus since the last checkpoint
@@ -24,6 +24,7 @@ import { readInterruption } from "../../../../platform/disk/database_reader.ts";
 import type { Tables } from "../../../../platform/disk/memory_tables.ts";
 import type { ReferenceFile } from "./reference_file.ts";
 import { haveCidsMax } from "../../../../../shared/base/limits.ts";
+import { blocksByPrefixSql, hasPrefixes, migrateToPrefixes } from "./root_prefixes.ts";
 
 const usesOf = (row: string) => `FROM uses WHERE slot = ${row}.slot AND block = ${row}.block`;
 const oneMore = "ON CONFLICT DO UPDATE SET blocks = blocks + 1";
@@ -126,6 +127,7 @@ const noBlock = new Uint8Array(0);
 export class ReferenceRows {
   readonly #file: ReferenceFile;
   #tables: Tables | undefined;
+  #isMigrated = false;
   #fault: { readonly why: "damaged" | "full"; readonly cause: unknown } | undefined;
 
   constructor(file: ReferenceFile) {
@@ -145,6 +147,7 @@ export class ReferenceRows {
     this.#fault = undefined;
     try {
       this.#tables = await this.#file.open(migrations);
+      this.#isMigrated = hasPrefixes(this.#tables);
     } catch (cause) {
       throw this.#failed(cause);
     }
@@ -156,6 +159,22 @@ export class ReferenceRows {
     const tables = this.#tables;
     this.#tables = undefined;
     await tables?.stop();
+  }
+
+  /** Whether the tables no longer have the format of 0.8.0. */
+  get isMigrated(): boolean {
+    return this.#isMigrated;
+  }
+
+  /**
+   * Runs one step of the migration. No other write may run meanwhile.
+   * @returns the approximate share that is done; undefined if the disk has no room for a step
+   */
+  async migrate(): Promise<number | undefined> {
+    if (this.#file.hasRoom?.() === false) return undefined;
+    const reached = await this.#run(migrateToPrefixes);
+    this.#isMigrated = reached === undefined;
+    return reached === undefined ? 1 : reached / (this.lastRoot() + 1);
   }
 
   /** One transaction. */
@@ -280,12 +299,13 @@ export class ReferenceRows {
     }
   }
 
-  /** The blocks of a root, in the order of their slots. */
+  /** The blocks of a root. Its leaves come in the order of their slots. */
   blocksOfRoot(root: number, after: Cid | undefined, limit: number): Omit<Use, "bytes">[] {
+    const block = after === undefined ? noBlock : cidToBytes(after);
+    if (this.#isMigrated) return this.#blocks(blocksByPrefixSql, root, block, limit);
     const sql = `SELECT block, replicas, root FROM uses INDEXED BY uses_by_root
       WHERE root = ? AND (slot, block) > (?, ?) ORDER BY slot, block LIMIT ?`;
-    const from = after === undefined ? [-1, noBlock] : [slotOfCid(after), cidToBytes(after)];
-    return this.#blocks(sql, root, ...from, limit);
+    return this.#blocks(sql, root, after === undefined ? -1 : slotOfCid(after), block, limit);
   }
 
   /** The first slot from this one on that has a block. */

@@ -51,6 +51,8 @@ export interface ReferenceSweepOptions extends Omit<FeedPorts, "catalog" | "stor
   readonly keepMs: number;
   /** Whether the node has a roster and has compared its catalog. */
   readonly ready: () => boolean;
+  /** Whether the tables may leave the format of 0.8.0. By default, they may. */
+  readonly mayMigrate?: () => boolean;
 }
 
 const stateSchema = v.object({
@@ -115,6 +117,8 @@ export class ReferenceSweep implements WantedView {
   #unsaved = 0;
   #retriedTo = 0;
   #lastBatch = 0;
+  /** The progress of a migration that has not finished. */
+  #migration = "";
   /** When each kind of work was last done. */
   readonly #at = { feed: -Infinity, save: -Infinity, arrivals: -Infinity, retry: -Infinity };
   #checkRests = { from: 0, ms: 0 };
@@ -393,7 +397,19 @@ export class ReferenceSweep implements WantedView {
       if (this.#retriedTo > 0) return true;
       this.#at.retry = clock.now();
     }
-    return this.known && await this.#check(signal, { isBusy });
+    const isMigrating = await this.#migrate();
+    return this.known && await this.#check(signal, { isBusy }) || isMigrating;
+  }
+
+  /** Runs one step of the migration, if it is allowed. @returns whether more steps are due */
+  async #migrate(): Promise<boolean> {
+    const { references: { rows }, mayMigrate } = this.#options;
+    if (rows.isMigrated || mayMigrate?.() === false) return false;
+    const share = await rows.migrate();
+    this.#migration = share === undefined
+      ? ", migration waiting for free disk space"
+      : `, ${Math.floor(100 * share)} % migrated`;
+    return share !== undefined && !rows.isMigrated;
   }
 
   async #check(signal: AbortSignal, { isBusy }: { isBusy: boolean }): Promise<boolean> {
@@ -469,7 +485,8 @@ export class ReferenceSweep implements WantedView {
       : references.staleSlots > 0
       ? `${counted(references.staleSlots, "ring slot")} to read`
       : `up to date${this.#state.check === null ? "" : `, checking ${this.#state.check.phase}`}`;
-    return state + (unknownFiles === 0 ? "" : `, ${counted(unknownFiles, "file")} unknown`) +
+    return state + (references.rows.isMigrated ? "" : this.#migration) +
+      (unknownFiles === 0 ? "" : `, ${counted(unknownFiles, "file")} unknown`) +
       (corrected === 0 ? "" : `, ${counted(corrected, "reference")} corrected`);
   }
 }

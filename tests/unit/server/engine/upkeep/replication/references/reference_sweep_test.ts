@@ -111,6 +111,7 @@ Deno.test("References match the truth through changes, crashes and restarts", as
     const world = new ReferenceWorld({ listedMax: seed % 2 === 0 ? 16 : 1_000 });
     world.start();
     for (let round = 0; round < 8; round++) {
+      world.mayMigrate = round >= 3;
       const names = range(0, 6).map(() => prng.pick(["upload", "upload", ...Object.keys(events)]));
       for (const name of names) await events[name ?? ""]?.(world, prng);
       const when = `seed ${seed}, round ${round}: ${names.join(" ")}`;

@@ -62,6 +62,8 @@ export class ReferenceWorld {
   /** After so many writes, the table's file takes no more, as if the process had died. */
   writesLeft = Infinity;
   hasInner = true;
+  mayMigrate = true;
+  hasRoom = true;
   /** The size that files claim for their leaves. */
   leafBytes = 8;
   boot = 0;
@@ -216,6 +218,7 @@ export class ReferenceWorld {
           ? Promise.resolve(this.inner.get(cid) as Uint8Array)
           : Promise.reject(new SkyringError("unavailable", `Cannot get ${cid}: nobody has it`)),
       ready: () => true,
+      mayMigrate: () => this.mayMigrate,
       writable: () => true,
       rebuilding: () => this.catalog.rebuilding,
       records: () => this.catalog.count(),
@@ -240,6 +243,7 @@ export class ReferenceWorld {
           this.writesLeft-- > 0 ? tables.write(statements, how) : Promise.reject(refusal);
         return { ...tables, write };
       },
+      hasRoom: () => this.hasRoom,
       discard: (why) => this.writesLeft < 0 ? Promise.resolve(false) : this.#file.discard(why),
     };
   }
