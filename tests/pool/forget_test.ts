@@ -34,5 +34,6 @@ simulatedTest("forget names the files and the trash that it would lose", async (
   assert.doesNotMatch(page, /No block is lost/);
   const { code, text } = await run("forget n2");
   assert.equal(code, 0, text);
+  assert.match(text, /The disk of n2 still has access/);
   assert.match(text, /earlier versions or trash +\d+\n +one\/\d+\n/);
 });

@@ -299,6 +299,7 @@ export const samples = {
   "control request": {
     ...byKind(controlRequests),
     kill: { kind: "stop", dryRun: false, kill: true },
+    erase: { kind: "leave", dryRun: false, force: false, erase: true },
     estimate: { kind: "stop", dryRun: true, mayEstimate: true },
   },
   "control reply": {

@@ -16,8 +16,12 @@ export function nodeTooOld(action: string): SkyringError {
  */
 export function requireRoute<Answer>(action: string, request: Promise<Answer>): Promise<Answer> {
   return request.catch((error) => {
-    const isMissing = hasCode(error, "method_not_allowed") ||
-      hasCode(error, "not_found") && error.message === "Cannot find that path";
-    throw isMissing ? nodeTooOld(action) : error;
+    throw isMissingRoute(error) ? nodeTooOld(action) : error;
   });
+}
+
+/** Whether a request failed because the node does not have its route. */
+export function isMissingRoute(error: unknown): boolean {
+  return hasCode(error, "method_not_allowed") ||
+    hasCode(error, "not_found") && error.message === "Cannot find that path";
 }

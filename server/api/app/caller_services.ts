@@ -149,7 +149,9 @@ function audited(
   ): Promise<Result> => {
     if (options.dryRun) return order();
     const subject = services.nodes().find(({ id }) => id === node)?.name ?? node;
-    const words = [detail, options.force && "by force"].filter(Boolean).join(", ");
+    const words = [detail, options.erase && "with erasure", options.force && "by force"].filter(
+      Boolean,
+    ).join(", ");
     return withAudit(services, { action: `node.${verb}`, subject, detail: words, refusals }, order);
   };
   const plain = (verb: "leave" | "stop" | "kill") => (node: string, options: OrderOptions) =>

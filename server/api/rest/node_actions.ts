@@ -44,6 +44,15 @@ export function routeNodeActions(app: App, { nodeActions: actions }: Services): 
       handle: async ({ req }) => answerOf(await actions[verb](nodeOf(req.url), optionsOf(req.url))),
     });
   }
+  // An older node would ignore a query parameter of leave, and keep the data without saying so.
+  route(app, "POST /api/nodes/:id/erase", {
+    summary: "Like leave, but the node then deletes its data and credentials, and cannot rejoin",
+    query: orderQuery,
+    gives: orderedAnswer,
+    statuses: [200, 202],
+    handle: async ({ req }) =>
+      answerOf(await actions.leave(nodeOf(req.url), { ...optionsOf(req.url), erase: true })),
+  });
   route(app, "POST /api/nodes/:id/forget", {
     summary: "Removes an offline node from the pool",
     query: orderQuery,

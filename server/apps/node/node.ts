@@ -67,6 +67,7 @@ import type { NodeBackups } from "../../backup/scheduled/node_backups.ts";
 import { makeLiveSettings } from "./node_settings.ts";
 import { carryOverSettings } from "../../engine/upkeep/admin/merged_settings.ts";
 import { poolSettingsFeature } from "../../../shared/base/version.ts";
+import { eraseIfMarked, isMarkedForErasure } from "../../engine/cluster/membership/departed.ts";
 
 type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks" | "transports">;
 
@@ -117,7 +118,10 @@ export async function startNode(
     onFailed: fail,
   });
   const end = () => {
-    void within(stop(), endMsMax).catch(fail).then(() => exit.resolve(0));
+    // Erasure is the last step of the stop, and must not be cut short.
+    isMarkedForErasure(options.seat.lock.folder)
+      .then((erases) => erases ? stop() : within(stop(), endMsMax))
+      .then(() => exit.resolve(0), fail);
   };
   let isForgotten = false;
   const again = () => {
@@ -137,7 +141,8 @@ export async function startNode(
       throw error;
     },
   );
-  const stopping: (() => unknown)[] = [() => disk.stop()];
+  const erase = () => eraseIfMarked(options.seat.lock.folder, options.log);
+  const stopping: (() => unknown)[] = [erase, () => disk.stop()];
   const stop = async () => {
     for (const stopPart of stopping.splice(0).reverse()) await stopPart();
     exit.resolve(0);

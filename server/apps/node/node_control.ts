@@ -373,7 +373,7 @@ function portsOf(
     offered: options.offered,
     replicas: () => options.live.get("replicas"),
     nameOf: (id) => rowOf(id)?.name ?? id,
-    markDeparted: () => markDeparted(folder, self),
+    markDeparted: (how) => markDeparted(folder, self, how),
   };
   const resize = {
     ...shared,

@@ -91,6 +91,8 @@ export async function runNodeProcess(start: StartNode, args: readonly string[]):
   } catch (error) {
     log.debug("start_failed", { error });
     sayFailure(withRemedy(withDiskAdvice(error, config.data ?? "the data folder")), args);
+    const erased = error instanceof SkyringError && error.data["erasedFolder"];
+    if (config.stayDown && typeof erased === "string") return await stayDown(erased, log);
     const refused = hasCode(error, ...refusals);
     return refused ? refusedCode : 1;
   }
@@ -112,10 +114,12 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
   // A service may have no home folder that it can write to.
   const note = () => noteUsedFolder(config).catch((error) => log.debug("not_noted", { error }));
   try {
-    if (config.stayDown && await hasDeparted(seat.lock.folder)) return await stayDown(seat, log);
+    if (config.stayDown && await hasDeparted(seat.lock.folder)) {
+      return await stayDown(seat.lock.folder, log);
+    }
     if (existsSync(killMarkOf(seat))) {
       await removeIfThere(killMarkOf(seat));
-      if (config.stayDown) return await stayDown(seat, log);
+      if (config.stayDown) return await stayDown(seat.lock.folder, log);
     }
     // These orders were given for the folder as it was then, not for a start months later.
     const later = { ...config, renew: false, newPool: false };
@@ -131,7 +135,7 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
       const code = await told.finally(endNews);
       if (code === "killed") return await exitAbruptly(seat, config, log);
       await note();
-      if (code === 0 && config.stayDown) return await stayDown(seat, log);
+      if (code === 0 && config.stayDown) return await stayDown(seat.lock.folder, log);
       if (code !== "again") return code === "told" ? 0 : code;
       await stopInTime(node, log, restartMsMax);
     }
@@ -159,7 +163,7 @@ function killMarkOf({ lock }: Seat): string {
 }
 
 /** Waits for a signal instead of ending, since a restart policy would undo `stop` and `leave`. */
-async function stayDown({ lock: { folder } }: Seat, log: Log): Promise<0> {
+async function stayDown(folder: string, log: Log): Promise<0> {
   const told = Promise.withResolvers<void>();
   const unlisten = onStopSignals(() => told.resolve());
   const help = await hasDeparted(folder)

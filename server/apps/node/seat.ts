@@ -36,6 +36,7 @@ import { PortClaims } from "./port_claims.ts";
 import { isPrimaryNode } from "../launch/https_setup.ts";
 import { keyIdIn } from "../../../shared/access/people/account_forms.ts";
 import { choosePoolSecret } from "../../platform/disk/pool_secret.ts";
+import { refuseErasedFolder } from "../../engine/cluster/membership/departed.ts";
 
 const defaultPort = 8080;
 const defaultP2pPort = 10_090;
@@ -83,6 +84,7 @@ export async function takeSeat(
   const release = () => claims.release().then(folderLock.release);
   const lock = { ...folderLock, release };
   try {
+    await refuseErasedFolder(lock.folder);
     await makeRoomToStart(lock.folder);
     const name = await nameIn(lock.folder, config);
     const info: FolderInfo = {

@@ -35,6 +35,8 @@ export async function requireUsedFolder(config: Settings): Promise<void> {
   // A home folder that this user cannot read holds no note of this user.
   const text = new TextDecoder().decode(await readIfThere(note).catch(() => undefined));
   if (text === "" || await holdsDatabase(data) || remainsIn(data).length > 0) return;
+  // An interrupted erasure may have deleted the database, and this start must finish it.
+  if (await hasDeparted(data)) return;
   const state = await statIfThere(data) === undefined ? "missing" : "empty";
   if (config.join.length > 0 && !(text.includes(ownDisk) && await isOnHomeDisk(config, data))) {
     return;

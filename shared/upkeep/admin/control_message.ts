@@ -87,7 +87,13 @@ const flag = v.boolean();
 /** `mayEstimate` says that the sender can read an estimated plan. Nodes of 0.8.0 reject it. */
 const preview = { dryRun: flag, mayEstimate: v.exactOptional(v.literal(true)) };
 const request = v.variant("kind", [
-  v.strictObject({ kind: v.literal("leave"), ...preview, force: flag }),
+  v.strictObject({
+    kind: v.literal("leave"),
+    ...preview,
+    force: flag,
+    /** Nodes of 0.8.0 reject this field, so they never leave without the requested erasure. */
+    erase: v.exactOptional(v.literal(true)),
+  }),
   /** With `kill`, the node exits without shutting down. */
   v.strictObject({ kind: v.literal("stop"), ...preview, kill: v.exactOptional(v.literal(true)) }),
   v.strictObject({ kind: v.literal("resize"), bytes: whole, ...preview, force: flag }),

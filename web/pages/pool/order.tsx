@@ -15,6 +15,7 @@ import type { RingSummary } from "../base/pool_view.ts";
 import { SizeForm } from "./size_form.tsx";
 import { agreeing, counted, listed, percent } from "../base/words.ts";
 import { isGone } from "../../../shared/cluster/membership/status.ts";
+import { forgottenAccessWarning } from "../../../shared/words/removal_words.ts";
 
 export type OrderKind = "leave" | "stop" | "kill" | "resize" | "forget";
 
@@ -44,6 +45,8 @@ export interface OrderView {
   readonly refusal: string | null;
   /** Whether the node would obey if the user takes the risk. */
   readonly canForce: boolean;
+  /** Whether the form that was refused asked to erase the node. */
+  readonly erase?: boolean;
 }
 
 /** Each node's share of the slots after an order, 0 to 1 by id. */
@@ -237,7 +240,8 @@ const words: Readonly<Record<OrderKind, (name: string) => OrderWords>> = {
   }),
   forget: (name) => ({
     title: `Forget ${name}?`,
-    says: `This removes ${name} from the pool. The other nodes then recreate its copies.`,
+    says: `This removes ${name} from the pool. The other nodes then recreate its copies. ` +
+      forgottenAccessWarning(name),
     deed: "Forget it",
   }),
 };
@@ -472,6 +476,14 @@ function Deed({ view, words }: { readonly view: OrderView; readonly words: Order
   return (
     <form method="post" action={`/ui/node/${kind}`} class="deed">
       <Hidden node={node.id} size={size} />
+      {isPossible && kind === "leave" && (
+        <Checkbox name="erase" value="1" checked={view.erase}>
+          <span>
+            <b>Erase its data and credentials afterwards.</b>{" "}
+            Otherwise its disk keeps files and admin access, and the node can rejoin when it starts.
+          </span>
+        </Checkbox>
+      )}
       {isPossible && (needsForce || view.cutsOthers) && (
         <Checkbox name="force" value="1">
           <span>

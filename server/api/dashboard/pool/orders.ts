@@ -57,7 +57,8 @@ export function routeOrders(app: App, ui: Ui): void {
     app.post(`/ui/node/${kind}`, async ({ req }) => {
       const fields = await readForm(req.raw);
       const size = fields.get("size") ?? "";
-      const given = { dryRun: false, force: fields.get("force") === "1" };
+      const erase = kind === "leave" && fields.get("erase") === "1";
+      const given = { dryRun: false, force: fields.get("force") === "1", erase };
       const id = fields.get("node") ?? "";
       try {
         return seeOther(await carryOut(ui, { kind, id, size, given }));
@@ -67,7 +68,7 @@ export function routeOrders(app: App, ui: Ui): void {
         const node = nodeOf(ui, id);
         const stopHref = stopHrefOf(node, ui.views.pool(req.raw));
         const view = await preview(ui, { actions, kind, node, size, stopHref });
-        const html = OrderPage({ view: { ...view, refusal }, frame });
+        const html = OrderPage({ view: { ...view, refusal, erase }, frame });
         return uiResponse(String(await html), { request: req.raw, status: 409 });
       }
     });

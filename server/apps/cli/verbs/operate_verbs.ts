@@ -12,6 +12,8 @@ import { listed } from "../../../../shared/base/words.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { followJob, showJobDuring } from "./job_verbs.ts";
+import { forgottenAccessWarning } from "../../../../shared/words/removal_words.ts";
+import { isMissingRoute } from "../../../../web/client/old_node.ts";
 
 const planSchema = allFieldsOf(planShape);
 
@@ -24,13 +26,24 @@ const orderFlags = { "dry-run": "switch", "force": "switch", "detach": "switch" 
 /** The verb `leave`. */
 export const leaveVerb: Verb = {
   group: "Nodes",
-  usage: "leave [--dry-run] [--force] [--detach] NODE",
+  usage: "leave [--dry-run] [--erase] [--force] [--detach] NODE",
   help: "moves a node's blocks to other nodes, then removes the node",
   examples: ["leave --dry-run node-3", "leave node-3"],
   operands: [1, 1],
-  flags: orderFlags,
-  run: (command) => order(command, { method: "POST", verb: "leave" }),
+  flags: { ...orderFlags, erase: "switch" },
+  flagHelp: { "--erase": "then deletes the node's data and credentials, and prevents rejoining" },
+  run: leave,
 };
+
+function leave(command: Command): Promise<void> {
+  if (!command.args.flags.has("erase")) return order(command, { method: "POST", verb: "leave" });
+  return order(command, { method: "POST", verb: "erase" }).catch((error) => {
+    if (!isMissingRoute(error)) throw error;
+    const text = "Cannot use --erase: the node that received the command is older than 0.9.0. " +
+      "Nothing was changed; upgrade that node, or choose another with --node";
+    throw new CliFailure(exitCodes.failed, text);
+  });
+}
 
 /** The verb `stop`. */
 export const stopVerb: Verb = {
@@ -132,6 +145,7 @@ async function forget(command: Command): Promise<void> {
         `offline: start ${them}, or forget ${them} too`,
     );
   }
+  terminal.say(forgottenAccessWarning(node));
   if (lost.complete) return;
   // A node of 0.7.0 stops its check after 30 seconds, and forgets the node regardless.
   const text = "The node did not check all files, so more may be affected";

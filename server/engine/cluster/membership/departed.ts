@@ -1,9 +1,16 @@
-// Empties the data folder of a node that has left for good. The leaver marks the folder as its last
-// step. The next start removes identity, database and blocks before it opens anything, and begins
-// as a new node. The group's secret and the token stay. The mark is removed last, so after a crash
-// the next start repeats the work.
+// Cleans up the data folder of a node that has left its pool. The node marks the folder once its
+// handover is complete, and nothing is deleted without that mark.
+//
+// After a plain leave, the next start deletes the data, keeps the credentials, and joins as a new
+// node. It removes the mark last, so a crash only repeats the work.
+//
+// After `leave --erase`, the node deletes data and credentials as it stops. The mark stays: every
+// later start finishes an interrupted erasure, and then refuses to run.
+//
+// Only known names are deleted, because a data folder may contain unrelated files.
 
 import { join } from "node:path";
+import * as v from "valibot";
 import {
   namesIn,
   readIfThere,
@@ -13,9 +20,14 @@ import {
 } from "../../../platform/disk/durable_file.ts";
 import { diskFailure } from "../../../platform/disk/disk_failure.ts";
 import { syncFolder } from "../../../platform/work/system.ts";
+import { parseJsonAs } from "../../../platform/work/json.ts";
+import type { Log } from "../../../platform/work/log.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { listed } from "../../../../shared/base/words.ts";
 
 const markFile = "left";
-const emptied = [
+const erasureMark = v.object({ erase: v.literal(true) });
+const dataNames = [
   "thumbnails",
   "skyring.db",
   "skyring.db-wal",
@@ -34,12 +46,69 @@ const emptied = [
   "sweep.json",
   "last-run.json",
 ];
+const credentialNames = ["secret", "token", "pool-token.json", "https.json", "seen-secrets"];
+/** In the order of erasure. Deleting terabytes of blocks takes long, so they go last. */
+const erasedNames = [
+  ...credentialNames,
+  ...dataNames.filter((name) => name !== "blocks"),
+  "health.json",
+  "settings.json",
+  "name",
+  "killed",
+  "blocks",
+];
+/** The endings of temporary files, which a crash can leave beside a file. */
+const temporaryEnding = /(?:\.new|\.probe|-shm|-journal)$/;
+/** These may hold the only key to a backup, or the only record of a file. */
+const keptFolder = /^(?:backups|damaged(?:-\d+)?)$/;
 const blockPart = /^(?:segments|lists|quarantine|staging|reserve|checked|imported|\d{6,})$/;
 
-/** Marks the folder: its node `id` has left. Durable once resolved. @throws {SkyringError} */
-export async function markDeparted(folder: string, id: string): Promise<void> {
-  const text = `${JSON.stringify({ version: 1, left: id })}\n`;
-  await writeDurably(join(folder, markFile), text);
+/**
+ * Durably records that the folder's node `id` has left.
+ * @returns sentences that tell the admin what remains on the disk @throws {SkyringError}
+ */
+export async function markDeparted(
+  folder: string,
+  id: string,
+  { erase = false }: { readonly erase?: boolean } = {},
+): Promise<string> {
+  const outcome = erase
+    ? "The node now erases its data folder: keep its machine on until it logs that the folder " +
+      `is erased. ${describeKept(folder)}`
+    : "The node's disk still has file contents, file names, user records, the admin token and " +
+      "any pool secret, and the node can rejoin if it is started again. Before you give the " +
+      `disk away, wipe it. The data folder is ${folder}`;
+  const mark = { version: 1, left: id, ...erase && { erase } };
+  await writeDurably(join(folder, markFile), `${JSON.stringify(mark)}\n`);
+  return outcome;
+}
+
+/** Whether the folder's node left with `--erase`. @throws {SkyringError} disk_failed */
+export async function isMarkedForErasure(folder: string): Promise<boolean> {
+  return parseJsonAs(erasureMark, await readIfThere(join(folder, markFile))) !== undefined;
+}
+
+/** Erases a marked folder whose node has closed its files. @throws {SkyringError} disk_failed */
+export async function eraseIfMarked(folder: string, log: Log): Promise<void> {
+  if (!await isMarkedForErasure(folder)) return;
+  log.warn("erasing_folder", { folder, help: "if this is interrupted, start the node to finish" });
+  await eraseFolder(folder);
+  log.warn("folder_erased", { folder, help: describeKept(folder) });
+}
+
+/**
+ * Finishes the erasure of a marked folder, and refuses the start. The caller holds the lock.
+ * @throws {SkyringError} bad_setting, with `erasedFolder` in its data; disk_failed
+ */
+export async function refuseErasedFolder(folder: string): Promise<void> {
+  if (!await isMarkedForErasure(folder)) return;
+  await eraseFolder(folder);
+  const text = [
+    `Cannot start: this node has left its pool, and its data folder ${folder} is erased.`,
+    `${describeKept(folder)}.`,
+    `To use the folder for a new node, delete the file ${join(folder, markFile)}`,
+  ].join("\n  ");
+  throw new SkyringError("bad_setting", text, { data: { erasedFolder: folder } });
 }
 
 /** Whether a folder is marked. @throws {SkyringError} disk_failed */
@@ -49,21 +118,54 @@ export async function hasDeparted(folder: string): Promise<boolean> {
 
 /**
  * Empties a marked folder. The caller holds the folder's lock and has opened nothing.
- * @returns whether it was marked. @throws {SkyringError} disk_failed
+ * @returns whether it was marked. @throws {SkyringError} as refuseErasedFolder()
  */
 export async function emptyIfDeparted(folder: string): Promise<boolean> {
   if (!await hasDeparted(folder)) return false;
-  try {
-    for (const name of [...emptied, markFile]) {
-      const path = join(folder, name);
-      if (name === "blocks" && await isElsewhere(path, folder)) await empty(path);
-      else await removeIfThere(path, { recursive: true });
-      await syncFolder(folder);
-    }
-  } catch (cause) {
-    throw diskFailure(cause, { action: "empty", path: folder });
-  }
+  await refuseErasedFolder(folder);
+  for (const name of [...dataNames, markFile]) await removeDurably(folder, name);
   return true;
+}
+
+async function eraseFolder(folder: string): Promise<void> {
+  const present = namesIn(folder);
+  const names = new Set(
+    erasedNames.flatMap((own) =>
+      present.filter((name) => name === own || name.replace(temporaryEnding, "") === own)
+    ),
+  );
+  // An earlier process may have crashed before it flushed the mark or its last deletion.
+  await syncFolder(folder);
+  // One file that cannot be deleted must not leave all the others readable.
+  const failures: unknown[] = [];
+  for (const name of names) {
+    if (name === "blocks" && await statIfThere(join(folder, name)) === undefined) {
+      const text = `Cannot erase ${join(folder, name)}: it links to a folder that is missing. ` +
+        "Mount its disk, and start the node again";
+      throw new SkyringError("disk_failed", text);
+    }
+    await removeDurably(folder, name).catch((error) => failures.push(error));
+  }
+  if (failures.length > 0) throw failures[0];
+}
+
+function describeKept(folder: string): string {
+  const advice = "Remove its service, container or settings, which may contain the pool secret";
+  const kept = namesIn(folder).filter((name) => keptFolder.test(name)).sort();
+  if (kept.length === 0) return advice;
+  return `It keeps ${listed(kept.map((name) => `${name}/`))}, which may contain keys and file ` +
+    `names: save what you need, and delete the rest. ${advice}`;
+}
+
+async function removeDurably(folder: string, name: string): Promise<void> {
+  const path = join(folder, name);
+  try {
+    if (name === "blocks" && await isElsewhere(path, folder)) await empty(path);
+    else await removeIfThere(path, { recursive: true });
+    await syncFolder(folder);
+  } catch (cause) {
+    throw diskFailure(cause, { action: "delete", path });
+  }
 }
 
 /** Whether a folder is a link or a mount point, which its owner has arranged and wants to keep. */

@@ -191,7 +191,7 @@ export class Jobs {
   }
 
   /** Unfinished jobs of one kind, or of any kind, with their marks. */
-  unfinished(kind?: string): { readonly snapshot: JobSnapshot; readonly mark: string }[] {
+  unfinished(kind?: string): Readonly<Pick<Job, "snapshot" | "mark" | "params">>[] {
     return [...this.#jobs.values()].filter(({ snapshot }) =>
       !jobEnded(snapshot) && (kind === undefined || snapshot.kind === kind)
     );

@@ -27,8 +27,8 @@ export interface LeavePorts extends MovePlanPorts {
   readonly replicas: () => number;
   /** While true, this node confirms no copy to others, so they keep theirs until it has left. */
   readonly setHandingOff: (on: boolean) => void;
-  /** Marks the data folder durably. At its next start it becomes a new node. */
-  readonly markDeparted: () => Promise<void>;
+  /** Marks the data folder durably. @returns what remains on the disk, for the admin */
+  readonly markDeparted: (options: { readonly erase: boolean }) => Promise<string>;
 }
 
 /** The mark before this node asks to leave the roster. After it, the job cannot be cancelled. */
@@ -76,7 +76,7 @@ export async function runLeave(ports: LeavePorts, run: JobRun): Promise<void> {
       await handOff(ports, { members: () => membersOf(ports), force, signal, report });
       await awaitSettled(ports, run);
     } while (lineage !== lineageOf());
-    await ports.markDeparted();
+    const remains = await ports.markDeparted({ erase: run.params["erase"] === true });
     const { length } = membersOf(ports);
     const few = length < replicas
       ? `, but files have only ${length} of ${replicas} copies: add a node`
@@ -84,7 +84,9 @@ export async function runLeave(ports: LeavePorts, run: JobRun): Promise<void> {
     const risk = force
       ? "; with --force, some files may have too few copies or shards, so run skyring health"
       : "";
-    report({ note: `done, and other nodes have all blocks and metadata${few || risk}` });
+    report({
+      note: `done, and other nodes have all blocks and metadata${few || risk}. ${remains}`,
+    });
   } finally {
     ports.setHandingOff(false);
     ports.consensus.propose({ kind: "turn", leaving: false });

@@ -76,16 +76,17 @@ export function createLocalActions(options: LocalActionsOptions): LocalActions {
   async function carryOut(order: Order, planning: Planning): Promise<ControlReply> {
     switch (order.kind) {
       case "leave": {
-        const { dryRun, force } = order;
-        const under = unfinished("leave");
-        if (under !== undefined && !dryRun) return { kind: "job", job: under };
-        if (!dryRun) assertFree("leave");
+        const { dryRun, force, erase } = order;
+        const [running] = jobs.unfinished("leave");
+        const isRepeated = running !== undefined && (!erase || running.params["erase"] === true);
+        if (isRepeated && !dryRun) return { kind: "job", job: running.snapshot };
+        if (!dryRun) assertFree(erase ? "leave and erase" : "leave");
         const plan = await planLeave(leave, { ...planning, withinMs: referencesWaitMs });
         if (dryRun) return { kind: "plan", plan };
         assertOrder(plan, order);
         const job = await jobs.start("leave", {
-          what: `remove ${name} from the pool`,
-          params: { force },
+          what: `remove ${name} from the pool${erase ? " and erase it" : ""}`,
+          params: { force, ...erase && { erase } },
         });
         return { kind: "job", job };
       }

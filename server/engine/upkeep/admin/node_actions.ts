@@ -32,6 +32,8 @@ export type Ordered =
 export interface OrderOptions {
   readonly dryRun: boolean;
   readonly force: boolean;
+  /** For leave: the node deletes its data and credentials after the handover. */
+  readonly erase?: boolean;
 }
 
 /**
@@ -98,8 +100,13 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
   const forget = registerForget(options);
 
   return {
-    leave: (node, { dryRun, force }) =>
-      order(resolveToEnd(options, node, { dryRun, force }), { kind: "leave", dryRun, force }),
+    leave: (node, { dryRun, force, erase }) =>
+      order(resolveToEnd(options, node, { dryRun, force }), {
+        kind: "leave",
+        dryRun,
+        force,
+        ...erase && { erase },
+      }),
     stop: (node, given) =>
       order(resolveToEnd(options, node, given), { kind: "stop", dryRun: given.dryRun }),
     kill: (node, given) => kill({ ...options, order }, resolve(options, node), given),
@@ -197,7 +204,13 @@ async function send(options: NodeActionsOptions, to: NodeId, given: Order): Prom
     const text = `Cannot tell ${row.name} to ${given.kind}: ${state}`;
     throw new SkyringError("conflict", text, { data: { node: to } });
   }
-  return await options.control.ask(to, given, { timeoutMs: orderMsMax });
+  const reply = options.control.ask(to, given, { timeoutMs: orderMsMax });
+  if (given.kind !== "leave" || !given.erase) return await reply;
+  const understood = await undefinedIf("bad_message", reply);
+  if (understood !== undefined) return understood;
+  const text = `Cannot erase ${options.nameOf(to)}: its version is too old, so it has not left. ` +
+    "Upgrade it, or let it leave without erasing and wipe its disk";
+  throw new SkyringError("conflict", text, { data: { node: to } });
 }
 
 /** A script may ask after each delete. Jobs that wait must not keep out a leave or heal. */

@@ -3,6 +3,15 @@
 import assert from "node:assert/strict";
 import { createLocalActions } from "../../../../../../server/engine/upkeep/admin/local_actions.ts";
 
+Deno.test("a running leave that keeps the data does not pass for leave --erase", async () => {
+  const running = { snapshot: { id: "1", what: "remove n1" }, params: {} };
+  const actions = createLocalActions({ jobs: { register() {}, unfinished: () => [running] } });
+  const order = { kind: "leave", erase: true };
+  await assert.rejects(actions.obey(order), /Cannot leave and erase: "remove n1" is in progress/);
+  running.params = { erase: true };
+  assert.equal((await actions.obey(order)).job.id, "1");
+});
+
 for (
   const [running, kind] of [["leave", "resize"], ["capacity", "resize"], ["capacity", "leave"]]
 ) {

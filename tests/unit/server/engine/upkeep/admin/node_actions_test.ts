@@ -107,3 +107,24 @@ Deno.test("a dry run asks again for an exact plan if the node cannot estimate", 
   strictEqual((await stop("old", { dryRun: true })).kind, "plan");
   deepStrictEqual(asked, [true, undefined]);
 });
+
+Deno.test("leave() with erase fails on a node of 0.8.0, and sends no plain leave", async () => {
+  const { leave } = createNodeActions({
+    nodes: () => [{ id: ids[0], name: "old", state: "alive" }],
+    nameOf: () => "old",
+    isOnlyRelay: () => false,
+    jobs: { register() {} },
+    control: {
+      ask(_to, order) {
+        ok(order.erase);
+        return Promise.reject(new SkyringError("bad_message", "Invalid key"));
+      },
+    },
+  });
+  for (const dryRun of [true, false]) {
+    await rejects(
+      leave("old", { dryRun, force: false, erase: true }),
+      /old: its version is too old/,
+    );
+  }
+});

@@ -1,0 +1,113 @@
+// What `leave` and `leave --erase` leave on a disk, including after a crash at any write.
+
+import assert from "node:assert/strict";
+import { dirname, join } from "node:path";
+import {
+  eraseIfMarked,
+  isMarkedForErasure,
+  markDeparted,
+  refuseErasedFolder,
+} from "../../server/engine/cluster/membership/departed.ts";
+import { namesIn } from "../../server/platform/disk/durable_file.ts";
+import { unreadLog } from "../http/test_logs.ts";
+import { testToken } from "../http/token_fetch.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
+import { inFolder } from "../temp_folder.ts";
+import { LocalPool } from "./local_pool.ts";
+import { runVerb } from "./local_verbs.ts";
+
+async function createFiles(folder: string, names: readonly string[]) {
+  for (const name of names) {
+    await Deno.mkdir(dirname(join(folder, name)), { recursive: true });
+    await Deno.writeTextFile(join(folder, name), name);
+  }
+}
+
+simulatedTest("leave --erase hands over, erases, and prevents rejoining", async () => {
+  await using pool = await LocalPool.start({ nodes: 4, flags: [`--secret=${"s".repeat(32)}`] });
+  const [node, plain, erased, crashed] = pool.nodes;
+  const run = (line: string) =>
+    runVerb(line.split(" "), { url: node.url, token: testToken, folder: pool.folder });
+  const names = Array.from({ length: 20 }, (_, number) => `file-${number}`);
+  for (const name of names) {
+    await node.json(`/api/files/${name}?replicas=1`, { method: "PUT", body: name });
+  }
+
+  // The dashboard's request survives a crash during the handover.
+  const body = new URLSearchParams({ node: crashed.running.id, erase: "1" });
+  const posted = await node.fetch("/ui/node/leave", { method: "POST", body, redirect: "manual" });
+  assert.equal(posted.status, 303, await posted.text());
+  crashed.kill();
+  assert.equal(await isMarkedForErasure(crashed.folder), false);
+  await crashed.start();
+  assert.equal(await crashed.running.exited, 0);
+  await crashed.stop();
+  assert.deepEqual(namesIn(crashed.folder).sort(), ["left", "lock"]);
+
+  await createFiles(erased.folder, ["backups/key", "damaged-2/skyring.db", "token.txt"]);
+  const { code, text } = await run("leave --erase n2");
+  assert.equal(code, 0, text);
+  assert.match(text, /keeps backups\/ and damaged-2\//);
+  assert.equal(await erased.running.exited, 0);
+  await erased.stop();
+  const kept = ["backups", "damaged-2", "left", "lock", "token.txt"];
+  assert.deepEqual(namesIn(erased.folder).sort(), kept);
+  await assert.rejects(erased.start([`--join=${node.url}`]), /has left its pool.* is erased/);
+  assert.deepEqual(namesIn(erased.folder).sort(), kept, "the start stored no credentials");
+
+  assert.match((await run("leave n1")).text, /disk still has file contents.*can rejoin/);
+  await plain.running.exited;
+  await plain.stop();
+  assert.ok(namesIn(plain.folder).includes("skyring.db"));
+
+  assert.match((await run("leave --erase --force n0")).text, /this is the last node/);
+  for (const name of names) {
+    assert.equal(await (await node.fetch(`/api/files/${name}`)).text(), name);
+  }
+  await Deno.remove(join(erased.folder, "left"));
+  await erased.start([`--join=${node.url}`]);
+  await pool.formed();
+});
+
+simulatedTest("a power failure at any write erases all or nothing", async (_, world) => {
+  const files = ["blocks/segments/1", "identity", "secret", "secret.new", "skyring.db", "token"];
+  const outcomes = new Set<string>();
+  for (let point = 0; !outcomes.has("no crash"); point++) {
+    await inFolder(async (folder) => {
+      await createFiles(folder, files);
+      const machine = world.addMachine(`m${point}`);
+      const process = machine.spawn();
+      machine.disk.canLosePower = true;
+      machine.disk.crashAt(point, () => process.kill());
+      await process.call(async () => {
+        await markDeparted(folder, "id", { erase: true });
+        await eraseIfMarked(folder, unreadLog);
+      }).catch((error) => assert.ok(!process.isAlive, error));
+      machine.disk.onWrite = undefined;
+      machine.disk.loseUnflushed();
+      if (process.isAlive) outcomes.add("no crash");
+      else if (await isMarkedForErasure(folder)) {
+        await assert.rejects(refuseErasedFolder(folder), /is erased/);
+        outcomes.add("resumed");
+      } else {
+        for (const name of files) assert.equal(await Deno.readTextFile(join(folder, name)), name);
+        return void outcomes.add("intact");
+      }
+      assert.deepEqual(namesIn(folder), ["left"]);
+    });
+  }
+  assert.equal(outcomes.size, 3);
+});
+
+Deno.test("erasure fails while the disk with the blocks is missing, and then finishes", () =>
+  inFolder(async (root) => {
+    const folder = join(root, "node");
+    await createFiles(folder, ["secret"]);
+    await Deno.symlink(join(root, "disk"), join(folder, "blocks"));
+    await markDeparted(folder, "id", { erase: true });
+    await assert.rejects(refuseErasedFolder(folder), /Mount its disk/);
+    assert.deepEqual(namesIn(folder).sort(), ["blocks", "left"]);
+    await createFiles(root, ["disk/segments/1", "disk/photo.jpg"]);
+    await assert.rejects(refuseErasedFolder(folder), /is erased/);
+    assert.deepEqual(namesIn(join(root, "disk")), ["photo.jpg"]);
+  }));
