@@ -196,7 +196,7 @@ export const recentVersionsMax = 8;
 /** Marks of requests that a value lists. A repeated request with a listed mark counts once. */
 export const requestMarksMax = 32;
 export const requestMarkCharactersMax = 16;
-/** Tombstones that a node tries to drop at once. */
+/** Tombstones and empty registers that a node tries to remove in one batch. */
 export const tombstonesAtOnceMax = 64;
 
 /** Deadline of one register operation (CONSENSUS.md). */

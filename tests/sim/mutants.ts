@@ -331,8 +331,8 @@ const patches = {
   // T2
   "tombstone-without-floor": [{
     file: "tombstone.ts",
-    from: "if (compareBallots(promised, floor) > 0) core.write",
-    to: "if (compareBallots(promised, floor) > Infinity) core.write",
+    from: 'core.write({ kind: "floor", slot, floor });',
+    to: 'if (row.value === null) core.write({ kind: "floor", slot, floor });',
   }],
   // T2
   "tombstone-too-young": [{
@@ -343,8 +343,32 @@ const patches = {
   // T2
   "tombstone-by-one-clock": [{
     file: "tombstone.ts",
-    from: "return stamp !== undefined && stamp[0] < oldBefore();",
+    from: "return value === null || value.stamp[0] < oldBefore();",
     to: "return true;",
+  }],
+  // T5: a node sends its own tombstone under a new ballot, without a prepare.
+  "delivery-without-prepare": [{
+    file: "tombstone.ts",
+    from: "const id = --lastId;",
+    to: `const roster = rosterOf(core);
+    const ballot = [roster.epoch, core.rounds += 1_000, core.self, core.boot];
+    const value = removableRow(key)?.value ?? null;
+    for (const to of core.placement.decidersOf(roster, core.placement.slotOf(key))) {
+      core.send(to, { kind: "accept", key, ballot, sole: false, value });
+    }
+    return;`,
+  }],
+  // T6
+  "promise-dropped-without-floor": [{
+    file: "tombstone.ts",
+    from: 'core.write({ kind: "floor", slot, floor });',
+    to: 'if (row.accepted !== null) core.write({ kind: "floor", slot, floor });',
+  }],
+  // T6: a row that has accepted "absent" is removed like a mere promise.
+  "absence-dropped-alone": [{
+    file: "tombstone.ts",
+    from: "if (row.accepted === null) return drop(slot, row);",
+    to: "if (row.value === null) return drop(slot, row);",
   }],
   // F2: a pool joins another one after a single message about it.
   "pool-unmet": [{

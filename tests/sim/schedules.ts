@@ -17,7 +17,7 @@ export interface Schedule {
 }
 
 /** Messages of these kinds, from and to these nodes (all when not named). */
-function letters(
+export function letters(
   stage: Stage,
   kinds: readonly Letter["body"]["kind"][],
   { from, to }: { readonly from?: readonly number[]; readonly to?: readonly number[] },
@@ -307,6 +307,58 @@ function firstAttemptWins(stage: Stage): void {
   stage.until(() => edit.outcome !== "pending", "result of the edit");
 }
 
+/** A voter still has an expired tombstone, because it missed that the name was written again. */
+function deliversOutdatedTombstone(stage: Stage): void {
+  const [outdated, writer] = [3, 4];
+  stage.pass(5_000);
+  stage.answered(writer);
+  stage.answered(writer, { kind: "delete" });
+  stage.drop(letters(stage, ["prepare", "accept"], { from: [writer], to: [outdated] }));
+  stage.answered(writer);
+  stage.pass(3_000);
+  stage.answered(writer, { kind: "get" });
+}
+
+/** Two writers have prepared a new key, and its empty rows are removed before either accept. */
+function acceptsAfterPromisesWent(stage: Stage): void {
+  const [first, second] = [4, 5];
+  stage.pass(5_000);
+  // The second writer's ballot must exceed the round that the first one's accept reserves (P9).
+  stage.answered(second, { key: "k1" });
+  const deliveries = [first, second].map((writer) => {
+    const deliver = stage.hold(letters(stage, ["accept"], { from: [writer] }));
+    stage.ask(writer);
+    stage.pass(100);
+    return deliver;
+  });
+  const isRemoved = (node: number) => !stage.node(node).disk.open().rows.get(asSlot(0), stageKey);
+  stage.until(() => [1, 2, 3].every(isRemoved), "removal of the promises");
+  for (const deliver of deliveries) {
+    deliver();
+    stage.pass(100);
+  }
+  stage.pass(1_000);
+}
+
+/** One voter has an undecided value, which the other two have overridden with "absent". */
+function revivesOverriddenValue(stage: Stage): void {
+  const [a, b, c, writer, reader] = [1, 2, 3, 4, 5];
+  stage.pass(5_000);
+  stage.drop(letters(stage, ["accept"], { from: [writer], to: [b, c] }));
+  stage.ask(writer);
+  stage.pass(100);
+  crash(stage.world, stage.node(writer));
+  const reconnect = stage.drop(letters(stage, ["get", "prepare", "accept"], { to: [a] }));
+  stage.answered(reader, { kind: "get", settle: true });
+  stage.pass(1_000);
+  reconnect();
+  stage.drop(letters(stage, ["get", "prepare", "accept"], { to: [c] }));
+  // This would be linearizable, but the collector may have deleted the value's blocks.
+  if (stage.answered(reader, { kind: "get", settle: true }).version !== null) {
+    stage.world.violations.push("a value was decided after a settling read had overridden it");
+  }
+}
+
 /** One schedule for each of these mutants. */
 export const schedules: readonly Schedule[] = [
   { mutant: "read-shares-earlier-answer", nodes: 4, play: readsBehindLateAnswers },
@@ -321,4 +373,22 @@ export const schedules: readonly Schedule[] = [
   { mutant: "offers-nobody-asks-for", nodes: 3, play: offersOutside },
   { mutant: "keep-own-rows", nodes: 5, tombstoneAgeMs: 1_000, play: bringsOldRows },
   { mutant: "tombstone-without-floor", nodes: 5, tombstoneAgeMs: 1_000, play: acceptsBelowFloor },
+  {
+    mutant: "delivery-without-prepare",
+    nodes: 4,
+    tombstoneAgeMs: 1_000,
+    play: deliversOutdatedTombstone,
+  },
+  {
+    mutant: "promise-dropped-without-floor",
+    nodes: 5,
+    tombstoneAgeMs: 1_000,
+    play: acceptsAfterPromisesWent,
+  },
+  {
+    mutant: "absence-dropped-alone",
+    nodes: 5,
+    tombstoneAgeMs: 1_000,
+    play: revivesOverriddenValue,
+  },
 ];

@@ -250,6 +250,8 @@ function durableSlots({ durable, overlay }: Source): ReadonlyMap<Slot, SlotRows>
 
 function shownRows(source: Source): RegisterRows {
   const { overlay } = source;
+  const numbers = new Map<string, number>();
+  const numberOf = (key: string) => numbers.get(key) ?? numbers.set(key, numbers.size + 1).size;
   const get = (slot: Slot, key: string) => {
     const shown = overlay.rows.get(rowName(slot, key));
     return shown === undefined
@@ -273,13 +275,15 @@ function shownRows(source: Source): RegisterRows {
     offers: () => source.overlay.endedBy !== Infinity || source.durable.offers.size > 0,
     floor: (slot) =>
       overlay.floors.get(slot)?.floor ?? durableSlots(source).get(slot)?.floor ?? null,
-    tombstones({ beforeMs, limit }) {
+    removable({ beforeMs, after = [0, 0], limit }) {
       const found = [...durableSlots(source).keys()].flatMap((slot) =>
         keysOf(source, slot)
-          .filter((key) => isOldTombstone(get(slot, key), beforeMs))
-          .map((key) => ({ slot, key }))
+          .filter((key) => isRemovable(get(slot, key), beforeMs))
+          .map((key) => ({ slot, key, position: [0, numberOf(key)] as const }))
       );
-      return found.slice(0, limit);
+      return found.filter(({ position }) => position[1] > after[1])
+        .sort((a, b) => a.position[1] - b.position[1])
+        .slice(0, limit);
     },
   };
 }
@@ -293,6 +297,7 @@ function keysOf(source: Source, slot: Slot): string[] {
   return [...keys];
 }
 
-function isOldTombstone(row: RegisterRow | undefined, beforeMs: number): boolean {
-  return row?.value?.deleted === true && row.value.stamp[0] < beforeMs;
+function isRemovable(row: RegisterRow | undefined, beforeMs: number): boolean {
+  if (row === undefined || row.value?.deleted === false) return false;
+  return (row.value?.stamp[0] ?? 0) < beforeMs;
 }

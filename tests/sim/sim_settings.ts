@@ -26,6 +26,7 @@ export function simSettings(prng: Prng, profile: Profile): ConsensusSettings {
     tombstoneAgeMs: profile.tombstoneMs,
     tombstoneRestMs: outlivesCopies(profile) ? 5_000 : 0,
     tombstoneScanMs: 400,
+    tombstoneStepMs: 100,
     pauseMs: noticesPauses ? consensusSettings.pauseMs : Number.MAX_SAFE_INTEGER,
     handoverSlots: prng.pick([1, 2, 512]) ?? 1,
     slotsPerMessage: prng.pick([1, 2, 256]) ?? 1,

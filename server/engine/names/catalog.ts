@@ -378,6 +378,17 @@ export class Catalog extends CatalogRows implements CatalogView {
     });
   }
 
+  /**
+   * Whether merge() discards an entry because it is an expired tombstone. Such a tombstone is
+   * needed only to replace an entry that would never expire.
+   */
+  ignores({ key, value }: CatalogEntry): boolean {
+    const { now, tombstoneAgeMs } = this.#options;
+    if (!expires(value) || value.stamp[0] >= now() - tombstoneAgeMs) return false;
+    const present = this.getAny(key);
+    return present === undefined || expires(present.value);
+  }
+
   /** Drops tombstones past their age. Registers have their own rule (T2). */
   dropOldTombstones(): Promise<number> {
     return this.#queue.inTurn(async () => {
@@ -445,15 +456,12 @@ export class Catalog extends CatalogRows implements CatalogView {
 
   /** The latest entry of each key, if it is later than the present one. */
   #newerOf(entries: readonly CatalogEntry[]): CatalogChange[] {
-    const oldest = this.#options.now() - this.#options.tombstoneAgeMs;
     const changes = new Map<string, CatalogChange>();
     for (const entry of entries) {
       const key = registerKey(entry.key);
       const chosen = changes.get(key);
       const before = chosen === undefined ? this.getAny(entry.key) : chosen.before;
-      // An old tombstone was dropped here, or will be. It is taken only over an entry that stays.
-      const stays = before !== undefined && !expires(before.value);
-      if (expires(entry.value) && entry.value.stamp[0] < oldest && !stays) continue;
+      if (this.ignores(entry)) continue;
       if (!entrySupersedes(entry.value, chosen?.entry.value ?? before?.value)) continue;
       changes.set(key, { entry, mark: markOf(entry), before });
     }

@@ -213,16 +213,13 @@ export class RecordSweep {
    * node, each whole pass would cause the next one.
    */
   async #judgeWritten(pass: Pass, signal: AbortSignal): Promise<void> {
-    const { takeWritten, catalog, database } = this.#options;
+    const { takeWritten, database } = this.#options;
     const { lacked } = pass;
     if (lacked === undefined) return;
     pass.lacked = undefined; // an abort loses the written rows, so that a whole pass must follow
     const rows = joined(lacked, await orAborted(takeWritten(), signal));
-    const isLacked = (row: RegisterHead) => {
-      const key = recordKeyOf(row.key);
-      return key !== undefined && isBehind(row.version, catalog.versionOf(key));
-    };
-    const left = rows && database.together(() => rows.filter(isLacked));
+    const left = rows &&
+      database.together(() => rows.filter((row) => isLacked(row, this.#options)));
     if (left !== undefined && left.length <= lackedMax) pass.lacked = left;
   }
 
@@ -252,12 +249,12 @@ export class RecordSweep {
 
   /** Notes rows that the catalog lacks. @returns those to read through a quorum now */
   #judge(rows: readonly RegisterHead[], pass: Pass): Due[] {
-    const { catalog, database } = this.#options;
+    const { database } = this.#options;
     const due: Due[] = [];
     for (const row of rows) {
       const key = recordKeyOf(row.key);
       if (key === undefined) continue;
-      const behind = isBehind(row.version, catalog.versionOf(key));
+      const behind = isLacked(row, this.#options);
       if (behind && (pass.lacked?.push(row) ?? 0) > lackedMax) pass.lacked = undefined;
       if (behind && row.version !== null && namesBlocks(row, database)) {
         pass.open?.set(row.key, { key, version: row.version });
@@ -291,6 +288,14 @@ function pageOf(rows: readonly RegisterHead[], after = 0): ReturnType<typeof rea
 interface Due {
   readonly key: RecordKey;
   readonly version: Ballot | null;
+}
+
+/** Whether the catalog lacks a row's value and would store it, unlike an expired tombstone. */
+function isLacked(row: RegisterHead, { catalog, database }: RecordSweepOptions): boolean {
+  const key = recordKeyOf(row.key);
+  if (key === undefined || !isBehind(row.version, catalog.versionOf(key))) return false;
+  const value = row.deleted ? readRegister(database, row.key) : undefined;
+  return value === undefined || !catalog.ignores({ key, value });
 }
 
 /** A deleted name keeps blocks if it has kept versions. */

@@ -1,6 +1,6 @@
 // The decider's part of a register (CONSENSUS.md A1): it promises, accepts and answers reads. A
 // decider takes part only while it answers for the key's slot. The step's state is on disk before
-// the reply leaves. A missing row has promised the slot's floor, which a dropped tombstone left.
+// the reply leaves. A missing row has promised the slot's floor, which a removed row left.
 // Source: Rystsov, CASPaxos: Replicated State Machines without Logs (2018).
 
 import type { NodeId, Slot } from "../../base/ids.ts";

@@ -69,6 +69,7 @@ export const consensusSettings: ConsensusSettings = {
   tombstoneAgeMs,
   tombstoneRestMs,
   tombstoneScanMs: 60_000,
+  tombstoneStepMs: 1_000,
   pauseMs: 2_000,
   handoverSlots: 4_096,
   slotsPerMessage: 1_024,
@@ -89,10 +90,9 @@ export function createConsensus(options: ConsensusOptions): Consensus {
   let lastStepAt: number | undefined;
   /** The newest rosters that a peer sent and this node does not believe yet. */
   let claimed: { readonly from: NodeId; readonly message: ConsensusMessage } | undefined;
-  const proposer = createProposer(
-    core,
-    (id, outcome) => core.emit({ kind: "result", id, outcome }),
-  );
+  const proposer = createProposer(core, (id, outcome) => {
+    if (!tombstones.finished(id)) core.emit({ kind: "result", id, outcome });
+  });
   const better = () => meeting.better();
   const councilProposer = createCouncilProposer({ ...councilHost(core), better, decided });
   const forcing = createForcing(core, { proposer: councilProposer, decided });
@@ -107,7 +107,7 @@ export function createConsensus(options: ConsensusOptions): Consensus {
   const claims = createRosterClaims(core, seat);
   const handover = createHandover(core, core.install);
   const settling = createSettling(core);
-  const tombstones = createTombstones(core);
+  const tombstones = createTombstones(core, proposer);
   if (rosterOf(core) !== undefined) restart();
 
   function restart(): void {
@@ -241,6 +241,7 @@ export function createConsensus(options: ConsensusOptions): Consensus {
       case "accepted":
       case "no":
       case "arriving":
+        tombstones.reply(body);
         return proposer.reply(from, body);
       case "slot-rows":
         return handover.rows(from, body);

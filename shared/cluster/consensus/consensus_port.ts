@@ -44,10 +44,26 @@ export interface RegisterRows {
   offers(): boolean;
   /** The lowest promise of missing rows in this slot (T2). */
   floor(slot: Slot): Ballot | null;
-  /** Tombstones with a stamp older than `beforeMs`. The machine checks them again. */
-  tombstones(
-    options: { readonly beforeMs: number; readonly limit: number },
-  ): { readonly slot: Slot; readonly key: string }[];
+  /**
+   * Lists the rows without a value, and the tombstones stamped before `beforeMs`, in the order of
+   * their positions. The machine checks them again. @returns undefined while they are being loaded
+   */
+  removable(query: RemovableQuery): RemovableRow[] | undefined;
+}
+
+/** Orders the removable rows. A row without a value has the time 0. */
+export type ScanPosition = readonly [stampMs: number, rowNumber: number];
+
+export interface RemovableQuery {
+  readonly beforeMs: number;
+  readonly after: ScanPosition | undefined;
+  readonly limit: number;
+}
+
+export interface RemovableRow {
+  readonly slot: Slot;
+  readonly key: string;
+  readonly position: ScanPosition;
 }
 
 /** The role of this node for the registers of one slot. */
@@ -179,7 +195,10 @@ export interface ConsensusSettings {
   readonly tombstoneAgeMs: number;
   /** After a start or a new roster, no tombstone is dropped for this long. */
   readonly tombstoneRestMs: number;
+  /** The pause between two passes over the removable rows, and the time limit of one batch. */
   readonly tombstoneScanMs: number;
+  /** The shortest time between two batches of a pass. */
+  readonly tombstoneStepMs: number;
   readonly pauseMs: number;
   /** Slots read at once, slots in one message, rows in one page. */
   readonly handoverSlots: number;
@@ -280,7 +299,7 @@ export type ConsensusInput =
   | { readonly kind: "message"; readonly from: NodeId; readonly message: ConsensusMessage }
   | {
     readonly kind: "operation";
-    /** Unique within this boot. `result` repeats it. */
+    /** Unique within this boot, and not negative. `result` repeats it. */
     readonly id: number;
     readonly key: string;
     readonly change: Change;

@@ -1,45 +1,66 @@
-// When a deleted key may be dropped (CONSENSUS.md T2). All deciders must show exactly this
-// tombstone under one epoch, and each must find it old enough by its own clock. The slot keeps a
-// floor: keys without a row promise nothing below it. Otherwise a late accept could bring the old
-// value back.
+// Removes the registers that no longer hold anything: expired tombstones (CONSENSUS.md T2) and
+// empty registers (T6). A voter that missed the last write gets it by an ordinary round (T5).
+// Every removal raises the slot's floor, or a late accept could bring an old value back.
+//
+// A pass reads the removable rows in batches, and continues past those that must stay for now.
+//
+//   tomb? --all voters confirm--> drop
+//     ^  \--some are silent--> get --one has another ballot--> prepare, accept
+//     \-------------------------------------------------------------/
 
 import type { NodeId, Slot } from "../../base/ids.ts";
-import { tombstonesAtOnceMax } from "../../base/limits.ts";
+import { operationDeadlineMs, tombstonesAtOnceMax } from "../../base/limits.ts";
 import { answers } from "./acceptor.ts";
+import { noteKept } from "./attempt.ts";
 import { type Core, rosterOf } from "./consensus_core.ts";
 import { compareBallots, sameBallot } from "./ballot.ts";
+import type { RegisterRow, ScanPosition } from "./consensus_port.ts";
+import type { Proposer } from "./proposer.ts";
 import type { RecordBody } from "./register_message.ts";
 import { type Ballot, expires } from "./value.ts";
 
-interface Asked {
-  readonly slot: Slot;
+/** A voter may reject the first round for its low ballot. The second one outbids that promise. */
+const deliveriesMax = 2;
+
+/** A request to all voters to confirm that a register may be removed. */
+interface Question {
   readonly ballot: Ballot;
   readonly deciders: readonly NodeId[];
   readonly yes: Set<NodeId>;
+  /** How many rounds have already tried to deliver the value in this pass. */
+  readonly deliveries: number;
+  /** The ID of the `get` that asked the silent voters what they have accepted. */
+  ask?: number;
 }
 
 export interface Tombstones {
   adopted(): void;
-  message(
-    from: NodeId,
-    body: Extract<RecordBody, { kind: "tomb?" | "tomb" | "drop" }>,
-  ): void;
+  message(from: NodeId, body: Extract<RecordBody, { kind: "tomb?" | "tomb" | "drop" }>): void;
+  /** Observes a voter's reply to a read or a round. */
+  reply(body: RecordBody): void;
+  /** Reports the end of an operation. @returns whether it was a delivery, which has no client */
+  finished(id: number): boolean;
   tick(): void;
 }
 
-/** Drops old tombstones. @throws never */
-export function createTombstones(core: Core): Tombstones {
-  const asked = new Map<string, Asked>();
+/** Creates the part of the consensus machine that removes registers. @throws never */
+export function createTombstones(core: Core, proposer: Pick<Proposer, "submit">): Tombstones {
+  const asked = new Map<string, Question>();
+  /** The running deliveries, by operation ID. The IDs are negative, unlike those of clients. */
+  const delivering = new Map<number, { readonly key: string; readonly deliveries: number }>();
+  let lastId = 0;
+  /** Where the current pass continues; undefined between passes. */
+  let position: ScanPosition | undefined;
   let scanAt = 0;
+  let stepAt = 0;
+  let deliverAt = 0;
   let restUntil: number | undefined;
 
-  function accepted(key: string): { slot: Slot; ballot: Ballot; promised: Ballot } | undefined {
+  /** This node's row for a key, if it is empty or a tombstone that can expire. */
+  function removableRow(key: string): RegisterRow | undefined {
     const slot = core.placement.slotOf(key);
-    if (!answers(core, slot)) return undefined;
-    const row = core.rows.get(slot, key);
-    if (row === undefined || row.accepted === null || row.value === null) return undefined;
-    if (!expires(row.value)) return undefined;
-    return { slot, ballot: row.accepted, promised: row.promised ?? row.accepted };
+    const row = answers(core, slot) ? core.rows.get(slot, key) : undefined;
+    return row !== undefined && (row.value === null || expires(row.value)) ? row : undefined;
   }
 
   /** After a start or a new roster, members that were away may not know the tombstones yet (T4). */
@@ -53,33 +74,68 @@ export function createTombstones(core: Core): Tombstones {
     return core.wallMs === null ? -Infinity : core.wallMs - core.settings.tombstoneAgeMs;
   }
 
-  function isOld(at: { readonly slot: Slot; readonly key: string }): boolean {
-    const stamp = core.rows.get(at.slot, at.key)?.value?.stamp;
-    return stamp !== undefined && stamp[0] < oldBefore();
+  function isOld({ value }: RegisterRow): boolean {
+    return value === null || value.stamp[0] < oldBefore();
   }
 
-  function scan(): void {
-    const roster = rosterOf(core);
-    if (roster === undefined) return;
+  function scanBatch(): void {
     asked.clear();
-    const beforeMs = oldBefore();
-    const found = core.rows.tombstones({ beforeMs, limit: tombstonesAtOnceMax });
-    for (const { slot, key } of found) {
-      const row = accepted(key);
-      if (row === undefined) continue;
-      const deciders = core.placement.decidersOf(roster, slot);
-      asked.set(key, { slot, ballot: row.ballot, deciders, yes: new Set() });
-      for (const to of deciders) core.send(to, { kind: "tomb?", key, ballot: row.ballot });
+    const limit = tombstonesAtOnceMax;
+    const batch = core.rows.removable({ beforeMs: oldBefore(), after: position, limit });
+    if (batch === undefined) return;
+    scanAt = core.now + core.settings.tombstoneScanMs;
+    position = batch.length < limit ? undefined : batch.at(-1)?.position;
+    for (const { key } of batch) beginRemoval(key, 0);
+  }
+
+  function beginRemoval(key: string, deliveries: number): void {
+    const roster = rosterOf(core);
+    const row = removableRow(key);
+    if (roster === undefined || row === undefined) return;
+    const slot = core.placement.slotOf(key);
+    if (row.accepted === null) return drop(slot, row);
+    const deciders = core.placement.decidersOf(roster, slot);
+    asked.set(key, { ballot: row.accepted, deciders, yes: new Set(), deliveries });
+    for (const to of deciders) core.send(to, { kind: "tomb?", key, ballot: row.accepted });
+  }
+
+  /** A voter is also silent while it rests or its clock lags, and then a round would not help. */
+  function querySilentVoters(): void {
+    for (const [key, question] of asked) {
+      if (question.ask !== undefined || !question.yes.has(core.self)) continue;
+      const silent = question.deciders.filter((id) => !question.yes.has(id));
+      question.ask = core.ask();
+      for (const to of silent) core.send(to, { kind: "get", ask: question.ask, key });
     }
   }
 
-  function drop(key: string, ballot: Ballot): void {
-    const row = accepted(key);
-    if (row === undefined || !sameBallot(row.ballot, ballot)) return;
-    const { slot, promised } = row;
-    const floor = core.rows.floor(slot);
-    if (compareBallots(promised, floor) > 0) core.write({ kind: "floor", slot, floor: promised });
-    core.write({ kind: "drop row", slot, key });
+  function deliver(key: string, { deliveries }: Question): void {
+    asked.delete(key);
+    // A voter with a full disk answers reads but accepts nothing. Do not keep writing for it.
+    if (deliveries >= deliveriesMax) deliverAt = core.now + core.settings.tombstoneRestMs;
+    if (deliveries >= deliveriesMax || core.now < deliverAt) return;
+    const id = --lastId;
+    delivering.set(id, { key, deliveries: deliveries + 1 });
+    const deadlineAt = core.now + Math.min(operationDeadlineMs, core.settings.attemptMsMax);
+    proposer.submit({ id, key, change: { kind: "get", settle: true }, deadlineAt });
+  }
+
+  function drop(slot: Slot, row: RegisterRow): void {
+    const floor = row.promised ?? row.accepted;
+    if (floor !== null && compareBallots(floor, core.rows.floor(slot)) > 0) {
+      core.write({ kind: "floor", slot, floor });
+    }
+    core.write({ kind: "drop row", slot, key: row.key });
+  }
+
+  function onConfirmed(from: NodeId, { key, ballot }: { key: string; ballot: Ballot }): void {
+    const question = asked.get(key);
+    if (question === undefined || !sameBallot(question.ballot, ballot)) return;
+    if (!question.deciders.includes(from)) return;
+    question.yes.add(from);
+    if (question.yes.size < question.deciders.length) return;
+    asked.delete(key);
+    for (const to of question.deciders) core.send(to, { kind: "drop", key, ballot });
   }
 
   return {
@@ -88,28 +144,38 @@ export function createTombstones(core: Core): Tombstones {
       restUntil = core.now + core.settings.tombstoneRestMs;
     },
     message(from, body) {
-      const { key, ballot } = body;
-      if (body.kind === "drop") return drop(key, ballot);
-      if (body.kind === "tomb?") {
-        const row = isResting() ? undefined : accepted(key);
-        const same = row !== undefined && sameBallot(row.ballot, ballot);
-        if (same && isOld({ slot: row.slot, key })) {
-          core.send(from, { kind: "tomb", key, ballot });
-        }
-        return;
+      const { kind, key, ballot } = body;
+      if (kind === "tomb") return onConfirmed(from, body);
+      const row = removableRow(key);
+      if (row === undefined || !sameBallot(row.accepted, ballot)) return;
+      if (kind === "drop") {
+        asked.delete(key);
+        drop(core.placement.slotOf(key), row);
+      } else if (!isResting() && isOld(row)) core.send(from, { kind: "tomb", key, ballot });
+    },
+    reply(body) {
+      // A round ends once a majority accepts, so the proposer never outbids a single rejection.
+      if (body.kind === "no" && (delivering.size > 0 || asked.has(body.key))) {
+        noteKept(core, body.promised);
       }
-      const question = asked.get(key);
-      if (question === undefined || !sameBallot(question.ballot, ballot)) return;
-      if (!question.deciders.includes(from)) return;
-      question.yes.add(from);
-      if (question.yes.size < question.deciders.length) return;
-      asked.delete(key);
-      for (const to of question.deciders) core.send(to, { kind: "drop", key, ballot });
+      if (body.kind !== "have") return;
+      const question = asked.get(body.key);
+      if (question?.ask !== body.ask) return;
+      if (!sameBallot(body.accepted, question.ballot)) deliver(body.key, question);
+    },
+    finished(id) {
+      const delivery = delivering.get(id);
+      if (delivery === undefined) return false;
+      delivering.delete(id);
+      if (!core.stopped) beginRemoval(delivery.key, delivery.deliveries);
+      return true;
     },
     tick() {
-      if (isResting() || core.now < scanAt) return;
-      scanAt = core.now + core.settings.tombstoneScanMs;
-      scan();
+      if (isResting() || core.now < stepAt || rosterOf(core) === undefined) return;
+      stepAt = core.now + core.settings.tombstoneStepMs;
+      const isDue = core.now >= scanAt || (position !== undefined && asked.size === 0);
+      if (isDue && delivering.size === 0) scanBatch();
+      else querySilentVoters();
     },
   };
 }

@@ -14,6 +14,8 @@ import type {
   ConsensusWrite,
   RegisterRow,
   RegisterRows,
+  RemovableQuery,
+  RemovableRow,
 } from "../../../../shared/cluster/consensus/consensus_port.ts";
 import { TableFilter } from "../../../../shared/base/table_filter.ts";
 import type { AcceptedRow } from "../../../../shared/cluster/consensus/register_message.ts";
@@ -70,7 +72,7 @@ interface Overlay {
   readonly recent: RowCache;
   /** Keys of all rows, staged ones included. */
   readonly known: TableFilter;
-  /** All committed floors. They are few, and each vote on a new key asks for one. */
+  /** All committed floors. There is one per slot at most, and each vote on a new key needs it. */
   floors: Map<Slot, Ballot> | undefined;
   /** The last transaction that changes whole slots: no row is kept before it is committed. */
   sweptBy: number;
@@ -243,13 +245,34 @@ function shownRows(database: Database, overlay: Overlay): RegisterRows {
       const all = isSwept ? floors("WHERE slot = ?", slot) : overlay.floors ??= floors();
       return all.get(slot) ?? null;
     },
-    tombstones({ beforeMs, limit }) {
-      const sql = `SELECT slot, key FROM register_row
-                   WHERE tomb_ms IS NOT NULL AND tomb_ms < ? ORDER BY tomb_ms LIMIT ?`;
-      return read<{ slot: number; key: Uint8Array }>(sql, Math.floor(beforeMs), limit)
-        .map(({ slot, key }) => ({ slot: asSlot(slot), key: keyText(key) }));
-    },
+    removable: (query) => overlay.endedBy === undefined ? readRemovable(database, query) : [],
   };
+}
+
+function readRemovable(
+  database: Database,
+  { beforeMs, after = [0, 0], limit }: RemovableQuery,
+): RemovableRow[] {
+  type Found = { slot: number; key: Uint8Array; ms: number; rowid: number };
+  const select = "SELECT slot, key, ifnull(tomb_ms, 0) AS ms, rowid FROM register_row";
+  const [afterMs, afterRow] = after;
+  const empty = afterMs > 0 ? [] : database.read<Found>(
+    `${select} INDEXED BY register_empty
+     WHERE value IS NULL AND tomb_ms IS NULL AND rowid > ? ORDER BY rowid LIMIT ?`,
+    afterRow,
+    limit,
+  );
+  const tombstones = database.read<Found>(
+    `${select} WHERE tomb_ms >= ?1 AND (tomb_ms > ?1 OR rowid > ?2) AND tomb_ms < ?3
+     ORDER BY tomb_ms, rowid LIMIT ?4`,
+    afterMs,
+    afterRow,
+    Math.floor(beforeMs),
+    limit - empty.length,
+  );
+  return [...empty, ...tombstones].map(({ slot, key, ms, rowid }) => (
+    { slot: asSlot(slot), key: keyText(key), position: [ms, rowid] }
+  ));
 }
 
 /** Stored rows with keys in (after, last], changed by the uncommitted ones. */

@@ -14,6 +14,7 @@ import {
   WrittenRows,
   writtenRowsMax,
 } from "../../../../../server/engine/cluster/consensus/written_rows.ts";
+import { ringPlacement } from "../../../../../server/engine/cluster/consensus/ring_placement.ts";
 import { Catalog } from "../../../../../server/engine/names/catalog.ts";
 import { RecordSweep } from "../../../../../server/engine/names/record_sweep.ts";
 import { openSweepFile, type SweepFile } from "../../../../../server/engine/names/sweep_file.ts";
@@ -403,3 +404,20 @@ Deno.test("the sweep trims the vote log to the registers that the catalog lacks"
     assert.deepEqual(logged(), []);
   });
 });
+
+Deno.test("RecordSweep reads an expired tombstone only if the catalog still has the file", () =>
+  withSweep(0, async (sweep) => {
+    const value = { ...valueOf(2), deleted: true, stamp: [Date.now() - 31 * dayMs, 0] };
+    for (const name of ["forgotten", "listed"]) {
+      sweep.rows.set(name, value);
+      const key = registerKey(keyOf(name));
+      const row = { key, promised: null, accepted: value.version, value };
+      const slot = ringPlacement.slotOf(key);
+      await sweep.database.write(registerStatements([{ kind: "row", slot, row }]));
+    }
+    const catalog = await sweep.open();
+    await catalog.merge([{ key: keyOf("listed"), value: valueOf(1) }]);
+    await sweep.pass();
+    assert.equal(catalog.count("file"), 0);
+    assert.deepEqual(sweep.settledKeys, []);
+  }));

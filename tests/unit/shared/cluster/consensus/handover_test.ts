@@ -19,7 +19,7 @@ const noRows: RegisterRows = {
   empty: () => true,
   offers: () => false,
   floor: () => null,
-  tombstones: () => [],
+  removable: () => [],
 };
 
 interface Walk {

@@ -48,7 +48,7 @@ function lone(): (change: Change, known?: Value) => Outcome | undefined {
         empty: () => rows.size === 0,
         offers: () => false,
         floor: () => null,
-        tombstones: () => [],
+        removable: () => [],
       },
     },
   });

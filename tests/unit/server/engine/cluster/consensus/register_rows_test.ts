@@ -269,7 +269,7 @@ Deno.test("registerStatements() drops a run of slots in one go, and no other", a
   });
 });
 
-Deno.test("tombstones() lists deleted keys older than asked, and no live ones", async () => {
+Deno.test("removable() pages through empty rows and old tombstones, and no others", async () => {
   await withDatabase(async (database) => {
     const { rows } = createRegisterTable(database);
     const { body } = recordOfHistory([{ kind: "marker", writtenAt: 1 }]);
@@ -281,10 +281,18 @@ Deno.test("tombstones() lists deleted keys older than asked, and no live ones", 
       database,
       { kind: "row", slot, row: row("live", 1) },
       { kind: "row", slot, row: tomb("old", 1) },
+      { kind: "row", slot, row: tomb("equally old", 1) },
       { kind: "row", slot, row: tomb("young", 9) },
+      { kind: "row", slot, row: row("promise", 1), isPromise: true },
+      { kind: "row", slot, row: { ...row("absent", 1), value: null } },
       { kind: "row", slot, row: { ...row("versions", 1), value: { ...value(1, true), body } } },
     );
-    assert.deepEqual(rows.tombstones({ beforeMs: 5_000, limit: 9 }), [{ slot, key: "old" }]);
+    const all = rows.removable({ beforeMs: 5_000, after: undefined, limit: 9 });
+    assert.deepEqual(all.map(({ key }) => key), ["promise", "absent", "old", "equally old"]);
+    for (const [index, { position }] of all.entries()) {
+      const page = rows.removable({ beforeMs: 5_000, after: position, limit: 2 });
+      assert.deepEqual(page, all.slice(index + 1, index + 3));
+    }
   });
 });
 
