@@ -130,4 +130,5 @@ function changeSelection(
   state.needsSpaceCheck = true;
   // The pool may have been rolled back while nobody compared this folder with it.
   state.bootId = undefined;
+  state.hasUncheckedListing = true;
 }

@@ -294,5 +294,7 @@ function renameInState({ state }: Pass, rename: FolderRename): void {
   );
   database.run(`UPDATE OR REPLACE folders SET name = ${newName} WHERE ${isInside}`, ...values);
   state.mounts = state.mounts.map(([name, disk]) => [renamed(name, rename), disk]);
+  // The rename can leave such a file behind, so list both names. The unused one is dropped later.
+  state.vanished = [...new Set(state.vanished.flatMap((name) => [name, renamed(name, rename)]))];
   state.suspects = state.suspects.map((name) => renamed(name, rename));
 }

@@ -213,6 +213,7 @@ export class RemoteTree {
       state.filesBeforeGap = sampleUnsyncedFiles(state);
     }
     this.#isDistrusted = false;
+    state.hasUncheckedListing = true;
     const start = state.cursor ?? (await this.#fetch(undefined))?.cursor;
     const missing = new Set(
       state.database.names("SELECT iif(spelling = '', name, spelling) AS name FROM remote"),

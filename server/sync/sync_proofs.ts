@@ -4,13 +4,14 @@
 import { fieldsOf } from "../../shared/api/fields.ts";
 import { statusAnswer } from "../../shared/api/node_answers.ts";
 import { hasCode, undefinedIf } from "../../shared/base/errors.ts";
-import { doubtedVersions } from "../../shared/sync/lost_versions.ts";
+import { awaitsDecision, doubtedVersions } from "../../shared/sync/lost_versions.ts";
 import { isFolder, type Sides, topOf } from "../../shared/sync/sides.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import type { Command } from "../command/command.ts";
 import { someOf } from "../command/question.ts";
 import type { Pass } from "./sync_pass.ts";
+import type { Listing } from "./sync_survey.ts";
 import { nodeTooOld } from "../../web/client/old_node.ts";
 import { isOlderRelease, oldestPeerVersion } from "../../shared/base/version.ts";
 
@@ -78,24 +79,36 @@ function isMostlyHere(here: Sides["here"], common: Sides["common"]): boolean {
 }
 
 /**
- * The pool may have been put back to an earlier state (lost_versions.ts). That takes a restart.
- * Without one, a version that is gone was given up on purpose, as when the trash is emptied.
+ * Protects the files that the pool may have lost in a rollback (lost_versions.ts). If the pool has
+ * an older file instead, the synced version is forgotten. Otherwise, a rollback is possible only
+ * after a restart that also invalidated the change feed's cursor, and the file is held until the
+ * user decides (rollback_question.ts).
  */
-export async function forgetLostVersions(pass: Pass, sides: Sides): Promise<void> {
+export async function protectLostVersions(pass: Pass, sides: Listing): Promise<void> {
   const { command, command: { client, terminal }, folder, state } = pass;
-  const doubted = doubtedVersions(sides);
-  if (doubted.length === 0) return;
-  const isRestarted = (await statusOf(command)).bootId !== state.bootId;
+  const vanished = new Set(state.vanished);
+  const doubted = doubtedVersions(sides).filter(({ name }) => !vanished.has(name));
+  const mayBeRolledBack = doubted.length > 0 && state.hasUncheckedListing &&
+    (await statusOf(command)).bootId !== state.bootId;
   const lost: string[] = [];
-  await forEachConcurrent(doubted, askedAtOnce, async ({ name, base: { cid }, isOlderThere }) => {
-    if (!isOlderThere && !isRestarted) return;
-    if ((await versionsOf(client, `${folder}/${name}`)).includes(cid)) return;
+  await forEachConcurrent(doubted, askedAtOnce, async ({ name, base, isOlderThere }) => {
+    if (!isOlderThere && !mayBeRolledBack) return;
+    if ((await versionsOf(client, `${folder}/${name}`)).includes(base.cid)) return;
     // A file that was moved out of the folder leaves no version behind.
-    const block = `/api/blocks/${cid}`;
+    const block = `/api/blocks/${base.cid}`;
     if (!isOlderThere && await undefinedIf("not_found", client.request("HEAD", block))) return;
+    if (!isOlderThere && sides.here.has(name)) return void vanished.add(name);
     state.common.delete(name);
     if (sides.here.has(name)) lost.push(`${folder}/${name}`);
   });
+  state.vanished = [...vanished];
+  for (const name of vanished) {
+    const base = sides.common.get(name);
+    if (!awaitsDecision({ base, local: sides.here.get(name), remote: sides.there.get(name) })) {
+      continue;
+    }
+    sides.held.set(name, { why: "the pool no longer has its synced content", isFault: true });
+  }
   if (lost.length === 0) return;
   terminal.warn(
     `the pool no longer has the last synced content of ${someOf(lost.sort())}; the pool may have ` +

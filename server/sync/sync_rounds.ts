@@ -18,6 +18,7 @@ import { evictionError, holdEvicted } from "./evicted_files.ts";
 import { clearPlan, recoverSteps } from "./interrupted_steps.ts";
 import { reportedMax } from "./local_scanner.ts";
 import { followPoolRenames } from "./pool_renames.ts";
+import { askAboutVanished } from "./rollback_question.ts";
 import { type LaneRound, SaveLane } from "./save_lane.ts";
 import { remarksOnPatterns } from "./skipped_files.ts";
 import { conditions } from "./state_database.ts";
@@ -27,7 +28,7 @@ import { flushMovedFiles, recoverLostWrites, storeSyncedVersions } from "./sync_
 import { recordFolders, sendLocalRenames } from "./sync_folders.ts";
 import { readOnlyReason } from "./sync_host.ts";
 import type { Pass } from "./sync_pass.ts";
-import { forgetForeignFiles, forgetLostVersions } from "./sync_proofs.ts";
+import { forgetForeignFiles, protectLostVersions } from "./sync_proofs.ts";
 import { requireNotRenamed } from "./sync_renames.ts";
 import { RestoreGuard, sendingDeeds } from "./sync_restores.ts";
 import { cannotSync, requireSameRoot } from "./sync_root.ts";
@@ -140,6 +141,11 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
     while (after !== undefined) after = await runBatch(rounds, after);
     // A later batch may read a change to an earlier name, which the feed will not report again.
     isFinished = rounds.busyRounds === busyRounds && rounds.remote.changes === changes;
+    if (!isFinished) continue;
+    rounds.state.hasUncheckedListing = false;
+    const outcome = await askAboutVanished(rounds);
+    if (outcome === "answered") isFinished = false;
+    else rounds.refusal ??= outcome;
   }
   restores.finish();
   for (const name of pass.failures.keys()) {
@@ -251,7 +257,7 @@ async function runRound(
   for (const [name, hold] of held) if (!sides.held.get(name)?.why) sides.held.set(name, hold);
   markIgnored(sides);
   await forgetForeignFiles(rounds, sides);
-  await forgetLostVersions(rounds, sides);
+  await protectLostVersions(rounds, sides);
   recoverLostWrites(command, sides);
   const checked = await checkContents(command, sides);
   // Rescan files that have moved since the scan, or their old names would be planned as deletions.

@@ -121,7 +121,8 @@ async function attemptPass(command: Command, attempt: Attempt): Promise<RunResul
   const pass: Pass = { ...session, ...shared, startedAt: command.now(), refused: new Map() };
   try {
     const result = await runRounds(pass);
-    state.bootId = bootId;
+    // 0.8.0 ignores `vanished`. After a downgrade, the old ID keeps it from deleting those files.
+    if (!state.hasUncheckedListing && state.vanished.length === 0) state.bootId = bootId;
     commit();
     if (opened.unsaved === undefined) return result;
     const error = new Error(`cannot save the sync state: ${reasonOf(opened.unsaved)}`);

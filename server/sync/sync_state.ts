@@ -115,6 +115,13 @@ export const settingsShape = v.object({
    */
   bootId: text,
   /**
+   * Whether some of the pool's changes are known only from a listing, and have yet to be checked
+   * for a rollback. Changes that the feed reports need no check.
+   */
+  hasUncheckedListing: flag,
+  /** The files that are held because sync cannot tell a deletion from a rollback. */
+  vanished: list(v.string()),
+  /**
    * The ID of the `sync` process that last scanned the whole local folder. Any other process must
    * do its own full scan, since it may have different exclude patterns.
    */

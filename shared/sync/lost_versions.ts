@@ -2,7 +2,7 @@
 // somebody had deleted the newest files and undone the newest edits. The synced folder may then
 // have the only copy of them.
 
-import { type CommonFile, isFolder, type Sides } from "./sides.ts";
+import { type CommonFile, type Content, isFolder, type Sides } from "./sides.ts";
 
 /** Writes that lie closer together may reach a snapshot in another order. */
 const orderSlackMs = 60_000;
@@ -37,4 +37,16 @@ export function doubtedVersions(
     const isLate = (base.modifiedAt ?? Infinity) > knownUntil && !cids.has(base.cid);
     return isOlderThere || isLate ? [{ name, base, isOlderThere }] : [];
   });
+}
+
+/**
+ * Whether a file whose synced content has vanished from the pool still needs the user's decision.
+ * It needs none once the content is back, or the local file was deleted or has clearly been edited.
+ */
+export function awaitsDecision({ base, local, remote }: {
+  readonly base: Content | undefined;
+  readonly local: Pick<Content, "size"> | undefined;
+  readonly remote: Pick<Content, "cid"> | undefined;
+}): boolean {
+  return base !== undefined && base.size === local?.size && base.cid !== remote?.cid;
 }

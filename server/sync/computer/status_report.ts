@@ -31,6 +31,7 @@ export interface Overview {
 const namelessQuestions: Readonly<Record<SyncQuestion["kind"], string>> = {
   deletion: "Many files were deleted on one side.",
   restore: "A restore reverted your changes, and this computer has further changes.",
+  rollback: "Some synced files were either deleted from the pool long ago, or lost in a rollback.",
   space: "A folder does not fit on the disk.",
   rename: "A folder rename needs confirmation.",
 };

@@ -9,18 +9,30 @@ import { type VerbBench, withVerbs } from "../apps/cli/verb_bench.ts";
 interface Bench extends VerbBench {
   readonly one: string;
   readonly two: string;
-  restart(): void;
+  /** Restarts the node. Unless `keepsFeed` is set, the next cursor that it receives has expired. */
+  restart(options?: { keepsFeed: boolean }): void;
 }
 
 /** A bench whose folders `one` and `two` have synced the files `edited` and `kept`. */
 function inStep(test: (bench: Bench) => Promise<void>): Promise<void> {
   let boots = 0;
+  let isCursorExpired = false;
+  const restart = ({ keepsFeed = false } = {}) => {
+    boots++;
+    isCursorExpired = !keepsFeed;
+  };
   return withVerbs(async (bench) => {
     const [one = "", two = ""] = ["one", "two"].map((side) => join(bench.folder, side));
     for (const name of ["edited", "kept"]) change(one, name, `first ${name}`);
     await syncBoth(bench);
-    await test({ ...bench, one, two, restart: () => void boots++ });
+    await test({ ...bench, one, two, restart });
   }, ({ url }) => {
+    if (isCursorExpired && /api\/changes.*cursor=/.test(url)) {
+      isCursorExpired = false;
+      return Response.json({ code: "cursor_expired", status: 410, detail: "expired" }, {
+        status: 410,
+      });
+    }
     const isStatus = new URL(url).pathname === "/api/status";
     return isStatus ? Response.json({ ...status, bootId: `boot ${boots}` }) : undefined;
   });
@@ -31,30 +43,58 @@ async function shiftWrite({ pool }: Bench, { name, ms }: { name: string; ms: num
   await pool.redate(name, (await pool.stat(name)).modifiedAt + ms);
 }
 
-Deno.test("sync sends again what the pool has lost when it was put back to a snapshot", () =>
+/** Replaces `edited` and deletes `gone` in the pool, and leaves no trace of the synced content. */
+async function vanish(bench: Bench): Promise<void> {
+  const { one, two, pool, run } = bench;
+  change(one, "sub/gone", "first gone");
+  await syncBoth(bench);
+  const cids = [];
+  for (const name of ["shared/edited", "shared/sub/gone"]) {
+    cids.push((await pool.stat(name)).cid);
+    await pool.remove(name, { moved: true });
+  }
+  await pool.lose(cids);
+  change(two, "edited", "second");
+  await run("sync", "--once", "two", "shared");
+}
+
+Deno.test("sync trusts the change feed after a restart, even if the trash has expired", () =>
   inStep(async (bench) => {
-    const { one, two, pool } = bench;
-    const putBack = pool.snapshot();
-    const blocks = () => pool.ports.store.list(undefined, 100).map(({ cid }) => cid);
-    const held = blocks();
-    change(one, "edited", "second");
-    change(one, "new", "only here");
-    await syncBoth(bench);
-    change(one, "new", "only here, edited");
+    await vanish(bench);
+    bench.restart({ keepsFeed: true });
     await bench.run("sync", "--once", "one", "shared");
-    await putBack();
-    await pool.lose(blocks().filter((cid) => !held.includes(cid)));
-    bench.restart();
-    const { complaints } = await bench.run("sync", "--once", "two", "shared");
-    assert.match(
-      complaints,
-      /no longer has the last synced content of shared\/edited, shared\/new; /,
-    );
-    await syncBoth(bench);
-    const texts = ["first edited", "first kept", "only here", "only here, edited", "second"];
-    assert.deepEqual([...new Set(Object.values(textsOf(one)))].sort(), texts);
-    assert.deepEqual(textsOf(two), textsOf(one));
+    assert.deepEqual(textsOf(bench.one), textsOf(bench.two));
+    assert.equal(textsOf(bench.one)["sub/gone"], undefined);
   }));
+
+Deno.test("sync holds files and asks if it cannot tell a deletion from a rollback", async () => {
+  for (const answer of ["discard", "upload"]) {
+    await inStep(async (bench) => {
+      const { one, two, run } = bench;
+      await vanish(bench);
+      bench.restart();
+      change(one, "offline", "written offline");
+      const local = textsOf(one);
+      const stored = storedNames(bench);
+      for (const flags of [[], ["--force"]]) {
+        await assert.rejects(
+          run("sync", "--once", ...flags, "one", "shared"),
+          /content of 2 files/,
+        );
+        assert.deepEqual(textsOf(one), local);
+        assert.equal(storedNames(bench).length, stored.length + 1);
+      }
+      bench.answers.push(...answer === "discard" ? ["y"] : ["n", "y"]);
+      await syncBoth(bench);
+      assert.deepEqual(textsOf(two), textsOf(one));
+      const texts = Object.values(textsOf(one));
+      assert.ok(texts.includes("second"));
+      for (const old of ["first edited", "first gone"]) {
+        assert.equal(texts.includes(old), answer === "upload", old);
+      }
+    });
+  }
+});
 
 Deno.test("sync replaces no file with one that the pool got before it", () =>
   inStep(async (bench) => {

@@ -1,0 +1,54 @@
+// Asks about synced files whose content has vanished from the pool, if sync cannot tell why. After
+// a rollback, this computer may have their only copy. After a deletion that has left the trash,
+// uploading them would bring them back. Until the user answers, neither side changes.
+
+import { formatCount } from "../../shared/base/units.ts";
+import { awaitsDecision } from "../../shared/sync/lost_versions.ts";
+import { CliFailure, exitCodes } from "../command/cli_failure.ts";
+import { confirms, someOf } from "../command/question.ts";
+import type { Pass } from "./sync_pass.ts";
+
+const choices = [
+  { value: "upload", label: "Upload them again" },
+  { value: "discard", label: "Delete or replace the local files" },
+];
+
+/**
+ * Asks about `state.vanished`. Call it after all batches, so that one question covers all files.
+ * --force does not answer it, because a script that always passes it could delete the only copies.
+ * @returns "answered" if the files must be planned again, or the failure to report while they wait
+ */
+export async function askAboutVanished(
+  { command, folder, questions, state, state: { database } }: Pass,
+): Promise<"answered" | CliFailure | undefined> {
+  questions.clear("rollback");
+  const { synced, local, remote } = database;
+  const names = state.vanished.filter((name) =>
+    awaitsDecision({ base: synced.get(name), local: local.get(name), remote: remote.get(name) })
+  ).sort();
+  state.vanished = names;
+  if (names.length === 0) return undefined;
+  const text =
+    `The pool no longer has the synced content of ${formatCount(names.length, "file")} ` +
+    `in ${folder}/: ${someOf(names)}. Either someone deleted or replaced that content and it has ` +
+    "expired, or the pool was rolled back";
+  const agrees = (question: string) =>
+    confirms(command, `${text}. ${question}`, questions.declined);
+  const answer = await questions.ask({ kind: "rollback", text, names, choices }, async () => {
+    if (await agrees("Delete or replace the local files, which may be the last copies?")) {
+      return "discard";
+    }
+    return await agrees("Upload the local files again?") ? "upload" : undefined;
+  });
+  if (answer === undefined) {
+    const advice = "Answer at a terminal or in the dashboard. Alternatively, delete those local " +
+      "files, or upload them again with --reset";
+    return new CliFailure(exitCodes.failed, `${text}. ${advice}`);
+  }
+  for (const name of names) {
+    if (answer === "upload") synced.deleteWhere("name = ?", name);
+    database.markDirty(name);
+  }
+  state.vanished = [];
+  return "answered";
+}
