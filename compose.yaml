@@ -7,6 +7,7 @@ x-node: &node
   pull_policy: never
   profiles: [backend]
   restart: unless-stopped
+  logging: { driver: json-file, options: { max-size: 10m, max-file: "2" } }
 
 x-environment: &environment
   SKYRING_SECRET: ${SKYRING_SECRET:?missing, docs/docker.md shows how to make .env}

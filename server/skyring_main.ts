@@ -7,6 +7,7 @@ import process from "node:process";
 import { parseAhead, requireNewDeno, startDeno } from "./apps/launch/deno_program.ts";
 import {
   askedPart,
+  homeFolder,
   isPackage,
   isProgramName,
   isSingleFile,
@@ -14,6 +15,7 @@ import {
   partArguments,
   partFile,
   programFile,
+  serviceLogVariable,
   userDataFolder,
 } from "./platform/program/program.ts";
 import { variableValue } from "./platform/program/typed_values.ts";
@@ -31,6 +33,19 @@ async function run(): Promise<number | void> {
   requireNewDeno();
   const inside = askedPart();
   if (inside !== undefined) return await load(inside);
+  const log = process.env[serviceLogVariable];
+  if (log !== undefined) {
+    delete process.env[serviceLogVariable];
+    const { runWithLog } = await import("./apps/launch/service_log.ts");
+    const script = isSingleFile
+      ? []
+      : partArguments(partFile("server/skyring_main.ts"), ["--allow-all"]);
+    return await runWithLog([...script, ...words], log);
+  }
+  if (process.platform === "darwin") {
+    const { limitOwnLog } = await import("./apps/launch/service_log.ts");
+    limitOwnLog(`${homeFolder()}/logs`);
+  }
   if ((name === "service" || name === "connect") && !isDeno) {
     process.env[npmCommandVariable] = JSON.stringify([process.execPath, process.argv[1]]);
   }

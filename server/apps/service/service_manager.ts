@@ -105,8 +105,12 @@ export function pathOfSetup({ command: [node = ""] }: Setup): string {
 
 /** ServiceManager.followLog() for a log in a file. */
 export function followFile(path: string): () => Promise<string> {
-  const start = existsSync(path) ? statSync(path).size : 0;
-  return () => readText(createReadStream(path, { start })).catch(() => "");
+  const size = () => existsSync(path) ? statSync(path).size : 0;
+  const sizeBefore = size();
+  return () => {
+    const wasRotated = size() < sizeBefore;
+    return readText(createReadStream(path, { start: wasRotated ? 0 : sizeBefore })).catch(() => "");
+  };
 }
 
 /** Text for XML. */

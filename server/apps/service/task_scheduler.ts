@@ -5,6 +5,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
+import { serviceLogVariable } from "../../platform/program/program.ts";
 import {
   followFile,
   madeMark,
@@ -134,9 +135,7 @@ function batchOf(
 ): string {
   const path = (text: string) => `"${text.replaceAll("%", "%%")}"`;
   const run = ([program = "", ...args]: readonly string[]) =>
-    [path(program), ...args.map((text) => literal(argument(text))), `>>${path(log)} 2>&1`].join(
-      " ",
-    );
+    [path(program), ...args.map((text) => literal(argument(text)))].join(" ");
   return [
     "@echo off",
     `rem ${madeMark}. Run that again to change it.`,
@@ -147,9 +146,12 @@ function batchOf(
     ),
     ":again",
     `if exist ${path(mark)} del ${path(mark)}`,
-    ...setup === undefined ? [] : [run(setup.command)],
-    run(command),
+    ...setup === undefined ? [] : [`${run(setup.command)} >>${path(log)} 2>&1`],
+    // Skyring writes and rotates the log itself. The other file shows why it could not even start.
+    `set ${serviceLogVariable}=${literal(log)}`,
+    `${run(command)} >${path(`${log}.start`)} 2>&1`,
     "if %errorlevel% equ 0 exit /b 0",
+    `set ${serviceLogVariable}=`,
     `echo failing>${path(mark)}`,
     // `timeout` needs a keyboard.
     `ping -n ${restartSeconds + 1} 127.0.0.1 >nul`,

@@ -25,6 +25,8 @@ export const programFolder: string = resolve(
 
 /** Node.js tells the command `service` in this variable how npm's command was called, as JSON. */
 export const npmCommandVariable = "SKYRING_NPM_COMMAND";
+/** The variable in which a Windows service gets the path of its log file. */
+export const serviceLogVariable = "SKYRING_SERVICE_LOG";
 
 const programs = {
   node: "server/main.ts",

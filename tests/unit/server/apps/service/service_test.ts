@@ -282,8 +282,11 @@ Deno.test({
     const lines = Deno.readTextFileSync(join(folder, "skyring.cmd")).split("\r\n");
     assert.ok(lines.includes('set SKYRING_TOKEN=hush-^"$HOME^"-\\^&-100%%-hush'));
     assert.ok(
-      lines.includes('"C:\\a b\\deno.exe" ^"D:\\50%% ^& more\\\\^" >>"/logs/skyring.log" 2>&1'),
+      lines.includes(
+        '"C:\\a b\\deno.exe" ^"D:\\50%% ^& more\\\\^" >"/logs/skyring.log.start" 2>&1',
+      ),
     );
+    assert.ok(lines.includes("set SKYRING_SERVICE_LOG=/logs/skyring.log"));
     assert.deepEqual(installedIn(manager), ["skyring"]);
     await removeFiles(manager, "skyring");
     assert.deepEqual([...Deno.readDirSync(folder)], []);
