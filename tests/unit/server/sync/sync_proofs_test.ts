@@ -50,8 +50,9 @@ async function vanish(bench: Bench): Promise<void> {
   await syncBoth(bench);
   const cids = [];
   for (const name of ["shared/edited", "shared/sub/gone"]) {
-    cids.push((await pool.stat(name)).cid);
-    await pool.remove(name, { moved: true });
+    const { cid, modifiedAt } = await pool.stat(name);
+    cids.push(cid);
+    await pool.write(name, { deleted: true, body: new Uint8Array(0), stamp: [modifiedAt + 1, 0] });
   }
   await pool.lose(cids);
   change(two, "edited", "second");

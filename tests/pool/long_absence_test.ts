@@ -1,0 +1,49 @@
+// `sync` tells deletions that have left the trash from a node that was rolled back.
+
+import assert from "node:assert/strict";
+import { cpSync, existsSync } from "node:fs";
+import { testToken } from "../http/token_fetch.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
+import { LocalPool } from "./local_pool.ts";
+import { runVerb } from "./local_verbs.ts";
+
+simulatedTest("sync repeats an expired deletion, but asks after a rollback", async (_, world) => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const node = pool.node(0);
+  const laptop = `${pool.folder}/laptop`;
+  const run = (...words) =>
+    runVerb(words, { url: node.url, token: testToken, folder: pool.folder });
+  const sync = (...flags) => run("sync", "--once", ...flags, laptop, "team");
+  const put = (name) => node.json(`/api/files/team/${name}`, { method: "PUT", body: name });
+  const stored = async () =>
+    (await node.json("/api/files")).items.map(({ name }) => name).filter((name) =>
+      name !== "team/"
+    );
+  await put("kept");
+  await put("deleted");
+  await sync();
+  await node.json("/api/files/team/deleted", { method: "DELETE" });
+  await node.stop();
+  const snapshot = `${pool.folder}/snapshot`;
+  cpSync(node.folder, snapshot, { recursive: true });
+  world.epochMs += 45 * 86_400_000;
+  await node.start();
+  await pool.formed();
+  assert.equal((await run("collect")).code, 0);
+  assert.equal((await sync()).code, 0);
+  assert.ok(!existsSync(`${laptop}/deleted`));
+
+  await put("lost");
+  await sync();
+  await node.stop();
+  Deno.removeSync(node.folder, { recursive: true });
+  cpSync(snapshot, node.folder, { recursive: true });
+  await node.start();
+  await pool.formed();
+  const { code, text } = await sync();
+  assert.equal(code, 1);
+  assert.match(text, /content of 1 file in team\/: lost\./);
+  assert.deepEqual(await stored(), ["team/kept"]);
+  await sync("--reset");
+  assert.deepEqual(await stored(), ["team/kept", "team/lost"]);
+});
