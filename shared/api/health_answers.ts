@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import { healthStatuses } from "../upkeep/health/problem.ts";
-import { answer, bytes, count, text, texts } from "./fields.ts";
+import { answer, bytes, count, text, texts, time } from "./fields.ts";
 
 const nodes = v.array(v.object({ id: text, name: text }));
 
@@ -22,7 +22,16 @@ export const problemAnswer = answer(
 );
 
 /** Recommendations, which do not affect the pool's status. */
-export const adviceList = v.array(v.object({ code: text, message: text, action: text }));
+export const adviceList = v.array(
+  v.object({
+    code: text,
+    message: text,
+    action: text,
+    graceDays: v.optional(
+      v.pipe(count, v.description("For node_sleeps: the suggested grace period")),
+    ),
+  }),
+);
 
 /** The health of the pool. */
 export const healthAnswer = answer(
@@ -33,6 +42,9 @@ export const healthAnswer = answer(
     problems: v.array(problemAnswer),
     accepted: v.array(problemAnswer),
     advice: v.optional(adviceList),
+    scrubs: v.optional(
+      v.array(v.object({ id: text, name: text, periodDays: count, lastAt: v.nullable(time) })),
+    ),
     expelled: nodes,
     room: v.object({
       used: bytes,

@@ -54,6 +54,7 @@ const problemMeanings: Readonly<Record<ProblemCode, string>> = {
     " names may have been lost",
   index_failed: "a node cannot use or finish its file index",
   scrub_overdue: "a node is overdue in verifying all its blocks",
+  task_overdue: "a [periodic task](operating.md#periodic-tasks) is overdue; the message says why",
   worker_stopped: "a background task is paused or failing, and no missing node explains it",
   keys_old_secret: "some access keys are still encrypted with a previous pool secret",
   certificate_expired: "an HTTPS certificate has expired",

@@ -325,6 +325,14 @@ export const samples = {
       ...profile,
       report: { mdns: { port: 8080, state: "standby", name: "office.local" } },
     },
+    "about periodic tasks": {
+      ...profile,
+      report: {
+        scrub: { lastAt: at, isOverdue: false, periodDays: 7 },
+        overdue: [{ name: "collector", completedAt: at, reason: "the worker is paused" }],
+        sleepers: [{ node: "n1", hours: 14 }],
+      },
+    },
     "about the router": { ...profile, report: { needsDns: true } },
     "about the pool": { ...profile, report: poolReport },
     "about tabs": { ...profile, report: { tabs: [{ mark: 1, name: "Firefox", blocks: 2 }] } },

@@ -216,11 +216,9 @@ async function makeParts(
   const sweeping: NodeParts["sweeping"] = { records: undefined, contents: undefined };
   const prng = createPrng(crypto.getRandomValues(new Int32Array(1))[0] ?? 1);
   const scheduler = new IdleScheduler();
-  const onFailed = (name: string, error: unknown) =>
-    log.warn("worker_failed", { name, error: withDiskAdvice(error, seat.lock.folder) });
-  const workers = new Workers(onFailed, scheduler);
   const clockIsRight = (): boolean => control.clock.fault() === undefined;
   const network = await makeNetwork({ ...options, disk, prng, fail, clockIsRight, scheduler });
+  const workers = makeWorkers(options, network);
   const shared = { ...options, disk, network, workers, timings: createTimings() };
   const restored = watchRestoredDisk({
     self: network.self,
@@ -261,6 +259,17 @@ async function makeParts(
   const front = makeApp({ ...faces, ...admin, control, http: () => reach.http });
   network.serve(front.app, makeS3Face(faces));
   return { ...faces, ...front, ...admin, ...given, control, reach, sweeping, restored };
+}
+
+function makeWorkers({ seat, log }: StartOptions, network: NodeParts["network"]): Workers {
+  const { healthFile, scheduler } = network;
+  const onFailed = (name: string, error: unknown): void =>
+    log.warn("worker_failed", { name, error: withDiskAdvice(error, seat.lock.folder) });
+  return new Workers(onFailed, scheduler, {
+    saved: healthFile.read().ledger,
+    save: (ledger) =>
+      healthFile.save({ ledger }).catch((error) => log.warn("health_not_saved", { error })),
+  });
 }
 
 /** What only the faces of a node use. */
@@ -312,7 +321,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   });
   stopping.push(keepSnapshots(parts), async () => {
     engines.chord.stop();
-    await workers.stop();
+    await Promise.all([workers.stop(), network.absences.save()]);
     await engines.repair.stop();
   });
   await startLoops(parts);
@@ -491,7 +500,9 @@ async function adopt({ network, engines, log, events }: NodeParts, roster: Roste
 }
 
 /** Updates the phase and the profile that other nodes see. */
-function refresh({ view, network, engines, events, log, again, address }: NodeParts): void {
+function refresh(parts: NodeParts): void {
+  const { view, network, engines, events, log, again, address } = parts;
+  parts.workers.reviewTasks(parts.disk.awake.now());
   engines.repair.profilesChanged();
   if (network.consensus.status().forgotten) again();
   if (view.update()) {
@@ -503,6 +514,7 @@ function refresh({ view, network, engines, events, log, again, address }: NodePa
   address.update(profile.addresses);
   network.swim.setProfile({ ...profile, report: network.report.read() });
   network.goodbyes.follow(others);
+  network.absences.follow(others);
   // Outages, repair and handovers advance by timeouts and retries, without any event.
   const isSettled = profile.ready && profile.arriving + profile.blocks.surplus === 0 &&
     network.netmap.alive().filter(network.netmap.lacksNothing).length === others.length + 1;

@@ -40,7 +40,7 @@ import { possibleCapacity } from "./node_disk.ts";
 import type { NodeEngines } from "./node_engines.ts";
 import { takesRoom } from "../../engine/upkeep/policies/conversion_job.ts";
 import type { Policies } from "../../engine/upkeep/policies/policy_service.ts";
-import { isOnDuty } from "./node_network.ts";
+import { dutyWorkers, isOnDuty } from "./node_network.ts";
 import { makePolicies } from "./node_policies.ts";
 import { startAccountWork } from "../../engine/access/people/account_work.ts";
 import { BulkJobs } from "../../engine/jobs/bulk/bulk_jobs.ts";
@@ -273,10 +273,9 @@ function sweepBulkJobs(options: NodeControlOptions, bulkJobs: BulkJobs): void {
 }
 
 function workOnBuckets(options: NodeControlOptions): void {
-  const { engines: { pool, own, catalog, sync, wantedBuckets: wanted }, workers, network } =
-    options;
+  const { engines: { pool, own, catalog, sync, wantedBuckets: wanted }, network } = options;
   const common = {
-    workers,
+    workers: dutyWorkers(options),
     poolKeys: () => network.accessKeys(),
     isWritable: () => network.consensus.status().member && sync.synced,
     isOnDuty: () => isOnDuty(options.network) && sync.synced,
@@ -307,7 +306,7 @@ function limitVersions(
     holds,
     catalog: engines.catalog,
     pool: engines.wholePool,
-    workers,
+    workers: dutyWorkers(options),
     clock: systemClock,
     share: () => live.get("versions-share"),
     retention: live.retention,

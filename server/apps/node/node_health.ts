@@ -5,6 +5,8 @@ import { idEnding } from "../../../shared/base/ids.ts";
 import {
   type NodeReport,
   reportedNodesMax,
+  reportedReasonCharactersMax,
+  reportedTasksMax,
 } from "../../../shared/cluster/membership/node_report.ts";
 import type { HealthReport } from "../../../shared/upkeep/health/problem.ts";
 import { urlAddress } from "../../platform/net/address.ts";
@@ -24,6 +26,7 @@ import type { NodeEngines } from "./node_engines.ts";
 import type { NodeView } from "./node_view.ts";
 import type { NodeAddress } from "./node_address.ts";
 import { earlyPurgeRecords } from "../../../shared/upkeep/health/early_purge.ts";
+import { hideSecrets } from "../../platform/work/recent_log.ts";
 
 /** The health report of a node, with its loops. */
 export interface NodeHealth extends PoolHealth, Pick<HealthWatch, "roomChange"> {
@@ -83,6 +86,8 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   });
   const notifier = makeNotifier(parts, watch);
   report.add(() => watch.ownReport());
+  report.add(() => taskReport(parts));
+  report.add(network.absences.report);
   report.add(() => ({
     links: linksOf(network.host.peers()),
     noRelay: config.noRelay || undefined,
@@ -100,6 +105,20 @@ export function makeHealth(parts: HealthParts): NodeHealth {
       watch.start();
       notifier.start();
     },
+  };
+}
+
+function taskReport({ workers, engines }: HealthParts): NodeReport {
+  const tasks = workers.overdueTasks();
+  const isOverdue = tasks.some(({ name }) => name === "scrubber");
+  const overdue = tasks.slice(0, reportedTasksMax).map(({ name, completedAt, reason }) => ({
+    name,
+    completedAt: Math.floor(completedAt),
+    reason: hideSecrets(reason).slice(0, reportedReasonCharactersMax),
+  }));
+  return {
+    scrub: { ...engines.repair.scrubReport(), isOverdue },
+    overdue: overdue.length > 0 ? overdue : undefined,
   };
 }
 

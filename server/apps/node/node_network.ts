@@ -47,6 +47,8 @@ import { voterPathsOf } from "../../engine/cluster/membership/voter_paths.ts";
 import { isPrimaryNode, managedHttpsOf } from "../launch/https_setup.ts";
 import type { LiveSettings } from "../../engine/upkeep/admin/live_settings.ts";
 import { automatic } from "../../../shared/upkeep/admin/pool_settings.ts";
+import { type AbsenceWatch, watchAbsences } from "../../engine/cluster/membership/absence_watch.ts";
+import type { Workers } from "../../platform/work/workers.ts";
 
 const startingAnswer = (resource: string) =>
   errorAnswer(asS3Error(starting), { resource, requestId: "" });
@@ -87,6 +89,7 @@ export interface NodeNetwork {
   readonly host: Host;
   readonly swim: SwimDriver;
   readonly goodbyes: Goodbyes;
+  readonly absences: AbsenceWatch;
   readonly healthFile: HealthFile;
   readonly netmap: Netmap;
   /** Members that do not answer this node. */
@@ -136,7 +139,8 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     opinions: opinionsOf({
       netmap,
       self,
-      graceMs: () => live.get("grace") === automatic ? undefined : live.get("grace"),
+      absences: membership.absences,
+      graceMs: () => configuredGraceMs(live),
       awayMs: () => live.get("away"),
       connected: () => host.connected(),
       now: awake.now,
@@ -173,10 +177,39 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   return { self, scheduler, sleptMs, report, ...keys, ...parts };
 }
 
+function configuredGraceMs(live: LiveSettings): number | undefined {
+  return live.get("grace") === automatic ? undefined : live.get("grace");
+}
+
 /** The first living member does the work that a pool needs only once. */
-export function isOnDuty({ self, netmap, consensus }: NodeNetwork): boolean {
+export function isOnDuty(network: NodeNetwork): boolean {
+  return memberOnDuty(network) === network.self;
+}
+
+/** Undefined while this node cannot write, and so cannot tell. */
+function memberOnDuty({ netmap, consensus }: NodeNetwork): NodeId | undefined {
   const { member, readOnly, roster } = consensus.status();
-  return member && !readOnly && roster?.members.find(({ id }) => netmap.isUsable(id))?.id === self;
+  return member && !readOnly
+    ? roster?.members.find(({ id }) => netmap.isUsable(id))?.id
+    : undefined;
+}
+
+/** Starts periodic tasks that only the member on duty performs. On others, they are never late. */
+export function dutyWorkers(
+  { workers, network }: { readonly workers: Pick<Workers, "start">; readonly network: NodeNetwork },
+): Pick<Workers, "start"> {
+  return {
+    start: (loop) =>
+      workers.start({
+        ...loop,
+        async step(...args) {
+          const report = await loop.step(...args);
+          const onDuty = memberOnDuty(network);
+          if (onDuty === undefined) return { ...report, obstacle: "the node cannot write" };
+          return onDuty === network.self ? report : { ...report, completedAt: Date.now() };
+        },
+      }),
+  };
 }
 
 async function makeKeys(
@@ -195,7 +228,7 @@ async function makeKeys(
 
 /** Who belongs to the pool and who answers. */
 async function makeMembership(
-  { disk: { identity, database, awake }, seat, log, prng, scheduler }: NodeNetworkOptions,
+  { disk: { identity, database, awake }, seat, log, prng, scheduler, live }: NodeNetworkOptions,
   { host, history }: { readonly host: Host; readonly history: ConsensusDriver["history"] },
 ) {
   const goodbyes = openGoodbyes(database, (error) => log.warn("goodbye_not_kept", { error }));
@@ -232,7 +265,15 @@ async function makeMembership(
     wallNow: Date.now,
     now: awake.now,
   });
-  return { swim, goodbyes, healthFile, netmap, reach, refused };
+  const absences = watchAbsences({
+    netmap,
+    saved: healthFile.read().absences,
+    save: (absences) =>
+      healthFile.save({ absences }).catch((error) => log.warn("health_not_saved", { error })),
+    graceMs: () => configuredGraceMs(live),
+    now: awake.now,
+  });
+  return { swim, goodbyes, absences, healthFile, netmap, reach, refused };
 }
 
 function makeHttp(

@@ -34,6 +34,7 @@ import {
 import { retainedFrom } from "../../../shared/files/linked_versions.ts";
 import type { VersionRetention } from "../../../shared/files/version_retention.ts";
 import type { EarlyPurge } from "../../../shared/upkeep/health/early_purge.ts";
+import { dailyTaskOverdueMs } from "../../../shared/base/task_ledger.ts";
 
 export interface VersionLimitOptions {
   readonly catalog: Pick<Catalog, "page" | "whenCached" | "cleared" | "onChange">;
@@ -92,6 +93,14 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     }
   });
 
+  /** Set from a scan that finds too many versions until they are purged. */
+  let isPurgePending = false;
+
+  function completed(text: string): StepReport {
+    isPurgePending = false;
+    return { more: false, progress: text, completedAt: clock.now() };
+  }
+
   async function collectUnused(signal: AbortSignal): Promise<StepReport> {
     await collect(signal);
     hasJustCollected = true;
@@ -123,7 +132,10 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     // Versions take no more space than all blocks do, which spares most starts the scan.
     const mayExceed = Math.min(bytesMax, now.used) > share() * now.capacity;
     const isDue = mayExceed && !isDiskResting && clock.now() - scannedAt >= scanMs;
-    if (bytesMax === 0 || !isFull && !isDue) return { more: false, progress: progress() };
+    if (bytesMax === 0 || !isFull && !isDue) {
+      if (!mayExceed || !isPurgePending) return completed(progress());
+      return { more: false, progress: progress(), obstacle: "unused blocks must be deleted first" };
+    }
     if (isFull && !isCollected) return await collectUnused(signal);
     // Most first scans find little, so they go slowly. Nothing is given up on their old figures.
     const isPaced = !isFull && bytesMax === Infinity;
@@ -145,21 +157,19 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     scannedAt = clock.now();
     const storedMax = now.used - permanentBytes;
     const allowed = allowedBytes({ ...now, used }, { past, storedMax, share: share() });
-    if (past <= allowed) return { more: false, progress: progress() };
+    if (past <= allowed) return completed(progress());
+    isPurgePending = true;
     if (!isCollected) return await collectUnused(signal);
     const waited = waitsSince;
     waitsSince = clock.now();
     if (await purgeOldest(options, { tally, past, allowed, isFull, signal }) === 0) {
       waitsSince = waited;
-      return {
-        more: false,
-        progress: "cannot purge earlier versions: they are on hold after a mass change",
-      };
+      return completed("cannot purge earlier versions: they are on hold after a mass change");
     }
     await collect(signal);
-    return { more: false, progress: "purged the oldest versions" };
+    return completed("purged the oldest versions");
   }
-  workers.start({ name: "versions", everyMs, step });
+  workers.start({ name: "versions", everyMs, overdueMs: () => dailyTaskOverdueMs, step });
 }
 
 function isFullAt({ used, capacity }: PoolSpace): boolean {

@@ -24,6 +24,11 @@ const secretPatterns = [
   /((?:token|secret|password)\w*\\":\\")[^"]+/gi,
 ];
 
+/** Hides everything in a message that has the form of a credential. */
+export function hideSecrets(message: string): string {
+  return secretPatterns.reduce((text, pattern) => text.replace(pattern, `$1${hidden}`), message);
+}
+
 /** A logger that keeps recent lines in memory, and forwards each line to the regular logger. */
 export class RecentLog implements Log {
   /** Returns the node's current secrets, which are hidden wherever they appear. */
@@ -78,8 +83,7 @@ export class RecentLog implements Log {
     for (const secret of this.secrets()) {
       if (secret) text = text.replaceAll(JSON.stringify(secret).slice(1, -1), hidden);
     }
-    for (const pattern of secretPatterns) text = text.replace(pattern, `$1${hidden}`);
-    text = text.slice(0, lineCharactersMax);
+    text = hideSecrets(text).slice(0, lineCharactersMax);
     const lines = this.#lines[level];
     if (lines.push({ id: ++this.#lastId, at: Date.now(), level, text }) > keptLinesMax) {
       lines.shift();

@@ -3,12 +3,18 @@
 // there is more, else after `everyMs` or when woken. A step that throws is logged, shown, and tried
 // again after a growing delay: no loop dies silently. On an idle node, loops poll less often.
 // Idea: garage's worker table (src/util/background).
+//
+// A loop with `overdueMs` is a periodic task. Its last completion and position survive restarts
+// (task_ledger.ts). If it cannot run in a maintenance window, the window stays open for it.
 
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { MaintenanceWindow } from "../../../shared/base/maintenance_window.ts";
 import type { WorkerSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { idlePollMs, IdleScheduler } from "./idle_scheduler.ts";
+import { type SavedLedger, TaskLedger } from "../../../shared/base/task_ledger.ts";
+import type { OverdueTask } from "../../../shared/cluster/membership/node_report.ts";
+import { percent } from "../../../shared/base/words.ts";
 
 /** The result of one step. With `more`, the next step runs at once. */
 export interface StepReport {
@@ -19,16 +25,47 @@ export interface StepReport {
   readonly isPolling?: boolean;
   /** The progress in plain words, with numbers: "120 of 3,000 blocks". */
   readonly progress: string;
+  /**
+   * When a periodic task last had all its due work done, in milliseconds since the epoch. A task
+   * that is blocked omits it.
+   */
+  readonly completedAt?: number | undefined;
+  /** What blocks a periodic task, if `progress` says something else. */
+  readonly obstacle?: string | undefined;
+}
+
+/** The saved state of a periodic task. */
+export interface TaskState {
+  readonly completedAt: number;
+  /** The last value given to savePosition(). Validate it, because it comes from the disk. */
+  readonly position: unknown;
+  /** Stores an immutable JSON value within a minute, and when the node stops. */
+  savePosition(position: unknown): void;
+  /** The share of recent weeks in which this node ran, up to 1. */
+  readonly uptimeShare: number;
+}
+
+/** Where the state of periodic tasks is stored. */
+export interface TaskStorage {
+  readonly saved: SavedLedger | undefined;
+  /** Must not reject. */
+  readonly save: (ledger: SavedLedger) => Promise<void>;
 }
 
 export interface WorkerOptions {
   readonly name: string;
   readonly everyMs: number;
+  /** Makes the loop a periodic task, which is overdue after this long without a completion. */
+  readonly overdueMs?: () => number;
   /**
    * Does one unit of work. If `isDiskResting` is set, it must not start periodic maintenance, so
    * that the disk can spin down.
    */
-  readonly step: (signal: AbortSignal, isDiskResting?: boolean) => Promise<StepReport>;
+  readonly step: (
+    signal: AbortSignal,
+    isDiskResting?: boolean,
+    task?: TaskState,
+  ) => Promise<StepReport>;
 }
 
 /** A running loop. */
@@ -50,6 +87,11 @@ export interface WorkerFailure {
 }
 
 const errorDelayMsMax = 60_000;
+/** A step that runs this long has got past whatever blocked the previous one. */
+const longStepMs = 60_000;
+const saveIntervalMsMin = 60_000;
+/** Below this share of uptime, the hours in which a node is off explain an unfinished task. */
+const partTimeShare = 0.9;
 
 /** All loops of one node. They start after the parts that they use, and stop before them. */
 export class Workers {
@@ -57,8 +99,18 @@ export class Workers {
   readonly #maintenance = new MaintenanceWindow();
   readonly #onFailed: WorkerFailed;
   readonly #scheduler: IdleScheduler;
+  readonly #storage: TaskStorage;
+  readonly #ledger: TaskLedger;
+  #reviewedAt: number | undefined;
+  #savedAt = -Infinity;
 
-  constructor(onFailed: WorkerFailed, scheduler: IdleScheduler = new IdleScheduler()) {
+  constructor(
+    onFailed: WorkerFailed,
+    scheduler: IdleScheduler = new IdleScheduler(),
+    storage: TaskStorage = { saved: undefined, save: () => Promise.resolve() },
+  ) {
+    this.#storage = storage;
+    this.#ledger = new TaskLedger(storage.saved, Date.now());
     this.#scheduler = scheduler;
     this.#onFailed = onFailed;
   }
@@ -71,14 +123,61 @@ export class Workers {
         `Cannot start worker ${options.name}: it is already running`,
       );
     }
-    const step = (signal: AbortSignal) =>
-      options.step(
-        signal,
-        !this.#maintenance.isOpen({ now: performance.now(), wallMs: Date.now() }),
-      );
+    const step = options.overdueMs === undefined
+      ? (signal: AbortSignal) => options.step(signal, this.#isDiskResting())
+      : this.#addTask(options);
     const loop = new Loop({ ...options, step, scheduler: this.#scheduler }, this.#onFailed);
     this.#loops.set(options.name, loop);
     return { wake: () => loop.wake() };
+  }
+
+  /** Registers a periodic task. @returns its step, which keeps the ledger up to date */
+  #addTask({ name, step }: WorkerOptions): WorkerOptions["step"] {
+    const ledger = this.#ledger;
+    ledger.add(name, Date.now());
+    const savePosition = (position: unknown): void => ledger.update(name, { position });
+    let isPending = false;
+    return async (signal) => {
+      if (!this.#isDiskResting()) isPending = true;
+      const { completedAt = 0, position } = ledger.get(name) ?? {};
+      const task = { completedAt, position, savePosition, uptimeShare: ledger.uptimeShare };
+      const report = await step(signal, !isPending, task);
+      if (report.completedAt !== undefined) {
+        isPending = false;
+        ledger.update(name, { completedAt: report.completedAt });
+      }
+      return report;
+    };
+  }
+
+  #isDiskResting(): boolean {
+    return !this.#maintenance.isOpen({ now: performance.now(), wallMs: Date.now() });
+  }
+
+  /**
+   * Checks the deadlines of periodic tasks, and saves their state if necessary. Call it every few
+   * seconds, with the milliseconds that this process has run.
+   */
+  reviewTasks(now: number): void {
+    const ranMs = now - (this.#reviewedAt ?? now);
+    this.#reviewedAt = now;
+    const overdueMsOf = (name: string): number => this.#loops.get(name)?.overdueMs ?? Infinity;
+    this.#ledger.advance({ wallMs: Date.now(), ranMs }, overdueMsOf);
+    if (now - this.#savedAt < saveIntervalMsMin) return;
+    if (!this.#ledger.needsSaving({ isDiskResting: this.#isDiskResting() })) return;
+    this.#savedAt = now;
+    void this.#storage.save(this.#ledger.checkpoint());
+  }
+
+  /** The periodic tasks that were overdue at the last review, each with the reason. */
+  overdueTasks(): OverdueTask[] {
+    return this.#ledger.overdue().map(({ name, completedAt }) => {
+      const { uptimeShare } = this.#ledger;
+      const unfinished = uptimeShare < partTimeShare
+        ? `the node runs ${percent(uptimeShare)} of the time`
+        : "the work is still in progress";
+      return { name, completedAt, reason: this.#loops.get(name)?.obstacle ?? unfinished };
+    });
   }
 
   /** Lets maintenance run for a while, because the disk is in use anyway. */
@@ -104,6 +203,7 @@ export class Workers {
   /** Ends all loops. Resolves when the running steps have ended. */
   async stop(): Promise<void> {
     await Promise.all([...this.#loops.values()].map((loop) => loop.stop()));
+    await this.#storage.save(this.#ledger.checkpoint());
   }
 }
 
@@ -118,6 +218,8 @@ class Loop {
   #running = false;
   #woken = false;
   #progress = "not run yet";
+  #obstacle: string | undefined;
+  #stepBeganAt = 0;
   #failures = 0;
   #failure: WorkerFailure | undefined;
   /** Undefined if the last step failed or was skipped. */
@@ -143,6 +245,18 @@ class Loop {
 
   get failure(): WorkerFailure | undefined {
     return this.#failures > 0 ? this.#failure : undefined;
+  }
+
+  get overdueMs(): number | undefined {
+    return this.#options.overdueMs?.();
+  }
+
+  /** What keeps a periodic task from working; undefined if it only needs more time. */
+  get obstacle(): string | undefined {
+    if (this.#paused) return "the worker is paused";
+    const isWorking = this.#running && performance.now() - this.#stepBeganAt > longStepMs;
+    if (isWorking) return undefined;
+    return this.failure === undefined ? this.#obstacle : messageOf(this.failure.error);
   }
 
   snapshot(): WorkerSnapshot {
@@ -181,11 +295,14 @@ class Loop {
   async #step(signal: AbortSignal): Promise<boolean> {
     this.#running = true;
     this.#woken = false;
+    this.#stepBeganAt = performance.now();
     const beganAt = Date.now();
     try {
       const report = await this.#options.step(signal);
       this.#progress = report.progress;
       this.#report = report;
+      const isBlocked = report.completedAt === undefined;
+      this.#obstacle = isBlocked ? report.obstacle ?? report.progress : undefined;
       this.#failures = 0;
       return report.more || this.#woken;
     } catch (error) {

@@ -15,6 +15,9 @@ export const reportedNodesMax = 6;
 export const reportedVersionMax = 24;
 /** The maximum length of the certificate error message in a node's report. */
 export const reportedFailureCharactersMax = 240;
+/** The maximum number of overdue tasks in a report, and the maximum length of each reason. */
+export const reportedTasksMax = 3;
+export const reportedReasonCharactersMax = 120;
 /** Access keys that a report names. */
 export const reportedKeysMax = 3;
 /** Characters of the id of each. */
@@ -76,12 +79,27 @@ const crowdCounts = v.object({
 /** What the visitors of a crowd link have reported. */
 export type CrowdCounts = Readonly<v.InferOutput<typeof crowdCounts>>;
 
+const overdueTask = v.object({
+  /** The name of its worker. */
+  name: v.pipe(v.string(), v.maxLength(64)),
+  completedAt: time,
+  reason: v.pipe(v.string(), v.maxLength(reportedReasonCharactersMax)),
+});
+
+/** A periodic task that has not completed in time. */
+export type OverdueTask = Readonly<v.InferOutput<typeof overdueTask>>;
+
 /** The shape of a report. */
 export const nodeReportShape = v.object({
   /** Damaged blocks: found on this disk, those of them not replaced yet, and the last find. */
   badBlocks: fact(v.object({ found: count, unrepaired: count, lastAt: time })),
   /** When all blocks had last been read back (null: never), and whether that is too long ago. */
-  scrub: fact(v.object({ lastAt: v.nullable(time), isOverdue: v.boolean() })),
+  scrub: fact(
+    v.object({ lastAt: v.nullable(time), isOverdue: v.boolean(), periodDays: v.optional(count) }),
+  ),
+  overdue: fact(v.pipe(v.array(overdueTask), v.maxLength(reportedTasksMax))),
+  /** Nodes that are regularly offline beyond the grace period, each with its longest absence. */
+  sleepers: fact(v.pipe(v.array(v.object({ node, hours: count })), v.maxLength(reportedNodesMax))),
   /** Present while syncs of the disk are slow: how long a typical one takes. */
   slowDisk: fact(v.object({ syncMs: count })),
   /** Present while reads of the database often wait for a hard disk. */
@@ -171,7 +189,9 @@ export const nodeReportShape = v.object({
 export type NodeReport = Readonly<v.InferOutput<typeof nodeReportShape>>;
 
 /** The report for a profile that is too long. Every fault stays in it, with fewer details. */
-export function briefReport({ tabs: _, crowds: __, ...report }: NodeReport): NodeReport {
+export function briefReport(
+  { tabs: _tabs, crowds: _crowds, sleepers: _sleepers, ...report }: NodeReport,
+): NodeReport {
   const { awaited, collectorWaits, keysOfOldSecret, mdns, refused, stoppedWorkers } = report;
   const reason = "they may belong to files whose metadata was lost";
   return {
@@ -181,6 +201,8 @@ export function briefReport({ tabs: _, crowds: __, ...report }: NodeReport): Nod
     ...collectorWaits && { collectorWaits: { ...collectorWaits, reason } },
     ...keysOfOldSecret && { keysOfOldSecret: { ...keysOfOldSecret, ids: [] } },
     ...mdns?.state && { mdns: { port: mdns.port, state: mdns.state } },
+    ...report.overdue &&
+      { overdue: report.overdue.slice(0, 1).map((task) => ({ ...task, reason: "" })) },
     ...refused && { refused: refused.map(({ node }) => ({ node, version: "" })) },
     ...stoppedWorkers && { stoppedWorkers: stoppedWorkers.slice(0, 1) },
   };

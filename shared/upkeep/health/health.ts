@@ -20,6 +20,7 @@ import { roomOf } from "./room.ts";
 import { surveyOf } from "./survey.ts";
 import { backlogProblems, zoneBacklogOf } from "./zone_backlog.ts";
 import { earlyPurgeProblems, quotaPurgeAdvice } from "./early_purge.ts";
+import { overdueProblems, scrubPeriodsOf, sleepAdvice } from "./schedule_problems.ts";
 
 /** Judges a pool. */
 export function healthOf(facts: PoolFacts): HealthReport {
@@ -42,6 +43,7 @@ export function healthOf(facts: PoolFacts): HealthReport {
     ...backlogProblems(zoneBacklog),
     ...narrowProblems(pool),
     ...nodeProblems(pool, room),
+    ...overdueProblems(pool),
     ...backupProblems(facts.backups ?? [], facts.now),
     ...jobProblems(facts),
     ...earlyPurgeProblems(facts),
@@ -49,13 +51,15 @@ export function healthOf(facts: PoolFacts): HealthReport {
   ];
   const unready = isKnown ? [...ownProblems(facts, found), ...unreadyProblems(pool, found)] : [];
   const problems = [...found, ...unready, ...holdProblems(facts.holds ?? [])].sort(byRank);
-  const advice = quotaPurgeAdvice(facts);
+  const advice = [...sleepAdvice(pool), ...quotaPurgeAdvice(facts)];
+  const scrubs = scrubPeriodsOf(pool);
   return {
     status: problems[0]?.severity ?? "ok",
     summary: problems.find((one) => !isCalmChange(one))?.message ?? wellSummary(pool, accepted),
     problems,
     accepted,
     ...advice.length > 0 && { advice },
+    ...scrubs.length > 0 && { scrubs },
     expelled: facts.expelled.filter(({ epoch }) => !isEpochAccepted(facts, epoch))
       .map(({ id, name }) => ({ id, name })),
     room,

@@ -109,7 +109,7 @@ function away(pool: Survey, node: MemberFacts): Problem {
       message: `${name} is stopped.`,
       action:
         "Start it again on its machine, with the same command or service. If it stays offline " +
-        "for several days, the pool removes it.",
+        "while the others run for several days, the pool removes it.",
     });
   }
   const forget = mayForget(pool, node) ? [node] : [];

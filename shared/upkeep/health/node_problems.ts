@@ -72,13 +72,6 @@ const rules: Partial<Record<ProblemCode, Rule>> = {
       `The file index of ${name} has failed, so folder pages and quotas may not work there.`,
       "Check that node's free disk space and its log, then run `skyring doctor --rebuild-index`.",
     ],
-  scrub_overdue: ({ name, report }, { now }) =>
-    !report?.scrub?.isOverdue ? undefined : [
-      report.scrub.lastAt === null
-        ? `${name} has never finished checking its blocks for damage.`
-        : `${name} last checked all its blocks ${sinceText(now - report.scrub.lastAt)} ago.`,
-      "Check the scrubber in `skyring workers` on that node, and leave the node running.",
-    ],
   collector_waits: ({ name, report }) =>
     report?.collectorWaits && [
       `${name} is not deleting unused blocks, because ${report.collectorWaits.reason}.`,

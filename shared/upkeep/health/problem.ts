@@ -47,6 +47,7 @@ export const problemKinds = {
   collector_waits: { severity: "warning", title: "Collection paused" },
   index_failed: { severity: "warning", title: "File index failed" },
   scrub_overdue: { severity: "warning", title: "Scrub overdue" },
+  task_overdue: { severity: "warning", title: "Upkeep overdue" },
   worker_stopped: { severity: "warning", title: "Worker stopped" },
   keys_old_secret: { severity: "warning", title: "Access keys need an old secret" },
   certificate_ends: { severity: "warning", title: "Certificate expiry" },
@@ -99,6 +100,14 @@ export interface Problem {
 /** A recommendation. Unlike a problem, it affects no status, exit code, metric or notification. */
 export interface Advice extends Pick<Problem, "message" | "action"> {
   readonly code: string;
+  /** The suggested value of the setting `grace`. */
+  readonly graceDays?: number | undefined;
+}
+
+/** How often a node verifies all its blocks, and when it last finished (null: never). */
+export interface ScrubPeriod extends NamedNode {
+  readonly periodDays: number;
+  readonly lastAt: number | null;
 }
 
 /** Bytes of files, each counted once however many copies it has. */
@@ -131,6 +140,7 @@ export interface HealthReport {
   /** Problems that the owner has accepted. They do not count for the status. */
   readonly accepted: readonly Problem[];
   readonly advice?: readonly Advice[];
+  readonly scrubs?: readonly ScrubPeriod[];
   /** Former members that the pool gave up for their silence, and that nothing has replaced. */
   readonly expelled: readonly NamedNode[];
   readonly room: Room;

@@ -18,6 +18,8 @@ export function scrubRate(heldBytes: number): number {
 const blockCostBytes = 16 * KiB;
 /** The least pause between two steps of the scrubber while uploads and downloads run. */
 const busyPauseMs = 500;
+/** Transfers lengthen a pause by at most this share. */
+const busyPauseShare = 1 / 8;
 /**
  * The speed-up of a pass that has lasted over a week, as on a node that is switched off at night.
  */
@@ -40,7 +42,33 @@ export function scrubPauseMs(
   if (node.isDiskResting && !node.isBusy) return pauseMs / restingSpeedUp;
   if (node.isLate && !node.isBusy) return pauseMs / lateSpeedUp;
   // A large node cannot afford longer pauses: it may be busy all week.
-  return pauseMs + (node.isBusy ? Math.min(busyPauseMs, pauseMs / 8) : 0);
+  return pauseMs + (node.isBusy ? Math.min(busyPauseMs, pauseMs * busyPauseShare) : 0);
+}
+
+/** The read rate that a scrub period assumes: that of a hard disk's inner tracks. */
+const diskBytesPerSecond = 100e6;
+/** Keeps the period finite on a node that has hardly run. */
+const uptimeShareMin = 0.01;
+/** However long its period is, a node that has finished no scrub for this long is reported. */
+const scrubOverdueDaysMax = 56;
+
+/**
+ * The days within which a node verifies each block, even if it is busy whenever it runs.
+ * `uptimeShare` is the share of the time in which it runs.
+ */
+export function scrubPeriodDays(
+  held: Readonly<Record<"blocks" | "blockBytes", number>>,
+  uptimeShare: number,
+): number {
+  const cost = held.blockBytes + held.blocks * blockCostBytes;
+  const workSeconds = cost / scrubRate(cost) * (1 + busyPauseShare) + cost / diskBytesPerSecond;
+  const seconds = workSeconds / Math.max(uptimeShareMin, uptimeShare);
+  return Math.ceil(Math.max(scrubAgainMs / 1_000, seconds) / daySeconds);
+}
+
+/** A fast pass and a slow one can end almost two periods apart, so only a longer gap is overdue. */
+export function scrubOverdueMs(periodDays: number): number {
+  return Math.min(2 * periodDays, scrubOverdueDaysMax) * daySeconds * 1_000;
 }
 
 /**

@@ -24,9 +24,8 @@ import { Command, Fact, Glyph, Legend, Picture, Section } from "../base/picture.
 import type { CopiesView, PoolView, RingSummary } from "../base/pool_view.ts";
 import { agreeing, counted, sinceText, sizeOf, whole } from "../base/words.ts";
 import { Advice } from "./advice.tsx";
-import { ProblemList, Remedies } from "./problem_list.tsx";
+import { ProblemList, Recommendation, Remedies } from "./problem_list.tsx";
 import { BackupReminder } from "./backup.tsx";
-import { quotaPurgeCode } from "../../../shared/upkeep/health/early_purge.ts";
 
 /** The pool, and the headline about it. */
 interface Overview {
@@ -108,13 +107,7 @@ export function OverviewPart(
           accepted={view.health.accepted}
           cluster={view.cluster}
         />
-        {view.health.advice?.map(({ code, message }) => (
-          <p key={message} class="block-end">
-            {message} {code === quotaPurgeCode
-              ? <a href="/ui/buckets">Review quotas</a>
-              : <a href="/ui/settings#address">Review the pool's address</a>}
-          </p>
-        ))}
+        {view.health.advice?.map((advice) => <Recommendation key={advice.message} {...advice} />)}
         <div class="cols cols-21">
           <Section id="events" title="Events" look="">
             <IncidentList {...view} limit={12} />

@@ -1,6 +1,7 @@
 // The problems of the health report, each with what to do and the buttons that do it.
 
 import {
+  type Advice as HealthAdvice,
   isAcceptable,
   isByDesign,
   isCalmChange,
@@ -12,6 +13,7 @@ import { orderHref } from "./order.tsx";
 import { Notice, Section } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import { counted, fileHref } from "../base/words.ts";
+import { quotaPurgeCode } from "../../../shared/upkeep/health/early_purge.ts";
 
 const shownMax = 12;
 
@@ -54,6 +56,39 @@ export function ProblemList(
         </Notice>
       )}
     </Section>
+  );
+}
+
+/** One piece of advice from the health report, with a button or link that follows it. */
+export function Recommendation({ code, message, graceDays }: HealthAdvice) {
+  if (graceDays === undefined) {
+    return (
+      <p class="block-end">
+        {message} {code === quotaPurgeCode
+          ? <a href="/ui/buckets">Review quotas</a>
+          : <a href="/ui/settings#address">Review the pool's address</a>}
+      </p>
+    );
+  }
+  return (
+    <div class="block-end">
+      <Notice sign="stopped">
+        <div>
+          <p>
+            <b>{message}</b>{" "}
+            A longer wait avoids that, but also delays repair after any node fails. Blocks with only
+            one copy left are still repaired at once.
+          </p>
+          <form method="post" action="/ui/settings/storage" class="acts">
+            <input type="hidden" name="flag" value="grace" />
+            <input type="hidden" name="value" value={`${graceDays}d`} />
+            <button type="submit" class="btn">
+              Wait {counted(graceDays, "day")} for offline nodes
+            </button>
+          </form>
+        </div>
+      </Notice>
+    </div>
   );
 }
 

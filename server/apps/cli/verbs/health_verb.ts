@@ -10,6 +10,7 @@ import { waitFor } from "../../../../shared/peer/wait.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
+import { describeScrubPeriods } from "../../../../shared/upkeep/health/schedule_problems.ts";
 
 /** A health report of any release. */
 export type Health = Shaped<typeof healthAnswer>;
@@ -42,6 +43,7 @@ async function health(command: Command): Promise<ExitCode> {
     ...healthRows(report),
     ...report.accepted.map(({ message }) => ["accepted", message]),
     ...adviceRows(report.advice),
+    ...report.scrubs ? [["scrub", describeScrubPeriods(report.scrubs)]] : [],
     ["space", `${formatSize(free)} free with ${formWords({ need, replicas: copies })}${limit}`],
   ];
   terminal.table(rows, report);

@@ -4,14 +4,15 @@
 import { resealed } from "../auth/stored_keys.ts";
 import { ssoId, ssoRecords, type StoredSso } from "./account_records.ts";
 import { dropOldSeeders, isBarred } from "./seeders.ts";
-import { isRefusal } from "../../../../shared/base/errors.ts";
+import { isRefusal, messageOf } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { WorkerOptions, Workers } from "../../../platform/work/workers.ts";
 import { Accounts } from "./accounts.ts";
 import { dropOldEntries } from "./audit.ts";
 import { resealUserKeys } from "./user_keys.ts";
 import type { KnownTokens } from "./tab_logins.ts";
+import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
 
 export interface AccountWorkOptions {
   readonly accounts: Accounts;
@@ -44,8 +45,7 @@ async function resealSso(accounts: Accounts, poolKeys: readonly Uint8Array[]): P
 export function startAccountWork(options: AccountWorkOptions): void {
   const { accounts, poolKeys } = options;
   const { own, now } = accounts.options;
-  let droppedAt = now();
-  const step = async (_: AbortSignal, isDiskResting = false): Promise<StepReport> => {
+  const step: WorkerOptions["step"] = async (_, isDiskResting, task) => {
     for (const tab of options.tabs.connected()) {
       if (await isBarred(options, tab)) options.tabs.drop(tab.id);
     }
@@ -53,22 +53,30 @@ export function startAccountWork(options: AccountWorkOptions): void {
       return { more: false, progress: "waiting until the pool is writable" };
     }
     const { users, isUsed } = await accounts.directory();
+    const progress = formatCount(users.size, "user");
+    let completedAt = task?.completedAt ?? now();
     try {
       await resealUserKeys(accounts, poolKeys());
       await resealSso(accounts, poolKeys());
       await accounts.tabLogins.publish(options.tokens);
-      if (!isDiskResting && options.isOnDuty() && Math.abs(now() - droppedAt) > dropMs) {
-        droppedAt = now();
+      if (!isDiskResting && options.isOnDuty() && Math.abs(now() - completedAt) > dropMs) {
         await accounts.tabLogins.dropOld();
         if (isUsed) {
           await dropOldEntries(own, now());
           await dropOldSeeders(accounts);
         }
+        completedAt = now();
       }
     } catch (error) {
-      if (!isRefusal(error)) throw error; // A later step tries again.
+      if (!isRefusal(error)) throw error;
+      return { more: false, progress, obstacle: messageOf(error) }; // A later step tries again.
     }
-    return { more: false, progress: formatCount(users.size, "user") };
+    return { more: false, progress, completedAt };
   };
-  options.workers.start({ name: "accounts", everyMs: lookMs, step });
+  options.workers.start({
+    name: "accounts",
+    everyMs: lookMs,
+    overdueMs: () => dailyTaskOverdueMs,
+    step,
+  });
 }

@@ -48,10 +48,6 @@ export interface Netmap extends RingView {
   alive(): readonly NodeId[];
   /** The same without this node. */
   aliveOthers(): readonly NodeId[];
-  /** Milliseconds since a member was declared dead; undefined when it is not, or is excused. */
-  deadFor(id: NodeId): number | undefined;
-  /** Milliseconds since a member said goodbye, as far as this process knows; else undefined. */
-  awayFor(id: NodeId): number | undefined;
   /** The last profile of a member. */
   profileOf(id: NodeId): Profile | undefined;
   /** Whether a member says that it holds all blocks that it owns under the present roster. */
@@ -180,8 +176,6 @@ export function createNetmap(options: NetmapOptions): Netmap {
     stateOf,
     alive,
     aliveOthers: () => alive().filter((id) => id !== self),
-    deadFor: (id) => stateOf(id) === "dead" ? goneFor(id) : undefined,
-    awayFor: (id) => stateOf(id) === "left" ? goneFor(id) : undefined,
     profileOf,
     lacksNothing: (id) => {
       const told = profileOf(id);

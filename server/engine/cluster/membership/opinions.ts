@@ -1,5 +1,5 @@
 // What this node tells consensus about members: who is alive, and whom to expel. It judges nobody
-// dead while it does not hear most of the council, nor for the grace after that. On the smaller
+// dead while it does not hear most of the council, nor for some time after that. On the smaller
 // side of a network cut all others are silent. A request to expel them could take effect when the
 // cut ends. Open connections prove nothing either: they outlive a cut by half a minute.
 
@@ -10,12 +10,11 @@ import { isGone } from "../../../../shared/cluster/membership/status.ts";
 import { decidersOf } from "../../../../shared/cluster/ring/placement.ts";
 import type { ConsensusDriverOptions } from "../consensus/consensus_driver.ts";
 import type { Netmap } from "./netmap.ts";
+import type { Absences } from "../../../../shared/cluster/membership/absences.ts";
 
 export interface OpinionPorts {
-  readonly netmap: Pick<
-    Netmap,
-    "roster" | "alive" | "stateOf" | "deadFor" | "awayFor" | "profileOf"
-  >;
+  readonly netmap: Pick<Netmap, "roster" | "alive" | "stateOf" | "profileOf">;
+  readonly absences: Pick<Absences, "countedMs">;
   readonly self: NodeId;
   readonly connected: () => readonly NodeId[];
   /** How long a dead member is waited for. undefined: longer if it may be a machine that boots. */
@@ -54,6 +53,7 @@ export function othersVote(
 /** The opinions of one node. Consensus must call overdue() at every tick. @throws never */
 export function opinionsOf(ports: OpinionPorts): ConsensusDriverOptions["opinions"] {
   const { netmap, self, now } = ports;
+  const absentMs = (id: NodeId): number => ports.absences.countedMs(id, netmap.stateOf(id));
   let apartAt = -Infinity;
   return {
     alive() {
@@ -68,15 +68,16 @@ export function opinionsOf(ports: OpinionPorts): ConsensusDriverOptions["opinion
       const members = netmap.roster()?.members ?? [];
       const zones = new Set(members.map(({ zone }) => zone)).size;
       const graceMs = ports.graceMs() ?? graceMsOf[zones <= 1 ? "process" : "machine"];
-      if (judgingMs <= graceMs) return [];
+      // This wait restarts with the process, so it must fit into a working day.
+      if (judgingMs <= Math.min(graceMs, graceMsOf.machine)) return [];
       const awayMs = ports.awayMs();
       const overdue = members.map(({ id }) => id).filter((id) =>
-        (netmap.deadFor(id) ?? 0) > graceMs || (netmap.awayFor(id) ?? 0) > awayMs
+        absentMs(id) > (netmap.stateOf(id) === "dead" ? graceMs : awayMs)
       );
       if (ports.graceMs() !== undefined || zones < decidersUsual) return overdue;
       // In a pool of two the elder decides alone, and repair has no place for a third copy. So a
       // third member stays as long as a stopped one: when it is back, any two machines can write.
-      const thirds = overdue.filter((id) => (netmap.deadFor(id) ?? Infinity) <= awayMs)
+      const thirds = overdue.filter((id) => absentMs(id) <= awayMs)
         .slice(0, Math.max(0, decidersUsual - (members.length - overdue.length)));
       return overdue.filter((id) => !thirds.includes(id));
     },

@@ -11,8 +11,9 @@ import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.
 import { urlAddress } from "../../../platform/net/address.ts";
 import { isPublicAddress } from "../../../platform/net/entry_addresses.ts";
 import { hostsOf } from "../../../platform/net/http_address.ts";
+import { describeScrubPeriods } from "../../../../shared/upkeep/health/schedule_problems.ts";
 
-type Health = Pick<Shaped<typeof healthAnswer>, "problems" | "room" | "summary">;
+type Health = Pick<Shaped<typeof healthAnswer>, "problems" | "room" | "scrubs" | "summary">;
 type Member = Pick<NodeSnapshot, "id" | "name" | "state" | "version" | "http" | "addresses"> & {
   readonly via?: string | undefined;
   readonly roundTripMs?: number | null | undefined;
@@ -63,7 +64,10 @@ export async function examinePool(
 }
 
 /** The problems of the health report as findings, and a good finding for each subject without. */
-export function findingsOf({ problems, room, summary }: Health, members: number): Finding[] {
+export function findingsOf(
+  { problems, room, scrubs, summary }: Health,
+  members: number,
+): Finding[] {
   const found = problems.map((problem): Finding => {
     const { code, message, action } = problem;
     const what = Object.keys(subjects).find((key) => subjects[key]?.includes(code)) ?? "health";
@@ -75,10 +79,12 @@ export function findingsOf({ problems, room, summary }: Health, members: number)
   const mayFail = ["names", "space", "clock"].some((what) =>
     found.some((one) => one.what === what && one.state === "bad")
   );
+  const isScrubOverdue = problems.some(({ code }) => code === "scrub_overdue");
   const good = {
     ...mayFail ? {} : { writing: "the pool accepts writes" },
     members: `${members} of ${members} are responding`,
     ...problems.length > 0 ? {} : { copies: summary },
+    ...scrubs && !isScrubOverdue ? { scrub: describeScrubPeriods(scrubs) } : {},
     space: `${formatSize(room.free)} free with ${counted(room.copies, "copy")}`,
   };
   return [

@@ -1,6 +1,7 @@
 // What a node remembers for the health report over restarts: the names of present and former
-// members, the owner's acceptance, its damaged blocks, and the problems that it has posted. This is
-// `health.json` in the data folder. Nothing else depends on it, so an unreadable one is ignored.
+// members and their absences, the owner's acceptance, its damaged blocks, its periodic tasks, and
+// the problems that it has posted. This is `health.json` in the data folder. Losing it only repeats
+// work and restarts waits, so an unreadable one is ignored.
 
 import { join } from "node:path";
 import * as v from "valibot";
@@ -9,6 +10,8 @@ import { problemCodes } from "../../../../shared/upkeep/health/problem.ts";
 import { acceptanceShape } from "../../../../shared/cluster/membership/node_report.ts";
 import { readIfThere, writeDurably } from "../../../platform/disk/durable_file.ts";
 import type { Shaped } from "../../../../shared/api/fields.ts";
+import { ledgerShape } from "../../../../shared/base/task_ledger.ts";
+import { absencesShape } from "../../../../shared/cluster/membership/absences.ts";
 
 /** The content of the file. */
 export type HealthMemory = Shaped<typeof memoryShape>;
@@ -31,6 +34,8 @@ const memoryShape = v.object({
   badBlocks: v.optional(
     v.object({ found: v.number(), lastAt: v.number(), unrepaired: v.array(v.string()) }),
   ),
+  absences: v.fallback(v.optional(absencesShape), undefined),
+  ledger: v.fallback(v.optional(ledgerShape), undefined),
   posted: v.fallback(
     v.array(v.object({ ...problemAnswer.entries, code: v.picklist(problemCodes) })),
     [],

@@ -3,19 +3,18 @@
 // deletes abandoned uploads.
 
 import { isRefusal } from "../../../../shared/base/errors.ts";
-import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
-import { isExpiryDue } from "../../../../shared/files/buckets/lifecycle.ts";
 import {
   type NodeReport,
   reportedKeyCharactersMax,
   reportedKeysMax,
 } from "../../../../shared/cluster/membership/node_report.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
-import type { StepReport, WorkerOptions, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, Workers } from "../../../platform/work/workers.ts";
 import { keysOfOldSecrets, resealSecrets } from "../../access/auth/stored_keys.ts";
-import { expireIn, type ExpiryPorts } from "./expiry.ts";
-import { dropIdleUploads } from "../../files/buckets/uploads.ts";
+import type { ExpiryPorts } from "./expiry.ts";
 import type { WantedBuckets } from "../../files/buckets/wanted_buckets.ts";
+import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
+import { createExpiryTask } from "./expiry_task.ts";
 
 export interface BucketWorkOptions extends ExpiryPorts {
   readonly workers: Pick<Workers, "start">;
@@ -34,7 +33,12 @@ const createMs = 1_000;
 
 /** Starts the loops. */
 export function startBucketWork(options: BucketWorkOptions): void {
-  options.workers.start({ name: "expiry", everyMs: lookMs, step: createExpiry(options) });
+  options.workers.start({
+    name: "expiry",
+    everyMs: lookMs,
+    overdueMs: () => dailyTaskOverdueMs,
+    step: createExpiryTask(options),
+  });
   options.workers.start({ name: "access keys", everyMs: lookMs, step: createSealing(options) });
   const { wanted } = options;
   if (wanted.left() === 0) return;
@@ -43,41 +47,6 @@ export function startBucketWork(options: BucketWorkOptions): void {
     return { more: false, progress: `${formatCount(wanted.left(), "bucket")} still to create` };
   };
   options.workers.start({ name: "buckets", everyMs: createMs, step });
-}
-
-function createExpiry(options: BucketWorkOptions): WorkerOptions["step"] {
-  const { own, now } = options;
-  const walked = new Map<
-    string,
-    { readonly rules: string; readonly at: number; readonly tookMs: number }
-  >();
-  let ended = 0;
-  const report = () => ({
-    more: false,
-    progress: `${formatCount(ended, "file")} expired since startup`,
-  });
-  return async (signal, isDiskResting) => {
-    if (!options.isOnDuty()) return { more: false, progress: "another node is responsible" };
-    if (isDiskResting) return report();
-    const failures: unknown[] = [];
-    // After a refusal, such as that of a pool that is read-only, the next step tries again.
-    await dropIdleUploads(own, now()).catch((error) => isRefusal(error) || failures.push(error));
-    for await (const { id: bucket, value: { lifecycle, trashDays } } of own.all(bucketRecords)) {
-      if (lifecycle === undefined && trashDays === undefined) continue;
-      const rules = JSON.stringify([lifecycle, trashDays]);
-      const last = walked.get(bucket);
-      if (last?.rules === rules && !isExpiryDue(last, now())) continue;
-      try {
-        const began = now();
-        ended += await expireIn(options, { bucket, signal });
-        walked.set(bucket, { rules, at: began, tookMs: now() - began });
-      } catch (error) {
-        failures.push(error); // One bucket must not hold up the others.
-      }
-    }
-    if (failures.length > 0) throw failures[0];
-    return report();
-  };
 }
 
 function createSealing(options: BucketWorkOptions): () => Promise<StepReport> {

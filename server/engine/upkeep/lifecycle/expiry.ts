@@ -35,10 +35,16 @@ export interface ExpiryPorts extends BucketPorts {
   readonly now: () => number;
 }
 
-interface Walk extends ExpiryPorts {
+interface ExpiryRequest {
   readonly bucket: string;
   readonly signal: AbortSignal;
+  /** Resumes the lifecycle rules after this name. */
+  readonly after?: string | undefined;
+  /** Receives names from which an interrupted call can resume. */
+  readonly onProgress?: (name: string) => void;
 }
+
+type Walk = ExpiryPorts & ExpiryRequest;
 
 /** A version, with the number of replaced ones that are newer. */
 type Ranked = VersionInfo & { readonly newer: number };
@@ -48,9 +54,10 @@ const namesAtOnce = 8;
 /** Deletes what is due in a bucket. @returns how many versions ended @throws as Pool */
 export async function expireIn(
   ports: ExpiryPorts,
-  { bucket, signal }: { readonly bucket: string; readonly signal: AbortSignal },
+  request: ExpiryRequest,
 ): Promise<number> {
-  const walk = { ...ports, bucket, signal };
+  const { bucket } = request;
+  const walk = { ...ports, ...request };
   const { lifecycle = [], trashDays } = await currentSettings(ports.own, bucket);
   const ended = lifecycle.length === 0 ? 0 : await expireVersions(walk);
   for await (const upload of uploadsTo(ports.own, bucket)) {
@@ -65,7 +72,8 @@ export async function expireIn(
 async function expireVersions(walk: Walk): Promise<number> {
   const { pool, own, bucket, signal } = walk;
   let [ended, newer] = [0, 0];
-  for await (const page of versionPages(pool.kept, { prefix: `${bucket}/`, fresh: true })) {
+  const after = walk.after === undefined ? undefined : { name: walk.after };
+  for await (const page of versionPages(pool.kept, { prefix: `${bucket}/`, after, fresh: true })) {
     signal.throwIfAborted();
     const { lifecycle: rules = [] } = await currentSettings(own, bucket);
     const ranked = page.filter(({ name }) => name !== `${bucket}/`).map((version) => {
@@ -82,6 +90,9 @@ async function expireVersions(walk: Walk): Promise<number> {
         left--;
       }
     });
+    // The versions of the last name may continue on the next page.
+    const finished = ranked.findLast(({ name }) => name !== ranked.at(-1)?.name);
+    if (finished !== undefined) walk.onProgress?.(finished.name);
   }
   return ended;
 }

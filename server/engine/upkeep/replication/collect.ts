@@ -36,6 +36,7 @@ import {
 import { type RenameTargetPorts, RenameTargets } from "../../names/rename_targets.ts";
 import type { Progress } from "../../../../shared/upkeep/admin/job.ts";
 import type { ContentLeases } from "./content_leases.ts";
+import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
 
 export interface CollectOptions
   extends SettlementPorts, UnusedWalkPorts, Pick<RenameTargetPorts, "fetchRecord"> {
@@ -85,6 +86,8 @@ export class Collector {
   #judged: { readonly at: number; readonly records: number } | undefined;
   /** The last order that had to keep blocks: when it came, and when to try them again. */
   #order: { readonly at: number; readonly dueAt: number } | undefined;
+  /** Why the loop's last walk failed, if it did. */
+  #walkFailure: string | undefined;
   #unreferenced = 0;
   #total: Collected = { blocks: 0, freedBytes: 0 };
 
@@ -95,7 +98,12 @@ export class Collector {
 
   start(): void {
     const step = (signal: AbortSignal, isDiskResting = false) => this.#step(signal, isDiskResting);
-    this.#options.workers.start({ name: "collector", everyMs: everyMsMin, step });
+    this.#options.workers.start({
+      name: "collector",
+      everyMs: everyMsMin,
+      overdueMs: () => dailyTaskOverdueMs,
+      step,
+    });
   }
 
   /**
@@ -196,10 +204,11 @@ export class Collector {
       if (waits !== undefined) return this.#report(waits);
       await brake.note(this.#options.records());
       await this.#followUp(signal);
-      if (!isDiskResting || this.#options.store.use().full) await this.#collectDue(signal);
+      const mayCollect = !isDiskResting || this.#options.store.use().full;
+      const outcome = mayCollect ? await this.#collectDue(signal) : {};
       const { rows } = references;
       if (!isDiskResting) this.#unreferenced = await rows.whenCached(() => rows.unusedCount());
-      return this.#report(`${this.#unreferenced} unreferenced`);
+      return { ...this.#report(`${this.#unreferenced} unreferenced`), ...outcome };
     } catch (error) {
       if (!hasCode(error, "unavailable", "read_only")) throw error;
       return this.#report(messageOf(error)); // tried again at the next turn
@@ -227,20 +236,25 @@ export class Collector {
   }
 
   /** Removes the blocks whose keep time is over. While there are none, nothing is walked. */
-  async #collectDue(signal: AbortSignal): Promise<void> {
+  async #collectDue(signal: AbortSignal): Promise<Pick<StepReport, "completedAt" | "obstacle">> {
     const { sweep, clock, keepMs, brake, references } = this.#options;
     const dueBy = clock.now() - keepMs;
-    if (!this.#hasRested() || this.#hasJustRestarted() || sweep.watchedSince > dueBy) return;
-    if (
-      (await references.rows.whenCached(() => references.rows.unusedBy(dueBy, undefined, 1)))
-        .length === 0
-    ) return;
+    if (sweep.watchedSince > dueBy) return { completedAt: clock.now() };
+    if (this.#hasJustRestarted()) return { obstacle: "the node has just started" };
+    if (!this.#hasRested()) {
+      const obstacle = this.#walkFailure;
+      return obstacle === undefined ? { completedAt: clock.now() } : { obstacle };
+    }
+    const { rows } = references;
+    const due = await rows.whenCached(() => rows.unusedBy(dueBy, undefined, 1));
+    if (due.length === 0) return { completedAt: clock.now() };
     using targets = new RenameTargets(this.#options);
     const settledAt = await settledBefore(this.#options, signal);
     await this.#withRest(async () => {
       await brake.countNames(signal);
       return await this.#collect(this.#unusedBy(dueBy), { settledAt, dueBy, targets, signal });
     });
+    return { completedAt: clock.now() };
   }
 
   /**
@@ -259,9 +273,15 @@ export class Collector {
   async #withRest(walk: () => Promise<unknown>): Promise<void> {
     const { clock, monotonic, keepMs } = this.#options;
     const began = monotonic();
-    await walk().finally(() => {
+    try {
+      await walk();
+      this.#walkFailure = undefined;
+    } catch (error) {
+      this.#walkFailure = messageOf(error);
+      throw error;
+    } finally {
       this.#rest = { from: clock.now(), ms: collectRestMs(monotonic() - began, keepMs) };
-    });
+    }
   }
 
   #held(): BlockSource {
@@ -345,6 +365,7 @@ export class Collector {
     return {
       more: false,
       progress,
+      obstacle: state,
       restMs: isJudging ? 0 : Math.min(everyMsMax, keepMs / 4, dueInMs),
     };
   }

@@ -108,7 +108,8 @@ export interface RepairService {
   /** The job in which all members read their blocks back. @throws as checkAllBlocks() */
   checkAll(run: CheckRun): Promise<void>;
   /** What this node knows about the state of its blocks. */
-  report(): Pick<NodeReport, "badBlocks" | "scrub">;
+  report(): Pick<NodeReport, "badBlocks">;
+  readonly scrubReport: Scrub["report"];
   /** Removes unreferenced blocks of this node now. @throws as Collector.now() */
   readonly collect: Collector["now"];
 }
@@ -165,7 +166,8 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
       sweep.standInsChanged();
     },
     lost,
-    report: () => ({ badBlocks: bad.report(), scrub: scrub.report() }),
+    report: () => ({ badBlocks: bad.report() }),
+    scrubReport: () => scrub.report(),
     checkAll: (run) =>
       checkAllBlocks(run, {
         ...upkeep,

@@ -25,14 +25,17 @@ import type {
   ScrubState,
   VerifiableStore,
 } from "../../../../shared/blocks/block_store.ts";
-import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
 import type { ReadStep } from "../../../../shared/upkeep/replication/repair_message.ts";
-import { scrubPauseMs } from "../../../../shared/upkeep/replication/upkeep_rates.ts";
+import {
+  scrubOverdueMs,
+  scrubPauseMs,
+  scrubPeriodDays,
+} from "../../../../shared/upkeep/replication/upkeep_rates.ts";
 import type { BufferPool } from "../../blocks/buffer_pool.ts";
 import { isIntact } from "../../blocks/store/verified_store.ts";
 import type { Activity } from "../../files/activity.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions, Workers } from "../../../platform/work/workers.ts";
 import type { TimeFile } from "../../../platform/disk/time_file.ts";
 
 export interface ScrubOptions {
@@ -60,8 +63,6 @@ const readBlocksMax = 64;
 const lookupsPerPass = 250_000;
 /** One step of a full check. Its answer must come well within the time of a request. */
 const readStepMs = 1_000;
-/** Without a complete pass for this long, the scrubber does not keep up. */
-const overdueMs = 4 * scrubAgainMs;
 
 /** The loop that reads blocks back. */
 export class Scrub {
@@ -70,6 +71,7 @@ export class Scrub {
   #state: ScrubState | undefined;
   /** The steps of the current pass since this start, for an estimate of the remaining time. */
   #pace = { blocks: 0, ms: 0 };
+  #uptimeShare = 1;
   #read = 0;
   #bad = 0;
 
@@ -78,16 +80,22 @@ export class Scrub {
   }
 
   start(): void {
-    const step = (signal: AbortSignal, isDiskResting = false) => this.#step(signal, isDiskResting);
-    this.#options.workers.start({ name: "scrubber", everyMs, step });
+    const step: WorkerOptions["step"] = async (signal, isDiskResting, task) => {
+      this.#uptimeShare = task?.uptimeShare ?? 1;
+      const report = await this.#step(signal, isDiskResting ?? false);
+      return { ...report, completedAt: this.#state?.endedAt };
+    };
+    const overdueMs = (): number => scrubOverdueMs(this.report().periodDays);
+    this.#options.workers.start({ name: "scrubber", everyMs, overdueMs, step });
   }
 
-  /** When the last check of all blocks ended, and whether some block has waited too long. */
-  report(): NonNullable<NodeReport["scrub"]> {
-    const { checkMark, clock } = this.#options;
-    const lastAt = checkMark.lastAt();
-    const since = Math.max(lastAt ?? -Infinity, this.#state?.endedAt ?? Infinity);
-    return { lastAt, isOverdue: clock.now() - since > overdueMs };
+  /** When the last check of all blocks ended, and within how many days each block is verified. */
+  report(): { readonly lastAt: number | null; readonly periodDays: number } {
+    const { checkMark, store } = this.#options;
+    return {
+      lastAt: checkMark.lastAt(),
+      periodDays: scrubPeriodDays(store.use(), this.#uptimeShare),
+    };
   }
 
   /** One step of a full check: reads the next blocks after a CID. @throws as the store */

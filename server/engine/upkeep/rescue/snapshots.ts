@@ -8,7 +8,7 @@
 // Invariant: the loop takes none while the catalog may lack names. So it never replaces a good
 // snapshot by an empty one.
 
-import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { messageOf, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { sha256, toHex } from "../../../../shared/base/hash.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
@@ -30,6 +30,7 @@ import { recordOfRegister, sizeOfPool } from "./salvage.ts";
 import { lacksContent, type SavedRecord } from "./saved_record.ts";
 import { withRenameTargets } from "./renamed_records.ts";
 import type { RecordKey } from "../../../../shared/cluster/consensus/value.ts";
+import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
 
 /** Where a snapshot comes from, and where it goes. */
 export interface SnapshotSource {
@@ -78,6 +79,8 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
   /** What the newest snapshot says. */
   let wasAlone: boolean | undefined;
   let progress = "no snapshot taken since the node started";
+  /** Why the last attempt failed, if it did. */
+  let obstacle: string | undefined;
   /** When a snapshot last found no room, and the free bytes from which another try makes sense. */
   let lacked = { at: -Infinity, bytes: 0 };
   const free = () => (options.freeBytes ?? freeBytes)(folder);
@@ -98,7 +101,9 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
       }
       if (saved === undefined) [hasChanged, takenAt] = [true, before];
       progress = saved ?? noRoom;
+      obstacle = saved === undefined ? noRoom : undefined;
     } catch (error) {
+      obstacle = messageOf(error);
       hasChanged = true;
       throw error;
     }
@@ -128,10 +133,15 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
       await take(signal);
       if (progress !== noRoom) wasAlone = isAlone;
     }
-    return { more: false, progress };
+    return {
+      more: false,
+      progress,
+      obstacle,
+      completedAt: obstacle === undefined ? now() : undefined,
+    };
   }
 
-  options.workers.start({ name: "snapshots", everyMs, step });
+  options.workers.start({ name: "snapshots", everyMs, overdueMs: () => dailyTaskOverdueMs, step });
   return async () => {
     await options.catalog.settled();
     if (hasChanged && isSmall() && members() !== undefined) await take();

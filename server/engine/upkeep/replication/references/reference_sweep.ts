@@ -75,6 +75,8 @@ interface ChangedRecord extends MarkedEntry {
 }
 
 const everyMs = 2_000;
+/** The check is paced so slowly that it can take weeks on a large, busy node. */
+const checkOverdueMs = 180 * 86_400_000;
 /** Changes wait for others, unless they fill a commit. They wait longer after a `busy` batch. */
 const gathering = { ms: 250, busyMs: 1_500, busyRecords: 10 } as const;
 const recordsAtOnce = 250;
@@ -134,7 +136,8 @@ export class ReferenceSweep implements WantedView {
   start(): void {
     const { catalog, workers, clock } = this.#options;
     const step = (signal: AbortSignal, isDiskResting = false) => this.#step(signal, isDiskResting);
-    this.#wake = workers.start({ name: "references", everyMs, step }).wake;
+    this.#wake =
+      workers.start({ name: "references", everyMs, overdueMs: () => checkOverdueMs, step }).wake;
     catalog.onChange((changes) => {
       this.#unsaved += changes.length;
       for (const change of changes.filter(concernsBlocks)) {
@@ -260,7 +263,9 @@ export class ReferenceSweep implements WantedView {
       else if (this.#changed.size > 0) {
         await clock.sleep(Math.min(gathering.ms, this.#gatherMs()), signal);
       }
-      return { more: more || this.#changed.size > 0, progress: this.#progress() };
+      // A periodic check begins only after the previous one has ended.
+      const completedAt = this.known ? this.#state.checkBeganAt : undefined;
+      return { more: more || this.#changed.size > 0, progress: this.#progress(), completedAt };
     } catch (error) {
       this.#answer(waiting, false);
       // Tables that were given up are no failure of the loop, if new ones open.

@@ -139,7 +139,8 @@ Deno.test("encodeProfile() keeps every fault of a node that has all faults at on
   const others = Array.from({ length: reportedNodesMax }, (_, index) => `ending-${index}`);
   const report: Required<NodeReport> = {
     badBlocks: { found: 1e6, unrepaired: 1e6, lastAt: time },
-    scrub: { lastAt: time, isOverdue: true },
+    scrub: { lastAt: time, isOverdue: true, periodDays: 500 },
+    overdue: Array(3).fill({ name: "references", completedAt: time, reason: "r".repeat(120) }),
     slowDisk: { syncMs: 20_000 },
     diskFull: true,
     diskCapacity: 2 ** 44,

@@ -221,6 +221,11 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "desk last checked all its blocks 30 days ago.",
   ],
   [
+    reports({ overdue: [{ name: "expiry", completedAt: now - 8 * 86_400_000, reason: "no way" }] }),
+    "task_overdue",
+    "desk has not finished applying expiry rules for 8 days. No way.",
+  ],
+  [
     reports({ collectorWaits: { since: now, reason: "of x" } }),
     "collector_waits",
     "desk is not deleting",

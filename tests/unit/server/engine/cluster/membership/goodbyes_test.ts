@@ -1,7 +1,7 @@
 // Memory over a restart: a member that said goodbye stays `left`, one that was well is excused, and
 // a death is still a death.
 
-import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
+import { deepStrictEqual, strictEqual } from "node:assert/strict";
 import { openDatabase } from "../../../../../../server/platform/disk/database.ts";
 import {
   goodbyeMigrations,
@@ -95,7 +95,6 @@ Deno.test("openGoodbyes() keeps a goodbye and a name over a start, until the nod
     await onMemory({ hub, path }, ({ run, netmap }) => {
       run(30_000);
       strictEqual(netmap.stateOf(extra), "left");
-      strictEqual(netmap.deadFor(extra), undefined);
       strictEqual(netmap.snapshot().find(({ id }) => id === extra)?.name, "name-3");
       hub.down.delete(extra);
       hub.restart(3, {});
@@ -126,16 +125,13 @@ Deno.test("openGoodbyes() excuses only members that were well when this node sto
     await onMemory({ hub, path }, ({ run, goodbyes, netmap }) => {
       run(30_000);
       strictEqual(netmap.stateOf(silent), "left");
-      strictEqual(netmap.deadFor(silent), undefined);
       strictEqual(netmap.snapshot().find(({ id }) => id === silent)?.name, "name-2");
       strictEqual(netmap.stateOf(dead), "dead");
-      ok((netmap.deadFor(dead) ?? 0) > 10_000);
       strictEqual(netmap.stateOf(well), "alive");
       strictEqual(goodbyes.excuses(well), false, "it was heard from since");
       hub.down.add(well);
       run(20_000);
       strictEqual(netmap.stateOf(well), "dead");
-      ok((netmap.deadFor(well) ?? 0) > 5_000);
     });
     await onMemory({ hub, path }, ({ run, netmap }) => {
       run(20_000);

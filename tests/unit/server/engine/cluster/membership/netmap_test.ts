@@ -58,8 +58,6 @@ Deno.test("Netmap passes over the dead, counts for how long, and keeps owners", 
   hub.run(10_000);
   strictEqual(netmap.isUsable(victim), false);
   strictEqual(netmap.stateOf(victim), "dead");
-  const dead = netmap.deadFor(victim) ?? 0;
-  ok(dead > 1_000 && dead < 6_000, `dead for ${dead}`);
   deepStrictEqual(netmap.alive(), hub.ids.filter((id) => id !== victim));
   deepStrictEqual(netmap.placement().ownersOf(asSlot(7), 3), before);
   const row = netmap.snapshot().find(({ id }) => id === victim);
@@ -68,7 +66,6 @@ Deno.test("Netmap passes over the dead, counts for how long, and keeps owners", 
   hub.down.delete(victim);
   hub.run(6_000);
   strictEqual(netmap.isUsable(victim), true);
-  strictEqual(netmap.deadFor(victim), undefined);
   netmap.setRoster(rosterOf(hub.ids.filter((id) => id !== victim)));
   strictEqual(netmap.stateOf(victim), undefined);
   strictEqual(netmap.isUsable(victim), false);

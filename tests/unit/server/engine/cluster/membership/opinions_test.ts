@@ -27,17 +27,15 @@ function judge(
         members: members.map((id, index) => ({ id, zone: `${index % (options.zones ?? 1)}` })),
       }) as unknown as Roster,
     alive: () => ids.filter((id) => !deadSince.has(id)),
-    stateOf: (id) => deadSince.has(id) ? "dead" : "alive",
-    deadFor: (id) => {
-      const since = deadSince.get(id);
-      return since === undefined ? undefined : clock.now - since;
-    },
-    awayFor: (id) => awaySince.has(id) ? clock.now - (awaySince.get(id) ?? 0) : undefined,
+    stateOf: (id) => deadSince.has(id) ? "dead" : awaySince.has(id) ? "left" : "alive",
     profileOf: () => undefined,
   };
   const opinions = opinionsOf({
     netmap,
     self,
+    absences: {
+      countedMs: (id) => clock.now - (deadSince.get(id) ?? awaySince.get(id) ?? clock.now),
+    },
     connected: () => ids,
     graceMs: () => options.graceMs,
     awayMs: () => 7 * 86_400_000,
@@ -96,6 +94,13 @@ Deno.test("overdue() waits longer for another machine, and for one that said goo
   clock.now += 7 * 86_400_000 - 60_000;
   assert.deepEqual(pass(60_000), []);
   assert.deepEqual(pass(1_000), [first]);
+});
+
+Deno.test("overdue() applies a grace of several days ten minutes after a start", () => {
+  const { deadSince, pass } = judge({ graceMs: 4 * 86_400_000 });
+  deadSince.set(ids[0] as NodeId, -5 * 86_400_000);
+  assert.deepEqual(pass(600_000), []);
+  assert.deepEqual(pass(500), [ids[0]]);
 });
 
 Deno.test("overdue() waits for the third of three machines as long as for a stopped one", () => {

@@ -50,7 +50,8 @@ Deno.test("checkAll() finds a block that is damaged on two nodes, and replaces b
     for (const { store } of upkeep.nodes) {
       assert.ok(await isIntact({ store }, cid));
     }
-    const { badBlocks, scrub } = upkeep.at(2).service.report();
+    const { badBlocks } = upkeep.at(2).service.report();
+    const scrub = upkeep.at(2).service.scrubReport();
     assert.deepEqual([badBlocks?.found, badBlocks?.unrepaired], [1, 0]);
     assert.equal(typeof scrub?.lastAt, "number");
     assert.equal(upkeep.at(1).service.report().badBlocks, undefined);
@@ -102,12 +103,11 @@ Deno.test("Scrub reports its last check, and reads blocks that a wrong clock has
     const node = upkeep.at(0);
     const cid = await pushedLeaf(upkeep, ["a"]);
     await node.run("scrubber");
-    assert.deepEqual(node.service.report().scrub, { lastAt: null, isOverdue: false });
+    assert.deepEqual(node.service.scrubReport(), { lastAt: null, periodDays: 7 });
     upkeep.jump(365 * dayMs);
-    assert.equal(node.service.report().scrub?.isOverdue, true);
     await node.run("scrubber");
-    const { lastAt, isOverdue } = node.service.report().scrub ?? assert.fail();
-    assert.ok(upkeep.now() - (lastAt ?? 0) < 1_000 && !isOverdue);
+    const { lastAt } = node.service.scrubReport();
+    assert.ok(upkeep.now() - (lastAt ?? 0) < 1_000);
     await rot(node, cid);
     upkeep.jump(-300 * dayMs);
     await node.run("scrubber");

@@ -10,6 +10,7 @@ import type {
   VerifiableStore,
 } from "../../../../../../shared/blocks/block_store.ts";
 import { testBlock } from "../../../../../contract/block_fixture.ts";
+import { TaskLedger } from "../../../../../../shared/base/task_ledger.ts";
 
 const hour = 3_600_000;
 const day = 24 * hour;
@@ -26,6 +27,8 @@ function createNode(times: readonly number[], bytes = 1, blocks = times.length) 
   const page = (after = "-1", limit = 0) =>
     rows.slice(Number(after) + 1, Number(after) + 1 + limit);
   let saved: ScrubState | undefined;
+  const ledger = new TaskLedger(undefined, startAt);
+  ledger.add("scrubber", startAt);
   const node = {
     now: startAt,
     reads: times.map(() => 0),
@@ -56,6 +59,7 @@ function createNode(times: readonly number[], bytes = 1, blocks = times.length) 
   /** Starts the node, and stops it after this time. @returns its last report */
   async function runFor(ms: number) {
     let step: WorkerOptions["step"] = () => Promise.reject();
+    let overdueMs = () => Infinity;
     const scrub = new Scrub({
       store: store as unknown as VerifiableStore,
       checkMark: { lastAt: () => null, note: () => Promise.resolve() },
@@ -64,17 +68,22 @@ function createNode(times: readonly number[], bytes = 1, blocks = times.length) 
       workers: {
         start: (options) => {
           step = options.step;
+          overdueMs = options.overdueMs ?? assert.fail();
           return { wake: () => undefined };
         },
       },
     });
     scrub.start();
     for (const end = node.now + ms; node.now < end;) {
-      const { more, progress } = await step(new AbortController().signal);
+      const stepAt = node.now;
+      const task = { uptimeShare: ledger.uptimeShare };
+      const { more, progress, completedAt } = await step(new AbortController().signal, false, task);
       node.progress = progress ?? "";
       if (!more) node.now += hour;
+      ledger.update("scrubber", { completedAt });
+      ledger.advance({ wallMs: node.now, ranMs: node.now - stepAt }, overdueMs);
     }
-    return scrub.report();
+    return { ...scrub.report(), isOverdue: ledger.overdue().length > 0 };
   }
   return node;
 }
@@ -109,15 +118,37 @@ Deno.test("Scrub covers 2 TB evenly on a node that runs only in office hours", a
   assert.ok(Math.max(...node.reads) - Math.min(...node.reads) <= 1);
 });
 
+Deno.test("Scrub keeps its period, which grows with the disk and shrinks with uptime", async () => {
+  const periods = [];
+  for (const [gib, hours] of [[100, 9], [2_000, 24], [2_000, 9], [20_000, 24], [20_000, 9]]) {
+    const node = createNode(recent(1_000), gib / 1_000 * GiB);
+    let today = 0;
+    const runDays = async (count: number) => {
+      let report;
+      for (const end = today + count; today < end; today++) {
+        node.now = startAt + today * day;
+        if (hours === 24 || today % 7 < 5) report = await node.runFor(hours * hour);
+      }
+      return report;
+    };
+    const { periodDays } = await runDays(59);
+    node.reads.fill(0);
+    await runDays(periodDays);
+    assert.ok(Math.min(...node.reads) > 0, `${gib} GiB, ${hours} hours a day`);
+    periods.push(periodDays);
+  }
+  assert.deepEqual(periods, [7, 7, 21, 8, 29]);
+});
+
 Deno.test("Scrub reports its progress, and is overdue on a node that rarely runs", async () => {
   const node = createNode(recent(2_000), GiB);
   const overdue = [];
-  for (let weeks = 1; weeks <= 5; weeks++) {
+  for (let weeks = 1; weeks <= 9; weeks++) {
     node.now = startAt + weeks * 7 * day;
     overdue.push((await node.runFor(hour)).isOverdue);
   }
-  assert.deepEqual(overdue, [false, false, false, true, true]);
-  assert.match(node.progress, /^15 % verified, about .+ left; \d+ blocks read back, 0 bad$/);
+  assert.deepEqual(overdue, [...Array(7).fill(false), true, true]);
+  assert.match(node.progress, /^2\d % verified, about .+ left; \d+ blocks read back, 0 bad$/);
 });
 
 Deno.test("Scrub looks up a different share of a large node's blocks in each pass", async () => {

@@ -1,0 +1,58 @@
+// Feeds the members' states into the count of absences, stores it, and reports the machines that
+// sleep for longer than the grace period.
+
+import { idEnding } from "../../../../shared/base/ids.ts";
+import { Absences, type SavedAbsences } from "../../../../shared/cluster/membership/absences.ts";
+import {
+  type NodeReport,
+  reportedNodesMax,
+} from "../../../../shared/cluster/membership/node_report.ts";
+import type { Netmap } from "./netmap.ts";
+import { hearsCouncil } from "./opinions.ts";
+import type { Remembered } from "./goodbyes.ts";
+
+interface AbsencePorts {
+  readonly netmap: Pick<Netmap, "roster" | "stateOf">;
+  readonly saved: SavedAbsences | undefined;
+  /** Must not reject. */
+  readonly save: (absences: SavedAbsences) => Promise<void>;
+  /** The configured grace period; undefined if it is automatic. */
+  readonly graceMs: () => number | undefined;
+  /** Milliseconds that this process has run. */
+  readonly now: () => number;
+}
+
+export interface AbsenceWatch extends Pick<Absences, "countedMs"> {
+  /** Takes in SWIM's current beliefs about all other members. */
+  follow(members: readonly Remembered[]): void;
+  report(): Pick<NodeReport, "sleepers">;
+  save(): Promise<void>;
+}
+
+const hourMs = 3_600_000;
+
+/** Continues the saved counts. No method throws. */
+export function watchAbsences(ports: AbsencePorts): AbsenceWatch {
+  const { netmap } = ports;
+  const absences = new Absences(ports.saved);
+  const save = (): Promise<void> => ports.save(absences.checkpoint());
+  return {
+    save,
+    countedMs: (id, state) => absences.countedMs(id, state),
+    follow(members) {
+      if (netmap.roster() === undefined) return;
+      const observed = members.map(({ id, incarnation, heardAt }) => (
+        { id, incarnation, state: netmap.stateOf(id), wasHeard: heardAt !== undefined }
+      ));
+      const times = { now: ports.now(), wallMs: Date.now() };
+      absences.observe(observed, { ...times, hearsCouncil: hearsCouncil(netmap) });
+      if (absences.needsSaving) void save();
+    },
+    report() {
+      const sleepers = absences.sleepers(Date.now())
+        .filter(({ longestMs }) => longestMs > (ports.graceMs() ?? 0))
+        .map(({ id, longestMs }) => ({ node: idEnding(id), hours: Math.ceil(longestMs / hourMs) }));
+      return { sleepers: sleepers.length > 0 ? sleepers.slice(0, reportedNodesMax) : undefined };
+    },
+  };
+}

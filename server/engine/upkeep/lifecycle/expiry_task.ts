@@ -1,0 +1,83 @@
+// The periodic task that applies each bucket's expiry rules, and deletes abandoned uploads. It
+// saves its position in each bucket, so that a node that is off at night still reaches the end.
+
+import * as v from "valibot";
+import { isRefusal, messageOf } from "../../../../shared/base/errors.ts";
+import { sha256, toHex } from "../../../../shared/base/hash.ts";
+import { formatCount } from "../../../../shared/base/units.ts";
+import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
+import { isExpiryDue } from "../../../../shared/files/buckets/lifecycle.ts";
+import type { WorkerOptions } from "../../../platform/work/workers.ts";
+import { dropIdleUploads } from "../../files/buckets/uploads.ts";
+import { expireIn, type ExpiryPorts } from "./expiry.ts";
+import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
+
+/** The latest scan of a bucket. */
+const scanShape = v.object({
+  bucket: v.string(),
+  /** A hash of the rules that it applies. */
+  rules: v.string(),
+  /** When it began. */
+  at: v.number(),
+  /** Absent until it has finished. */
+  tookMs: v.optional(v.number()),
+  /** The last name that an unfinished scan has handled. */
+  after: v.optional(v.string()),
+});
+const positionShape = v.fallback(v.array(scanShape), []);
+
+type Scan = v.InferOutput<typeof scanShape>;
+
+/** Returns the step of the task. It works only while this node is on duty. */
+export function createExpiryTask(
+  ports: ExpiryPorts & { readonly isOnDuty: () => boolean },
+): WorkerOptions["step"] {
+  const { own, now } = ports;
+  let expired = 0;
+  const progress = (): string => `${formatCount(expired, "file")} expired since startup`;
+  return async (signal, isDiskResting, task) => {
+    if (!ports.isOnDuty()) return { more: false, progress: "another node is responsible" };
+    if (isDiskResting) return { more: false, progress: progress() };
+    const failures: unknown[] = [];
+    let obstacle: string | undefined;
+    await dropIdleUploads(own, now()).catch((error) => {
+      // After a refusal, such as that of a pool that is read-only, the next step tries again.
+      if (isRefusal(error)) obstacle = messageOf(error);
+      else failures.push(error);
+    });
+    const scans = await listScans(ports, v.parse(positionShape, task?.position));
+    for (const [index, { bucket, rules, at, tookMs, after }] of scans.entries()) {
+      if (tookMs !== undefined && !isExpiryDue({ at, tookMs }, now())) continue;
+      const beganAt = after === undefined ? now() : at;
+      const save = (state: Pick<Scan, "after" | "tookMs">): void => {
+        scans[index] = { bucket, rules, at: beganAt, ...state };
+        task?.savePosition([...scans]);
+      };
+      try {
+        const onProgress = (name: string): void => save({ after: name });
+        expired += await expireIn(ports, { bucket, signal, after, onProgress });
+        save({ tookMs: now() - beganAt });
+      } catch (error) {
+        failures.push(error); // One bucket must not hold up the others.
+        // A name that keeps failing must not hide the names before it from later scans.
+        if (!signal.aborted && Math.abs(now() - beganAt) > dailyTaskOverdueMs) save({});
+      }
+    }
+    if (failures.length > 0) throw failures[0];
+    const completedAt = obstacle === undefined ? now() : undefined;
+    return { more: false, progress: progress(), obstacle, completedAt };
+  };
+}
+
+/** One scan for each bucket with rules. The oldest comes first, so that no bucket starves. */
+async function listScans({ own }: ExpiryPorts, saved: readonly Scan[]): Promise<Scan[]> {
+  const byBucket = new Map(saved.map((scan) => [scan.bucket, scan]));
+  const scans: Scan[] = [];
+  for await (const { id: bucket, value: { lifecycle, trashDays } } of own.all(bucketRecords)) {
+    if (lifecycle === undefined && trashDays === undefined) continue;
+    const rules = toHex(sha256(new TextEncoder().encode(JSON.stringify([lifecycle, trashDays]))));
+    const last = byBucket.get(bucket);
+    scans.push(last?.rules === rules ? last : { bucket, rules, at: 0 });
+  }
+  return scans.sort((one, other) => one.at - other.at);
+}

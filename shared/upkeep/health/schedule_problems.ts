@@ -1,0 +1,99 @@
+// What health says about upkeep over time: overdue tasks, each node's scrub period, and machines
+// that sleep.
+
+import { capital, counted, listed, sinceText } from "../../base/words.ts";
+import type { OverdueTask } from "../../cluster/membership/node_report.ts";
+import type { MemberFacts } from "./facts.ts";
+import { type Advice, type Problem, problem, type ScrubPeriod } from "./problem.ts";
+import { namesOf, type Survey, verbFor } from "./survey.ts";
+
+/** The shortest grace period that is suggested. It covers a long weekend. */
+const graceDaysMin = 4;
+
+/** What each periodic worker does. The phrase follows "has not finished". */
+const activities: Readonly<Record<string, string>> = {
+  accounts: "deleting old records",
+  collector: "deleting unused blocks",
+  expiry: "applying expiry rules",
+  references: "checking which blocks are in use",
+  snapshots: "a snapshot of its database",
+  versions: "limiting the space of earlier versions",
+};
+
+/** The overdue tasks of all nodes that respond. */
+export function overdueProblems({ present, now }: Survey): Problem[] {
+  return present.flatMap((node) => [...overdueScrub(node, now), ...overdueTasks(node, now)]);
+}
+
+/** The scrub keeps its own code, because alert rules depend on it. */
+function overdueScrub(node: MemberFacts, now: number): Problem[] {
+  const { scrub, overdue } = node.report ?? {};
+  if (!scrub?.isOverdue) return [];
+  const task = overdue?.find(({ name }) => name === "scrubber");
+  const state = scrub.lastAt === null
+    ? `${node.name} has never finished checking its blocks for damage.`
+    : `${node.name} last checked all its blocks ${sinceText(now - scrub.lastAt)} ago.`;
+  return [problem("scrub_overdue", {
+    nodes: [node],
+    message: state + reasonSentence(task),
+    action: "Check the scrubber in `skyring workers` on that node, and leave the node running.",
+  })];
+}
+
+function overdueTasks(node: MemberFacts, now: number): Problem[] {
+  const { overdue = [], collectorWaits } = node.report ?? {};
+  const hasOwnProblem = ({ name }: OverdueTask): boolean =>
+    name === "scrubber" || name === "collector" && collectorWaits !== undefined;
+  const tasks = overdue.filter((task) => !hasOwnProblem(task));
+  if (tasks.length === 0) return [];
+  const sentences = tasks.map((task) =>
+    `${node.name} has not finished ${activities[task.name] ?? task.name} for ` +
+    `${sinceText(now - task.completedAt)}.${reasonSentence(task)}`
+  );
+  return [problem("task_overdue", {
+    nodes: [node],
+    message: sentences.join(" "),
+    action: "Keep all nodes online until it has caught up. `skyring workers` on that node shows " +
+      `the state of ${listed(tasks.map(({ name }) => `"${name}"`))}.`,
+  })];
+}
+
+function reasonSentence(task: OverdueTask | undefined): string {
+  return task?.reason ? ` ${capital(task.reason)}.` : "";
+}
+
+/** The scrub period of each member that has reported one. */
+export function scrubPeriodsOf({ members }: Survey): ScrubPeriod[] {
+  return members.flatMap(({ id, name, report }) => {
+    const { periodDays, lastAt = null } = report?.scrub ?? {};
+    return periodDays === undefined ? [] : [{ id, name, periodDays, lastAt }];
+  });
+}
+
+/** For example, "blocks are verified every 7 days on attic and nas; every 21 days on desk". */
+export function describeScrubPeriods(scrubs: readonly ScrubPeriod[]): string {
+  const groups = [...Map.groupBy(scrubs, ({ periodDays }) => periodDays)]
+    .sort(([one], [other]) => one - other)
+    .map(([days, nodes]) => `every ${counted(days, "day")} on ${namesOf(nodes)}`);
+  return `blocks are verified ${groups.join("; ")}`;
+}
+
+/** Suggests a grace period that outlasts the regular absences of some nodes. */
+export function sleepAdvice({ present, members, expelled }: Survey): Advice[] {
+  const sleepers = present.flatMap(({ report }) => report?.sleepers ?? []);
+  const nodes = [...members, ...expelled]
+    .filter(({ id }) => sleepers.some(({ node }) => id.endsWith(node)));
+  if (nodes.length === 0) return [];
+  const hours = Math.max(...sleepers.map((sleeper) => sleeper.hours));
+  const graceDays = Math.max(graceDaysMin, Math.ceil(hours / 24) + 1);
+  return [{
+    code: "node_sleeps",
+    message: `${namesOf(nodes)} ${verbFor(nodes, ["keeps", "keep"])} going offline for up to ` +
+      `${counted(hours, "hour")}, and each time the pool rebuilds ` +
+      `${verbFor(nodes, ["its", "their"])} copies.`,
+    action:
+      `To wait longer for any offline node, run \`skyring settings set grace ${graceDays}d\`. ` +
+      "Blocks with only one copy left are still repaired at once.",
+    graceDays,
+  }];
+}
