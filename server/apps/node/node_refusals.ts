@@ -43,8 +43,7 @@ export function faultOf(
   },
 ): Refusal | undefined {
   if (!check.mayVote()) {
-    const percent = Math.floor(100 * check.progress());
-    const reason = `this node is checking its database after a crash (${percent} % read)`;
+    const reason = `this node is checking its database after a crash (${check.progress()})`;
     return { code: "starting", reason };
   }
   if (catalog.overflows) {

@@ -3,6 +3,7 @@
 // and its next start is refused.
 
 import { hasCode, type SkyringError } from "../../../shared/base/errors.ts";
+import { ProgressMeter } from "../../../shared/base/progress_meter.ts";
 import type { Log } from "../work/log.ts";
 import type { Workers } from "../work/workers.ts";
 import type { Database } from "./database.ts";
@@ -13,8 +14,8 @@ export interface DatabaseCheck {
   hasPassed(): boolean;
   /** Whether votes may rest on the database. */
   mayVote(): boolean;
-  /** The share of the database that the running check has read. */
-  progress(): number;
+  /** How far the running check is, and how long it will take. */
+  progress(): string;
   /** Begins the check, if one is due. `onPassed` is called only then. */
   start(onPassed: () => void): void;
   /** Notes that a read or a write has failed, so that the next start checks first. */
@@ -57,12 +58,13 @@ export async function openDatabaseCheck(options: DatabaseCheckOptions): Promise<
     due = "none";
   }
   let isStopped = false;
-  let progress = 0;
+  const meter = new ProgressMeter(() => performance.now());
+  let progress = "0 % done";
   const check = async (onPassed: () => void) => {
     log.info("database_check_begun", { holds: due === "beside work" ? "deletes" : "votes" });
     let by;
     try {
-      by = await database.check((share) => progress = share);
+      by = await database.check((share) => progress = meter.describe(share));
     } catch (error) {
       if (hasCode(error, "corrupt")) damaged();
       if (!hasCode(error, "stopped")) options.onFailed(error as SkyringError);
@@ -92,14 +94,17 @@ export async function openDatabaseCheck(options: DatabaseCheckOptions): Promise<
 /** The same table for loops that must wait until the check has passed. */
 export function afterCheck(
   workers: Pick<Workers, "start">,
-  check: Pick<DatabaseCheck, "hasPassed">,
+  check: Pick<DatabaseCheck, "hasPassed" | "progress">,
 ): Pick<Workers, "start"> {
-  const waits = { more: false, progress: "waiting for the database check" };
+  const waits = () => ({
+    more: false,
+    progress: `waiting for the database check (${check.progress()})`,
+  });
   return {
     start: (loop) =>
       workers.start({
         ...loop,
-        step: (...args) => check.hasPassed() ? loop.step(...args) : Promise.resolve(waits),
+        step: (...args) => check.hasPassed() ? loop.step(...args) : Promise.resolve(waits()),
       }),
   };
 }

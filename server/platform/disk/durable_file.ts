@@ -68,9 +68,13 @@ export function namesIn(folder: string): string[] {
 
 /** Reads exactly this many bytes, with zeros where the file ends early. @throws disk errors */
 export function readAt(file: Deno.FsFile, offset: number, length: number): Uint8Array {
-  const room = new Uint8Array(length);
+  return readInto(file, offset, new Uint8Array(length));
+}
+
+/** Fills `room`, or as much of it as the file has left. @throws disk errors */
+export function readInto(file: Deno.FsFile, offset: number, room: Uint8Array): Uint8Array {
   file.seekSync(offset, Deno.SeekMode.Start);
-  for (let at = 0; at < length;) {
+  for (let at = 0; at < room.length;) {
     const count = file.readSync(room.subarray(at));
     if (count === null) break;
     at += count;

@@ -4,7 +4,7 @@
 
 import { MiB } from "../../../shared/base/limits.ts";
 import { threadMain, type ThreadScope } from "../work/thread.ts";
-import { readAt } from "./durable_file.ts";
+import { readInto } from "./durable_file.ts";
 import { scanStructure, type Tree } from "./structure_scan.ts";
 
 /** Reads a range of a file, takes the next step of a scan of its trees, or closes the file. */
@@ -18,11 +18,14 @@ export type ReadAheadReply = boolean | number;
 
 /** Answers the parent thread's messages. */
 export function serve(scope: ThreadScope): void {
-  const buffer = new Uint8Array(MiB);
+  let buffer = new Uint8Array(MiB);
   let file: Deno.FsFile | undefined;
   let scan: ReturnType<typeof scanStructure> | undefined;
   const scanStep = (opened: Deno.FsFile, trees: readonly Tree[]): ReadAheadReply => {
-    const read = (offset: number, length: number) => readAt(opened, offset, length);
+    const read = (offset: number, length: number) => {
+      if (buffer.length < length) buffer = new Uint8Array(length);
+      return readInto(opened, offset, buffer.subarray(0, length).fill(0));
+    };
     scan ??= scanStructure({ bytes: opened.statSync().size, read }, trees);
     const { done, value } = scan.next();
     if (done) scan = undefined;

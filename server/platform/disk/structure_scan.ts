@@ -62,6 +62,7 @@ export interface Tree {
 /** A file that does not change during the scan. */
 export interface ScannedFile {
   readonly bytes: number;
+  /** The next call may overwrite the result. */
   read(offset: number, length: number): Uint8Array;
 }
 
