@@ -8,7 +8,7 @@ import { DatabaseSync } from "node:sqlite";
 import { crc32 } from "node:zlib";
 import { hashBlock } from "../../server/engine/blocks/block_hash.ts";
 import { shardHeaderBytes } from "../../server/engine/blocks/shards/shard_format.ts";
-import { pieceBytes } from "../../server/engine/blocks/store/block_sums.ts";
+import { pieceBytes, stepOfSums } from "../../server/engine/blocks/store/block_sums.ts";
 import {
   offsetOf,
   recordHeaderBytes,
@@ -131,15 +131,15 @@ async function inRoots(pool: LocalPool): Promise<void> {
 
 async function inSums(pool: LocalPool): Promise<void> {
   const [{ cidAt, read }, node] = [await store(pool, 2, "replicas=4"), pool.node(0)];
-  for (const [leaf, piece] of [0, 7, 31].entries()) {
+  for (const [leaf, piece] of [0, 7, 15].entries()) {
     const cid = cidAt(leaf);
     const right = await until("the sums", () => sumsOf(node, cid));
     const place = placeOf(node, cid);
     setSums(node, cid, right.with(4 * piece, (right[4 * piece] ?? 0) ^ 1));
-    const from = leaf * MiB + piece * pieceBytes;
+    const from = leaf * MiB + piece * stepOfSums(right, MiB);
     // Just after their commit, the node still has the intact checksums in memory, so read again.
     await until("the right sums", async () => {
-      await (piece === 31 ? read(node) : read(node, [from, from + 9]));
+      await (piece === 15 ? read(node) : read(node, [from, from + 9]));
       return sumsOf(node, cid)?.equals(right);
     });
     assert.equal(placeOf(node, cid), place, "the good copy stays");

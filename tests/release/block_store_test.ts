@@ -44,23 +44,35 @@ Deno.test({
     inFolder(async (folder) => {
       const older = { ...await programOf(lastRelease), folder };
       const newer = { ...presentProgram, folder };
+      const segments = `${folder}/blocks/segments`;
+      const lists = `${folder}/blocks/lists`;
+      await Deno.mkdir(lists, { recursive: true });
       let held: TestBlock[] = [];
       for (const [turn, release] of [older, newer, older, newer].entries()) {
         await during(release, async (store) => {
           assert.deepEqual([store.missingAtStart, store.use().blocks], [0, held.length]);
           for (const { cid, bytes } of held) {
             assert.deepEqual(await store.get(cid), bytes);
-            if (release === newer) assert.deepEqual(await store.getSummed({ cid }), bytes);
+            if (release === older) continue;
+            assert.deepEqual(await store.getSummed({ cid }), bytes);
+            const range = { cid, size: bytes.length, from: 33 * KiB, to: 34 * KiB };
+            assert.deepEqual(await store.getSummed(range), bytes.subarray(range.from, range.to));
           }
-          const added = Array.from({ length: 40 }, (_, at) => testBlock(40 * turn + at, 40 * KiB));
-          await Promise.all(added.map(({ cid, bytes }) => store.put(cid, bytes, "leaf")));
+          // These segments are too short for real lists.
+          const wanted = namesIn(segments).map((name) => `${name}.list`);
+          assert.deepEqual(namesIn(lists).filter((name) => !wanted.includes(name)), []);
+          for (const name of wanted) await Deno.writeTextFile(`${lists}/${name}`, "");
+          const added = Array.from({ length: 40 }, (_, at) =>
+            testBlock(40 * turn + at, at % 8 === 0 ? MiB : 40 * KiB));
+          await Promise.all(added.map(({ cid, bytes }) =>
+            store.put(cid, bytes, "leaf")
+          ));
           const all = [...held, ...added];
           await Promise.all(all.map(({ cid }, at) => at % 2 === 1 && store.remove(cid)));
           held = all.filter((_, at) => at % 2 === 0);
           while (await store.compact((cid) => store.get(cid)) !== undefined);
         });
       }
-      const segments = `${folder}/blocks/segments`;
       for (const name of namesIn(segments)) await Deno.truncate(`${segments}/${name}`, KiB);
       await during(newer, (store) => assert.equal(store.missingAtStart, held.length));
     }),

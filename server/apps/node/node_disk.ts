@@ -16,6 +16,7 @@ import {
   capacityMigrations,
 } from "../../engine/cluster/membership/capacity_row.ts";
 import { blockMigrations } from "../../engine/blocks/store/block_index.ts";
+import { pieceBytes } from "../../engine/blocks/store/block_sums.ts";
 import { catalogMigrations } from "../../engine/names/catalog_table.ts";
 import { type Database, openDatabase } from "../../platform/disk/database.ts";
 import { type DatabaseCheck, openDatabaseCheck } from "../../platform/disk/database_check.ts";
@@ -109,6 +110,8 @@ export const nodeMigrations = [
   jobMigrations,
 ];
 
+/** What a range of 64 KiB usually reads of a large leaf, in order to verify its checksums. */
+const rangeReadBytes = 4 * pieceBytes;
 /** Share of the disk's free space that a node never offers. */
 const diskReserveShare = 0.05;
 
@@ -186,12 +189,16 @@ async function openFiles(options: NodeDiskOptions): Promise<NodeDisk> {
     const checked = { folder, database, run, log, onFailed: options.onFailed };
     const opened = check = await openDatabaseCheck({ ...checked, due: wasChecked ? "none" : due });
     const root = blocksFolder(folder);
-    const buffers = createBufferPool([chunkBytesDefault, chunkBytesLarge].flatMap(storedSizesOf));
+    const buffers = createBufferPool([
+      ...[chunkBytesDefault, chunkBytesLarge].flatMap(storedSizesOf),
+      rangeReadBytes,
+    ]);
     const blocks = await openBlockFiles({
       database,
       root,
       now,
       onFailed,
+      onRebuilding: (progress) => log.info("block_index_rebuilding", { progress }),
       allocate: buffers.take,
       release: buffers.free,
       capacityBytes: capacityAtStart(database, options.capacityBytes),

@@ -15,7 +15,11 @@ import { systemClock } from "../../platform/work/clock.ts";
 import { afterCheck } from "../../platform/disk/database_check.ts";
 import { blocksFolder } from "../../platform/disk/disk_space.ts";
 import { openTimeFile } from "../../platform/disk/time_file.ts";
-import { startCompactor } from "../../engine/upkeep/replication/compactor.ts";
+import { startDroppingOldSums } from "../../engine/blocks/store/old_sums.ts";
+import {
+  type CompactorOptions,
+  startCompactor,
+} from "../../engine/upkeep/replication/compactor.ts";
 import { createKeys, type Keys } from "../../engine/files/keys/keys.ts";
 import { Mesh } from "../../engine/cluster/membership/mesh.ts";
 import type { Pool } from "../../engine/files/pool.ts";
@@ -105,8 +109,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   const named = await makeCatalog(options);
   const { tabs, watched, ports } = makeBlocks(options, () => repair);
   const repair = await makeRepair(options, { named, blocks: { watched, ports }, activity });
-  const checked = afterCheck(workers, options.disk.check);
-  startCompactor({ blocks: watched, activity, workers: checked, clock: systemClock });
+  startStoreUpkeep(options, { blocks: watched, activity });
   const joinsUntil = performance.now() + joinMsMax;
   const useFeature = (name: string, signal: AbortSignal) => network.features.use(name, signal);
   const policies = knownPolicies({ catalog: named.catalog, useFeature });
@@ -338,5 +341,19 @@ function makeMesh(options: EngineParts): Mesh {
     addressesOf: (id) => dialAddressesOf(netmap.profileOf(id) ?? { http: null, addresses: [] }),
     toMeet: () => consensus.status().toMeet,
     find: (id, signal) => host.providers.findPeer(id, signal),
+  });
+}
+
+function startStoreUpkeep(
+  { disk, network, workers }: EngineParts,
+  { blocks, activity }: Pick<CompactorOptions, "blocks" | "activity">,
+): void {
+  const loop = { workers: afterCheck(workers, disk.check), clock: systemClock };
+  startCompactor({ ...loop, blocks, activity });
+  startDroppingOldSums({
+    ...loop,
+    database: disk.database,
+    isUpgraded: () => network.features.isUpgradedTo("0.9.0"),
+    isDiskFull: blocks.isDiskFull,
   });
 }

@@ -15,6 +15,7 @@ const folder = resolve(Deno.args[0] ?? join(checkout, "built/skyring"));
 const workers = [
   "server/platform/disk/database_worker.ts",
   "server/platform/disk/check_worker.ts",
+  "server/platform/disk/sort_worker.ts",
   "server/platform/disk/read_ahead_worker.ts",
   "server/platform/disk/reader_worker.ts",
   "server/platform/disk/direct_worker.ts",

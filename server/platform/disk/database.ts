@@ -26,10 +26,11 @@ import {
 } from "./database_messages.ts";
 import { DatabaseReader } from "./database_reader.ts";
 import { explainDiskError } from "./disk_failure.ts";
-import { isOnBtrfs } from "./disk_space.ts";
+import { freeBytes, isOnBtrfs } from "./disk_space.ts";
 import { prefetchClosed, ReadAhead } from "./read_ahead.ts";
 import { damageAdvice } from "./renewal.ts";
 import { SeekWaits } from "./seek_waits.ts";
+import type { SortRequest } from "./sort_worker.ts";
 import { failureOf } from "./sqlite_failure.ts";
 import { type AwakeClock, createAwakeClock } from "../work/clock.ts";
 import { type Tree, treesSql } from "./structure_scan.ts";
@@ -74,6 +75,11 @@ export interface Database {
    * disk_failed (this and every later write: the node must stop), corrupt, stopped
    */
   write(statements: readonly Statement[], options?: WriteOptions): Promise<void>;
+  /**
+   * A transaction that may sort more rows than fit in memory, and needs up to `bytes` of disk
+   * space. Nothing else may write meanwhile. The next write() makes it durable. @throws as write()
+   */
+  writeLarge(statements: readonly string[], needs: { readonly bytes: number }): Promise<void>;
   /** All rows, of everything committed. Keep it to about a thousand rows: it runs on this thread.
    * @throws {SkyringError} corrupt, disk_failed, stopped */
   read<Row>(sql: string, ...params: SqlValue[]): Row[];
@@ -198,6 +204,11 @@ function assemble({ thread, checking, options, opened }: Parts): Database {
       reader.cache.trackWrite(statements, written);
       return written;
     },
+    writeLarge(statements, { bytes }) {
+      const written = writeLarge({ path: options.path, statements }, bytes);
+      reader.cache.trackWrite(statements.map((sql) => ({ sql, params: [] })), written);
+      return written;
+    },
     read: (sql, ...params) => reader.read(sql, params),
     readOne: <Row>(sql: string, ...params: SqlValue[]) => reader.read<Row>(sql, params, "get")[0],
     readAsync: (sql, ...params) => reader.readAsync(sql, params),
@@ -218,6 +229,17 @@ function assemble({ thread, checking, options, opened }: Parts): Database {
       return stopping ??= stopAll(queue, reader).then(() => readAhead.close());
     },
   };
+}
+
+async function writeLarge(request: SortRequest, bytes: number): Promise<void> {
+  // A transaction that fails on a full disk would leave it filled with the write-ahead log.
+  if (freeBytes(dirname(request.path)) < bytes) {
+    throw errorOf({ kind: "full", message: "the disk has no space for sorting" }, request.path);
+  }
+  const module = new URL("./sort_worker.ts", import.meta.url);
+  const worker = new WorkerClient<SortRequest, Failure | null>(module);
+  const failure = await worker.request(request).finally(() => worker.stop());
+  if (failure !== null) throw errorOf(failure, request.path);
 }
 
 interface CheckParts extends Pick<Parts, "checking" | "options"> {

@@ -10,6 +10,7 @@ import { serve as check } from "../../../server/platform/disk/check_worker.ts";
 import { serve as database } from "../../../server/platform/disk/database_worker.ts";
 import { serve as readAhead } from "../../../server/platform/disk/read_ahead_worker.ts";
 import { serve as reader } from "../../../server/platform/disk/reader_worker.ts";
+import { serve as sort } from "../../../server/platform/disk/sort_worker.ts";
 import { serve as watch } from "../../../server/platform/disk/watch_worker.ts";
 import type { ThreadScope } from "../../../server/platform/work/thread.ts";
 import { serve as leaves } from "../../../server/transfer/local/leaf_worker.ts";
@@ -25,6 +26,7 @@ const workers: Record<string, (scope: ThreadScope) => void> = {
   "leaf_worker.ts": leaves,
   "read_ahead_worker.ts": readAhead,
   "reader_worker.ts": reader,
+  "sort_worker.ts": sort,
   "sum_worker.ts": sums,
   "watch_worker.ts": watch,
 };

@@ -33,11 +33,15 @@ import { pointOfShard } from "../shards/shard_format.ts";
 import {
   type BlockRow,
   deleteBlock,
+  emptiestSegment,
   hasFutureLease,
+  hasSumsAt,
   listBlocksByPlace,
+  loadWaste,
   placeOfListed,
   putScrubState,
   putSums,
+  putSumsAt,
   readScrubState,
   resetLease,
   sumWaste,
@@ -48,7 +52,14 @@ import { createBlockPaths, keepForInspection } from "./block_paths.ts";
 import { BlockReader, type ReaderOptions } from "./block_reader.ts";
 import { recoverBlocks } from "./block_recovery.ts";
 import { BlockSpace, type SpaceOptions } from "./block_space.ts";
-import { type LeafRange, makeSums, matchesSums, piecesAround } from "./block_sums.ts";
+import {
+  type LeafRange,
+  makeSums,
+  matchesSums,
+  needsSums,
+  piecesAround,
+  stepOfSums,
+} from "./block_sums.ts";
 import { BufferedIndex } from "./buffered_index.ts";
 import { compact, type CompactionParts, type ReadChecked } from "./compaction.ts";
 import { CacheStreak } from "../../../platform/disk/cache_streak.ts";
@@ -71,6 +82,8 @@ export interface BlockFilesOptions
   readonly segmentBytes?: number;
   /** Takes back a buffer from `allocate`. */
   readonly release?: ((bytes: Uint8Array) => void) | undefined;
+  /** Gets the progress of a long rebuild of the index, before the store opens. */
+  readonly onRebuilding?: (progress: string) => void;
   /** Called once, when a write or sync has failed: the node must stop. */
   readonly onFailed?: (error: SkyringError) => void;
 }
@@ -118,7 +131,7 @@ interface Parts extends CompactionParts, Pick<BlockFilesOptions, "release"> {
 export async function openBlockFiles(options: BlockFilesOptions): Promise<BlockFiles> {
   const { database, now, segmentBytes = segmentBytesMax } = options;
   const paths = createBlockPaths(options.root);
-  const end = await recoverBlocks({ database, paths, now });
+  const end = await recoverBlocks({ database, paths, now }, options.onRebuilding);
   const missingAtStart = await dropMissingBlocks({ database, paths });
   const reserve = await openDiskReserve(reservePath(options.root));
   const onFailed = (error: SkyringError) => {
@@ -151,6 +164,7 @@ export async function openBlockFiles(options: BlockFilesOptions): Promise<BlockF
     release: options.release,
     turns: createKeyedTurns<Cid>(),
     segmentBytes,
+    emptiestSegment: index.memoize(() => emptiestSegment(database)),
     now,
     puts: 0,
     putBytes: 0,
@@ -212,10 +226,11 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
 }
 
 /** The capacity is polled on the main thread, which must not wait for this query. */
-function watchWaste({ database, segmentBytes }: Parts): () => number {
-  const read = () => sumWaste(database, segmentWasteShareFull * segmentBytes);
-  let bytes = read();
-  const refresh = async () => await database.whenCached(() => bytes = read());
+function watchWaste({ database, index, segmentBytes }: Parts): () => number {
+  const bytesMin = segmentWasteShareFull * segmentBytes;
+  let bytes = sumWaste(database, bytesMin);
+  const load = index.memoize(() => loadWaste(database, bytesMin));
+  const refresh = async () => bytes = await load();
   return () => {
     refresh().catch(() => undefined); // the next read or write reports a failed database
     return bytes;
@@ -327,7 +342,7 @@ async function getSummed(
   const { sums, bytes: size } = row;
   const range = "size" in leaf ? leaf : { size, from: 0, to: size };
   if (range.size !== size) return undefined;
-  const { from, to } = piecesAround(range);
+  const { from, to } = piecesAround(range, stepOfSums(sums, size));
   const pieces = await undefinedIf("corrupt", readPart(parts, row, { cid, from, to }));
   if (pieces === undefined || !matchesSums(pieces, { sums, size, from })) return undefined;
   return pieces.subarray(range.from - from, range.to - from);
@@ -351,9 +366,25 @@ async function readInPlace(parts: Parts, block: BlockAtPlace): Promise<Uint8Arra
 
 async function verifyInPlace(parts: Parts, block: BlockAtPlace): Promise<number | undefined> {
   const bytes = await readInPlace(parts, block);
-  const size = bytes?.length;
-  if (bytes !== undefined) parts.release?.(bytes);
+  if (bytes === undefined) return undefined;
+  const size = bytes.length;
+  // The block is intact even if this fails. The database itself reports a failed disk.
+  await addMissingSums(parts, { cid: block.cid, place: placeOfListed(block), bytes }).catch(() =>
+    undefined
+  );
+  parts.release?.(bytes);
   return size;
+}
+
+/** Stores the checksums of a verified leaf that has none, as after an upgrade or a rebuild. */
+async function addMissingSums(
+  { database, space }: Parts,
+  { cid, place, bytes }: Omit<NewBlock, "kind"> & Pick<BlockRow, "place">,
+): Promise<void> {
+  if (!needsSums(cid, bytes.length) || space.isDiskFull()) return;
+  if (await database.whenCached(() => hasSumsAt(database, place))) return;
+  const sums = makeSums(cid, bytes);
+  if (sums) await database.write([putSumsAt({ cid, place }, sums)], { synced: false });
 }
 
 /** Gives checksums to a block of an earlier release or of a recovery, and replaces damaged ones. */

@@ -6,7 +6,7 @@
 //   text, because a JavaScript number cannot hold every place
 //   blocks.kind: 0 a leaf, 1 an inner block, from 2 on a shard at the point kind - 2. So shards
 //   need no other schema, and a folder without them opens in a release that knows none
-//   leaf_sums, segment_ends: an earlier release ignores them, and still runs their triggers
+//   leaf_sums, segment_ends, doomed_lists: 0.8.0 ignores them, but runs their triggers
 //
 // Invariants: triggers update the totals in the same transaction as the rows, so they are exact
 // after any crash. Every record before `indexed.place` has been entered. So a removed block never
@@ -60,6 +60,16 @@ const segmentEndsSchema = `
     DELETE FROM segment_ends WHERE id = old.id;
   END;`;
 
+/** Removed segments that may still have a list (segment_list.ts), since 0.8.0 deletes none. */
+const doomedListsSchema = `
+  CREATE TABLE IF NOT EXISTS doomed_lists (id INTEGER PRIMARY KEY) STRICT;
+  CREATE TRIGGER IF NOT EXISTS lists_doomed AFTER DELETE ON segments BEGIN
+    INSERT OR IGNORE INTO doomed_lists VALUES (old.id);
+  END;`;
+
+/** Creates the index of blocks in the order of the disk. It is part of a released step. */
+export const createPlaceIndex = "CREATE INDEX blocks_by_place ON blocks (place)";
+
 /** The tables of the block store, for openDatabase(). */
 export const blockMigrations: Migrations = {
   name: "blocks",
@@ -87,7 +97,7 @@ export const blockMigrations: Migrations = {
         WHERE kind = old.kind AND in_file = (old.place > 0);
     END;`,
     `
-    CREATE INDEX blocks_by_place ON blocks (place);
+    ${createPlaceIndex};
     CREATE TABLE indexed (place INTEGER NOT NULL) STRICT;
     INSERT INTO indexed VALUES (0);
     CREATE TABLE segments (id INTEGER PRIMARY KEY, used INTEGER NOT NULL) STRICT;
@@ -131,7 +141,8 @@ export const blockMigrations: Migrations = {
       blocks INTEGER NOT NULL, blocks_left INTEGER NOT NULL, after_place TEXT
     ) STRICT;
     ${leafSumsSchema}
-    ${segmentEndsSchema}`,
+    ${segmentEndsSchema}
+    ${doomedListsSchema}`,
 };
 
 /** Where the bytes of a held block lie. */
@@ -201,6 +212,18 @@ export function putSums(cid: Cid, sums: Uint8Array): Statement {
   const sql = `INSERT OR REPLACE INTO leaf_sums
     SELECT place, substr(cid, -8), ? FROM blocks WHERE cid = ? AND place >> 32 > 0`;
   return { sql, params: [sums, cid] };
+}
+
+/** Whether the leaf at a place has checksums. @throws as Database.read() */
+export function hasSumsAt(database: Database, place: bigint): boolean {
+  return database.readOne("SELECT 1 FROM leaf_sums WHERE place = ?", place) !== undefined;
+}
+
+/** As putSums(), unless the block has moved. It needs no seek to the block's row. @throws never */
+export function putSumsAt(block: Pick<BlockEntry, "cid" | "place">, sums: Uint8Array): Statement {
+  const sql = `INSERT OR REPLACE INTO leaf_sums SELECT place, substr(cid, -8), ?
+    FROM blocks INDEXED BY blocks_by_place WHERE place = ? AND cid = ?`;
+  return { sql, params: [sums, block.place, block.cid] };
 }
 
 /** Sums over all held blocks. @throws as Database.read() */
@@ -370,11 +393,12 @@ export function listSegments(database: Database): readonly SegmentRow[] {
  * The segment with the fewest used bytes, among those with all records entered. Loose blocks come
  * first. @throws as Database.read()
  */
-export function emptiestSegment(database: Database): SegmentRow | undefined {
-  return database.readOne(
+export async function emptiestSegment(database: Database): Promise<SegmentRow | undefined> {
+  const [segment] = await database.readAsync<SegmentRow>(
     `SELECT id, used FROM segments WHERE id < max(1, (SELECT place >> 32 FROM indexed))
       ORDER BY id > 0, used LIMIT 1`,
   );
+  return segment;
 }
 
 /** A segment, and a length that covers all its blocks; null if none is recorded. */
@@ -398,11 +422,17 @@ export function putSegmentEnd({ id, bytes }: SegmentLength): Statement {
   return { sql: "INSERT OR REPLACE INTO segment_ends VALUES (?, ?)", params: [id, bytes] };
 }
 
+const wasteSql = `SELECT total(bytes - used) AS waste FROM segments JOIN segment_ends USING (id)
+  WHERE bytes - used > ?`;
+
 /** The unused bytes of all closed segments that have over `bytesMin`. @throws as Database.read() */
 export function sumWaste(database: Database, bytesMin: number): number {
-  const sql = `SELECT total(bytes - used) AS waste FROM segments JOIN segment_ends USING (id)
-    WHERE bytes - used > ?`;
-  return database.readOne<{ waste: number }>(sql, bytesMin)?.waste ?? 0;
+  return database.readOne<{ waste: number }>(wasteSql, bytesMin)?.waste ?? 0;
+}
+
+/** As sumWaste(), on another thread. */
+export async function loadWaste(database: Database, bytesMin: number): Promise<number> {
+  return (await database.readAsync<{ waste: number }>(wasteSql, bytesMin))[0]?.waste ?? 0;
 }
 
 /** Bytes used in one segment. @throws as Database.read() */
@@ -411,10 +441,21 @@ export function usedOf(database: Database, segment: number): number {
   return database.readOne<SegmentRow>(sql, segment)?.used ?? 0;
 }
 
-/** Removes the row of a segment whose file is gone. @throws never */
-export function deleteSegment(id: number): Statement {
-  return { sql: "DELETE FROM segments WHERE id = ? AND used = 0", params: [id] };
+/** Removes the row of a segment whose file is gone. The caller deals with its list. */
+export function deleteSegment(id: number): Statement[] {
+  return [
+    { sql: "DELETE FROM segments WHERE id = ? AND used = 0", params: [id] },
+    { sql: "DELETE FROM doomed_lists WHERE id = ?", params: [id] },
+  ];
 }
+
+/** The segments that an earlier release has removed. @throws as Database.read() */
+export function listDoomedLists(database: Database): number[] {
+  return database.read<{ id: number }>("SELECT id FROM doomed_lists").map(({ id }) => id);
+}
+
+/** Records that the lists of those segments are gone. */
+export const clearDoomedLists: Statement = { sql: "DELETE FROM doomed_lists", params: [] };
 
 /** The last blocks of a segment, in reverse order. @throws as Database.read() */
 export function lastBlocks(

@@ -3,6 +3,8 @@
 // verified, so a rebuilt index starts a scrub at once.
 
 import { syncGroupBytesMax } from "../../../../shared/base/disk_limits.ts";
+import { undefinedIf } from "../../../../shared/base/errors.ts";
+import { ProgressMeter } from "../../../../shared/base/progress_meter.ts";
 import { codecOf } from "../../../../shared/blocks/cid.ts";
 import { isShardId } from "../../../../shared/blocks/shard_id.ts";
 import { rewriteTail } from "../../../platform/disk/cache_recovery.ts";
@@ -12,8 +14,10 @@ import { pointOfShard, shardHeaderBytes } from "../shards/shard_format.ts";
 import {
   addBlock,
   type BlockEntry,
+  clearDoomedLists,
   countPoints,
   deleteScrubState,
+  listDoomedLists,
   listSegments,
   markIndexed,
   readIndexed,
@@ -32,22 +36,35 @@ import {
   scanRecords,
   segmentOf,
 } from "./segment_format.ts";
-import { type ListEntry, readSegmentList } from "./segment_list.ts";
+import { type ListEntry, readSegmentList, removeSegmentList } from "./segment_list.ts";
 import type { SegmentEnd } from "./segment_writer.ts";
 import { DirectReader } from "../../../platform/disk/direct_reader.ts";
 import { blockBytesMax } from "../../../../shared/base/limits.ts";
+import { discardFoundBlocks, rebuildSorted } from "./sorted_rebuild.ts";
 import { matches } from "./verified_store.ts";
 
 const entriesAtOnce = 500;
 /** Stands in the index while loose files are being entered: after a crash, that begins again. */
 const adoptingLoose = -1n;
+/** The index of fewer segments stays in the page cache, so the order of its rows is irrelevant. */
+const sortedSegmentsMin = 64;
+const progressEveryMs = 30_000;
+
+/** Segments that are read in turn, lowest first. */
+interface SegmentPass {
+  readonly segments: readonly number[];
+  readonly onProgress: (progress: string) => void;
+}
 
 /**
  * Makes the index match the segments.
  * @returns where to append next
  * @throws {SkyringError} as Database; disk errors as they are
  */
-export async function recoverBlocks(recovery: StoreDisk): Promise<SegmentEnd> {
+export async function recoverBlocks(
+  recovery: StoreDisk,
+  onProgress: (progress: string) => void = () => {},
+): Promise<SegmentEnd> {
   const { database, paths } = recovery;
   const segments = await openFolders(paths);
   // Fsync the directory, in case the previous process was killed just after creating a segment.
@@ -60,14 +77,22 @@ export async function recoverBlocks(recovery: StoreDisk): Promise<SegmentEnd> {
     await adoptLooseFiles(recovery);
     await database.write([markIndexed(0n)]);
   }
+  if (isLost && segments.length >= sortedSegmentsMin && readTotals(database).blocks === 0) {
+    // The newest two segments need the extra care below.
+    await enterSorted(recovery, { segments: segments.slice(0, -2), onProgress });
+  }
+  await discardFoundBlocks(database);
+  await removeDoomedLists(recovery);
+  const report = reportProgress(recovery, { segments, onProgress });
   const indexed = readIndexed(database);
   const known = new Set(listSegments(database).map(({ id }) => id));
-  const removable = new Set(segments).difference(known);
+  const removable = new Set(segments.filter((id) => !known.has(id)));
   let last: SegmentEnd | undefined;
   for (const segment of segments) {
     const isBack = !known.has(segment) && segment <= segmentOf(indexed);
     if (isBack) await enterAgain(recovery, segment);
     if (segment >= segmentOf(indexed)) {
+      report(segment);
       const from = segment === segmentOf(indexed) ? offsetOf(indexed) : 0;
       // After a failed fsync, the end of a segment may exist only in the page cache, so write it to
       // disk again. Older segments need this too, since an earlier recovery may have left one
@@ -82,10 +107,49 @@ export async function recoverBlocks(recovery: StoreDisk): Promise<SegmentEnd> {
   // Compaction never sees a segment without a row, such as one whose only record is torn.
   const openSegment = segmentOf(readIndexed(database));
   for (const id of removable) {
-    if (id < openSegment && usedOf(database, id) === 0) await Deno.remove(paths.segment(id));
+    if (id >= openSegment || usedOf(database, id) > 0) continue;
+    await removeSegmentList(paths.segment(id));
+    await Deno.remove(paths.segment(id));
   }
   // Nothing is appended after a torn record, or in a file that has become shorter.
   return last ?? { segment: Math.max(segmentOf(indexed), segments.at(-1) ?? 0) + 1, end: 0 };
+}
+
+async function enterSorted(disk: StoreDisk, pass: SegmentPass): Promise<void> {
+  const { database, paths, now } = disk;
+  const report = reportProgress(disk, pass);
+  await rebuildSorted({
+    database,
+    segments: pass.segments,
+    *entriesOf(segment) {
+      report(segment);
+      using file = Deno.openSync(paths.segment(segment));
+      for (const record of readSegmentList(paths.segment(segment), file) ?? scanRecords(file, 0)) {
+        yield entryOf(record, { file, segment, at: now() });
+      }
+    },
+    onSorting: () => pass.onProgress("all segments read; sorting their blocks"),
+  });
+}
+
+/** Returns a function to call before each segment is read. A short pass reports nothing. */
+function reportProgress(
+  { now }: StoreDisk,
+  { segments, onProgress }: SegmentPass,
+): (segment: number) => void {
+  const meter = new ProgressMeter(now);
+  let reportedAt = now();
+  return (segment) => {
+    if (Math.abs(now() - reportedAt) < progressEveryMs) return;
+    reportedAt = now();
+    onProgress(meter.describe(segments.indexOf(segment) / segments.length));
+  };
+}
+
+async function removeDoomedLists({ database, paths }: StoreDisk): Promise<void> {
+  const doomed = listDoomedLists(database);
+  for (const id of doomed) await removeSegmentList(paths.segment(id));
+  if (doomed.length > 0) await undefinedIf("metadata_full", database.write([clearDoomedLists]));
 }
 
 /**

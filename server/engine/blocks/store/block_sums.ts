@@ -18,6 +18,8 @@ import { isShardId } from "../../../../shared/blocks/shard_id.ts";
 /** The least that is read and checked of a leaf. A smaller leaf is hashed fast enough. */
 export const pieceBytes = 32 * KiB;
 const sumBytes = 4;
+/** A leaf with more pieces gets one sum for every two, since sums are much of a large database. */
+const singlePiecesMax = 16;
 
 /** Bytes [from, to) of a block. */
 export interface ByteRange {
@@ -31,19 +33,33 @@ export interface LeafRange extends ByteRange {
   readonly size: number;
 }
 
-/** The whole pieces that cover a range. */
-export function piecesAround({ size, from, to }: Omit<LeafRange, "cid">): ByteRange {
-  const end = Math.ceil(to / pieceBytes) * pieceBytes;
-  return { from: from - from % pieceBytes, to: Math.min(size, end) };
+/** The whole pieces, of `step` bytes each, that cover a range. */
+export function piecesAround(
+  { size, from, to }: Omit<LeafRange, "cid">,
+  step = pieceBytes,
+): ByteRange {
+  return { from: from - from % step, to: Math.min(size, Math.ceil(to / step) * step) };
 }
 
-/** The sums of a block; undefined for a small one, an inner one, and a shard, which has a CRC. */
+/** The bytes that each sum of a leaf adds. Releases up to 0.8.0 stored a sum for every piece. */
+export function stepOfSums(sums: Uint8Array, size: number): number {
+  return sums.length === sumBytes * Math.ceil(size / pieceBytes) ? pieceBytes : 2 * pieceBytes;
+}
+
+/** False for a small block, an inner one, and a shard, which has its own CRC. */
+export function needsSums(cid: Cid, size: number): boolean {
+  return size >= pieceBytes && !isShardId(cid) && codecOf(cid) === "raw";
+}
+
+/** The sums of a block, if it needs any. */
 export function makeSums(cid: Cid, bytes: Uint8Array): Uint8Array | undefined {
-  if (bytes.length < pieceBytes || isShardId(cid) || codecOf(cid) !== "raw") return undefined;
-  const sums = Buffer.allocUnsafe(sumBytes * Math.ceil(bytes.length / pieceBytes));
-  for (let [at, sum] = [0, 0]; at < bytes.length; at += pieceBytes) {
-    sum = crc32(bytes.subarray(at, at + pieceBytes), sum);
-    sums.writeUInt32BE(sum, sumBytes * at / pieceBytes);
+  if (!needsSums(cid, bytes.length)) return undefined;
+  const step = bytes.length > singlePiecesMax * pieceBytes ? 2 * pieceBytes : pieceBytes;
+  const sums = Buffer.allocUnsafe(sumBytes * Math.ceil(bytes.length / step));
+  let sum = 0;
+  for (let at = 0; at < bytes.length; at += step) {
+    sum = crc32(bytes.subarray(at, at + step), sum);
+    sums.writeUInt32BE(sum, sumBytes * at / step);
   }
   return sums;
 }
@@ -53,9 +69,10 @@ export function matchesSums(
   pieces: Uint8Array,
   { sums, size, from }: { readonly sums: Uint8Array; readonly size: number; readonly from: number },
 ): boolean {
-  if (sums.length !== sumBytes * Math.ceil(size / pieceBytes) || pieces.length === 0) return false;
+  const step = stepOfSums(sums, size);
+  if (sums.length !== sumBytes * Math.ceil(size / step) || pieces.length === 0) return false;
   const view = new DataView(sums.buffer, sums.byteOffset, sums.length);
   const sumUpTo = (end: number) =>
-    end === 0 ? 0 : view.getUint32(sumBytes * (Math.ceil(end / pieceBytes) - 1));
+    end === 0 ? 0 : view.getUint32(sumBytes * (Math.ceil(end / step) - 1));
   return crc32(pieces, sumUpTo(from)) === sumUpTo(from + pieces.length);
 }

@@ -8,6 +8,7 @@
 import { BusyMap } from "../../../../shared/base/busy_map.ts";
 import { newRowsAtOnce, newRowsWaitMs } from "../../../../shared/base/disk_limits.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
+import { GiB } from "../../../../shared/base/limits.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { TableFilter } from "../../../../shared/base/table_filter.ts";
 import type { HeldBlock } from "../../../../shared/blocks/block_store.ts";
@@ -29,6 +30,7 @@ import {
   replaceBlock,
   type SummedRow,
 } from "./block_index.ts";
+import { segmentOf } from "./segment_format.ts";
 
 /** The row of a record that is on disk. */
 export interface NewRow extends BlockEntry {
@@ -53,6 +55,13 @@ export interface IndexOptions {
 
 /** A filter is made again when it has taken more new blocks than it began with, and than these. */
 const filterAddsMin = 500_000;
+/**
+ * A larger store has no filter. Loading one would cost its hard disk a seek for every few uploaded
+ * blocks, and save none, because a new row needs the same page as its lookup.
+ */
+const filteredBytesMax = 128 * GiB;
+type Filter = Pick<TableFilter, "add" | "mayHave">;
+const noFilter: Filter = { add: () => {}, mayHave: () => true };
 const recentBlocksMax = 4_096;
 
 /** The rows of all held blocks. Methods throw as those of the database do. */
@@ -68,10 +77,13 @@ export class BufferedIndex {
   /** Changes in progress. A row that is read meanwhile may be outdated, so it is not cached. */
   #changes = 0;
   /** Lets find() do without the database for most blocks that are not held. Made when needed. */
-  #known: { readonly filter: TableFilter; addsLeft: number } | undefined;
+  #known: { readonly filter: Filter; addsLeft: number } | undefined;
   #entering: Promise<void> | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   #totals: BlockTotals | undefined;
+  /** The segment of the last committed row, and a count of changes to the segments before it. */
+  #openSegment = 0;
+  #closedChanges = 0;
 
   constructor(options: IndexOptions) {
     this.#options = options;
@@ -126,13 +138,31 @@ export class BufferedIndex {
 
   /** Call this after other code has added rows to the database. */
   reread(): void {
-    [this.#known, this.#totals] = [undefined, undefined];
+    this.#known = undefined;
+    this.#invalidateTotals();
   }
 
-  #filter(): TableFilter {
+  /** Caches a query over all closed segments until one changes. A large node has 150,000. */
+  memoize<Result>(query: () => Promise<Result>): () => Promise<Result> {
+    let last: { readonly changes: number; readonly result: Result } | undefined;
+    return async () => {
+      const changes = this.#closedChanges;
+      if (last?.changes !== changes) last = { changes, result: await query() };
+      return last.result;
+    };
+  }
+
+  #invalidateTotals(): void {
+    this.#totals = undefined;
+    this.#closedChanges++;
+  }
+
+  #filter(): Filter {
     if (this.#known !== undefined) return this.#known.filter;
-    const { blocks } = readTotals(this.#options.database);
-    const filter = new TableFilter(cidPages(this.#options.database), blocks);
+    const { blocks, leafBytes } = readTotals(this.#options.database);
+    const filter = leafBytes > filteredBytesMax
+      ? noFilter
+      : new TableFilter(cidPages(this.#options.database), blocks);
     // The pages may have passed the place of a waiting row before it is committed.
     for (const { cid } of this.#rows.items()) filter.add(cid);
     this.#known = { filter, addsLeft: Math.max(filterAddsMin, blocks) };
@@ -173,7 +203,7 @@ export class BufferedIndex {
     }
     // Invalidate the cached block totals only if rows were deleted. Keep them otherwise, because
     // reading them again may block on the disk.
-    if (statements.some(({ sql }) => sql.startsWith("DELETE"))) this.#totals = undefined;
+    if (statements.some(({ sql }) => sql.startsWith("DELETE"))) this.#invalidateTotals();
   }
 
   /** Commits all rows that wait now. */
@@ -221,7 +251,9 @@ export class BufferedIndex {
     await this.#options.commit(statements, isMove);
     this.#groups.splice(0, count);
     for (const row of rows) if (this.#rows.get(row.cid) === row) this.#rows.take(row.cid);
-    if (isMove) this.#totals = undefined; // a loose block may have left the database
+    if (isMove) this.#invalidateTotals(); // a loose block may have left the database
+    if (segmentOf(end) !== this.#openSegment) this.#closedChanges++;
+    this.#openSegment = segmentOf(end);
   }
 }
 

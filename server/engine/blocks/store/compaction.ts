@@ -13,7 +13,7 @@ import {
   segmentWasteShare,
   segmentWasteShareFull,
 } from "../../../../shared/base/disk_limits.ts";
-import { deleteSegment, emptiestSegment, lastBlocks, usedOf } from "./block_index.ts";
+import { deleteSegment, lastBlocks, type SegmentRow, usedOf } from "./block_index.ts";
 import type { StoreDisk } from "./block_paths.ts";
 import type { BlockReader } from "./block_reader.ts";
 import type { BlockSpace } from "./block_space.ts";
@@ -33,6 +33,7 @@ export interface CompactionParts extends StoreDisk {
   readonly writer: SegmentWriter;
   readonly turns: KeyedTurns<Cid>;
   readonly segmentBytes: number;
+  readonly emptiestSegment: () => Promise<SegmentRow | undefined>;
 }
 
 /** A block's verified bytes; undefined when it is not held, or bad and now in quarantine. */
@@ -59,7 +60,7 @@ export async function compact(
   // Without room for rows, nothing can move. Segments without blocks can still make room.
   const mayMove = await isEntered(parts);
   if (mayMove && end - usedOf(database, segment) > wasteMax) writer.leaveSegment();
-  const due = await database.whenCached(() => emptiestSegment(database));
+  const due = await parts.emptiestSegment();
   if (due === undefined || (due.id > 0 && segmentBytes - due.used <= wasteMax)) return undefined;
   let bytes = 0;
   const moves: Promise<boolean>[] = [];
@@ -117,6 +118,6 @@ async function giveBack(parts: CompactionParts, segment: number): Promise<void> 
     const end = offsetOf(last.place) + recordHeaderBytes + last.bytes;
     await Deno.truncate(paths.segment(segment), end);
   }
-  if (last === undefined) await database.write([deleteSegment(segment)]);
+  if (last === undefined) await parts.index.change([], deleteSegment(segment));
   await space.recover(true);
 }

@@ -6,7 +6,8 @@
 
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import type { Database, Statement } from "../../../platform/disk/database.ts";
-import { statIfThere } from "../../../platform/disk/durable_file.ts";
+import { ifExists } from "../../../platform/disk/disk_errors.ts";
+import { nextTurn } from "../../../platform/work/clock.ts";
 import {
   deleteBlocksBeyond,
   deleteSegment,
@@ -31,11 +32,10 @@ export async function dropMissingBlocks(
   const before = readTotals(database).blocks;
   let page = listSegmentEnds(database, { after: 0, limit: segmentsAtOnce });
   for (let last = page.at(-1); last !== undefined; last = page.at(-1)) {
-    // Concurrent requests let the disk sort its seeks.
-    const files = await Promise.all(page.map(({ id }) => statIfThere(paths.segment(id))));
     const ends: Statement[] = [];
-    for (const [at, { id, bytes }] of page.entries()) {
-      const size = files[at]?.size;
+    for (const { id, bytes } of page) {
+      // Nothing is served yet, and an asynchronous call takes eight times the CPU time.
+      const size = ifExists(() => Deno.statSync(paths.segment(id)).size);
       if ((size ?? 0) >= (bytes ?? Infinity)) continue;
       // The recorded end is missing after an upgrade, and outdated if compaction has cut the file.
       const end = findEnd(database, id);
@@ -45,6 +45,7 @@ export async function dropMissingBlocks(
     if (ends.length > 0) {
       await undefinedIf("metadata_full", database.write(ends, { synced: false }));
     }
+    if (page.length === segmentsAtOnce) await nextTurn();
     page = listSegmentEnds(database, { after: last.id, limit: segmentsAtOnce });
   }
   return before - readTotals(database).blocks;
@@ -62,6 +63,6 @@ async function dropBeyond(
 ): Promise<void> {
   const statements = [deleteBlocksBeyond({ segment, size: size ?? 0 })];
   // Without this row, compaction leaves the file alone if it comes back.
-  if (size === undefined) statements.push(deleteSegment(segment));
+  if (size === undefined) statements.push(...deleteSegment(segment));
   await undefinedIf("metadata_full", database.write(statements));
 }

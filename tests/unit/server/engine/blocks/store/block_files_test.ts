@@ -405,7 +405,7 @@ Deno.test("removeUntouched() restarts a lease that a wrong clock has dated far a
     assert.deepEqual(removed, [false, false, true]);
   }));
 
-Deno.test("verifyInPlace() passes only intact blocks, and reads no rows", () =>
+Deno.test("verifyInPlace() passes only intact blocks, and needs no rows", () =>
   inFolder((folder) =>
     during(folder, async ({ store, database }) => {
       for (const block of [large(1), large(2), small(3), small(4)]) await put(store, block);

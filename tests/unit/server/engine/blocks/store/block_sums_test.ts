@@ -15,6 +15,8 @@ import {
   matchesSums,
   pieceBytes,
 } from "../../../../../../server/engine/blocks/store/block_sums.ts";
+import { startDroppingOldSums } from "../../../../../../server/engine/blocks/store/old_sums.ts";
+import { systemClock } from "../../../../../../server/platform/work/clock.ts";
 import { getVerified } from "../../../../../../server/engine/blocks/store/verified_store.ts";
 import { type Database, openDatabase } from "../../../../../../server/platform/disk/database.ts";
 import { MiB } from "../../../../../../shared/base/limits.ts";
@@ -146,5 +148,63 @@ Deno.test("getSummed() rejects the bytes of another leaf that a damaged row poin
     await during(folder, async (store) => {
       assert.ok(store.has(other));
       assert.equal(await store.getSummed({ cid: other }), undefined);
+    });
+  }));
+
+Deno.test("a large leaf has a sum for every two pieces, and each range is still checked", () =>
+  inFolder((folder) =>
+    during(folder, async (store) => {
+      const size = 17 * pieceBytes - 5;
+      const { cid, bytes } = testBlock(1, size);
+      assert.equal(makeSums(cid, bytes)?.length, 4 * 9);
+      await store.put(cid, bytes, "leaf");
+      using segment = await Deno.open(`${folder}/b/segments/1`, { write: true });
+      await segment.seek(3.5 * pieceBytes, Deno.SeekMode.Start);
+      await segment.write(new Uint8Array(4));
+      for (let piece = 0; piece < 17; piece++) {
+        const from = piece * pieceBytes + 7;
+        const expected = piece === 2 || piece === 3 ? undefined : bytes.subarray(from, from + 9);
+        assert.deepEqual(await store.getSummed({ cid, size, from, to: from + 9 }), expected);
+      }
+    })
+  ));
+
+Deno.test("the sums of 0.8.0 are deleted after the last upgrade, and a scrub adds new ones", () =>
+  inFolder(async (folder) => {
+    await during(folder, async (store) => void await store.put(cid, bytes, "leaf"));
+    await during(folder, (_, database) =>
+      database.write([
+        { sql: "INSERT INTO block_sums SELECT ?, sums FROM leaf_sums", params: [cid] },
+        { sql: "DELETE FROM leaf_sums", params: [] },
+        ...Array.from({ length: 999 }, (_, seed) => ({
+          sql: "INSERT INTO block_sums VALUES (?, x'00')",
+          params: [testBlock(seed, 32).cid],
+        })),
+      ]));
+    const runs = [
+      { isUpgraded: false, left: 1_000, says: /every node is upgraded/ },
+      { isDiskFull: true, left: 1_000, says: /free disk space/ },
+      { left: 500, says: /^(4[5-9]|5[0-5]) % done/ },
+      { left: 0, says: /^99 % done/ },
+      { left: 0, says: /^not started$/ },
+    ];
+    for (const { isUpgraded = true, isDiskFull = false, left, says } of runs) {
+      await during(folder, async (_, database) => {
+        let report = Promise.resolve({ progress: "not started" });
+        startDroppingOldSums({
+          database,
+          isUpgraded: () => isUpgraded,
+          isDiskFull: () => isDiskFull,
+          workers: { start: ({ step }) => report = step(new AbortController().signal) },
+          clock: systemClock,
+        });
+        assert.match((await report).progress, says);
+        assert.equal(database.read("SELECT 1 FROM block_sums").length, left);
+      });
+    }
+    await during(folder, async (store) => {
+      assert.equal(await store.getSummed({ cid }), undefined);
+      for (const block of store.listByPlace(undefined, 9)) await store.verifyInPlace?.(block);
+      assert.deepEqual(await store.getSummed({ cid }), bytes);
     });
   }));
