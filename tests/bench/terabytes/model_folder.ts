@@ -1,7 +1,11 @@
 // Adds files to the data folder of a stopped node, as if they had been uploaded. The folder gets
 // all their rows, segments and inner blocks. Leaves are holes in sparse files, so a node that reads
 // one finds it corrupt.
+//
+// An outline is built several times as fast, and serves only to measure starts and memory. Its
+// leaves have made-up CIDs in ascending order, and no inner block or reference lists them.
 
+import assert from "node:assert/strict";
 import { createHash, randomBytes } from "node:crypto";
 import { DatabaseSync } from "node:sqlite";
 import { inflateSync } from "node:zlib";
@@ -10,7 +14,7 @@ import {
   placeBlock,
   putSums,
 } from "../../../server/engine/blocks/store/block_index.ts";
-import { pieceBytes } from "../../../server/engine/blocks/store/block_sums.ts";
+import { makeSums } from "../../../server/engine/blocks/store/block_sums.ts";
 import {
   headerOf,
   placeAt,
@@ -44,7 +48,9 @@ import { contentsOf } from "../../../shared/upkeep/replication/contents.ts";
 
 const linksMax = 1_024;
 const replicas = 3;
-const leafSums = new Uint8Array(4 * MiB / pieceBytes);
+const anyLeaf = cidOfDigest(new Uint8Array(32), "raw");
+const leafSums = makeSums(anyLeaf, new Uint8Array(MiB)) ?? assert.fail();
+const leafRecordBytes = recordHeaderBytes + MiB;
 
 /** A file of so many leaves of 1 MiB. */
 export interface ModelFile {
@@ -68,13 +74,27 @@ export function* modelFiles(gib: number): Generator<ModelFile> {
 }
 
 /** Adds files to a data folder that already has at least one. */
-export function fillFolder(data: string, files: Iterable<ModelFile>): void {
-  const filler = new Filler(data);
+export function fillFolder(
+  data: string,
+  files: Iterable<ModelFile>,
+  { isOutline = false } = {},
+): void {
+  const filler = new Filler(data, isOutline);
   for (const file of files) filler.addFile(file);
   filler.finish();
 }
 
+/** A number as letters that are valid in a CID, and that sort as the numbers do. */
+function lettersOf(number: number, length: number): string {
+  return String(number).padStart(length, "0").replace(
+    /\d/g,
+    (digit) => "abcdefghij".charAt(+digit),
+  );
+}
+
 class Filler {
+  readonly #isOutline: boolean;
+  #outlinedRuns = 0;
   readonly #data: string;
   readonly #database: DatabaseSync;
   readonly #prepare: ReturnType<typeof cacheStatements>;
@@ -85,17 +105,26 @@ class Filler {
   #root: number;
   #lastPlace = "";
 
-  constructor(data: string) {
+  constructor(data: string, isOutline: boolean) {
+    this.#isOutline = isOutline;
     this.#data = data;
     this.#database = new DatabaseSync(`${data}/skyring.db`);
     this.#database.prepare("ATTACH ? AS refs").run(`${data}/references.db`);
     for (const name of ["main", "refs"]) {
       this.#database.exec(
-        `PRAGMA ${name}.journal_mode = OFF; PRAGMA ${name}.cache_size = -2000000`,
+        `PRAGMA ${name}.journal_mode = MEMORY; PRAGMA ${name}.synchronous = OFF;
+        PRAGMA ${name}.cache_size = ${isOutline ? -100_000 : -2_000_000}`,
       );
     }
     this.#database.exec("PRAGMA temp_store = MEMORY; BEGIN");
     this.#prepare = cacheStatements(this.#database);
+    this.#database.exec("CREATE TEMP TABLE cid_endings (at INTEGER PRIMARY KEY, ending TEXT)");
+    for (let at = 0; at < segmentBytesMax / MiB; at++) {
+      this.#run({
+        sql: "INSERT INTO cid_endings VALUES (?, ?)",
+        params: [at, lettersOf(10 * at, 8)],
+      });
+    }
     this.#segment = this.#value("SELECT max(id) + 1 FROM segments");
     this.#root = this.#value("SELECT max(root) FROM roots");
     this.#file = Deno.createSync(`${data}/blocks/segments/${this.#segment}`);
@@ -151,6 +180,9 @@ class Filler {
       for (let left = leaves; left > 0; left -= linksMax) {
         links.push(this.#addTree(Math.min(left, linksMax)));
       }
+    } else if (this.#isOutline) {
+      this.#outlineLeaves(leaves);
+      links.push({ cid: cidOfDigest(randomBytes(32), "raw"), size: MiB, totalBytes: MiB });
     } else {
       const digests = randomBytes(32 * leaves);
       for (let at = 0; at < digests.length; at += 32) {
@@ -164,6 +196,27 @@ class Filler {
     this.#addBlock(cid, inner);
     const totalBytes = links.reduce((sum, link) => sum + link.totalBytes, inner.length);
     return { cid, size: leaves * MiB, totalBytes };
+  }
+
+  /** Adds leaves with two statements per segment. */
+  #outlineLeaves(leaves: number): void {
+    for (let left = leaves; left > 0;) {
+      if (this.#end + leafRecordBytes > segmentBytesMax) this.#nextSegment();
+      const count = Math.min(left, Math.floor((segmentBytesMax - this.#end) / leafRecordBytes));
+      const prefix = `bafkrei${lettersOf(this.#outlinedRuns++, 44)}`;
+      const place = placeAt(this.#segment, this.#end);
+      this.#run({
+        sql: `INSERT INTO blocks SELECT ? || ending, ${MiB}, 0, ? + at * ${leafRecordBytes}, ?, ?
+          FROM cid_endings WHERE at < ?`,
+        params: [prefix, place, this.#now, this.#now, count],
+      }, {
+        sql: `INSERT INTO leaf_sums SELECT ? + at * ${leafRecordBytes}, ending, ?
+          FROM cid_endings WHERE at < ?`,
+        params: [place, leafSums, count],
+      });
+      this.#end += count * leafRecordBytes;
+      left -= count;
+    }
   }
 
   #addBlock(cid: Cid, inner?: Uint8Array): void {

@@ -80,7 +80,8 @@ export class ModelNode {
       const workers: { name: string; state: string; progress: string | null }[] =
         JSON.parse(await this.request("/api/workers")).items;
       return workers.every(({ name, state, progress }) =>
-        state !== "running" && (name !== "references" || progress?.includes("up to date"))
+        state !== "running" && !progress?.includes("database check") &&
+        (name !== "references" || progress?.includes("up to date"))
       );
     };
     const staysIdle = async () => await isIdle() && await waitFor(2_000).then(isIdle);

@@ -9,7 +9,7 @@ import { MiB } from "../../../shared/base/limits.ts";
 import type { ModelNode } from "./model_node.ts";
 import type { ModelRows } from "./model_row.ts";
 
-const uploadMib = 128;
+const uploadMibMin = 128;
 
 export const storeRows: ModelRows = {
   async databases(model) {
@@ -20,11 +20,26 @@ export const storeRows: ModelRows = {
 
   async upload(model) {
     const node = await model.node();
+    // A longer upload would find more and more of a small model's index in the cache.
+    const uploadMib = Math.max(uploadMibMin, model.gib / 4);
     await model.measure("upload, per MiB", async () => {
       await node.put("upload.mp4", uploadMib * MiB);
       await node.settle();
       await node.stop(); // pages count as written when they move from the log to the database
     }, uploadMib);
+  },
+
+  async memory(model) {
+    const node = await model.node();
+    await node.stop("kill");
+    // After a kill, the database check runs beside all other work.
+    await model.measure("start after a kill, with uploads", async () => {
+      await node.start();
+      await node.untilWritable();
+      await Promise.all([1, 2, 3, 4].map((at) => node.put(`memory/${at}.mp4`, uploadMibMin * MiB)));
+      await node.request("/api/health");
+      await node.settle();
+    });
   },
 
   async reboot(model) {

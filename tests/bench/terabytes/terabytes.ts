@@ -6,7 +6,7 @@
 // a lookup misses as often as on a node of that size. Work that visits every segment or block must
 // still be multiplied. SQLite's own caches do not shrink, which flatters models below 256 GiB.
 //
-// A model needs 0.6 GB of disk space per TiB. Delete kept models after a change to the tables, and
+// A model needs 0.4 GB of disk space per TiB. Delete kept models after a change to the tables, and
 // within a week, when the scrubber would find that their leaves are holes.
 
 import assert from "node:assert/strict";
@@ -32,6 +32,9 @@ const allRows: ModelRows = {
 };
 
 const cacheBytes = 512e6;
+/** A larger model is an outline (model_folder.ts), on which only these rows are valid. */
+const wholeGibMax = 4_096;
+const outlineRows = ["reboot", "power-cut", "memory"];
 
 export interface TerabyteOptions {
   readonly sizesGib: readonly number[];
@@ -57,6 +60,10 @@ export async function terabyteCosts(bench: Bench, options: TerabyteOptions): Pro
       folder,
       add: (name, value, unit) => bench.report.add(`${gib} GiB: ${name}`, value, unit),
       async node() {
+        assert.ok(
+          gib <= wholeGibMax || options.rows?.every((name) => outlineRows.includes(name)),
+          `A node of over ${wholeGibMax} GiB supports only --rows ${outlineRows}`,
+        );
         await (building ??= build(node, { gib, kept: options.kept }));
         await node.start();
         await node.settle();
@@ -91,7 +98,7 @@ async function build(
   await node.untilWritable();
   await node.settle();
   await node.stop();
-  fillFolder(node.data, modelFiles(gib));
+  fillFolder(node.data, modelFiles(gib), { isOutline: gib > wholeGibMax });
   // This start indexes the new files, and the stop empties the write-ahead logs.
   await node.start();
   await node.settle();
