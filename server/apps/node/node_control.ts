@@ -2,6 +2,7 @@
 // collect, and the check of the clock. They are made with the engines and started after them.
 
 import { isOnlyRelay } from "../../../shared/upkeep/health/link_problems.ts";
+import { mayLackCopies } from "../../../shared/upkeep/admin/kill_risks.ts";
 import { capacityOf } from "../../../shared/upkeep/health/room.ts";
 import type { NodeHealth } from "./node_health.ts";
 import { isBarred } from "../../engine/access/people/seeders.ts";
@@ -184,7 +185,14 @@ function memberFacts(
     nameOf: netmap.nameOf,
     roomChange: health.roomChange,
     isOnlyRelay: (id) => isOnlyRelay(health.report(), id),
-    mayLackCopies: () => incompleteMembers(netmap).length > 0,
+    mayLackCopies: () =>
+      mayLackCopies({
+        incomplete: incompleteMembers(netmap),
+        full: netmap.alive().filter((id) =>
+          netmap.isUsable(id) && netmap.profileOf(id)?.phase.phase === "full"
+        ),
+        blocksShort: health.report().blocksShort,
+      }),
     // A killed node loses its connections several seconds before it is declared dead.
     voting: () =>
       [self, ...netmap.aliveOthers().filter((id) => host.connected().includes(id))]

@@ -34,3 +34,20 @@ export function killRisks(
     ...isOnlyRelay ? ["some nodes would lose their only relay"] : [],
   ];
 }
+
+interface CopyFacts {
+  /** The members that are offline, or have not reported that they hold all their blocks. */
+  readonly incomplete: readonly NodeId[];
+  /** The members that are online and full. */
+  readonly full: readonly NodeId[];
+  /** How many blocks had too few copies in the pool's count, or null if that count is outdated. */
+  readonly blocksShort: number | null;
+}
+
+/**
+ * Whether some block may have too few copies. A full member never reports that it holds all its
+ * blocks, because other members store some in its place. Only the pool's count includes those.
+ */
+export function mayLackCopies({ incomplete, full, blocksShort }: CopyFacts): boolean {
+  return incomplete.some((id) => !full.includes(id) || blocksShort !== 0);
+}

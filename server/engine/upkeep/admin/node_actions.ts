@@ -71,7 +71,7 @@ export interface NodeActionsOptions extends KnownJobPorts, ForgetPorts {
   readonly obey: (order: Order) => Promise<ControlReply>;
   /** Whether some members reach each other only through this one. */
   readonly isOnlyRelay: (id: NodeId) => boolean;
-  /** Whether any member is offline, or has not reported that it holds all its blocks. */
+  /** Whether a member is offline, or some block may have too few copies. */
   readonly mayLackCopies: () => boolean;
   /** The members that this node reaches and that can vote, including itself. */
   readonly voting: () => readonly NodeId[];

@@ -17,7 +17,7 @@ import type { Member } from "../../../../../../shared/cluster/ring/roster.ts";
 import { slotOfCid } from "../../../../../../shared/cluster/ring/slot.ts";
 import { createTestPool, inVirtualTime, testBytes, type TestPool } from "../../blocks/test_pool.ts";
 import type { JobReport } from "../../../../../../shared/upkeep/admin/job.ts";
-import { killRisks } from "../../../../../../shared/upkeep/admin/kill_risks.ts";
+import { killRisks, mayLackCopies } from "../../../../../../shared/upkeep/admin/kill_risks.ts";
 
 const blockBytes = 4_096;
 const GiB = 2 ** 30;
@@ -282,6 +282,15 @@ Deno.test("runResize() checks an estimated plan exactly before it changes anythi
     await assert.rejects(runResize(ports, run), { code: "full" });
     assert.deepEqual(notes, ["planning: checked 300 of 300 blocks"]);
   }));
+
+Deno.test("mayLackCopies() accepts a full member only if the pool has counted all copies", () => {
+  const facts = { incomplete: ["a"], full: ["a"], blocksShort: 0 };
+  assert.equal(mayLackCopies(facts), false);
+  assert.equal(mayLackCopies({ ...facts, blocksShort: 1 }), true);
+  assert.equal(mayLackCopies({ ...facts, blocksShort: null }), true);
+  assert.equal(mayLackCopies({ ...facts, incomplete: ["a", "b"] }), true);
+  assert.equal(mayLackCopies({ incomplete: [], full: [], blocksShort: null }), false);
+});
 
 Deno.test("killRisks() trusts an estimate only if no copy is missing", () => {
   const doubts = (estimated, mayLackCopies) =>
