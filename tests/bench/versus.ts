@@ -23,6 +23,7 @@ const rivalsOf = {
   put4k: ["MinIO"],
   get1m: ["Garage"],
   fresh: ["Garage"],
+  fresh4k: ["MinIO"],
   large: ["MinIO"],
   gateway: [],
   six: [],
@@ -160,10 +161,11 @@ async function reads(
     report.compare(`${name}: first round`, "a second", ratesOf(first));
     tellGoal(report, name, { figures: tell(report, name, later), atLeast: readGoals[row] });
   }
-  if (rows.includes("fresh")) {
-    const name = "GET of 1 MiB that was just written";
-    const tallies = await firstReads(stores.filter((one) => isIn("fresh", one.name)), kinds.get1m);
-    tellGoal(report, name, { figures: tell(report, name, tallies), atLeast: readGoals.get1m });
+  for (const [row, kind] of [["fresh", "get1m"], ["fresh4k", "get4k"]] as const) {
+    if (!rows.includes(row)) continue;
+    const name = `${kinds[kind].name} that was just written`;
+    const tallies = await firstReads(stores.filter((one) => isIn(row, one.name)), kinds[kind]);
+    tellGoal(report, name, { figures: tell(report, name, tallies), atLeast: readGoals[kind] });
   }
   const [node] = stores;
   if (!rows.includes("gateway") || node?.gateway === undefined) return;
