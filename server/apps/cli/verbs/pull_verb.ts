@@ -150,7 +150,9 @@ async function pullFolder(command: Command): Promise<void> {
   const others = same.length > 0
     ? `; the other ${same.length} ${agreeing(same.length, "was")} up to date`
     : "";
-  const said = `${args.verb}ed ${pulled.length} files, ${formatSize(bytes)}, to ${root}${others}`;
+  const said = `${args.verb}ed ${formatCount(pulled.length, "file")}, ${
+    formatSize(bytes)
+  }, to ${root}${others}`;
   const kept = plan.kept.map(({ name }) => name);
   terminal.report(said, { items: pulled, same: same.length, kept });
   tellUnchanged(command, pulled);

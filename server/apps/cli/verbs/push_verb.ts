@@ -144,7 +144,7 @@ function tellAll(
   const bytes = pushed.reduce((sum, { size }) => sum + size, 0);
   if (!isOne) {
     const others = same > 0 ? `; the pool already has the other ${same}` : "";
-    terminal.say(`${verb}ed ${pushed.length} files, ${formatSize(bytes)}${others}`);
+    terminal.say(`${verb}ed ${formatCount(pushed.length, "file")}, ${formatSize(bytes)}${others}`);
   }
   if (keptBytes > 0) terminal.remark(unchangedWords({ keptBytes, bytes }));
   if (unsent > 0) {

@@ -178,7 +178,7 @@ Deno.test("push -r and pull -r carry an edit that keeps size and date", async ()
     await run("push", "-r", "dir");
     await run("pull", "-r", "dir", "back");
     await write(join(folder, "dir/a"), "other");
-    assert.match((await run("push", "-r", "dir")).said, /^pushed 1 files/);
+    assert.match((await run("push", "-r", "dir")).said, /^pushed 1 file,/);
     for (const name of pool.files().keys()) await pool.redate(name, Date.now());
     await run("pull", "-r", "dir", "back");
     assert.equal(await Deno.readTextFile(join(folder, "back/a")), "other");
