@@ -82,6 +82,7 @@ const problemMeanings: Readonly<Record<ProblemCode, string>> = {
 };
 
 const workerTasks: Readonly<Record<string, string>> = {
+  "old records": "deletes expired links, audit entries, and records of renames and restores",
   "access keys": "re-encrypts access keys after the pool secret changes",
   "accounts": "re-encrypts users' secrets after the pool secret changes",
   "buckets": "creates the buckets listed in the settings",

@@ -42,6 +42,7 @@ import type { NodeEngines } from "./node_engines.ts";
 import { takesRoom } from "../../engine/upkeep/policies/conversion_job.ts";
 import type { Policies } from "../../engine/upkeep/policies/policy_service.ts";
 import { dutyWorkers, isOnDuty } from "./node_network.ts";
+import { startRecordCleanup } from "./record_cleanup.ts";
 import { makePolicies } from "./node_policies.ts";
 import { startAccountWork } from "../../engine/access/people/account_work.ts";
 import { BulkJobs } from "../../engine/jobs/bulk/bulk_jobs.ts";
@@ -170,7 +171,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
       jobs.resume();
       sweepBulkJobs(options, bulkJobs);
       limitVersions(options, { actions, collect });
-      workOnBuckets(options);
+      workOnBuckets(options, clock);
       policies.start();
       options.network.report.add(startGrowth(ports.resize, options.workers));
     },
@@ -280,7 +281,7 @@ function sweepBulkJobs(options: NodeControlOptions, bulkJobs: BulkJobs): void {
   workers.start({ name: "jobs", everyMs: bulkSweepMs, step });
 }
 
-function workOnBuckets(options: NodeControlOptions): void {
+function workOnBuckets(options: NodeControlOptions, clock: ClockWatch): void {
   const { engines: { pool, own, catalog, sync, wantedBuckets: wanted }, network } = options;
   const common = {
     workers: dutyWorkers(options),
@@ -297,6 +298,9 @@ function workOnBuckets(options: NodeControlOptions): void {
     connected: () => host.peers().filter(({ role }) => role === "tab"),
     drop: (tab: NodeId) => host.dropTab(tab, "the ticket of this browser peer was revoked"),
   };
+  const retentionMs = (): number => options.live.retention.periodMs();
+  const clockIsRight = (): boolean => clock.fault() === undefined;
+  startRecordCleanup({ ...common, own, clockIsRight, retentionMs });
   startAccountWork({ ...common, accounts, tokens, tabs });
 }
 

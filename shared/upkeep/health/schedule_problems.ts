@@ -12,9 +12,10 @@ const graceDaysMin = 4;
 
 /** What each periodic worker does. The phrase follows "has not finished". */
 const activities: Readonly<Record<string, string>> = {
-  accounts: "deleting old records",
+  accounts: "deleting old records of browser peers",
   collector: "deleting unused blocks",
   expiry: "applying expiry rules",
+  "old records": "deleting expired records",
   references: "checking which blocks are in use",
   snapshots: "a snapshot of its database",
   versions: "limiting the space of earlier versions",

@@ -107,7 +107,7 @@ export async function createLink(
   // Another node may have overwritten a linked file before it learned of this link. Make sure that
   // the overwritten version is kept for the link.
   await tryToUpdateRetention(ports, { id, record, signal: maker.signal });
-  await removeExpired(ports);
+  await removeExpiredLinks(ports);
   return { ...await listedLink(ports, { id, value: record }), expiresAt };
 }
 
@@ -196,11 +196,16 @@ async function liveFolder(
 /**
  * Deletes some expired links. It scans links in the order of their original expiry, which is
  * encoded in their IDs, and skips those that are still valid because their expiry was extended.
+ * @returns how many records it deleted
  */
-async function removeExpired({ own, now }: LinkPorts): Promise<void> {
+export async function removeExpiredLinks(
+  { own, now }: Pick<LinkPorts, "own" | "now">,
+): Promise<number> {
+  let removed = 0;
   for (const { folder } of [linkRecords, linkLists]) {
     let after: string | undefined;
-    for (let removed = 0; removed < cleanedAtOnce;) {
+    const limit = removed + cleanedAtOnce;
+    while (removed < limit) {
       const { items: [item] } = await own.files.entries({ prefix: folder, after, limit: 1 });
       after = item?.kind === "file" ? item.info.name : folder;
       const id = after.slice(folder.length);
@@ -212,4 +217,5 @@ async function removeExpired({ own, now }: LinkPorts): Promise<void> {
       removed++;
     }
   }
+  return removed;
 }

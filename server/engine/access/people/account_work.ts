@@ -1,5 +1,5 @@
 // The loop of accounts. It keeps the secrets of users' keys sealed with the pool's present keys,
-// disconnects tabs whose tickets were revoked, and deletes old entries of the audit log.
+// disconnects tabs whose tickets were revoked, and deletes the old records of tabs.
 
 import { resealed } from "../auth/stored_keys.ts";
 import { ssoId, ssoRecords, type StoredSso } from "./account_records.ts";
@@ -9,7 +9,6 @@ import type { NodeId } from "../../../../shared/base/ids.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
 import type { WorkerOptions, Workers } from "../../../platform/work/workers.ts";
 import { Accounts } from "./accounts.ts";
-import { dropOldEntries } from "./audit.ts";
 import { resealUserKeys } from "./user_keys.ts";
 import type { KnownTokens } from "./tab_logins.ts";
 import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
@@ -44,7 +43,7 @@ async function resealSso(accounts: Accounts, poolKeys: readonly Uint8Array[]): P
 /** Starts the loop. */
 export function startAccountWork(options: AccountWorkOptions): void {
   const { accounts, poolKeys } = options;
-  const { own, now } = accounts.options;
+  const { now } = accounts.options;
   const step: WorkerOptions["step"] = async (_, isDiskResting, task) => {
     for (const tab of options.tabs.connected()) {
       if (await isBarred(options, tab)) options.tabs.drop(tab.id);
@@ -61,10 +60,7 @@ export function startAccountWork(options: AccountWorkOptions): void {
       await accounts.tabLogins.publish(options.tokens);
       if (!isDiskResting && options.isOnDuty() && Math.abs(now() - completedAt) > dropMs) {
         await accounts.tabLogins.dropOld();
-        if (isUsed) {
-          await dropOldEntries(own, now());
-          await dropOldSeeders(accounts);
-        }
+        if (isUsed) await dropOldSeeders(accounts);
         completedAt = now();
       }
     } catch (error) {

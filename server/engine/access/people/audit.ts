@@ -108,12 +108,12 @@ export async function auditPage(
   return { items: page.items.map(({ value }) => value), next };
 }
 
-/** Deletes some of the entries that are too old. @throws as OwnRecords.remove() */
-export async function dropOldEntries(own: OwnRecords, now: number): Promise<void> {
+/** Deletes some expired entries. @returns how many @throws as OwnRecords.remove() */
+export async function dropOldEntries(own: OwnRecords, now: number): Promise<number> {
   const after = auditRecords.folder + idAt(now - keepMs);
-  for (const { id } of (await own.list(auditRecords, { after, limit: 100 })).items) {
-    await own.remove(auditRecords, id);
-  }
+  const { items } = await own.list(auditRecords, { after, limit: 100 });
+  for (const { id } of items) await own.remove(auditRecords, id);
+  return items.length;
 }
 
 function idAt(ms: number): string {

@@ -30,6 +30,7 @@ import {
 const valueBytesMax = 64 * 1024;
 /** The JSON of the values that are kept parsed, since each request peeks at some. */
 const parsedCharactersMax = 2 ** 20;
+const removalBatchSize = 100;
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -297,6 +298,23 @@ export class OwnRecords {
     }
     await this.#changed(kind, id);
     return true;
+  }
+
+  /** Deletes a limited number of the records that pass a test. @returns how many it deleted */
+  async removeSome<Value extends Fields>(
+    kind: OwnKind<Value>,
+    test: (value: Value) => boolean,
+  ): Promise<number> {
+    let removed = 0;
+    let after: string | undefined;
+    do {
+      const page: OwnPage<Value> = await this.list(kind, { after, limit: removalBatchSize });
+      for (const { id, value } of page.items) {
+        if (test(value) && await this.removeIf(kind, { id, test })) removed++;
+      }
+      after = page.next ?? undefined;
+    } while (after !== undefined && removed < removalBatchSize);
+    return removed;
   }
 
   async #changed(

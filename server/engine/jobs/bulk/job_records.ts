@@ -54,10 +54,14 @@ const undoRecords = {
   folder: `${ownFolders.secret}job-undo/`,
   shape: v.pick(recordShape, ["user", "keyId", "startedAt", "undo"]),
 } as const;
-const undoSampleSize = 8;
 const paramsFolder = `${jobFolder}params/`;
 /** A record has 64 KiB. The rest is for the checkpoint. */
 const inlineBytesMax = 16 * 1024;
+
+/** Deletes some records of jobs that are too old to undo. @returns how many */
+export function removeOldUndoRecords(own: OwnRecords, now: number): Promise<number> {
+  return own.removeSome(undoRecords, ({ startedAt }) => now - startedAt > undoKeptMs);
+}
 
 /** Returns the unfinished jobs of all nodes, as this node's catalog has them. */
 export function followJobs(catalog: FollowedCatalog): () => PoolJob[] {
@@ -98,14 +102,6 @@ export class JobRecords {
     if (undo === undefined) return;
     try {
       await this.#own.change(undoRecords, { id, edit: () => ({ user, keyId, startedAt, undo }) });
-      // Check the few undo records that follow this job's ID, and delete the expired ones. Job IDs
-      // are random, so over many jobs every record gets checked.
-      const sample = { after: undoRecords.folder + id, limit: undoSampleSize };
-      for (const old of (await this.#own.list(undoRecords, sample)).items) {
-        if (startedAt - old.value.startedAt > undoKeptMs) {
-          await this.#own.remove(undoRecords, old.id);
-        }
-      }
     } catch {
       // Ignore a failure to save the undo data: jobs must run and be cancellable in a full pool.
     }

@@ -88,7 +88,6 @@ export const renameRecords = {
 
 /** A computer that syncs a folder may be switched off for months. */
 const keepMs = 366 * dayMs;
-const checkedForAge = 8;
 /** These limits keep a rename record within the maximum record size. */
 const [earlierBytesMax, authorsMax, copiedMax] = [20_000, 20, 3_000];
 /** Where a forgotten rename leads. Otherwise the next folder of that name would get its past. */
@@ -285,10 +284,7 @@ export async function lastRename(own: OwnRecords, from: string): Promise<RenameR
   return (await own[read](renameRecords, idOf(from)))?.value;
 }
 
-/**
- * Stores a folder rename, and deletes some expired rename records. With `isFinal`, it waits until
- * every reachable node has the new record.
- */
+/** Stores a folder rename. With `isFinal`, it waits until every reachable node has the record. */
 export async function noteRename(
   own: OwnRecords,
   rename: RenameRecord,
@@ -317,12 +313,18 @@ export async function noteRename(
   };
   const isLikelyNew = await own.peek(renameRecords, id) === undefined;
   await own.change({ ...renameRecords, isUrgent: isFinal }, { id, edit, isLikelyNew });
-  if (rename.movedAt !== undefined) return;
-  // Ids are hashes, so the neighbours of each new record are a sample of all.
-  const after = renameRecords.folder + id;
-  for (const old of (await own.list(renameRecords, { after, limit: checkedForAge })).items) {
-    if (rename.begunAt - old.value.begunAt > keepMs) await own.remove(renameRecords, old.id);
-  }
+}
+
+/** Deletes some records that neither `sync` nor earlier versions still need. @returns how many */
+export function removeOldRenames(
+  own: OwnRecords,
+  { now, retentionMs }: { readonly now: number; readonly retentionMs: number },
+): Promise<number> {
+  const cutoff = now - Math.max(keepMs, retentionMs);
+  return own.removeSome(
+    renameRecords,
+    (record) => Math.max(record.begunAt, latestTimeOf(record)) < cutoff,
+  );
 }
 
 /** The present name of the folder that had this name at a time, also after a rename above it. */
