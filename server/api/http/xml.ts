@@ -98,6 +98,7 @@ const tokens = [
   "[^<]+",
 ].join("|");
 const invalidEntity = /&(?!(?:amp|lt|gt|quot|apos|#\d{1,7}|#[xX][\da-fA-F]{1,6});)/;
+const quotedText = /^&(?:quot|#34);([^&]*)&(?:quot|#34);$/;
 const attributeToken = new RegExp(String.raw`(${tagName})\s*=\s*(${quoted})`, "gu");
 
 /** Reads a document. @returns its root; undefined when it is malformed @throws never */
@@ -146,7 +147,11 @@ function openTag(
   attributes: string,
   outer: Spaces,
 ): OpenElement | undefined {
-  const matches = attributes === "" ? [] : [...attributes.matchAll(attributeToken)];
+  // A listing of a large bucket has millions of such tags.
+  if (attributes === "" && !tag.includes(":")) {
+    return emptyElement({ tag, spaces: outer, space: spaceOf("", outer) ?? "", name: tag });
+  }
+  const matches = [...attributes.matchAll(attributeToken)];
   const pairs = matches.map(([, name = "", value = ""]) => ({
     name,
     value: unescaped(value.slice(1, -1).replace(/[\t\n\r]/g, " ")),
@@ -197,6 +202,9 @@ function resolved(name: string, spaces: Spaces): XmlName | undefined {
  */
 function unescaped(value: string): string | undefined {
   if (!value.includes("&")) return value;
+  // Each object in a listing has a quoted ETag.
+  const inQuotes = quotedText.exec(value)?.[1];
+  if (inQuotes !== undefined) return `"${inQuotes}"`;
   if (invalidEntity.test(value)) return undefined;
   const units = new Uint16Array(value.length);
   let length = 0;

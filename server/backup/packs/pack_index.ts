@@ -128,7 +128,8 @@ export class PackIndex {
     );
     if (row === undefined) return undefined;
     const versions = row.versions === null ? undefined : JSON.parse(row.versions);
-    return { ...row, name, versions, version: row.version ?? undefined };
+    const { bytes, writtenAt, version } = row;
+    return { name, bytes, writtenAt, versions, version: version ?? undefined };
   }
 
   packs(filter: keyof typeof packFilters): Generator<Pack> {
