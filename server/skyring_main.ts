@@ -53,8 +53,15 @@ async function run(): Promise<number | void> {
   const isOrder = name === "cluster" && /^\w/.test(args[0] ?? "");
   if (isOrder || !isProgramName(name)) {
     const client = partFile("server/apps/cli/main.ts");
-    if (isDeno) return await load(client);
-    const all = [...partArguments(client, ["--allow-all"]), ...words];
+    // V8's flags nearly halve the memory of these commands, and only a new process accepts them.
+    const needsV8Flags = !isSingleFile && (name === "backup" || name === "rescue");
+    if (isDeno && !needsV8Flags) return await load(client);
+    const flags = ["--allow-all"];
+    if (needsV8Flags) {
+      const { v8Arguments } = await import("./apps/launch/permissions.ts");
+      flags.push(...v8Arguments());
+    }
+    const all = [...partArguments(client, flags), ...words];
     return await startDeno(all, { isSupervised: false }).ended;
   }
   // A client command starts sooner without these.

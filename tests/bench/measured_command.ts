@@ -5,6 +5,7 @@ import { join } from "node:path";
 import type { Program } from "../e2e/node_child.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { childrenCpuSeconds, peakBytesOf } from "./process_meter.ts";
+import { v8Arguments } from "../../server/apps/launch/permissions.ts";
 
 export interface CommandCost {
   readonly seconds: number;
@@ -37,14 +38,17 @@ export async function measureCommand(
   };
 }
 
-/** Measures `skyring LINE`, with `folder` as its current folder and its home. */
+/**
+ * Measures `skyring LINE`, with `folder` as its current folder and its home, and with the V8 flags
+ * that the launcher gives to `backup` and `rescue`.
+ */
 export function measureSkyring(
   line: string,
   { program, url, folder }: { program: Program; url: string; folder: string },
 ): Promise<CommandCost> {
   const main = join(program.checkout, "server/apps/cli/main.ts");
   return measureCommand(Deno.execPath(), {
-    args: ["run", "--quiet", "--no-check", "-A", main, ...line.split(" ")],
+    args: ["run", "--quiet", "--no-check", "-A", ...v8Arguments(), main, ...line.split(" ")],
     cwd: folder,
     env: { SKYRING_CWD: folder, SKYRING_HOME: folder, SKYRING_NODE: url, SKYRING_TOKEN: testToken },
   });

@@ -32,7 +32,7 @@ export function nodeRights(paths: {
 }): string[] {
   return [
     ...trustOf(paths.chain),
-    ...tuned(),
+    ...v8Arguments(),
     "--no-prompt",
     "--allow-net",
     "--allow-sys=hostname,networkInterfaces,statfs,homedir,osUptime,uid",
@@ -53,7 +53,7 @@ export function gatewayRights(paths: {
 }): string[] {
   return [
     ...trustOf(paths.chain),
-    ...tuned(),
+    ...v8Arguments(),
     "--no-prompt",
     "--allow-net",
     `--allow-sys=homedir${paths.httpsLan ? ",hostname,networkInterfaces" : ""}`,
@@ -70,7 +70,7 @@ export function nodeV8Flags(): readonly string[] {
 }
 
 /** Blocks are short-lived. Frequent collections keep memory small (docs/internals/speed.md). */
-function tuned(): string[] {
+export function v8Arguments(): string[] {
   const flags = nodeV8Flags();
   return flags.length === 0 ? [] : [`--v8-flags=${flags.join(",")}`];
 }

@@ -2,6 +2,7 @@
 // (backup_model.ts). The pool and the bucket are mocks, so the node's own work is not included.
 // The model is kept in this process's memory.
 
+import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { BackupKey } from "../../../server/backup/packs/backup_key.ts";
 import { PackBackup } from "../../../server/backup/packs/pack_backup.ts";
@@ -12,8 +13,11 @@ import { lastRelease, presentProgram, programOf } from "../../release/releases.t
 import { MemoryStore, modelFile, ModelPool } from "../../unit/server/backup/backup_model.ts";
 import { measureSkyring } from "../measured_command.ts";
 import type { Model, ModelRows } from "./model_row.ts";
+import { fillThinModel } from "./thin_backup.ts";
+import { element, text } from "../../../server/api/http/xml.ts";
 
 type Scene = Awaited<ReturnType<typeof buildScene>>;
+type TargetKind = "folder" | "bucket" | "versioned bucket" | "thin bucket";
 
 const leavesPerPack = 16;
 const pageObjects = 1_000;
@@ -23,13 +27,22 @@ export const backupRows: ModelRows = {
   async backup(model) {
     await using scene = await buildScene(model, "bucket");
     await scene.measure("one new file", scene.withNewFile("backup TARGET"));
-    await scene.measure("prune", "backup --prune --keep 1 TARGET");
+    await scene.measure("the same with --keep", scene.withNewFile("backup --keep 2 TARGET"));
     const cache = join(scene.folder, "backup-cache");
     const cacheBytes = filesIn(cache).reduce((sum, path) => sum + Deno.statSync(path).size, 0);
     model.add("backup cache", cacheBytes / 2 ** 20, "MiB");
     await Deno.remove(cache, { recursive: true });
     await scene.measure("restore a photo, no cache", "backup --restore TARGET photos/0/0");
-    await scene.measure("rescue a film", "rescue TARGET --folder films/0 --to film");
+    await Deno.remove(cache, { recursive: true });
+    await scene.measure("rescue a photo, no cache", "rescue TARGET --folder photos/0/0 --to out");
+  },
+  async "backup-versioned"(model) {
+    await using scene = await buildScene(model, "versioned bucket");
+    await scene.measure("one new file", scene.withNewFile("backup TARGET"));
+  },
+  async "backup-thin"(model) {
+    await using scene = await buildScene(model, "thin bucket");
+    await scene.measure("restore a photo", "backup --restore TARGET photos/0/0");
   },
   async "backup-read-all"(model) {
     await using scene = await buildScene(model, "folder");
@@ -56,14 +69,15 @@ async function compareWithRelease(model: Model, { measure, run, withNewFile }: S
 }
 
 /** Builds a backup with one run, and this computer's cache of it. */
-async function buildScene(model: Model, kind: "bucket" | "folder") {
+async function buildScene(model: Model, kind: TargetKind) {
   const folder = await Deno.makeTempDir({ dir: model.folder });
   const key = new BackupKey();
   await key.save(join(folder, "key"));
   await Deno.writeTextFile(join(folder, "secret"), "unused");
-  const { pool, store } = await fillModel(model.gib, key);
+  const isThin = kind === "thin bucket";
+  const { pool, store } = await (isThin ? fillThinModel : fillModel)(model.gib, key);
   if (kind === "folder") moveToFolder(store, join(folder, "vault"));
-  const bucket = new ModelBucket(store);
+  const bucket = new ModelBucket(store, kind === "versioned bucket");
   const poolServer = Deno.serve(onLoopback, (request) => pool.answer(request));
   const bucketServer = Deno.serve(onLoopback, (request) => bucket.answer(request));
   const url = `http://127.0.0.1:${poolServer.addr.port}`;
@@ -77,10 +91,11 @@ async function buildScene(model: Model, kind: "bucket" | "folder") {
     const cost = await run(line, program);
     model.add(`backup in a ${kind}, ${name}`, cost.cpuSeconds, "s CPU");
     model.add(`  ${name}: peak`, cost.peakMib, "MiB");
-    if (kind === "bucket") model.add(`  ${name}: requests`, bucket.requests, "");
+    if (kind !== "folder") model.add(`  ${name}: requests`, bucket.requests, "");
     return cost;
   }
-  await measure("resume, no cache", "backup TARGET");
+  if (isThin) await measure("resume and prune, no cache", "backup --keep 1 TARGET");
+  else await measure("resume, no cache", "backup TARGET");
   return {
     folder,
     run,
@@ -128,44 +143,50 @@ function moveToFolder({ objects }: MemoryStore, folder: string): void {
   objects.clear();
 }
 
-/** Serves a store as a bucket without versioning, and counts the requests. */
+/** Serves a store as a bucket, and counts the requests. Each object has one version. */
 class ModelBucket {
   requests = 0;
   readonly #listings = new Map<string, string[]>();
 
-  constructor(readonly store: MemoryStore) {}
+  constructor(readonly store: MemoryStore, readonly isVersioned: boolean) {}
 
   async answer(request: Request): Promise<Response> {
     this.requests++;
     const { store } = this;
     const { pathname, searchParams: query } = new URL(request.url);
     const name = pathname.slice("/bucket/".length);
-    if (query.has("list-type")) return new Response(this.#page(query));
+    if (query.has("list-type") || query.has("versions")) return new Response(this.#page(query));
+    if (query.has("versioning") && this.isVersioned) {
+      return new Response(element("VersioningConfiguration", text("Status", "Enabled")));
+    }
     if (request.method === "PUT") {
       const { writtenAt } = await store.write(name, await request.bytes());
-      return new Response(null, { headers: { etag: `"${etagOf(writtenAt)}"` } });
+      const version = this.isVersioned && { "x-amz-version-id": etagOf(writtenAt) };
+      return new Response(null, { headers: { etag: `"${etagOf(writtenAt)}"`, ...version } });
     }
-    if (!store.objects.has(name)) return new Response(null, { status: 404 });
+    if (!store.has(name)) return new Response(null, { status: 404 });
     if (request.method === "GET") return new Response(store.get(name).bytes);
-    store.objects.delete(name);
+    assert.ok(store.objects.delete(name), `${name} is still needed`);
     return new Response(null, { status: 204 });
   }
 
   #page(query: URLSearchParams): string {
     const prefix = query.get("prefix") ?? "";
-    const start = Number(query.get("continuation-token"));
+    const start = Number(query.get("continuation-token") ?? query.get("key-marker"));
     if (start === 0) this.#listings.set(prefix, this.store.names(prefix).sort());
     const names = this.#listings.get(prefix) ?? [];
     const end = start + pageObjects;
     const items = names.slice(start, end).map((name) => {
       const { bytes, writtenAt } = this.store.describe(name);
-      return `<Contents><Key>${name}</Key><Size>${bytes}</Size>` +
+      const fields = `<Key>${name}</Key><Size>${bytes}</Size>` +
         `<LastModified>${new Date(writtenAt).toISOString()}</LastModified>` +
-        `<ETag>&quot;${etagOf(writtenAt)}&quot;</ETag>` +
-        "<StorageClass>STANDARD</StorageClass></Contents>";
+        `<ETag>&quot;${etagOf(writtenAt)}&quot;</ETag><StorageClass>STANDARD</StorageClass>`;
+      return this.isVersioned
+        ? element("Version", fields, text("VersionId", etagOf(writtenAt)), text("IsLatest", true))
+        : element("Contents", fields);
     });
-    return `<ListBucketResult><IsTruncated>${end < names.length}</IsTruncated>` +
-      `<NextContinuationToken>${end}</NextContinuationToken>${items.join("")}</ListBucketResult>`;
+    const next = text(this.isVersioned ? "NextKeyMarker" : "NextContinuationToken", end);
+    return element("ListBucketResult", text("IsTruncated", end < names.length), next, ...items);
   }
 }
 

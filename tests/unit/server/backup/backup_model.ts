@@ -113,6 +113,10 @@ export class MemoryStore implements ObjectStore {
     return { name, bytes: bytes.length, writtenAt };
   }
 
+  has(name: string): boolean {
+    return this.objects.has(name);
+  }
+
   get(name: string) {
     const object = this.objects.get(name);
     if (object === undefined) throw goneError(name);
