@@ -4,6 +4,7 @@
 //   skyring-backup              says what the folder is
 //   blocks/segments/N           blocks (segment_format.ts); a closed segment never changes
 //   blocks/segments/N.open      marks a segment that was not synced, so its blocks are checked
+//   blocks/lists/N.list         optional: the blocks in a closed segment (segment_list.ts)
 //   snapshots/TIME.records      the records of one run (record_file.ts)
 //   snapshots/TIME.own          the pool's own records of that run, one JSON object a line
 //   snapshots/TIME.keys         what opens those, as JSON; only for a pool without a secret
@@ -17,7 +18,6 @@ import * as v from "valibot";
 import { poolKeysShape } from "../../shared/api/backup_answers.ts";
 import { segmentBytesMax } from "../../shared/base/disk_limits.ts";
 import type { Cid } from "../../shared/base/ids.ts";
-import { decodeCurrent } from "../../shared/files/file_entry.ts";
 import { createBlockPaths } from "../engine/blocks/store/block_paths.ts";
 import { headerOf, recordHeaderBytes } from "../engine/blocks/store/segment_format.ts";
 import type {
@@ -45,6 +45,14 @@ import type { Pace } from "../platform/work/pace.ts";
 import { flushFiles, flushNames } from "../platform/disk/flush.ts";
 import { runsByTime } from "../../shared/formats/v0_5/backup_runs.ts";
 import { nextTurn } from "../platform/work/clock.ts";
+import { addToTotals } from "../engine/upkeep/rescue/run_totals.ts";
+import { KiB } from "../../shared/base/limits.ts";
+import { ifExists } from "../platform/disk/disk_errors.ts";
+import {
+  listedRecordsMax,
+  type ListEntry,
+  writeSegmentList,
+} from "../engine/blocks/store/segment_list.ts";
 
 const markFile = "skyring-backup";
 const markText = "A backup of a Skyring pool, format 1.\n" +
@@ -57,6 +65,15 @@ interface WriterOptions {
   readonly pace: Pace | undefined;
   /** The latest of all known clocks. */
   readonly now: number;
+  /** Whether to read every block's header, instead of the lists of the segments. */
+  readonly readsHeaders: boolean;
+}
+
+interface OpenSegment {
+  readonly file: Deno.FsFile;
+  readonly path: string;
+  readonly entries: ListEntry[];
+  end: number;
 }
 
 /** Whether a folder is such a backup. */
@@ -72,7 +89,9 @@ export function readPlainBackup(folder: string, now: number): Backup {
     name: folder,
     ...runs,
     open: (at, onDamage) => {
-      addBackupBlocks(folder, blocks);
+      for (const { path, isOpen } of segmentsIn(folder)) {
+        blocks.addSegment(path, { checks: isOpen });
+      }
       return openRun(pathOf(at), { blocks, onDamage });
     },
     [Symbol.dispose]: () => blocks[Symbol.dispose](),
@@ -97,10 +116,10 @@ export async function writePlainBackup(
     if (isEmpty) await writeDurably(join(folder, markFile), markText, { mode: 0o644 });
     // Flush the segment files that a killed backup left open. This backup reuses the blocks in
     // those files, which may so far be only in the page cache.
-    const { segments } = createBlockPaths(blocksFolder(folder));
-    const unclosed = namesIn(segments).flatMap((name) => /^(\d+)\.open$/.exec(name)?.[1] ?? []);
-    await flushFiles(unclosed.map((name) => join(segments, name)));
-    return new FolderWriter(lock, options);
+    await flushFiles(segmentsIn(folder).filter(({ isOpen }) => isOpen).map(({ path }) => path));
+    const writer = new FolderWriter(lock, options);
+    await writer.findBlocks(options);
+    return writer;
   } catch (error) {
     await lock.release();
     throw error;
@@ -125,24 +144,17 @@ function beside(recordsPath: string, ending: "own" | "keys"): string {
 
 function totalsIn(path: string): RunTotals {
   const findings = noFindings();
-  let [files, bytes] = [0, 0];
-  for (const { key, value } of readRecordFile(path, findings)) {
-    if (key.kind !== "file" || value.deleted) continue;
-    files++;
-    bytes += decodeCurrent(value.body)?.size ?? 0;
-  }
-  return { files, bytes, failed: findings.isWhole ? 0 : 1 };
+  const totals = { files: 0, bytes: 0 };
+  for (const record of readRecordFile(path, findings)) addToTotals(totals, record);
+  return { ...totals, failed: findings.isWhole ? 0 : 1 };
 }
 
 async function openRun(
   path: string,
   { blocks, onDamage }: { readonly blocks: FoundBlocks; readonly onDamage: OnDamage },
 ): Promise<SavedRun> {
-  const textOf = async (ending: "own" | "keys") => {
-    const bytes = await readIfThere(beside(path, ending));
-    return bytes && Buffer.from(bytes).toString();
-  };
-  const keys = v.safeParse(v.optional(keysJson), await textOf("keys"));
+  const keyBytes = await readIfThere(beside(path, "keys"));
+  const keys = v.safeParse(v.optional(keysJson), keyBytes && Buffer.from(keyBytes).toString());
   if (!keys.success) onDamage(beside(path, "keys"), "it is damaged");
   return {
     blocks,
@@ -152,30 +164,42 @@ async function openRun(
       yield* readRecordFile(path, findings);
       if (!findings.isWhole) onDamage(path, "it is damaged; use --at to select an earlier run");
     },
-    async own() {
-      const text = await textOf("own");
-      if (text === undefined) onDamage(beside(path, "own"), "it is missing");
-      return text?.split("\n").filter(Boolean) ?? [];
-    },
+    own: () => linesIn(beside(path, "own"), onDamage),
   };
 }
 
-/** Adds the blocks of a backup. @returns the number of its last segment */
-function addBackupBlocks(folder: string, blocks: FoundBlocks): number {
+async function* linesIn(path: string, onDamage: OnDamage): AsyncGenerator<string> {
+  using file = ifExists(() => Deno.openSync(path));
+  if (file === undefined) return onDamage(path, "it is missing");
+  const decoder = new TextDecoder();
+  const buffer = new Uint8Array(64 * KiB);
+  let rest = "";
+  for (let bytes = await file.read(buffer); bytes !== null; bytes = await file.read(buffer)) {
+    const lines = (rest + decoder.decode(buffer.subarray(0, bytes), { stream: true })).split("\n");
+    rest = lines.pop() ?? "";
+    yield* lines.filter(Boolean);
+  }
+  if (rest !== "") yield rest;
+}
+
+function segmentsIn(folder: string): { number: number; path: string; isOpen: boolean }[] {
   const paths = createBlockPaths(blocksFolder(folder));
   const names = new Set(namesIn(paths.segments));
-  let last = 0;
-  for (const name of names) {
-    if (!/^\d+$/.test(name)) continue;
-    blocks.addSegment(paths.segment(Number(name)), { checks: names.has(`${name}.open`) });
-    last = Math.max(last, Number(name));
-  }
-  return last;
+  return [...names].filter((name) => /^\d+$/.test(name)).map((name) => ({
+    number: Number(name),
+    path: paths.segment(Number(name)),
+    isOpen: names.has(`${name}.open`),
+  }));
+}
+
+/** Collects a segment's list. One with too many records stays incomplete, and is not written. */
+function addToList(entries: ListEntry[], entry: ListEntry): void {
+  if (entries.length < listedRecordsMax) entries.push(entry);
 }
 
 /** Appends blocks to new segments of a backup. Methods throw system errors. */
 class FolderWriter implements BackupWriter {
-  readonly hasContent: boolean;
+  hasContent = false;
   readonly earlier: BackupWriter["earlier"];
   readonly #lock: FolderLock;
   readonly #pace: Pace | undefined;
@@ -183,15 +207,25 @@ class FolderWriter implements BackupWriter {
   readonly #blocks = new FoundBlocks();
   readonly #turn = new Semaphore(() => 1);
   #onStored: NewRun["onStored"];
-  #segment: number;
-  #open: { readonly file: Deno.FsFile; readonly path: string; end: number } | undefined;
+  #segment = 0;
+  #open: OpenSegment | undefined;
 
   constructor(lock: FolderLock, { pace, now }: WriterOptions) {
     this.#pace = pace;
     this.#lock = lock;
     this.#folder = lock.folder;
-    this.#segment = addBackupBlocks(lock.folder, this.#blocks);
     this.earlier = runsIn(lock.folder, now);
+  }
+
+  /** Indexes the existing segments, and adds the lists that an earlier release did not write. */
+  async findBlocks({ readsHeaders }: WriterOptions): Promise<void> {
+    for (const { number, path, isOpen } of segmentsIn(this.#folder)) {
+      const entries: ListEntry[] = [];
+      const onHeader = (entry: ListEntry): void => addToList(entries, entry);
+      this.#blocks.addSegment(path, { checks: isOpen, readsHeaders, onHeader });
+      if (!isOpen) await writeSegmentList(path, entries);
+      this.#segment = Math.max(this.#segment, number);
+    }
     this.hasContent = this.earlier.runs.length > 0 && this.#blocks.hasAny();
   }
 
@@ -225,6 +259,7 @@ class FolderWriter implements BackupWriter {
       await writeAll(open.file, bytes);
       const offset = open.end + recordHeaderBytes;
       this.#blocks.add(cid, { path: open.path, offset, bytes: bytes.length });
+      addToList(open.entries, { cid, bytes: bytes.length });
       open.end = offset + bytes.length;
       this.#onStored?.(bytes.length);
       if (open.end >= segmentBytesMax) await this.#end();
@@ -238,7 +273,7 @@ class FolderWriter implements BackupWriter {
     const beforeNaming = async (path: string) => {
       const { own, keys } = run;
       await this.#sync();
-      await writeDurably(beside(path, "own"), own.map((line) => `${line}\n`).join(""));
+      await writeDurably(beside(path, "own"), Iterator.from(own).map((line) => `${line}\n`));
       if (keys !== undefined) await writeDurably(beside(path, "keys"), JSON.stringify(keys));
     };
     const { pool } = noFindings();
@@ -256,7 +291,7 @@ class FolderWriter implements BackupWriter {
     await this.#turn.run(() => this.#end());
   }
 
-  async #begin(): Promise<{ file: Deno.FsFile; path: string; end: number }> {
+  async #begin(): Promise<OpenSegment> {
     const paths = createBlockPaths(blocksFolder(this.#folder));
     await Deno.mkdir(paths.segments, { recursive: true, mode: 0o700 });
     await syncFolder(paths.root);
@@ -264,17 +299,18 @@ class FolderWriter implements BackupWriter {
     const path = paths.segment(++this.#segment);
     await writeDurably(`${path}.open`, new Uint8Array(0));
     const file = await Deno.open(path, { write: true, createNew: true, mode: 0o600 });
-    return { file, path, end: 0 };
+    return { file, path, entries: [], end: 0 };
   }
 
   async #end(): Promise<void> {
     if (this.#open === undefined) return;
-    const { path, end } = this.#open;
+    const { path, entries, end } = this.#open;
     using file = this.#open.file;
     this.#open = undefined;
     await file.truncate(end);
     await syncFile(file);
     await Deno.remove(`${path}.open`);
     await syncFolder(join(path, ".."));
+    await writeSegmentList(path, entries);
   }
 }

@@ -4,7 +4,12 @@
 import { dirname } from "node:path";
 import * as v from "valibot";
 import { parseKeepRule } from "../../shared/backup/keep_rule.ts";
-import { clockToleranceMs, runsUpTo, timeOfNewRun } from "../../shared/backup/run_times.ts";
+import {
+  clockToleranceMs,
+  lastCheckpointMsMax,
+  runsUpTo,
+  timeOfNewRun,
+} from "../../shared/backup/run_times.ts";
 import { hasCode, messageOf, SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { formatCount, formatSize } from "../../shared/base/units.ts";
@@ -35,6 +40,7 @@ import { CacheFailure } from "./packs/index_database.ts";
 import { NeededBlocks } from "./packs/needed_blocks.ts";
 import { repairLostIndexes } from "./packs/index_repair.ts";
 import { OwnSnapshot } from "./own_snapshot.ts";
+import { fileCountOf } from "../engine/upkeep/rescue/run_totals.ts";
 
 /** What to do, and where. */
 export interface JobOrder {
@@ -91,7 +97,7 @@ export async function backUp(ports: BackupPorts, order: JobOrder): Promise<ExitC
   using reporter = new Reporter(ports, order);
   const warning = target.inBucket && proxyWarning(target.inBucket.url, Deno.env.get);
   if (warning) output.warn(warning);
-  const own = new OwnSnapshot({ ...ports, isEncrypted: target.encrypted !== undefined });
+  using own = new OwnSnapshot({ ...ports, isEncrypted: target.encrypted !== undefined });
   let written: Written;
   try {
     // This also finds a pool that does not answer, before anything is made at the target.
@@ -108,7 +114,7 @@ export async function backUp(ports: BackupPorts, order: JobOrder): Promise<ExitC
     if (isNews) await reporter.end({ state: "failed", error: failure.message });
     throw failure;
   }
-  const { counts, totals: { files, bytes, failed }, fetched, badBlocks, faults, pruned } = written;
+  const { counts, totals: { bytes, failed }, fetched, badBlocks, faults, pruned } = written;
   const sums = { newBlocks: fetched.blocks, newBytes: fetched.bytes, badBlocks };
   output.give?.({ ...counts.json(), ...sums, checkedBytes: written.checkedBytes, pruned });
   // A scheduled backup prunes after a later run, but a single command has left work undone.
@@ -124,7 +130,7 @@ export async function backUp(ports: BackupPorts, order: JobOrder): Promise<ExitC
     { failedStep: "prune" } as const;
   await reporter.end({
     state,
-    files,
+    files: fileCountOf(written.totals),
     bytes,
     newBytes: fetched.bytes,
     ...error && { error },
@@ -203,7 +209,8 @@ async function requireTarget({ target, reporter, everyMs }: Job): Promise<void> 
 
 async function toTarget(job: Job): Promise<Written> {
   const { target: { name, pace, encrypted }, latestTime: now } = job;
-  if (!encrypted) return await copyPool(job, await writePlainBackup(name, { pace, now }));
+  const options = { pace, now, readsHeaders: job.checkedShare === 1 };
+  if (!encrypted) return await copyPool(job, await writePlainBackup(name, options));
   return await withCacheFallback(job, (target) => toEncrypted({ ...job, target }, encrypted));
 }
 
@@ -211,13 +218,16 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   const { output, target, signal, createsKey, keptAgeMs, latestTime: now } = job;
   const keep = parseKeepRule(job.keep ?? "");
   const [repeatedRun] = job.addedRuns;
-  const { cacheFolder, terminating } = target;
-  const options = { isForPrune: false, createsKey, now, cacheFolder, terminating };
+  const { cacheFolder, stopping } = target;
+  const options = { isForPrune: false, createsKey, now, cacheFolder, stopping };
   await using locked = await lockBackup(job, { ...encrypted, ...options });
   const { backup, lock } = locked;
   await backup.loadIndex(job.checkedShare > 0 ? "check" : "write");
   for (const fault of backup.index.faults) output.warn(`in ${backup.name}, ${fault}`);
-  const writer = new PackRun(backup, { lock, hasContent: await hadFiles(backup) });
+  const reopenStore = () =>
+    encrypted.store({ signal: AbortSignal.timeout(lastCheckpointMsMax), pace: undefined });
+  const stop = { signal, reopenStore };
+  const writer = new PackRun(backup, { lock, stop, hasContent: await hadFiles(backup) });
   const isFaulty = backup.index.faults.length > 0;
   const written = await copyPool(job, writer, { isFaulty });
   if (writer.archived !== undefined) {

@@ -12,6 +12,8 @@ export interface BackupPorts {
   readonly client: SkyringClient;
   readonly signal: AbortSignal;
   readonly output: {
+    /** Whether the result is printed as JSON, which lists every failed name. */
+    readonly json?: boolean;
     /** Reports a result. */
     say(line: string): void;
     warn(line: string): void;

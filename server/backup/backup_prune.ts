@@ -77,6 +77,10 @@ export async function pruneBackup(
     throw refusal(text);
   });
   await updateMergedIndexes({ output, signal }, backup);
+  if (pruned.unindexedPacks !== undefined) {
+    const packs = formatCount(pruned.unindexedPacks, "pack");
+    output.warn(`kept ${packs} without a readable index, which a damaged run may need`);
+  }
   const isHidden = (await backup.store.blindSpots()).versions;
   if (isHidden) {
     pruned.freedBytes = 0;

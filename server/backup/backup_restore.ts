@@ -31,9 +31,10 @@ import { type ExitCode, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import { timeText } from "../command/terminal.ts";
 import { chooseRun, type ChosenRun } from "./chosen_run.ts";
-import { isFolderMarker, RecordCounts } from "./record_counts.ts";
+import { RecordCounts } from "./record_counts.ts";
 import { BlockSender, type SenderPorts } from "./restored_blocks.ts";
 import { nodeTooOld } from "../../web/client/old_node.ts";
+import { fileCountOf, isFolderMarker } from "../engine/upkeep/rescue/run_totals.ts";
 
 interface RestoreOptions {
   /** Whether to restore changed and deleted files too, as new versions. */
@@ -125,9 +126,11 @@ async function largerRunBefore(
   const earlier = backup.runs.filter((at) => at < chosen).slice(0, comparedRunsMax);
   const last = earlier.length > 0 ? await totalsOf(chosen) : undefined;
   for (const at of last === undefined ? [] : earlier) {
-    const { files = 0, pool } = await totalsOf(at) ?? {};
+    const totals = await totalsOf(at);
+    if (totals === undefined) continue;
+    const { files, pool } = totals;
     const isNotable = files >= shrunkFilesMin || pool !== last?.pool;
-    if (isNotable && files > 2 * (last?.files ?? 0)) return { at, files };
+    if (isNotable && files > 2 * (last?.files ?? 0)) return { at, files: fileCountOf(totals) };
   }
   return undefined;
 }
@@ -158,7 +161,7 @@ function tell(run: Run, at: number): ExitCode {
 }
 
 async function restoreOwn(run: Run, saved: ChosenRun): Promise<void> {
-  for (const line of await saved.own()) {
+  for await (const line of saved.own()) {
     let name = "the pool's internal records";
     try {
       const json = { ...JSON.parse(line), keys: saved.keys };

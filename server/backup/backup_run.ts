@@ -29,6 +29,8 @@ import { answersOf } from "./pool_pages.ts";
 import { LatestRecords } from "../engine/upkeep/rescue/latest_records.ts";
 import type { Content } from "../../shared/upkeep/replication/contents.ts";
 import { nextTurn } from "../platform/work/clock.ts";
+import { DiskMap } from "./disk_map.ts";
+import { addToTotals, fileCountOf, type FileTotals } from "../engine/upkeep/rescue/run_totals.ts";
 
 /** What a run is to do. */
 export interface RunOrder {
@@ -54,9 +56,9 @@ export interface RunResult {
 }
 
 interface Run extends BackupPorts, RunOrder, RunResult {
-  readonly totals: { files: number; bytes: number; failed: number };
+  readonly totals: FileTotals & { failed: number };
   /** Why the pool could not supply some content, by its root. */
-  readonly missing: Map<Cid, string>;
+  readonly missing: DiskMap;
   readonly pool: PoolBlocks;
   readonly largeFiles: Semaphore;
   /** Stops the files that are waiting, so that they do not time out one after another. */
@@ -85,6 +87,7 @@ export async function runBackup(ports: BackupPorts, order: RunOrder): Promise<Ru
   await requireRestored(ports, order);
   const { own } = order;
   await own.refresh(ownAgeMsMax.run);
+  using missing = new DiskMap();
   const run: Run = {
     ...ports,
     ...order,
@@ -92,7 +95,7 @@ export async function runBackup(ports: BackupPorts, order: RunOrder): Promise<Ru
     largeFiles: new Semaphore(() => largeFilesAtOnce),
     counts: new RecordCounts(ports),
     totals: { files: 0, bytes: 0, failed: 0 },
-    missing: new Map(),
+    missing,
     failed: new AbortController(),
     fetching: new Map(),
     room: new Semaphore(() => roomBytes),
@@ -105,7 +108,7 @@ export async function runBackup(ports: BackupPorts, order: RunOrder): Promise<Ru
     at: order.at,
     pages: savedPages(run),
     get own() {
-      return own.lines;
+      return own.lines.keys();
     },
     get keys() {
       return own.keys;
@@ -113,7 +116,7 @@ export async function runBackup(ports: BackupPorts, order: RunOrder): Promise<Ru
     totals,
     onStored: (bytes) => run.progress.add(bytes),
   }).finally(() => run.progress.end());
-  counts.own = own.lines.length;
+  counts.own = own.lines.size;
   return { counts, totals: totals(), fetched };
 }
 
@@ -130,7 +133,8 @@ async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
   for (let pass = 1;; pass++) {
     using records = new LatestRecords();
     // Content that was missing may be back, for example after a node has restarted.
-    const missingBefore = new Set(missing.keys());
+    using missingBefore = new DiskMap();
+    for (const cid of missing.keys()) missingBefore.add(cid);
     missing.clear();
     await copyListing(run, records);
     if (pass < passesMax && missing.keys().some((cid) => !missingBefore.has(cid))) {
@@ -140,8 +144,10 @@ async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
     }
     await own.refresh(ownAgeMsMax.run);
     // Warnings follow, which must not share a line with the progress bar.
-    if (missing.size + own.unreadable.length > 0) run.progress.end();
-    for (const name of own.unreadable) counts.fail(name, "its content is missing from the pool");
+    if (missing.size + own.unreadable.size > 0) run.progress.end();
+    for (const name of own.unreadable.keys()) {
+      counts.fail(name, "its content is missing from the pool");
+    }
     for await (const page of batchesOf(ReadableStream.from(records.all()))) {
       for (const record of page) countRecord(run, record);
       yield page;
@@ -204,9 +210,9 @@ export async function compareWithPool(
       if (allContentsOf(record).some(({ cid }) => has(cid)) || foreign.pool === undefined) files++;
     }
   }
-  const count = formatCount(foreign.files, "file");
+  const count = formatCount(fileCountOf(foreign), "file");
   const doubt = `has ${count} from another pool, and this pool lacks ${
-    foreign.files === 1 ? "it" : "most of them"
+    fileCountOf(foreign) === 1 ? "it" : "most of them"
   }`;
   return { isEmpty, doubt: 2 * files < foreign.files ? doubt : undefined };
 }
@@ -228,7 +234,7 @@ async function saveBlocks(run: Run, record: SavedRecord): Promise<void> {
         run.failed.abort(error);
         throw error;
       }
-      missing.set(content.cid, messageOf(error));
+      missing.add(content.cid, messageOf(error));
     }
   }
   if (contents.some(({ cid }) => missing.has(cid))) return;
@@ -250,6 +256,7 @@ async function saveTree(run: Run, content: Content): Promise<void> {
   };
   const blocks = blocksOf({ root: content.cid, size: content.size }, loadInner);
   for await (const batch of batchesOf(blocks)) {
+    run.signal.throwIfAborted();
     const wanted: DagBlock[] = [];
     for (const leaf of batch.filter((block) => block.kind === "leaf")) {
       if (tracker?.add(leaf.cid)) run.progress.skip(leaf.size);
@@ -264,15 +271,13 @@ async function saveTree(run: Run, content: Content): Promise<void> {
 }
 
 function countRecord({ counts, totals, missing }: Run, record: SavedRecord): void {
-  const { kind, name } = record.key;
+  const { name } = record.key;
   if (lacksContent(record)) return counts.fail(name, "its value is missing from the pool");
-  const contents = allContentsOf(record);
+  const contents = missing.size > 0 ? allContentsOf(record) : [];
   const [failure] = contents.flatMap(({ cid }) => missing.get(cid) ?? []);
   if (failure !== undefined) return counts.fail(name, failure);
   counts.add(record);
-  if (kind !== "file" || record.value.deleted) return;
-  totals.files++;
-  totals.bytes += contents[0]?.size ?? 0;
+  addToTotals(totals, record);
 }
 
 async function saveLeaf(

@@ -37,7 +37,11 @@ export interface Place {
 export interface Target extends Place, CacheOptions {
   readonly pace: Pace | undefined;
   /** For an encrypted backup, its object store and its key (or the path of the key file). */
-  readonly encrypted?: { readonly key: BackupKey | string; readonly store: () => ObjectStore };
+  readonly encrypted?: {
+    readonly key: BackupKey | string;
+    /** Opens the store, by default with the command's signal and rate limit. */
+    readonly store: (limits?: { signal: AbortSignal; pace: Pace | undefined }) => ObjectStore;
+  };
 }
 
 /** An encrypted backup that nobody else changes. */
@@ -102,13 +106,13 @@ export async function withCacheFallback<Result>(
 
 /** Opens a backup to read it. An empty place has no runs. @throws as PackBackup.find() */
 export async function readBackup(
-  { name, encrypted, cacheFolder, terminating }: Target,
+  { name, encrypted, cacheFolder, stopping }: Target,
   now = Date.now(),
 ): Promise<Backup> {
   if (encrypted === undefined) return readPlainBackup(name, now);
   const backup = new PackBackup(encrypted.store(), loadKey(encrypted.key), {
     cacheFolder,
-    terminating,
+    stopping,
   });
   await backup.find(now);
   return backup;

@@ -10,24 +10,36 @@ import { requireRoute } from "../../web/client/old_node.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import { answersOf } from "./pool_pages.ts";
+import { DiskMap } from "./disk_map.ts";
 
 interface SnapshotPorts extends BackupPorts {
   readonly isEncrypted: boolean;
 }
 
+type Reading = Readonly<Record<"lines" | "unreadable", DiskMap>>;
+
 /** The last reading of those records and keys. Methods throw CliFailure, and as the client. */
-export class OwnSnapshot {
+export class OwnSnapshot implements Disposable {
   keys: PoolKeys | undefined;
-  /** Each record as JSON. */
-  lines: readonly string[] = [];
-  /** The names of records whose content the pool lacks. */
-  unreadable: readonly string[] = [];
+  #current = newReading();
+  /** A checkpoint may still be writing the previous reading. */
+  #previous = newReading();
   readonly #ports: SnapshotPorts;
   #keysReadAt = -Infinity;
   #recordsReadAt = -Infinity;
 
   constructor(ports: SnapshotPorts) {
     this.#ports = ports;
+  }
+
+  /** Each record as JSON. */
+  get lines(): DiskMap {
+    return this.#current.lines;
+  }
+
+  /** The names of records whose content the pool lacks. */
+  get unreadable(): DiskMap {
+    return this.#current.unreadable;
   }
 
   /** Reads the keys, and refuses a token that cannot make this backup. */
@@ -41,11 +53,23 @@ export class OwnSnapshot {
     const isStale = (readAt: number): boolean => Math.abs(Date.now() - readAt) > ageMsMax;
     if (!isStale(this.#recordsReadAt)) return;
     this.#recordsReadAt = Date.now();
-    const { lines, unreadable } = await ownRecords(this.#ports);
+    const reading = this.#previous;
+    await readOwnRecords(this.#ports, reading);
     if (this.keys !== undefined && isStale(this.#keysReadAt)) await this.authorize();
-    this.lines = lines;
-    this.unreadable = unreadable;
+    this.#previous = this.#current;
+    this.#current = reading;
   }
+
+  [Symbol.dispose](): void {
+    for (const { lines, unreadable } of [this.#current, this.#previous]) {
+      lines[Symbol.dispose]();
+      unreadable[Symbol.dispose]();
+    }
+  }
+}
+
+function newReading(): Reading {
+  return { lines: new DiskMap(), unreadable: new DiskMap() };
 }
 
 /** Whoever reads a folder without encryption must not get what follows from a pool's secret. */
@@ -67,13 +91,13 @@ async function poolKeys(
   }
 }
 
-async function ownRecords(ports: BackupPorts): Promise<Record<"lines" | "unreadable", string[]>> {
-  const own = { lines: [] as string[], unreadable: [] as string[] };
+async function readOwnRecords(ports: BackupPorts, reading: Reading): Promise<void> {
+  reading.lines.clear();
+  reading.unreadable.clear();
   const { unreadable } = savedRecordListAnswer.entries;
   for await (const answer of answersOf(ports, "/api/records")) {
     const page = readShape(v.object({ items: v.array(v.unknown()), unreadable }), answer);
-    own.lines.push(...page.items.map((item) => JSON.stringify(item)));
-    own.unreadable.push(...page.unreadable);
+    for (const item of page.items) reading.lines.add(JSON.stringify(item));
+    for (const name of page.unreadable) reading.unreadable.add(name);
   }
-  return own;
 }

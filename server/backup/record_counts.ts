@@ -4,11 +4,13 @@ import { formatCount } from "../../shared/base/units.ts";
 import type { SavedRecord } from "../engine/upkeep/rescue/saved_record.ts";
 import { type ExitCode, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts } from "./backup_ports.ts";
+import { isFolderMarker } from "../engine/upkeep/rescue/run_totals.ts";
 
 /** Counts the records of a backup or a restore, and names those that failed. */
 export class RecordCounts {
   /** Records of the pool itself. */
   own = 0;
+  failures = 0;
   readonly #output: BackupPorts["output"];
   readonly #counts = { files: 0, deletedFiles: 0, keys: 0, sets: 0 };
   readonly #failed: string[] = [];
@@ -22,12 +24,9 @@ export class RecordCounts {
     if (kind !== "member") this.#counts[deleted ? "deletedFiles" : `${kind}s` as const]++;
   }
 
-  get failures(): number {
-    return this.#failed.length;
-  }
-
   fail(name: string, reason: string): void {
-    this.#failed.push(name);
+    this.failures++;
+    if (this.#output.json) this.#failed.push(name);
     this.#output.warn(`${name}: ${reason}`);
   }
 
@@ -50,15 +49,10 @@ export class RecordCounts {
 
   /** Says how many failed, if any. `done` is what happened to the others. */
   exitCode(done: string): ExitCode {
-    if (this.#failed.length === 0) return exitCodes.done;
+    if (this.failures === 0) return exitCodes.done;
     this.#output.warn(
-      `${formatCount(this.#failed.length, "name")} not ${done} completely: see above`,
+      `${formatCount(this.failures, "name")} not ${done} completely: see above`,
     );
     return exitCodes.notEnough;
   }
-}
-
-/** Whether a record only holds a folder's attributes. Users do not count it as a file. */
-export function isFolderMarker({ kind, name }: SavedRecord["key"]): boolean {
-  return kind === "file" && name.endsWith("/");
 }

@@ -13,6 +13,7 @@ import { type RescuedItem, unnamedFolder } from "../engine/upkeep/rescue/rescued
 import { ifExists, isDiskFull } from "../platform/disk/disk_errors.ts";
 import { removeIfThere } from "../platform/disk/durable_file.ts";
 import { appendSparse } from "../transfer/local/sparse_file.ts";
+import type { DiskMap } from "./disk_map.ts";
 
 /** The longest target of a link that systems take. */
 const linkBytesMax = 4_095;
@@ -40,7 +41,7 @@ type Put = (path: string) => void;
  */
 export async function writeItem(
   folder: string,
-  { item, pieces, leftovers }: ItemContent & { readonly leftovers?: Set<string> },
+  { item, pieces, leftovers }: ItemContent & { readonly leftovers?: DiskMap },
 ): Promise<string> {
   const kind = item.path.endsWith("/") && item.size === 0 ? "folder" : kindOf(item);
   if (kind === "file" && item.size <= smallBytesMax && !leftovers?.size) {

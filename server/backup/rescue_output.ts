@@ -7,12 +7,13 @@ import { sha256Text, toHex } from "../../shared/base/hash.ts";
 import { namesIn, removeIfThere } from "../platform/disk/durable_file.ts";
 import { flushFiles, flushNames } from "../platform/disk/flush.ts";
 import { type ItemContent, partFileName, writeItem } from "./rescue_folder.ts";
+import { DiskMap } from "./disk_map.ts";
 
 /** How many files are flushed together, so that they share one file system journal commit. */
 const unflushedMax = 4_096;
 
 /** The folder that receives rescued files. Its methods throw system errors and `disk_failed`. */
-export interface RescueOutput {
+export interface RescueOutput extends Disposable {
   /** Writes one rescued file, link or folder. @returns its path within the output folder */
   write(content: ItemContent): Promise<string>;
   /**
@@ -33,9 +34,10 @@ export async function openOutput(source: string, folder: string): Promise<Rescue
   const marker = join(folder, markerNameOf(source));
   await Deno.mkdir(folder, { recursive: true, mode: 0o700 });
   await removeIfThere(join(folder, partFileName));
-  const leftovers = new Set(filesBelow(folder).filter((path) => path !== marker));
   await Deno.writeTextFile(marker, "");
   await flushFiles([marker]);
+  const leftovers = new DiskMap();
+  for (const path of filesBelow(folder)) if (path !== marker) leftovers.add(path);
   const unflushed: string[] = [];
   return {
     async write(content) {
@@ -47,8 +49,9 @@ export async function openOutput(source: string, folder: string): Promise<Rescue
       await flushFiles(unflushed);
       await Deno.remove(marker);
       await flushNames([marker]);
-      return [...leftovers];
+      return [...leftovers.keys()];
     },
+    [Symbol.dispose]: () => leftovers[Symbol.dispose](),
   };
 }
 

@@ -79,6 +79,8 @@ export interface Verb extends VerbUsage {
   readonly choosesNodes?: true;
   /** Whether it waits if `--node` names a folder whose node is not running yet. */
   readonly waitsForNode?: (args: CliArguments) => boolean;
+  /** How long it may take to end after Ctrl-C, if it needs more than the default. */
+  readonly endMsMax?: number;
   /** @returns the exit code, if it is not that of success @throws {CliFailure} */
   readonly run: (command: Command) => Promise<ExitCode | void>;
 }

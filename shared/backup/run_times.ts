@@ -52,3 +52,8 @@ export function pauseAfter(
     "out of memory";
   return { retryAt, error };
 }
+
+/** How long a stopped run may take to write its last checkpoint. */
+export const lastCheckpointMsMax = 2_500;
+/** The same, including the time to save its cache. It must fit within a node's stop. */
+export const backupStopMsMax = lastCheckpointMsMax + 1_000;

@@ -91,6 +91,24 @@ simulatedTest("an unfinished first backup can be rescued, and resumes at its rat
   assert.match(await run("rescue --list --key-file key vault"), /rescued: 2 files/);
 });
 
+simulatedTest("a stopping node writes a checkpoint of the files that have arrived", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const { send, run } = operate(pool);
+  await send("PUT /api/files/film", textOf(40 * MiB));
+  await send("PUT /api/files/letter", "dear");
+  await setUpInDashboard(pool, { rate: "1MB/s" });
+  // The third pack, with the end of the film, is then still on its way.
+  const hasPack = () => filesIn(pool.folder).some((path) => /vault.index.*[0-9a-f]$/.test(path));
+  await until("the first pack", hasPack, { withinMs: minuteMs });
+  const stoppedAt = Date.now();
+  await pool.node(0).stop();
+  assert.ok(Date.now() - stoppedAt < 2_000);
+  await pool.node(0).start();
+  const text = await run("rescue --key-file key vault --to part", 4);
+  assert.doesNotMatch(text, /missing/);
+  assert.deepEqual(textsOf(join(pool.folder, "part")), { letter: "dear" });
+});
+
 simulatedTest("a run saves the new state of files that vanish before their turn", async () => {
   await using pool = await LocalPool.start({ nodes: 1, flags: ["--keep-versions=0", "--keep=0s"] });
   const ours = operate(pool);
@@ -140,6 +158,21 @@ simulatedTest("a node pauses a backup after repeated crashes, but not after rest
   assert.match(await operate(pool).run("rescue --list --key-file key vault"), /rescued: 1 file/);
 });
 
+simulatedTest("an interrupted verification fails, and does not start again", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const node = pool.node(0);
+  await operate(pool).send("PUT /api/files/large", textOf(MiB / 4));
+  const post = await setUpInDashboard(pool, { rate: "16KiB/s" });
+  await waitFor(minuteMs);
+  const page = async () => await (await node.fetch("/ui/backup")).text();
+  await post("start", { task: "verify", id: /browse\?id=(\w+)/.exec(await page())[1] });
+  await waitFor(5_000);
+  await node.stop();
+  await node.start();
+  await waitFor(10_000);
+  assert.match(await page(), /stopped before the verification finished/);
+});
+
 simulatedTest("backup --every pauses after repeated crashes", async () => {
   await using pool = await LocalPool.start({ nodes: 1 });
   const ours = operate(pool);
@@ -186,6 +219,11 @@ simulatedTest("progress follows the rate limit, and folders do not count as file
     assert.ok(Math.abs(megabytes / (at + 1) - 1) < 0.1 && Math.abs(rate - 200) < 20, text);
   }
   assert.match(text, /backed up 1 file\b/);
+  assert.equal((await send("GET /api/backups")).items[0].runs[0].files, 1);
+  await run("backup plain");
+  for (const target of ["plain", "--key-file key vault"]) {
+    assert.equal(JSON.parse(await run(`backup --list --json ${target}`)).items[0].files, 1);
+  }
   assert.match(await run("rescue --key-file key vault --to out"), /rescued 1 file /);
   await run("rm -r films");
   assert.match(await run("backup --restore --replace --key-file key vault"), /restored 1 file\b/);

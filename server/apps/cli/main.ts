@@ -27,7 +27,7 @@ import { bypassProxy } from "../launch/proxy_bypass.ts";
 /** How long a verb waits for a busy node. `push` waits longer. */
 const patienceMs = 5_000;
 /** How long a verb may take to end after Ctrl-C. A node that is silent must not hold it. */
-const endMsMax = 1_000;
+let endMsMax = 1_000;
 
 async function run(signal: AbortSignal): Promise<ExitCode> {
   const [first, second = ""] = Deno.args;
@@ -46,6 +46,7 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
     console.log(verb === undefined ? "" : verbHelp(verb));
     return exitCodes.done;
   }
+  endMsMax = verb.endMsMax ?? endMsMax;
   let args = typed;
   // With `--`, a name that has a backslash can still be reached.
   if (Deno.build.os === "windows" && !Deno.args.includes("--")) {

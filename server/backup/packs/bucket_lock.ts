@@ -16,7 +16,6 @@ import { hasCode, SkyringError, undefinedIf } from "../../../shared/base/errors.
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import type { BackupKey } from "./backup_key.ts";
 import {
-  listAll,
   type LockWish,
   type ObjectStore,
   type StoredObject,
@@ -29,6 +28,8 @@ import { randomBytes } from "../../platform/work/random.ts";
 const renewMs = 5 * 60_000;
 const heldMs = 20 * 60_000;
 const staleMs = 30 * 60_000;
+/** A run deletes at most this many expired lock objects, and leaves the rest to later runs. */
+const expiredObjectsMax = 10_000;
 const filePrefix = "skyring-backup-";
 const namePattern = /^locks\/([0-9a-f]{32})-(\d+|end)$/;
 const holderShape = v.object({ host: v.string(), pid: v.number(), file: v.string() });
@@ -92,13 +93,21 @@ async function requireAlone(
     readonly end: (id: string, objects: readonly StoredObject[]) => Promise<unknown>;
   },
 ): Promise<void> {
-  const all = (await listAll(store, "locks/")).filter(({ name }) => namePattern.test(name));
   const retentionMs = await store.retentionMs();
+  const recent: StoredObject[] = [];
   const ended: StoredObject[] = [];
-  for (const [other, objects] of Map.groupBy(all, ({ name }) => namePattern.exec(name)?.[1])) {
+  // With a key that cannot delete, the objects of all earlier runs are still there.
+  for await (const page of store.list("locks/")) {
+    for (const object of page.filter(({ name }) => namePattern.test(name))) {
+      const ageMs = now - object.writtenAt;
+      if (ageMs <= staleMs) recent.push(object);
+      else if (ageMs >= retentionMs && ended.length < expiredObjectsMax) ended.push(object);
+    }
+  }
+  for (const [other, objects] of Map.groupBy(recent, ({ name }) => namePattern.exec(name)?.[1])) {
     const [last] = objects.toSorted((one, next) => next.writtenAt - one.writtenAt);
     if (other === id || other === undefined || last === undefined) continue;
-    if (now - last.writtenAt > staleMs || objects.some(({ name }) => name.endsWith("end"))) {
+    if (objects.some(({ name }) => name.endsWith("end"))) {
       if (now - last.writtenAt >= retentionMs) ended.push(...objects);
       continue;
     }

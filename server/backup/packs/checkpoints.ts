@@ -3,37 +3,78 @@
 //
 // Invariant: a checkpoint includes the names of the one before it, even after a restart.
 
-import { decodeCurrent } from "../../../shared/files/file_entry.ts";
+import { MiB } from "../../../shared/base/limits.ts";
 import { batchesOf } from "../../engine/blocks/dag_blocks.ts";
-import { type NewRun, unlessDamaged } from "../../engine/upkeep/rescue/backup_port.ts";
+import { isDamage, type NewRun } from "../../engine/upkeep/rescue/backup_port.ts";
 import { LatestRecords } from "../../engine/upkeep/rescue/latest_records.ts";
 import type { SavedRecord } from "../../engine/upkeep/rescue/saved_record.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import type { PackBackup, RunDocument } from "./pack_backup.ts";
+import type { ObjectStore } from "./object_store.ts";
+import { addToTotals } from "../../engine/upkeep/rescue/run_totals.ts";
+import { refusalCauseOf } from "../../transfer/s3/store_errors.ts";
 
-/** Stores the lists of the current run with these records, after all blocks added so far. */
-type SaveLists = (pages: NewRun["pages"]) => Promise<RunDocument>;
+/** Where a checkpoint is written. */
+interface Destination {
+  readonly store: ObjectStore;
+  /** Stores the lists of the current run with these records. */
+  readonly saveLists: (pages: NewRun["pages"]) => Promise<RunDocument>;
+}
+
+/** A record whose blocks are in the packs up to `lastPack`, which may not be stored yet. */
+interface AddedRecord {
+  readonly record: SavedRecord;
+  readonly lastPack: number;
+}
+
+/** A stop leaves a few seconds, which is enough to upload this much over a slow connection. */
+const unlistedBytesMax = 1 * MiB;
 
 /** The checkpoints of one attempt at a first run. Methods throw as the store. */
 export class Checkpoints implements Disposable {
   readonly #backup: PackBackup;
-  readonly #saveLists: SaveLists;
+  readonly #destination: Destination;
   readonly #records = new LatestRecords();
   readonly #turn = new Semaphore(() => 1);
-  /** The checkpoint of an earlier attempt, until its records have been read. */
-  #inherited: number | undefined;
+  #last: RunDocument | undefined;
+  /** The first of the names that the last checkpoint lacks. */
+  #unlisted: AddedRecord[] = [];
+  #unlistedBytes = 0;
   #hasChanged = false;
 
-  constructor(backup: PackBackup, saveLists: SaveLists) {
+  /** `saveLists` must also wait until the store has all blocks added so far. */
+  constructor(backup: PackBackup, saveLists: Destination["saveLists"]) {
     this.#backup = backup;
-    this.#saveLists = saveLists;
-    this.#inherited = backup.checkpoint;
+    this.#destination = { store: backup.store, saveLists };
+  }
+
+  /**
+   * Reads the checkpoint of an earlier attempt. Call it before the other methods. Names that cannot
+   * be read return when this attempt reaches them.
+   */
+  async inherit(): Promise<void> {
+    const { checkpoint } = this.#backup;
+    if (checkpoint === undefined) return;
+    try {
+      const last = await this.#backup.documentOf(checkpoint);
+      for await (const record of this.#backup.recordsIn(last.records, () => undefined)) {
+        this.#records.add(record);
+      }
+      this.#last = last;
+    } catch (error) {
+      if (!isDamage(error) && refusalCauseOf(error) !== "archived") throw error;
+    }
   }
 
   /** Adds a record whose blocks were all added. It waits while a checkpoint is being written. */
-  add(record: SavedRecord): Promise<void> {
+  add(added: AddedRecord): Promise<void> {
+    const { key, value } = added.record;
     return this.#turn.run(() => {
-      this.#records.add(record);
+      if (this.#unlistedBytes < unlistedBytesMax && !this.#records.has(key)) {
+        this.#unlisted.push(added);
+        this.#unlistedBytes += key.name.length + value.body.length + (value.content?.length ?? 0);
+      }
+      this.#records.add(added.record);
       this.#hasChanged = true;
     });
   }
@@ -42,17 +83,22 @@ export class Checkpoints implements Disposable {
   write(): Promise<void> {
     return this.#turn.run(async () => {
       if (!this.#hasChanged) return;
-      await this.#inherit();
-      const sums = { files: 0, bytes: 0 };
-      const records = this.#records.all().map((record) => {
-        if (record.key.kind !== "file" || record.value.deleted) return record;
-        sums.files++;
-        sums.bytes += decodeCurrent(record.value.body)?.size ?? 0;
-        return record;
-      });
-      const document = await this.#saveLists(batchesOf(ReadableStream.from(records)));
-      await this.#backup.addCheckpoint({ ...document, totals: { ...document.totals, ...sums } });
+      await this.#save(this.#records.all(), this.#destination);
+      this.#unlisted = [];
+      this.#unlistedBytes = 0;
       this.#hasChanged = false;
+    });
+  }
+
+  /**
+   * Writes a final checkpoint quickly: it reuses the lists of the last one, and appends the new
+   * names whose packs are already stored.
+   */
+  writeAtStop(destination: Destination, hasStored: (lastPack: number) => boolean): Promise<void> {
+    return this.#turn.run(async () => {
+      const stored = this.#unlisted.filter(({ lastPack }) => hasStored(lastPack));
+      if (stored.length === 0) return;
+      await this.#save(stored.map(({ record }) => record), { ...destination, base: this.#last });
     });
   }
 
@@ -60,13 +106,23 @@ export class Checkpoints implements Disposable {
     this.#records[Symbol.dispose]();
   }
 
-  async #inherit(): Promise<void> {
-    if (this.#inherited === undefined) return;
-    const earlier = await unlessDamaged(this.#backup.documentOf(this.#inherited));
-    // The names in a damaged list return when this attempt reaches them.
-    for await (const record of this.#backup.recordsIn(earlier?.records ?? [], () => undefined)) {
-      this.#records.add(record);
-    }
-    this.#inherited = undefined;
+  async #save(
+    records: Iterable<SavedRecord>,
+    { store, saveLists, base }: Destination & { readonly base?: RunDocument | undefined },
+  ): Promise<void> {
+    const { files = 0, bytes = 0, folders } = base?.totals ?? {};
+    const sums = { files, bytes, folders };
+    const counted = Iterator.from(records).map((record) => {
+      addToTotals(sums, record);
+      return record;
+    });
+    const lists = await saveLists(batchesOf(ReadableStream.from(counted)));
+    const document = {
+      ...lists,
+      totals: { ...lists.totals, ...sums },
+      records: [...base?.records ?? [], ...lists.records],
+    };
+    await this.#backup.addCheckpoint(document, store);
+    this.#last = document;
   }
 }

@@ -1,26 +1,30 @@
 // The SQLite database of a backup's index: a cache that is kept between commands, or a temporary
 // database if the cache cannot be used. A cache is a folder with two files:
 //
-//   index   the database, written in one transaction and without fsync
-//   seal    a checksum of that file, written after it is closed; the cache's user locks this file
+//   index   the database, written in long transactions and without fsync
+//   seal    a checksum of that file, written after each commit; the cache's user locks this file
+//
+// A killed command also leaves SQLite's journal, which restores the sealed file byte for byte.
 //
 // Invariant: a cache is used only if it matches its seal. SQLite has no checksums, and one wrong
-// row could make a prune delete a needed block. Any other cache is discarded, as after a crash.
+// row could make a prune delete a needed block. Any other cache is discarded.
 
 import { Buffer } from "node:buffer";
 import { crc32 } from "node:zlib";
 import { join } from "node:path";
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { messageOf } from "../../../shared/base/errors.ts";
-import { MiB } from "../../../shared/base/limits.ts";
+import { KiB, MiB } from "../../../shared/base/limits.ts";
 import { ifExists } from "../../platform/disk/disk_errors.ts";
 import { readAt } from "../../platform/disk/durable_file.ts";
 import { usableBytes } from "../../transfer/local/space_budget.ts";
+import { temporarySpaceFailure } from "./temporary_space.ts";
 
 interface CachePlace {
   readonly folder: string;
   /** The seal covers this too, so a cache of another backup or schema is discarded. */
   readonly identity: Uint8Array;
+  readonly stopping?: AbortSignal | undefined;
 }
 
 interface LockedCache extends CachePlace {
@@ -30,6 +34,10 @@ interface LockedCache extends CachePlace {
 const sealBytes = 4;
 const pageRows = 256;
 const writesPerSpaceCheck = 512;
+/** Smaller temporary tables stay in memory. */
+const pageCacheBytes = 8 * MiB;
+/** A stopping process has no time to checksum a larger cache, so it keeps the last sealed state. */
+const sealedAtStopBytesMax = 32 * MiB;
 
 /** The cache has failed, for example on a full disk. The work can be repeated without it. */
 export class CacheFailure extends Error {
@@ -38,7 +46,7 @@ export class CacheFailure extends Error {
   }
 }
 
-/** A database in one long transaction. Methods throw CacheFailure, or without a cache as SQLite. */
+/** Methods throw CacheFailure, CliFailure for a full temporary folder, or else as SQLite. */
 export class IndexDatabase implements Disposable {
   /** The schema for tables that are worth keeping. Unlike `:memory:`, `temp` spills into a file. */
   readonly schema: "main" | "temp";
@@ -49,13 +57,16 @@ export class IndexDatabase implements Disposable {
   #writes = 0;
   #isClosed = false;
 
-  constructor(cache?: LockedCache) {
+  constructor(cache?: LockedCache, { isNew = false } = {}) {
     this.#cache = cache;
     this.schema = cache ? "main" : "temp";
     this.#database = new DatabaseSync(cache ? join(cache.folder, "index") : ":memory:");
+    // The journal omits the old content of free pages, so auto_vacuum must leave none. Setting it
+    // on an existing cache would change the sealed file.
     this.#database.exec(`
-      PRAGMA synchronous = OFF; PRAGMA cache_size = -8192;
-      PRAGMA temp_store = FILE; PRAGMA temp.cache_size = -8192;
+      PRAGMA synchronous = OFF; PRAGMA cache_size = -${pageCacheBytes / KiB};
+      ${isNew ? "PRAGMA auto_vacuum = FULL;" : ""}
+      PRAGMA temp_store = FILE; PRAGMA temp.cache_size = -${pageCacheBytes / KiB};
       BEGIN`);
   }
 
@@ -63,9 +74,7 @@ export class IndexDatabase implements Disposable {
    * Opens or creates a cache. While another command uses it, the result is a temporary database.
    * @throws {CacheFailure}
    */
-  static openCache(
-    { startsEmpty, ...place }: CachePlace & { readonly startsEmpty: boolean },
-  ): IndexDatabase {
+  static openCache(place: CachePlace): IndexDatabase {
     const { folder } = place;
     try {
       using undo = new DisposableStack();
@@ -73,10 +82,9 @@ export class IndexDatabase implements Disposable {
       const access = { read: true, write: true, create: true, mode: 0o600 };
       const seal = undo.use(Deno.openSync(join(folder, "seal"), access));
       if (!seal.tryLockSync(true)) return new IndexDatabase();
-      // SQLite would replay a killed command's journal, which the seal does not cover.
-      ifExists(() => Deno.removeSync(join(folder, "index-journal")));
-      if (startsEmpty || !matchesSeal({ ...place, seal })) removeDatabase(folder);
-      const database = new IndexDatabase({ ...place, seal });
+      const isNew = !matchesSeal({ ...place, seal });
+      if (isNew) removeDatabase(folder);
+      const database = new IndexDatabase({ ...place, seal }, { isNew });
       undo.move();
       return database;
     } catch (error) {
@@ -84,11 +92,28 @@ export class IndexDatabase implements Disposable {
     }
   }
 
-  /** Fails a cache that cannot grow by `bytes`. It may share its disk with a node's data. */
+  /** Fails a database that cannot grow by `bytes`. It may share its disk with a node's data. */
   requireSpace(bytes: number): void {
     this.#guard(() => {
       if (this.#cache === undefined || usableBytes(this.#cache.folder) > bytes) return;
       throw new Error("its disk has too little free space");
+    });
+    const temporaryBytes = this.#cache ? 0 : bytes;
+    if (this.#bytesOf("temp") + temporaryBytes <= pageCacheBytes) return;
+    this.#failure = temporarySpaceFailure(temporaryBytes);
+    if (this.#failure) throw this.#failure;
+  }
+
+  /** Commits and seals a cache, which reads its whole file. */
+  save(): void {
+    const cache = this.#cache;
+    if (cache === undefined) return;
+    if (cache.stopping?.aborted && this.#bytesOf("main") > sealedAtStopBytesMax) return;
+    this.#guard(() => {
+      this.#database.exec("COMMIT");
+      cache.seal.seekSync(0, Deno.SeekMode.Start);
+      cache.seal.writeSync(checksumOf(cache));
+      this.#database.exec("BEGIN");
     });
   }
 
@@ -118,22 +143,20 @@ export class IndexDatabase implements Disposable {
     }
   }
 
-  /** Closes the database, and seals a cache that has not failed. @throws never */
+  /** Saves a cache that has not failed, and closes the database. @throws never */
   [Symbol.dispose](): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
     const cache = this.#cache;
     if (cache === undefined) return this.#database.close();
     try {
-      using seal = cache.seal;
+      using _seal = cache.seal;
       try {
-        this.exec("COMMIT");
+        this.save();
       } finally {
         this.#database.close();
-        if (this.#failure) removeDatabase(cache.folder);
+        if (this.#failure instanceof CacheFailure) removeDatabase(cache.folder);
       }
-      seal.seekSync(0, Deno.SeekMode.Start);
-      seal.writeSync(checksumOf(cache));
     } catch {
       // Without a matching seal, the next command rebuilds the cache.
     }
@@ -151,6 +174,12 @@ export class IndexDatabase implements Disposable {
     }
   }
 
+  #bytesOf(schema: "main" | "temp"): number {
+    const read = (name: string): number =>
+      Number(this.all<Record<string, number>>(`PRAGMA ${schema}.${name}`)[0]?.[name]);
+    return read("page_count") * read("page_size");
+  }
+
   #prepare(sql: string): StatementSync {
     const statement = this.#statements.get(sql) ?? this.#database.prepare(sql);
     this.#statements.set(sql, statement);
@@ -160,9 +189,20 @@ export class IndexDatabase implements Disposable {
 
 function matchesSeal(cache: LockedCache): boolean {
   try {
+    rollBackKilledCommand(cache.folder);
     return checksumOf(cache).equals(readAt(cache.seal, 0, sealBytes));
   } catch {
     return false;
+  }
+}
+
+function rollBackKilledCommand(folder: string): void {
+  const database = new DatabaseSync(join(folder, "index"));
+  try {
+    // Any read makes SQLite apply the journal.
+    database.exec("PRAGMA schema_version");
+  } finally {
+    database.close();
   }
 }
 
@@ -177,5 +217,7 @@ function checksumOf({ folder, identity }: CachePlace): Buffer {
 }
 
 function removeDatabase(folder: string): void {
-  ifExists(() => Deno.removeSync(join(folder, "index")));
+  for (const name of ["index-journal", "index"]) {
+    ifExists(() => Deno.removeSync(join(folder, name)));
+  }
 }

@@ -9,9 +9,17 @@ import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { IndexDatabase } from "./index_database.ts";
 import { cidIndex, indexTables } from "./index_tables.ts";
 import { type IndexUse, readMergedIndexes, recoverFromMerged } from "./merged_indexes.ts";
-import { type IndexDocument, indexShape, type Pack, PackIndex } from "./pack_index.ts";
+import {
+  entryOf,
+  type IndexDocument,
+  type IndexEntry,
+  indexShape,
+  type Pack,
+  PackIndex,
+} from "./pack_index.ts";
 import type { PackPorts } from "./pack_reader.ts";
 import { KiB } from "../../../shared/base/limits.ts";
+import { nextTurn } from "../../platform/work/clock.ts";
 
 const namePattern = /^(?:(?:packs|index)\/[0-9a-f]{2}\/|merged\/\d{10}-)[0-9a-f]{32}$/;
 const indexesAtOnce = 16;
@@ -19,42 +27,53 @@ const indexesAtOnce = 16;
 const sampleIndexes = 4;
 /** What a pack of large blocks takes in the cache. Small blocks take more. */
 const cacheBytesPerPack = 3 * KiB;
+/** After reading this many indexes, the cache is saved at once, since the command may be killed. */
+const savedPacksMin = 32;
+const indexesPerTurn = 256;
+const packsToRead = { read: "unread", write: "unconfirmed", check: "all" } as const;
 
 /** Where an index is cached. */
 export interface CacheOptions {
   /** This computer's folder for the target (local_state.ts). Without one, nothing is cached. */
   readonly cacheFolder?: string | undefined;
-  /** Aborts just before the thread is terminated. The index then closes, which saves its cache. */
-  readonly terminating?: AbortSignal | undefined;
+  /** Aborts when the command or node is stopped, and has only a few seconds left. */
+  readonly stopping?: AbortSignal | undefined;
 }
 
 /** Loads the index. The caller closes its database. @throws {CacheFailure}, and as the store */
 export async function loadIndex(
   { store, key }: Omit<PackPorts, "index">,
-  { use, cacheFolder, terminating }: CacheOptions & { readonly use: IndexUse },
+  { use, cacheFolder, stopping }: CacheOptions & { readonly use: IndexUse },
 ): Promise<PackIndex> {
-  terminating?.throwIfAborted();
+  stopping?.throwIfAborted();
   using undo = new DisposableStack();
   const database = undo.use(
     cacheFolder === undefined ? new IndexDatabase() : IndexDatabase.openCache({
       folder: cacheFolder,
       identity: key.keyFor(`cache ${indexTables("main")} ${cidIndex("main")}`),
-      startsEmpty: use === "check",
+      stopping,
     }),
   );
-  terminating?.addEventListener("abort", () => database[Symbol.dispose]());
   database.exec(indexTables(database.schema));
   const ports = { store, key, index: new PackIndex(database, key) };
-  await listObjects(ports);
+  await listObjects(ports, stopping);
   const [unread] = database.all<{ n: number }>("SELECT count(*) AS n FROM pack WHERE at IS NULL");
-  database.requireSpace((unread?.n ?? 0) * cacheBytesPerPack);
+  const unreadPacks = unread?.n ?? 0;
+  database.requireSpace(unreadPacks * cacheBytesPerPack);
   await dropStalePacks(ports, use);
+  // A check keeps the cached indexes only because one may be the last copy of a damaged index.
+  if (use === "check") database.exec("DELETE FROM merged; DELETE FROM whole");
   await readMergedIndexes(ports, use);
-  const packs = ports.index.packs(use === "read" ? "unread" : "unconfirmed");
-  await forEachConcurrent(packs, indexesAtOnce, (pack) => fill(ports, pack));
+  await forEachConcurrent(ports.index.packs(packsToRead[use]), indexesAtOnce, async (pack) => {
+    await fill(ports, pack);
+    // Reading from a folder never waits, and signals need a turn.
+    if (pack.number % indexesPerTurn === 0) await nextTurn();
+    stopping?.throwIfAborted();
+  });
   await recoverFromMerged(ports);
   // Sorting all rows once is much faster than inserting them at random places.
   database.exec(cidIndex(database.schema));
+  if (unreadPacks >= savedPacksMin) database.save();
   undo.move();
   return ports.index;
 }
@@ -70,10 +89,11 @@ export function confirmIndex(
   return unlessDamaged(readOwnIndex(ports, pack));
 }
 
-async function listObjects({ store, index }: PackPorts): Promise<void> {
+async function listObjects({ store, index }: PackPorts, stopping?: AbortSignal): Promise<void> {
   // An index is written after its pack, and deleted before it.
   for (const prefix of ["merged/", "index/", "packs/"]) {
     for await (const page of store.list(prefix)) {
+      stopping?.throwIfAborted();
       for (const object of page) if (namePattern.test(object.name)) index.addObject(object);
     }
   }
@@ -84,11 +104,13 @@ async function listObjects({ store, index }: PackPorts): Promise<void> {
 async function dropStalePacks(ports: PackPorts, use: IndexUse): Promise<void> {
   const { index } = ports;
   for (const pack of index.packs("changed")) {
-    if (index.hasSameData(pack)) index.suspect(pack);
+    const isGone = !index.object(`packs/${pack.id}`) && !index.object(`index/${pack.id}`);
+    if (isGone) index.remove(pack);
+    else if (index.hasSameData(pack)) index.suspect(pack);
     else index.reset(pack);
-    index.database.run("INSERT INTO touched VALUES (?)", pack.number);
+    index.database.run("INSERT OR IGNORE INTO touched VALUES (?)", pack.number);
   }
-  if (use === "read") return;
+  if (use !== "write") return;
   const sample = new Map(index.samplePacks(sampleIndexes).map((pack) => [pack.id, pack]));
   await forEachConcurrent(sample.values(), indexesAtOnce, (pack) => confirmIndex(ports, pack));
 }
@@ -98,6 +120,7 @@ async function fill(ports: PackPorts, pack: Pack): Promise<void> {
   try {
     const document = await readOwnIndex(ports, pack);
     if (document !== undefined) {
+      if (isCached(index, { pack, document })) return;
       if (pack.at !== null) index.reset(pack);
       index.fill(pack, document);
     } else if (index.object(`packs/${pack.id}`) === undefined) index.remove(pack);
@@ -105,6 +128,16 @@ async function fill(ports: PackPorts, pack: Pack): Promise<void> {
     if (!isDamage(error)) throw error;
     index.addFault(error.message);
   }
+}
+
+function isCached(
+  index: PackIndex,
+  { pack, document }: { readonly pack: Pack; readonly document: IndexDocument },
+): boolean {
+  if (pack.at !== document.at || index.isSuspect(pack)) return false;
+  const textOf = (entries: readonly IndexEntry[]): string =>
+    entries.flat().filter((field) => field !== undefined).join();
+  return textOf(index.copiesIn(pack).map(entryOf)) === textOf(document.blocks);
 }
 
 async function readOwnIndex(

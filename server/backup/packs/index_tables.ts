@@ -25,14 +25,14 @@ export function indexTables(schema: "main" | "temp"): string {
     );
     -- Content that was saved completely, with the numbers of its packs as JSON.
     CREATE TABLE IF NOT EXISTS ${schema}.whole (content TEXT PRIMARY KEY, packs TEXT);
+    -- The packs whose objects have changed since they were cached, until a run has tested them.
+    CREATE TABLE IF NOT EXISTS ${schema}.touched (number INTEGER PRIMARY KEY);
 
     -- The objects that this command has listed or written.
     CREATE TEMP TABLE object (
       name TEXT PRIMARY KEY, stamp TEXT, bytes INTEGER, written_at REAL, versions TEXT, version TEXT
     ) WITHOUT ROWID;
     CREATE TEMP TABLE bad (place INTEGER PRIMARY KEY);
-    -- The packs whose objects have changed since they were cached.
-    CREATE TEMP TABLE touched (number INTEGER PRIMARY KEY);
     -- The packs that the current run relies on.
     CREATE TEMP TABLE used (number INTEGER PRIMARY KEY);
     -- The marks of a prune.

@@ -1,7 +1,7 @@
 // Merged indexes repeat the indexes of many packs, so that a computer without a cache can open a
 // backup with few requests.
 //
-//   merged/SEQUENCE-ID   the indexes of some packs, and the names of obsolete merged indexes
+//   merged/SEQUENCE-ID   the indexes of some packs, and which merged indexes are obsolete
 //
 // Invariant: a new run relies on an entry only while the store lists its pack and that pack's own
 // index, so a release that prunes without updating them does no harm.
@@ -23,7 +23,8 @@ import type { PackPorts } from "./pack_reader.ts";
 export type IndexUse = "read" | "write" | "check";
 
 const mergedShape = v.object({
-  obsolete: v.array(v.string()),
+  /** Inclusive ranges of sequence numbers. A store that forbids deletion keeps them all. */
+  obsolete: v.array(v.tuple([v.number(), v.number()])),
   packs: v.array(v.object({ id: v.string(), indexBytes: v.number(), ...indexShape.entries })),
 });
 
@@ -77,7 +78,8 @@ export async function mergeIndexes(ports: PackPorts): Promise<void> {
   if (unmerged + small.length >= loosePartsMax) {
     for (const packs of batchesToMerge(index, small)) await writeMerged(ports, packs);
   }
-  for (const object of obsoleteNames(index, []).flatMap((name) => index.object(name) ?? [])) {
+  for (const { object, isObsolete } of classifyMerged(index, [])) {
+    if (!isObsolete) continue;
     if (!await tryRemoveAll(store, [object])) return;
     database.run("DELETE FROM merged WHERE name = ?", object.name);
   }
@@ -88,19 +90,39 @@ async function* readNewestFirst(
   ports: PackPorts,
   { skipsCached }: { readonly skipsCached: boolean },
 ): AsyncGenerator<{ object: StoredObject; entries: MergedDocument["packs"] }> {
-  const { index } = ports;
-  const filter = skipsCached ? "AND name NOT IN (SELECT name FROM merged)" : "";
-  const listed = index.database.all<{ name: string }>(
-    `SELECT name FROM object WHERE name GLOB 'merged/*' ${filter} ORDER BY name DESC`,
-  );
-  const obsolete = new Set<string>();
-  for (const object of listed.flatMap(({ name }) => index.object(name) ?? [])) {
-    const document = obsolete.has(object.name) ? undefined : await readDocument(ports, object);
-    for (const name of document?.obsolete ?? []) obsolete.add(name);
+  let obsolete: MergedDocument["obsolete"] = [];
+  const filter = skipsCached ? "name NOT IN (SELECT name FROM merged)" : "true";
+  for (const object of listMerged(ports.index, { filter, order: "DESC" })) {
+    const sequence = sequenceOf(object);
+    const isObsolete = obsolete.some(([first, last]) => first <= sequence && sequence <= last);
+    const document = isObsolete ? undefined : await readDocument(ports, object);
+    // The newest list includes the older ones.
+    if (obsolete.length === 0) obsolete = document?.obsolete ?? [];
     yield { object, entries: document?.packs ?? [] };
     // Reading from a folder never waits, and signals need a turn.
     await nextTurn();
   }
+}
+
+/** Yields the listed merged indexes that match an SQL condition, in the order of their names. */
+function* listMerged(
+  index: PackIndex,
+  { filter, order }: { readonly filter: string; readonly order: "ASC" | "DESC" },
+): Generator<StoredObject> {
+  const sql = `SELECT name FROM object WHERE name > ? AND name < ? AND ${filter}
+    ORDER BY name ${order} LIMIT 1`;
+  const bounds = { ASC: "merged/", DESC: "merged/~" };
+  for (;;) {
+    const [row] = index.database.all<{ name: string }>(sql, bounds.ASC, bounds.DESC);
+    const object = row && index.object(row.name);
+    if (object === undefined) return;
+    yield object;
+    bounds[order] = object.name;
+  }
+}
+
+function sequenceOf({ name }: StoredObject): number {
+  return parseInt(name.slice("merged/".length), 10);
 }
 
 function findPack({ database }: PackIndex, id: string): Pack & { isSuspect: number } | undefined {
@@ -187,7 +209,7 @@ async function writeMerged(
   const sequence = String(Number(last?.sequence) + 1).padStart(10, "0");
   const name = `merged/${sequence}-${randomBytes(16).toString("hex")}`;
   const document: MergedDocument = {
-    obsolete: obsoleteNames(index, packs),
+    obsolete: obsoleteRanges(index, packs),
     packs: packs.map((pack) => ({
       id: pack.id,
       indexBytes: index.object(`index/${pack.id}`)?.bytes ?? 0,
@@ -200,15 +222,35 @@ async function writeMerged(
   for (const pack of packs) assign(index, { pack, number });
 }
 
-/** The merged indexes that have no pack apart from those in `moved`, oldest first. */
-function obsoleteNames(index: PackIndex, moved: readonly Pack[]): string[] {
-  // One of them may have the last good copy of a damaged index.
-  if (index.faults.length > 0 || index.hasPacks("suspect")) return [];
-  return index.database.all<{ name: string }>(
-    `SELECT name FROM merged AS candidate WHERE NOT EXISTS (
+function obsoleteRanges(index: PackIndex, moved: readonly Pack[]): MergedDocument["obsolete"] {
+  const ranges: MergedDocument["obsolete"] = [];
+  let range: [number, number] | undefined;
+  for (const { object, isObsolete } of classifyMerged(index, moved)) {
+    const sequence = sequenceOf(object);
+    if (!isObsolete) range = undefined;
+    else if (range) range[1] = sequence;
+    else ranges.push(range = [sequence, sequence]);
+  }
+  return ranges;
+}
+
+/** Yields the merged indexes, oldest first. One is obsolete if all its packs are in `moved`. */
+function* classifyMerged(
+  index: PackIndex,
+  moved: readonly Pack[],
+): Generator<{ readonly object: StoredObject; readonly isObsolete: boolean }> {
+  // Any of them may have the last good copy of a damaged index.
+  if (index.faults.length > 0 || index.hasPacks("suspect")) return;
+  const rows = index.database.all<{ name: string }>(
+    `SELECT name FROM merged AS candidate WHERE EXISTS (
        SELECT 1 FROM pack WHERE merged = candidate.number
          AND number NOT IN (SELECT value FROM json_each(?))
-     ) ORDER BY name`,
+     )`,
     JSON.stringify(moved.map(({ number }) => number)),
-  ).map(({ name }) => name);
+  );
+  const used = new Set(rows.map(({ name }) => name));
+  const filter = "+name IN (SELECT name FROM merged)";
+  for (const object of listMerged(index, { filter, order: "ASC" })) {
+    yield { object, isObsolete: !used.has(object.name) };
+  }
 }

@@ -40,6 +40,7 @@ const cids = v.array(v.pipe(v.string(), v.transform(asCid)));
 const runShape = v.object({
   totals: v.object({
     files: v.number(),
+    folders: v.optional(v.number()),
     bytes: v.number(),
     failed: v.number(),
     pool: v.optional(v.string()),
@@ -152,22 +153,22 @@ export class PackBackup implements Backup, PackPorts {
       blocks: this.reader,
       keys,
       records: () => this.recordsIn(records, onDamage),
-      own: async () => (await Array.fromAsync(this.#linesIn(own, onDamage))).flat(),
+      own: () => this.#ownLinesIn(own, onDamage),
     };
   }
 
   /** Adds a run whose blocks the store has. */
   async addRun(at: number, run: RunDocument): Promise<void> {
-    this.#runs.set(at, await this.#writeDated("runs/", { at, run }));
+    this.#runs.set(at, await this.#writeDated("runs/", { at, run, store: this.store }));
     await tryRemoveAll(this.store, this.#checkpoints.splice(0));
   }
 
   /** Adds a checkpoint whose blocks the store has, in place of the earlier ones. */
-  async addCheckpoint(run: RunDocument): Promise<void> {
+  async addCheckpoint(run: RunDocument, store: ObjectStore): Promise<void> {
     const at = Math.max(Date.now(), (this.checkpoint ?? 0) + 1);
     const earlier = this.#checkpoints;
-    this.#checkpoints = [await this.#writeDated("checkpoints/", { at, run })];
-    await tryRemoveAll(this.store, earlier);
+    this.#checkpoints = [await this.#writeDated("checkpoints/", { at, run, store })];
+    await tryRemoveAll(store, earlier);
   }
 
   /** Deletes the checkpoints that the first run has left behind, where the store allows it. */
@@ -216,10 +217,18 @@ export class PackBackup implements Backup, PackPorts {
 
   async #writeDated(
     prefix: string,
-    { at, run }: { readonly at: number; readonly run: RunDocument },
+    { at, run, store }: {
+      readonly at: number;
+      readonly run: RunDocument;
+      readonly store: ObjectStore;
+    },
   ): Promise<DatedObject> {
     const name = prefix + new Date(at).toISOString().replaceAll(":", "");
-    return { ...await this.store.write(name, this.key.sealDocument(name, run)), at };
+    return { ...await store.write(name, this.key.sealDocument(name, run)), at };
+  }
+
+  async *#ownLinesIn(lists: readonly Cid[], onDamage: OnDamage): AsyncGenerator<string> {
+    for await (const lines of this.#linesIn(lists, onDamage)) yield* lines;
   }
 
   /** The lines of each list that can be read. */

@@ -20,6 +20,8 @@ export interface Pruned {
   freedBytes: number;
   /** Runs that the rule drops, and object lock still protects. */
   lockedRuns: number;
+  /** Packs without a readable index that were kept because a run is damaged. */
+  unindexedPacks?: number;
 }
 
 export interface PruneOrder {
@@ -42,14 +44,16 @@ const confirmedPacksMax = 1_024;
 
 /** Prunes a backup that is locked. @throws {SkyringError} corrupt, and as the store */
 export async function prunePacks(backup: PackBackup, order: PruneOrder): Promise<Pruned> {
-  const done = { runs: 0, freedBytes: 0, lockedRuns: 0 };
+  const done: Pruned = { runs: 0, freedBytes: 0, lockedRuns: 0 };
   await backup.loadIndex();
   const needed = new NeededBlocks(backup);
   const prune = { ...order, backup, needed, done };
   const staying = backup.runs.filter((at) => !order.dropped.includes(at));
   // What a damaged run needs is not known, and a run that is to go may have what it lacks.
+  let hasDamage = false;
   const markNeeded = async (runs: readonly number[]): Promise<void> => {
     const damaged = await needed.mark(runs);
+    hasDamage ||= damaged.length > 0;
     if (order.isForced || !damaged.some((at) => staying.includes(at))) return;
     const text =
       "a run that would be kept is damaged. Use --check to identify it, or --prune --force to " +
@@ -66,7 +70,12 @@ export async function prunePacks(backup: PackBackup, order: PruneOrder): Promise
   await chooseCopies(prune);
   needed.forgetOtherContent();
   for (const pack of backup.index.packs("all")) {
-    if (needed.bytesIn(pack) === 0 && !await isLocked(backup, pack)) await removePack(prune, pack);
+    // Without an index, nothing shows that a pack lacks the blocks which a damaged run is missing.
+    if (hasDamage && pack.at === null && backup.index.object(`packs/${pack.id}`)) {
+      done.unindexedPacks = (done.unindexedPacks ?? 0) + 1;
+    } else if (needed.bytesIn(pack) === 0 && !await isLocked(backup, pack)) {
+      await removePack(prune, pack);
+    }
   }
   await rewriteSparsePacks(prune);
   return done;

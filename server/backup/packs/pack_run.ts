@@ -11,7 +11,7 @@ import type { BackupWriter, NewRun } from "../../engine/upkeep/rescue/backup_por
 import { jsonOfRecord, type SavedRecord } from "../../engine/upkeep/rescue/saved_record.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { refusalCauseOf } from "../../transfer/s3/store_errors.ts";
-import type { StoreLock } from "./object_store.ts";
+import type { ObjectStore, StoreLock } from "./object_store.ts";
 import type { PackBackup, RunDocument } from "./pack_backup.ts";
 import type { Copy, Pack, PackIndex } from "./pack_index.ts";
 import { PackWriter } from "./pack_writer.ts";
@@ -36,6 +36,20 @@ const retainSlackMs = 86_400_000;
 /** The intervals at which a long run writes merged indexes, and a first run a checkpoint. */
 const progressIntervals = { firstMs: 60_000, maxMs: 3_600_000 };
 
+interface RunOptions {
+  readonly lock: StoreLock;
+  readonly hasContent: boolean;
+  /** A stop aborts the backup's store, so the last checkpoint needs another connection to it. */
+  readonly stop?: { readonly signal: AbortSignal; readonly reopenStore: () => ObjectStore };
+}
+
+/** Receives the blocks of lists. */
+interface ListBlocks {
+  has(cid: Cid): boolean;
+  add(cid: Cid, bytes: Uint8Array): Promise<unknown>;
+  flush(): Promise<void>;
+}
+
 /** One run in a backup that is locked, and whose index is loaded. */
 export class PackRun implements BackupWriter {
   readonly hasContent: boolean;
@@ -44,18 +58,25 @@ export class PackRun implements BackupWriter {
   archived: unknown;
   readonly #backup: PackBackup;
   readonly #lock: StoreLock;
+  readonly #stop: RunOptions["stop"];
   readonly #packs: PackWriter;
+  readonly #listBlocks: ListBlocks = {
+    has: (cid) => this.has(cid),
+    add: (cid, bytes) => this.#addBlock(cid, bytes),
+    flush: () => this.#packs.flush(),
+  };
   readonly #startedAt = Date.now();
   #checkpoints: Checkpoints | undefined;
   #firstNewPack = Infinity;
   #progressSaves = 0;
   #progressDueAt = performance.now() + progressIntervals.firstMs;
 
-  constructor(backup: PackBackup, { lock, hasContent }: { lock: StoreLock; hasContent: boolean }) {
+  constructor(backup: PackBackup, { lock, hasContent, stop }: RunOptions) {
     this.hasContent = hasContent;
     this.contents = new UsedPacks(backup.index);
     this.#backup = backup;
     this.#lock = lock;
+    this.#stop = stop;
     this.#packs = new PackWriter(backup);
   }
 
@@ -115,7 +136,7 @@ export class PackRun implements BackupWriter {
   }
 
   async noteSaved(record: SavedRecord): Promise<void> {
-    await this.#checkpoints?.add(record);
+    await this.#checkpoints?.add({ record, lastPack: this.#packs.lastPack });
   }
 
   async write(run: NewRun): Promise<void> {
@@ -124,12 +145,16 @@ export class PackRun implements BackupWriter {
     using checkpoints = backup.runs.length > 0
       ? undefined
       : new Checkpoints(backup, (pages) => this.#saveLists({ ...run, pages }));
+    await checkpoints?.inherit();
     this.#checkpoints = checkpoints;
     try {
-      await backup.addRun(run.at, await this.#saveLists(run));
+      const document = await this.#saveLists(run);
+      // The store now has replacements for the damaged blocks that check() found in these packs.
+      backup.index.database.run("DELETE FROM touched");
+      await backup.addRun(run.at, document);
     } catch (error) {
       // If the pool has failed, this may be the last chance to save its names.
-      await checkpoints?.write().catch(() => undefined);
+      await this.#writeLastCheckpoint(run).catch(() => undefined);
       throw error;
     }
   }
@@ -173,9 +198,23 @@ export class PackRun implements BackupWriter {
     await mergeIndexes(this.#backup);
   }
 
-  /** Stores the lists of a run, and waits until the store has all blocks added so far. */
-  async #saveLists(run: NewRun): Promise<RunDocument> {
-    const blocks = { has: this.has.bind(this), add: this.#addBlock.bind(this) };
+  async #writeLastCheckpoint(run: NewRun): Promise<void> {
+    if (!this.#stop?.signal.aborted) return await this.#checkpoints?.write();
+    // This fails at once unless the target is a folder without a rate limit.
+    await this.#packs.flush().catch(() => undefined);
+    const { key, index } = this.#backup;
+    const store = this.#stop.reopenStore();
+    const packs = new PackWriter({ store, key, index });
+    // The index still lists the blocks of the abandoned packs, so it must not be asked.
+    const blocks = { has: () => false, add: packs.add.bind(packs), flush: () => packs.flush() };
+    await this.#checkpoints?.writeAtStop(
+      { store, saveLists: (pages) => this.#saveLists({ ...run, pages }, blocks) },
+      (lastPack) => this.#packs.hasStored(lastPack),
+    );
+  }
+
+  /** Stores the lists of a run, and waits until the store has all that was added to `blocks`. */
+  async #saveLists(run: NewRun, blocks = this.#listBlocks): Promise<RunDocument> {
     const records = new ListWriter(blocks);
     for await (const page of run.pages) {
       for (const record of page) {
@@ -187,7 +226,7 @@ export class PackRun implements BackupWriter {
     const owns = new ListWriter(blocks);
     for (const line of own) if (owns.add(line)) await owns.cut();
     const lists = { records: await records.cut(), own: await owns.cut() };
-    await this.#packs.flush();
+    await blocks.flush();
     await this.#lock.confirm();
     return { totals: totals(), keys, ...lists };
   }
@@ -215,12 +254,12 @@ function* choosePacks(index: PackIndex, share: number): Generator<Pack> {
 
 /** Gathers lines into compressed blocks. */
 class ListWriter {
-  readonly #run: Pick<BackupWriter, "has" | "add">;
+  readonly #blocks: ListBlocks;
   readonly #cids: Cid[] = [];
   #text = "";
 
-  constructor(run: Pick<BackupWriter, "has" | "add">) {
-    this.#run = run;
+  constructor(blocks: ListBlocks) {
+    this.#blocks = blocks;
   }
 
   /** @returns whether the block is full */
@@ -235,7 +274,7 @@ class ListWriter {
     const cid = cidOfDigest(hashBlock(bytes), "raw");
     this.#text = "";
     this.#cids.push(cid);
-    if (!this.#run.has(cid)) await this.#run.add(cid, bytes);
+    if (!this.#blocks.has(cid)) await this.#blocks.add(cid, bytes);
     return this.#cids;
   }
 }

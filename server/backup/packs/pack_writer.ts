@@ -35,6 +35,9 @@ export class PackWriter {
   writtenBytes = 0;
   /** Receives the number of bytes of each part of a pack that has been sent. */
   onStored: ((bytes: number) => void) | undefined;
+  /** The number of the newest pack that it has begun, or 0. */
+  lastPack = 0;
+  readonly #unstored = new Set<number>();
   readonly #ports: PackPorts;
   readonly #places = new Semaphore(() => packsAtOnce);
   /** Buffers of packs that were sent. New ones would pile up until the next collection. */
@@ -71,6 +74,11 @@ export class PackWriter {
     return open.pack;
   }
 
+  /** Whether the store has all of this writer's packs up to that number. */
+  hasStored(lastPack: number): boolean {
+    return this.#unstored.values().every((number) => number > lastPack);
+  }
+
   /** Resolves when the store has all blocks so far. */
   async flush(): Promise<void> {
     await this.#send();
@@ -81,6 +89,8 @@ export class PackWriter {
   #begin(): OpenPack {
     const id = randomBytes(16).toString("hex");
     const pack = this.#ports.index.addPack(`${id.slice(0, 2)}/${id}`);
+    this.lastPack = pack.number;
+    this.#unstored.add(pack.number);
     const key = this.#ports.key.keyFor(`packs/${pack.id}`);
     // The last block reaches beyond the size of a pack.
     const buffer = this.#spare.pop() ?? new Uint8Array(packBytes + 2 * MiB);
@@ -113,6 +123,7 @@ export class PackWriter {
     const document = key.sealDocument(name, { at: pack.at, blocks: entries });
     index.addObject(await store.write(name, document));
     index.finish(pack, entries);
+    this.#unstored.delete(pack.number);
     this.writtenBytes += bytes + document.length;
   }
 }

@@ -45,20 +45,20 @@ export interface ProgressState {
 }
 
 type OnPlan = BackupFolders & { readonly plan: Plan };
+type TaskRequest = OnPlan & { readonly task: BackupTask };
+type TaskOutcome = { isOk: boolean; lines: string[] };
 
 const progressMs = 100;
 const testMsMax = 20_000;
 /** How long a backup waits for an unavailable pool, for example during a rolling restart. */
 const patienceMs = 60_000;
 const [linesMax, lineCharactersMax, runsMax] = [12, 1_000, 5_000];
-/** A signal that never aborts, since the node cancels operations by terminating the worker. */
-const { signal } = new AbortController();
 
 /** The operations that a worker thread performs for one configured backup. */
 export class BackupOperations {
   readonly #onProgress: (progress: ProgressState) => void;
   readonly #turn = new Semaphore(() => 1);
-  readonly #terminating = new AbortController();
+  readonly #stopping = new AbortController();
   #browsed: { readonly backup: Backup; readonly listing: RunListing } | undefined;
 
   constructor(onProgress: (progress: ProgressState) => void) {
@@ -105,11 +105,13 @@ export class BackupOperations {
    * @returns whether the task succeeded, and its output lines
    * @throws if a backup could not be saved
    */
-  async perform(
-    { task, ...on }: OnPlan & { readonly task: BackupTask },
-  ): Promise<{ isOk: boolean; lines: string[] }> {
+  perform(request: TaskRequest): Promise<TaskOutcome> {
+    return this.#turn.run(() => this.#perform(request));
+  }
+
+  async #perform({ task, ...on }: TaskRequest): Promise<TaskOutcome> {
     const { everyMs, keep } = on.plan;
-    const target = await targetOf(on, this.#terminating.signal);
+    const target = await targetOf(on, this.#stopping.signal);
     const lines: string[] = [];
     const ports = this.#ports(lines);
     if (task.kind !== "restore") {
@@ -131,15 +133,15 @@ export class BackupOperations {
 
   /** Lists a folder as it was saved by one backup run, by default the newest run. */
   async browse(place: OnPlan & CallInput<"backup.browse">): Promise<CallOutput<"backup.browse">> {
-    const target = await targetOf(place, this.#terminating.signal);
+    const target = await targetOf(place, this.#stopping.signal);
     const list = (target: Target) => this.#list(target, place);
     return await this.#turn.run(() => withCacheFallback({ target }, list));
   }
 
-  /** Saves the cache, even in the middle of an operation. The thread must then be terminated. */
-  saveCache(): Promise<void> {
-    this.#terminating.abort();
-    return Promise.resolve();
+  /** Aborts the current operation, and waits until it has saved its checkpoint and its cache. */
+  stop(): Promise<void> {
+    this.#stopping.abort();
+    return this.#turn.run(() => this.#browsed?.backup[Symbol.dispose]());
   }
 
   async #list(
@@ -167,8 +169,9 @@ export class BackupOperations {
     const say = (line: string): void => {
       if (lines.push(line.slice(0, lineCharactersMax)) > linesMax) lines.shift();
     };
+    const { signal } = this.#stopping;
     return {
-      client: new SkyringClient("http://127.0.0.1", { patienceMs }),
+      client: new SkyringClient("http://127.0.0.1", { patienceMs, signal }),
       signal,
       output: { say, warn: say },
       startProgress: (label, total) => this.#startProgress(label, total),
@@ -207,17 +210,17 @@ async function restore(
 
 async function targetOf(
   { plan, dataFolder, lockFolder, allowedFolder }: OnPlan,
-  terminating: AbortSignal,
+  signal: AbortSignal,
 ): Promise<Target> {
   const { login, target, name } = plan;
   // Check a disk target again, since --backup-folder may have changed after the plan was saved.
   const place = placeOf(login ? target : await allowedPath(target, allowedFolder), dataFolder);
   const rate = parseRate(plan.rate);
   const pace = rate === undefined ? undefined : paceOf(rate, signal);
-  const store = () => storeAt(place, { login, pace, signal, lockFolder });
+  const store = (limits = { pace, signal }) => storeAt(place, { login, lockFolder, ...limits });
   const encrypted = { key: BackupKey.parse(plan.key), store };
   const cacheFolder = cacheFolderOf(lockFolder, target);
-  return { ...place, reportedAs: name, pace, cacheFolder, terminating, encrypted };
+  return { ...place, reportedAs: name, pace, cacheFolder, stopping: signal, encrypted };
 }
 
 function requireRun({ runs, name, checkpoint }: Backup, at: number | undefined): number {

@@ -6,12 +6,10 @@ import type { BackupOperations, ProgressState } from "./backup_operations.ts";
 import type { FromWorker, ToWorker } from "./backup_worker.ts";
 import { within } from "../../platform/work/until_aborted.ts";
 import { interruptedError } from "../../../shared/backup/backup_report.ts";
+import { backupStopMsMax } from "../../../shared/backup/run_times.ts";
 
 /** Serves the worker's requests to the pool. */
 export type PoolFetch = (request: Request) => Promise<Response>;
-
-/** A node has only a few seconds to stop, and a lost cache costs only time. */
-const saveMsMax = 2_000;
 
 /** A backup worker thread. Disposal kills it abruptly, which the backup format tolerates. */
 export class BackupThread implements Disposable {
@@ -52,7 +50,7 @@ export class BackupThread implements Disposable {
     return waiting.promise as ReturnType<BackupOperations[Name]>;
   }
 
-  /** Fails all operations with this message, lets the worker save its cache, and terminates it. */
+  /** Fails all operations with this message, lets the worker save its work, and terminates it. */
   stop(message: string = interruptedError): Promise<void> {
     return this.#stopping ??= this.#saveAndTerminate(message);
   }
@@ -63,9 +61,9 @@ export class BackupThread implements Disposable {
 
   async #saveAndTerminate(message: string): Promise<void> {
     const operations = [...this.#waiting.values()];
-    const saved = this.run("saveCache", undefined).catch(() => undefined);
+    const saved = this.run("stop", undefined).catch(() => undefined);
     this.#close(message, operations);
-    await within(saved, saveMsMax);
+    await within(saved, backupStopMsMax);
     this.#terminate(message);
   }
 

@@ -197,11 +197,18 @@ export class NodeBackups {
     const plan = this.plans.get(id);
     const { task } = plan;
     if (this.#running.has(id)) return;
-    if (task?.kind === "restore") {
-      // Mark an interrupted restore as failed. Resuming it days later could overwrite newer files.
-      const lines = ["The node stopped during the restore. Start it again to continue"];
-      const result = { task, at: Date.now(), isOk: false, lines };
+    if (task !== undefined && task.kind !== "run") {
+      // A restore that resumes days later could overwrite newer files. A verification starts from
+      // the beginning, so with nightly restarts it could prevent all further runs.
+      const error = task.kind === "restore"
+        ? "The node stopped during the restore. Start it again to continue"
+        : "The node stopped before the verification finished. Start it again";
+      const now = Date.now();
+      const result = { task, at: now, isOk: false, lines: [error] };
       await this.#amend(id, { task: undefined, result });
+      if (task.kind === "verify") {
+        await noteFailedRun(own, { id, error, startedAt: plan.lastRunAt, now });
+      }
     } else if (task !== undefined || Date.now() >= this.#nextRunAt(plan)) {
       if (!await this.#pauseAfterCrashes(plan)) await this.begin(id, task ?? { kind: "run" });
     }

@@ -10,16 +10,18 @@ import { syncFile, syncFolder, whenReleased } from "../work/system.ts";
 /** Replaces a file safely. It is private by default. @throws {SkyringError} disk_failed */
 export async function writeDurably(
   path: string,
-  content: Uint8Array | string,
+  content: Uint8Array | string | Iterable<string>,
   options: { readonly mode: number } = { mode: 0o600 },
 ): Promise<void> {
-  const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
+  const pieces = typeof content === "string" || content instanceof Uint8Array ? [content] : content;
   const temporary = `${path}.new`;
   try {
     await removeIfThere(temporary);
     const file = await Deno.open(temporary, { write: true, createNew: true, mode: options.mode });
     try {
-      await writeAll(file, bytes);
+      for (const piece of pieces) {
+        await writeAll(file, typeof piece === "string" ? new TextEncoder().encode(piece) : piece);
+      }
       await syncFile(file);
     } finally {
       file.close();

@@ -1,5 +1,5 @@
 // A backup with as many packs as a real one of its size, but with one tiny leaf in each instead of
-// 16. Packs and their indexes are computed when they are read, so 20 TiB take a minute to build.
+// 16. Packs and their indexes are computed when they are read, so 20 TiB are quick to build.
 
 import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
@@ -24,7 +24,7 @@ export async function fillThinModel(gib: number, key: BackupKey) {
   let number = 0;
   for (let at = 0; at < gib; at++) {
     for (const file of filesOfGib(at)) {
-      pool.add({ ...file, leaves: [] });
+      pool.add({ record: file.record, inner: file.inner, leaves: [] });
       for (const { cid } of file.leaves) {
         packs.push({ id: idOf(number++), indexBytes: store.indexBytes, ...indexOf(cid) });
       }

@@ -115,8 +115,10 @@ export function targetOf(
   const loginOf = ({ login, url }: NonNullable<typeof bucket>) =>
     login.token !== undefined && flags.has("every") ? storeLoginOf(command, url) : login;
   // A store remembers the settings of its bucket, so each run gets a new one.
-  const store = () => storeAt(place, { login: bucket && loginOf(bucket), pace, signal });
-  return { ...place, pace, cacheFolder, encrypted: { key: keyPathOf(keyFile, userFolder), store } };
+  const store = (limits = { pace, signal }) =>
+    storeAt(place, { login: bucket && loginOf(bucket), ...limits });
+  const encrypted = { key: keyPathOf(keyFile, userFolder), store };
+  return { ...place, pace, cacheFolder, stopping: signal, encrypted };
 }
 
 /** `--at` in ms since the epoch. @throws {SkyringError} bad_setting */

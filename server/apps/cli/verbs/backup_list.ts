@@ -6,6 +6,7 @@ import { type ExitCode, exitCodes } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { timeText } from "../../../command/terminal.ts";
 import { noRunIn } from "../../../backup/chosen_run.ts";
+import { fileCountOf } from "../../../engine/upkeep/rescue/run_totals.ts";
 
 /** Lists the runs, the oldest first. @throws {CliFailure} without any */
 export async function listRuns({ terminal }: Command, backup: Backup): Promise<ExitCode> {
@@ -15,9 +16,9 @@ export async function listRuns({ terminal }: Command, backup: Backup): Promise<E
   for (const at of backup.runs.toReversed()) {
     const totals = await unlessDamaged(backup.totalsOf(at));
     const state = !totals ? "damaged" : totals.failed > 0 ? "incomplete" : "complete";
-    const sizes = totals ? [String(totals.files), formatSize(totals.bytes)] : ["-", "-"];
+    const sizes = totals ? [String(fileCountOf(totals)), formatSize(totals.bytes)] : ["-", "-"];
     rows.push([timeText(at), ...sizes, state]);
-    items.push({ at, ...totals, state });
+    items.push({ at, ...totals && { ...totals, files: fileCountOf(totals) }, state });
   }
   terminal.table(rows, { items });
   return items.some(({ state }) => state === "damaged") ? exitCodes.notEnough : exitCodes.done;

@@ -27,6 +27,7 @@ import {
   withCacheFallback,
 } from "../../../backup/backup_target.ts";
 import { cacheFolderOf, removeCacheFolder } from "../../../backup/local_state.ts";
+import { backupStopMsMax } from "../../../../shared/backup/run_times.ts";
 
 /** The verb `backup`. */
 export const backupVerb: Verb = {
@@ -59,6 +60,7 @@ export const backupVerb: Verb = {
     "--at TIME":
       "restores the last run at or before this time, such as 2026-12-24, 2026-12-24T18:00 or 2h",
   },
+  endMsMax: backupStopMsMax,
   waitsForNode: (args) => readBackupWish(args).everyMs !== undefined,
   run: async (command) => {
     const { everyMs, ...wish } = readBackupWish(command.args);
@@ -83,7 +85,8 @@ async function useRuns(
   // If this computer's clock is behind, the newest runs must not count as dated in the future.
   const now = Date.now() + (action === "list" ? 0 : Math.max(0, await readSkewMs(ports)));
   if (keep !== undefined && target.encrypted !== undefined) {
-    const options = { isForPrune: true, now, cacheFolder: target.cacheFolder };
+    const { cacheFolder, stopping } = target;
+    const options = { isForPrune: true, now, cacheFolder, stopping };
     await using locked = await lockBackup(ports, { ...target.encrypted, ...options });
     const reporter = new Reporter(ports, { target, keep: rule });
     if (!isForced) await requireOwnRuns(ports, { backup: locked.backup, reporter, now });

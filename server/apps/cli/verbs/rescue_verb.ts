@@ -143,7 +143,7 @@ async function saveAll(
   },
 ): Promise<Tally> {
   const { terminal, signal } = command;
-  const output = target === undefined ? undefined : await openOutput(sourceOf(command), target);
+  using output = target === undefined ? undefined : await openOutput(sourceOf(command), target);
   const tally = new Tally(command);
   const progress = startProgress({ ...command, label: "checking", total: undefined });
   try {

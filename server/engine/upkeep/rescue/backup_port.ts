@@ -6,6 +6,7 @@ import type { Cid } from "../../../../shared/base/ids.ts";
 import type { ContentPart } from "./found_blocks.ts";
 import type { SavedRecord } from "./saved_record.ts";
 import type { Content } from "../../../../shared/upkeep/replication/contents.ts";
+import type { FileTotals } from "./run_totals.ts";
 
 /** Checked blocks. Methods throw what isDamage() knows, or the errors of a target. */
 export interface BlockSource {
@@ -15,10 +16,7 @@ export interface BlockSource {
 }
 
 /** The size of a run. */
-export interface RunTotals {
-  readonly files: number;
-  /** Of those files, without their earlier versions. */
-  readonly bytes: number;
+export interface RunTotals extends Readonly<FileTotals> {
   /** Names that the run could not copy whole. */
   readonly failed: number;
   /** The lineage of the pool that it copied. Earlier releases and format 1 do not record it. */
@@ -32,7 +30,7 @@ export interface SavedRun {
   readonly keys: PoolKeys | undefined;
   records(): Iterable<SavedRecord> | AsyncIterable<SavedRecord>;
   /** The pool's own records, each as JSON. */
-  own(): Promise<readonly string[]>;
+  own(): AsyncIterable<string>;
 }
 
 /** Hears of a part of a backup that cannot be read. The rest is still used. */
@@ -59,7 +57,7 @@ export interface NewRun {
   /** Each page comes after its blocks were added. */
   readonly pages: AsyncIterable<readonly SavedRecord[]>;
   /** Like `keys`, it can change until the last page. */
-  readonly own: readonly string[];
+  readonly own: Iterable<string>;
   readonly keys: PoolKeys | undefined;
   /** Final after the last page. */
   readonly totals: () => RunTotals;

@@ -17,7 +17,7 @@ import { hashBlock } from "../../blocks/block_hash.ts";
 import { decodeLeaf, isShardOf } from "../../blocks/shards/coder.ts";
 import { pointOfShard } from "../../blocks/shards/shard_format.ts";
 import { nextMagic, parseHeader, recordHeaderBytes } from "../../blocks/store/segment_format.ts";
-import { readSegmentList } from "../../blocks/store/segment_list.ts";
+import { type ListEntry, readSegmentList } from "../../blocks/store/segment_list.ts";
 import { matches } from "../../blocks/store/verified_store.ts";
 
 /** Where one copy of a block lies. */
@@ -33,6 +33,14 @@ export interface ContentPart {
   readonly size: number;
   readonly start?: number;
   readonly end?: number;
+}
+
+interface SegmentOptions {
+  readonly checks: boolean;
+  /** Whether to ignore the segment's list, so that a damaged header is noticed. */
+  readonly readsHeaders?: boolean;
+  /** Receives each record that was found without the list. */
+  readonly onHeader?: (entry: ListEntry) => void;
 }
 
 type Row = ReturnType<StatementSync["all"]>[number];
@@ -77,9 +85,12 @@ export class FoundBlocks implements Disposable {
    * Adds the records of a segment, also those behind damage. With `checks`, it reads each block
    * first. @returns how many
    */
-  addSegment(path: string, { checks }: { readonly checks: boolean } = { checks: false }): number {
+  addSegment(
+    path: string,
+    { checks, readsHeaders, onHeader }: SegmentOptions = { checks: false },
+  ): number {
     using file = Deno.openSync(path);
-    const listed = checks ? undefined : readSegmentList(path, file);
+    const listed = checks || readsHeaders ? undefined : readSegmentList(path, file);
     if (listed !== undefined) {
       for (const { cid, bytes, end } of listed) this.add(cid, { path, offset: end - bytes, bytes });
       return listed.length;
@@ -92,6 +103,7 @@ export class FoundBlocks implements Disposable {
       // After damage, a header may be part of a block that holds a segment itself.
       if (header && (isSure || matches(header.cid, readOrZeros(file, offset, header.bytes)))) {
         this.add(header.cid, { path, offset, bytes: header.bytes });
+        onHeader?.(header);
         at = isSure
           ? offset + header.bytes
           : nextMagic(file, { from: offset, size, read: readOrZeros });

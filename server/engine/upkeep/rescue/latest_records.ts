@@ -10,6 +10,7 @@ export class LatestRecords implements Disposable {
   /** Its tables are TEMP, so that they spill into a file. Deno opens "" only with all rights. */
   readonly #database = new DatabaseSync(":memory:");
   readonly #add: StatementSync;
+  readonly #find: StatementSync;
 
   constructor() {
     this.#database.exec(`
@@ -18,6 +19,7 @@ export class LatestRecords implements Disposable {
         kind TEXT, name TEXT, ms INTEGER, counter INTEGER, deleted INTEGER, body BLOB, content BLOB,
         PRIMARY KEY (kind DESC, name)
       ); BEGIN`);
+    this.#find = this.#database.prepare("SELECT 1 FROM record WHERE kind = ? AND name = ?");
     // The order of latestOf() in shared/cluster/consensus/offer.ts.
     this.#add = this.#database.prepare(
       `INSERT INTO record VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7) ON CONFLICT DO UPDATE
@@ -29,6 +31,10 @@ export class LatestRecords implements Disposable {
   /** Keeps a record unless its key has a later one. */
   add({ key, value: { stamp, deleted, body, content } }: SavedRecord): void {
     this.#add.run(key.kind, key.name, ...stamp, Number(deleted), body, content ?? null);
+  }
+
+  has({ kind, name }: SavedRecord["key"]): boolean {
+    return this.#find.get(kind, name) !== undefined;
   }
 
   /** All records, tombstones included. A set comes before the pages of its members. */

@@ -19,13 +19,13 @@ export type ModelFile = ReturnType<typeof modelFile>;
 const hash = (bytes: Uint8Array) => createHash("sha256").update(bytes).digest();
 
 /** A file whose content follows from its name, which has at most 24 characters. */
-export function modelFile(name: string, leafCount: number) {
+export function modelFile(name: string, leafCount: number, leafBytes = 32) {
   const builder = createDagBuilder({ linksMax: 1_024, hash });
   const leaves = Array.from({ length: leafCount }, (_, at) => {
-    const bytes = Buffer.from(`${name} ${at}`.padEnd(32));
+    const bytes = Buffer.alloc(leafBytes, `${name} ${at}`.padEnd(32));
     return { cid: cidOfDigest(hash(bytes), "raw"), bytes };
   });
-  const inner = leaves.flatMap(({ cid }) => builder.add({ cid, size: 32 }));
+  const inner = leaves.flatMap(({ cid }) => builder.add({ cid, size: leafBytes }));
   const { root: cid, size, inner: top } = builder.finish();
   const body = recordBody({
     cid,
@@ -39,8 +39,14 @@ export function modelFile(name: string, leafCount: number) {
     key: { kind: "file", name },
     value: { stamp: [1, 0], deleted: false, body },
   } as const;
-  const bytes = Buffer.concat(leaves.map((leaf) => leaf.bytes));
-  return { record, bytes, leaves, inner: [...inner, ...top] };
+  return {
+    record,
+    leaves,
+    inner: [...inner, ...top],
+    get bytes() {
+      return Buffer.concat(leaves.map((leaf) => leaf.bytes));
+    },
+  };
 }
 
 /** Answers the requests of `backup`. It accepts a restore, and discards its data. */
@@ -56,6 +62,8 @@ export class ModelPool {
   async answer(request: Request): Promise<Response> {
     const { pathname, searchParams } = new URL(request.url);
     const body = await request.text();
+    const [, block] = pathname.split("/api/blocks/");
+    if (block !== undefined) return new Response(this.blocks.get(block));
     switch (`${request.method} ${pathname}`) {
       case "GET /api/backup/records": {
         const end = Number(searchParams.get("cursor")) + 1_000;

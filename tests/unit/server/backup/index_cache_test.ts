@@ -5,118 +5,22 @@ import { Buffer } from "node:buffer";
 import fs, { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync, StatementSync } from "node:sqlite";
-import { backUp } from "../../../../server/backup/backup_job.ts";
-import { BackupKey } from "../../../../server/backup/packs/backup_key.ts";
 import { NeededBlocks } from "../../../../server/backup/packs/needed_blocks.ts";
-import { PackBackup } from "../../../../server/backup/packs/pack_backup.ts";
 import { PackIndex } from "../../../../server/backup/packs/pack_index.ts";
 import { prunePacks } from "../../../../server/backup/packs/pack_prune.ts";
 import { PackWriter } from "../../../../server/backup/packs/pack_writer.ts";
-import { allContentsOf } from "../../../../server/engine/upkeep/rescue/saved_record.ts";
 import { fc } from "../../../property.ts";
 import { inFolder } from "../../../temp_folder.ts";
-import { MemoryStore, modelFile, ModelPool } from "./backup_model.ts";
+import { type MemoryStore, modelFile } from "./backup_model.ts";
 import { confirmIndex } from "../../../../server/backup/packs/index_loader.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
+import { Scene, sceneTest, watch } from "./backup_scene.ts";
+import * as v from "valibot";
+import { DiskMap } from "../../../../server/backup/disk_map.ts";
+import { PackBackup } from "../../../../server/backup/packs/pack_backup.ts";
 
 const dayMs = 86_400_000;
 const { signal } = new AbortController();
-
-/** A pool, a store, and computers whose caches are in `folder`. */
-class Scene {
-  readonly pool = new ModelPool();
-  readonly store = new MemoryStore();
-  readonly key = new BackupKey();
-  lines: string[] = [];
-
-  constructor(readonly folder: string) {}
-
-  async open(computer?: string): Promise<PackBackup> {
-    const cacheFolder = computer && join(this.folder, computer);
-    const backup = new PackBackup(this.store, this.key, { cacheFolder });
-    await backup.find();
-    return backup;
-  }
-
-  /** Adds a file to the pool, and stores each of its leaves in a pack of its own. */
-  async scatter(name: string, packs: number): Promise<void> {
-    const file = modelFile(name, packs);
-    this.pool.add(file);
-    using backup = await this.open();
-    await backup.loadIndex();
-    const writer = new PackWriter(backup);
-    for (const { cid, bytes } of file.leaves) {
-      await writer.add(cid, bytes).then(() => writer.flush());
-    }
-  }
-
-  run({ computer = "a", keep = "all", checkedShare = 0 } = {}): Promise<number> {
-    const request = (method, path, { json } = {}) =>
-      this.pool.answer(new Request(`http://pool${path}`, { method, body: JSON.stringify(json) }));
-    const say = (line: string) => this.lines.push(line);
-    const ports = {
-      client: { request, json: async (...args) => (await request(...args)).json() },
-      signal,
-      output: { say, warn: say },
-      startProgress: () => ({ add() {}, skip() {}, label() {}, end() {} }),
-    };
-    const encrypted = { key: this.key, store: () => this.store };
-    const target = { name: this.folder, cacheFolder: join(this.folder, computer), encrypted };
-    this.lines = [];
-    return backUp(ports, { target, keep, checkedShare });
-  }
-
-  async requestsOf(work: () => Promise<unknown>, prefix = ""): Promise<number> {
-    let count = 0;
-    this.store.onRequest = (request) => count += Number(request.startsWith(prefix));
-    await work();
-    return count;
-  }
-
-  /** Reads every byte of the last run without a cache, with and without merged indexes. */
-  async verify(): Promise<void> {
-    for (const use of ["read", "check"] as const) {
-      using backup = await this.open();
-      await backup.loadIndex(use);
-      const run = await backup.open(
-        backup.checkpoint ?? backup.runs[0],
-        (_, reason) => assert.fail(reason),
-      );
-      const records = await Array.fromAsync(run.records());
-      assert.equal(records.length, this.pool.records.length);
-      for (const record of records) {
-        const [content] = allContentsOf(record);
-        const bytes = Buffer.concat(await Array.fromAsync(run.blocks.read(content)));
-        const file = modelFile(record.key.name, content.size / 32);
-        assert.deepEqual(bytes, file.bytes);
-        if (use === "read") continue;
-        for (const { cid } of [...file.inner, ...file.leaves]) {
-          assert.ok(backup.index.packOf(cid), "some pack's own index lists each block");
-        }
-      }
-    }
-  }
-}
-
-function sceneTest(name: string, test: (scene: Scene) => Promise<void>): void {
-  Deno.test(name, () =>
-    inFolder(async (folder) => {
-      const scene = new Scene(folder);
-      await scene.scatter("film", 40);
-      assert.equal(await scene.run(), 0);
-      await test(scene);
-    }));
-}
-
-/** Calls `before` whenever a method is called. */
-function watch(owner, method: string, before: (self: unknown) => void): Disposable {
-  const original = owner[method];
-  owner[method] = function (...args) {
-    before(this);
-    return original.apply(this, args);
-  };
-  return { [Symbol.dispose]: () => void (owner[method] = original) };
-}
 
 sceneTest("a run neither reads old indexes nor looks up unchanged blocks", async (scene) => {
   let lookups = 0;
@@ -132,6 +36,12 @@ sceneTest("a new computer reads one merged index, even if old ones are locked", 
   scene.store.lockMs = dayMs;
   for (const name of ["b", "c", "d"]) await scene.scatter(name, 16).then(() => scene.run());
   assert.equal(scene.store.names("merged/").length, 3);
+  const newest = scene.store.names("merged/").at(-1);
+  const { obsolete } = scene.key.openDocument(newest, {
+    ...scene.store.get(newest),
+    shape: v.any(),
+  });
+  assert.deepEqual(obsolete, [[2, 3]]);
   // Copying a backup gives its objects new times.
   for (const name of scene.store.names("index/")) scene.store.get(name).writtenAt += dayMs;
   using backup = await scene.open("new");
@@ -188,6 +98,71 @@ for (const [state, harm] of Object.entries(indexHarms)) {
   }
 }
 
+sceneTest("a check repairs a recent index that only the cache still has", async (scene) => {
+  const { pool, store } = scene;
+  pool.add(modelFile("recent", 3));
+  await scene.run();
+  store.get(store.names("index/").at(-1)).bytes[20] ^= 1;
+  pool.records.pop();
+  assert.equal(await scene.run({ checkedShare: 1 }), 0);
+  using backup = await scene.open();
+  await backup.loadIndex("check");
+  assert.deepEqual(await new NeededBlocks(backup).mark(backup.runs), []);
+});
+
+for (const [state, harm] of Object.entries(indexHarms)) {
+  sceneTest(`a forced prune keeps a pack whose only index is ${state}`, async (scene) => {
+    const { store } = scene;
+    await scene.scatter("recent", 1);
+    const name = store.names("index/").at(-1);
+    const original = Buffer.from(store.get(name).bytes);
+    await scene.run();
+    await harm(store, name);
+    using backup = await scene.open();
+    const order = { dropped: [backup.runs[1]], lock: await store.lock(), isForced: true, signal };
+    const { runs, unindexedPacks } = await prunePacks(backup, order);
+    assert.deepEqual({ runs, unindexedPacks }, { runs: 1, unindexedPacks: 1 });
+    await store.write(name, original);
+    await scene.verify();
+  });
+}
+
+sceneTest("a large cache survives a kill, and a stop that leaves no time", async (scene) => {
+  const stop = new AbortController();
+  const cacheFolder = join(scene.folder, "stopped");
+  {
+    using backup = new PackBackup(scene.store, scene.key, { cacheFolder, stopping: stop.signal });
+    await backup.loadIndex();
+    const { database } = backup.index;
+    // The second change reuses the pages that the first has freed, and spills into the file.
+    database.exec("INSERT INTO whole VALUES ('old', randomblob(1e6)); DELETE FROM whole");
+    database.save();
+    database.exec("DELETE FROM copy; INSERT INTO whole VALUES ('new', randomblob(4e7))");
+    cpSync(cacheFolder, join(scene.folder, "killed"), { recursive: true });
+    assert.ok(Deno.statSync(join(scene.folder, "killed/index")).size > 2e7);
+    stop.abort();
+  }
+  for (const computer of ["stopped", "killed"]) {
+    assert.equal(await scene.requestsOf(() => scene.run({ computer }), "read merged/"), 0);
+    assert.match(scene.lines.join(), / 0 new blocks/);
+  }
+});
+
+sceneTest("a large temporary index is refused before it fills its disk", async (scene) => {
+  const { statfsSync } = fs;
+  using _ = { [Symbol.dispose]: () => void (fs.statfsSync = statfsSync) };
+  fs.statfsSync = () => ({ bsize: 1, blocks: 1e12, bavail: 1e8 });
+  assert.equal(await scene.run(), 0, "a small index stays in memory");
+  using names = new DiskMap();
+  assert.throws(() => {
+    for (let at = 0; at < 2_000; at++) names.add(String(at), "x".repeat(10_000));
+  }, /temporary folder has 100 MB free/);
+  for (let at = 0; at < 3_000; at++) {
+    await scene.store.write(`packs/00/${String(at).padStart(32, "0")}`, Buffer.alloc(1));
+  }
+  await assert.rejects(scene.run(), /temporary folder has 100 MB free/);
+});
+
 sceneTest("a run retries content that was briefly unavailable", async (scene) => {
   const { pool } = scene;
   pool.add(modelFile("new", 1));
@@ -240,14 +215,19 @@ sceneTest("a run replaces packs that were overwritten at the same size", async (
   for (const name of store.names("packs/")) {
     await store.write(name, Buffer.alloc(store.get(name).bytes.length));
   }
+  {
+    // A restore sees the change first, and must leave the evidence for the run.
+    using reader = await scene.open("a");
+    await reader.loadIndex("read");
+  }
   assert.equal(await scene.run(), 0);
   await scene.verify();
 });
 
 sceneTest("merged indexes are still used after an interrupted check", async (scene) => {
   scene.store.onRequest = (request) => assert.ok(!request.startsWith("read index/"), "unplugged");
-  await assert.rejects(scene.run({ checkedShare: 1 }), /unplugged/);
-  assert.equal(await scene.requestsOf(() => scene.run(), "read index/"), 0);
+  await assert.rejects(scene.run({ computer: "new", checkedShare: 1 }), /unplugged/);
+  assert.equal(await scene.requestsOf(() => scene.run({ computer: "new" }), "read index/"), 0);
 });
 
 sceneTest("a cache with a wrong row is not used, although SQLite accepts it", async (scene) => {
@@ -362,6 +342,16 @@ const events: Record<string, (scene: Scene, pick: number) => unknown> = {
   "a cache is replaced"({ folder }, pick) {
     const [from, to] = pick % 2 ? "ab" : "ba";
     cpSync(join(folder, from), join(folder, to), { recursive: true });
+  },
+  async "a check is killed"(scene, pick) {
+    const [running, killed] = ["a", "b"].map((computer) => join(scene.folder, computer));
+    let requests = pick % 64;
+    scene.store.onRequest = () => {
+      if (requests-- === 0) cpSync(running, killed, { recursive: true });
+      if (requests < 0) throw new Error("killed");
+    };
+    await scene.run({ checkedShare: 1 }).catch((error) => assert.match(error.message, /killed/));
+    scene.store.onRequest = () => {};
   },
   async "the store fails during a run"(scene, pick) {
     let changes = pick % 8;

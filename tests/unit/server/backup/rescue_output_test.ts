@@ -13,14 +13,14 @@ Deno.test("a repeated rescue rewrites torn files, keeps edited ones and lists th
       item: { kind: "file", path, size: 4, mtime: 1e12 },
       pieces: ReadableStream.from([new TextEncoder().encode("good")]),
     }) as never;
-  const first = await openOutput("disk", folder);
+  using first = await openOutput("disk", folder);
   for (const name of ["torn", "edited", "unreadable"]) await first.write(content(name));
   changeUnseen(`${folder}/torn`, "\0\0\0\0");
   change(folder, "edited", "mine");
 
   assert.equal(isUsableOutput("other", folder), false);
   assert.equal(isUsableOutput("disk", folder), true);
-  const second = await openOutput("disk", folder);
+  using second = await openOutput("disk", folder);
   await second.write(content("torn"));
   const copy = await second.write(content("edited"));
   assert.deepEqual((await second.finish()).sort(), [`${folder}/edited`, `${folder}/unreadable`]);
