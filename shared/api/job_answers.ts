@@ -44,6 +44,15 @@ export const planShape = v.object({
   ),
   roomBytes: v.exactOptional(bytes),
   roomAfterBytes: v.exactOptional(bytes),
+  colocation: v.exactOptional(v.object({
+    share: v.pipe(
+      v.number(),
+      v.description("Blocks with two copies in one zone afterwards, 0 to 1"),
+    ),
+    message: text,
+    action: text,
+    safeBytes: v.exactOptional(v.pipe(bytes, v.description("A capacity that avoids it"))),
+  })),
   refusal: v.exactOptional(v.pipe(text, v.description("Why the operation would be refused"))),
 });
 

@@ -1,7 +1,7 @@
 // Limits of the database and of the block store, each with its reason.
 
 import { assert } from "./assert.ts";
-import { KiB, MiB, valueBytesMax } from "./limits.ts";
+import { GiB, KiB, MiB, valueBytesMax } from "./limits.ts";
 
 /** Statements of one transaction. Copying them to the worker stops the sender for a moment. */
 export const transactionStatementsMax = 4_000;
@@ -53,3 +53,6 @@ export const diskReserveBytes = 16 * MiB;
 assert(transactionBytesMax <= queuedBytesMax, "a transaction must fit the queue");
 assert(transactionBytesMax <= commitBytesMax, "a transaction must fit a commit");
 assert(valueBytesMax < transactionBytesMax, "a value must fit a transaction");
+
+/** The capacity of a node without `--capacity`. */
+export const capacityDefaultBytes = 10 * GiB;

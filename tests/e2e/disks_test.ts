@@ -107,3 +107,17 @@ Deno.test("one command runs a node for each disk, also for a new one and a late 
     await Deno.remove(home, { recursive: true });
   }
 });
+
+Deno.test("a node that starts empty beside a used folder says so", async () => {
+  const home = await Deno.makeTempDir();
+  const { start, stopAll, seen } = userIn(home);
+  try {
+    await Deno.mkdir(join(home, "data/attic"), { recursive: true });
+    await Deno.writeTextFile(join(home, "data/attic/skyring.db"), "used");
+    start("node", "--no-mdns", `--port=${freePort()}`, `--p2p-port=${freePort()}`, "--data=new");
+    await seen(`It does not include the files in ${join(home, "data/attic")},`);
+  } finally {
+    await stopAll();
+    await Deno.remove(home, { recursive: true });
+  }
+});

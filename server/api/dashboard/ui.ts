@@ -51,6 +51,7 @@ import { createViews } from "./views/pool_views.ts";
 import { routeAddMachine } from "./pool/add_machine.ts";
 import { routeNodeUpkeep } from "./pool/node_upkeep.ts";
 import { routeOfflineWorker } from "./files/offline_worker.ts";
+import { routeAddDisk } from "./pool/add_disk.ts";
 
 /**
  * Adds all routes of the dashboard.
@@ -78,6 +79,7 @@ export function routeUi(
   routeRingPage(pages, ui);
   routeNodePages(pages, ui);
   routeNodeUpkeep(pages, ui);
+  routeAddDisk(pages, ui);
   routeAddMachine(pages, ui);
   routeSetPages(pages, ui);
   routeKeyPages(pages, ui);

@@ -25,6 +25,7 @@ import {
   requireFreeNode,
 } from "./cluster_plan.ts";
 import { SupervisedNode, type SupervisedState } from "./supervised_node.ts";
+import { spaceUnitVariables } from "../../platform/work/space_unit.ts";
 
 /** Long enough for the first start, which downloads packages. */
 const founderWaitMs = 120_000;
@@ -269,7 +270,11 @@ function supervise(
   return new SupervisedNode({
     args,
     onProcess,
-    environment: { ...options.environment, SKYRING_CWD: userFolder },
+    environment: {
+      ...options.environment,
+      ...spaceUnitVariables([node.folder]),
+      SKYRING_CWD: userFolder,
+    },
     say: (line) => options.say(node.name, line),
   });
 }

@@ -68,7 +68,8 @@ interface Given {
 
 type GivenSettings = Partial<Record<SettingKey, Given>>;
 
-const commandLine = "the command line";
+/** The origin of a setting that a flag has set. */
+export const commandLine = "the command line";
 const keys = Object.keys(settingTable) as SettingKey[];
 const keyOfFlag = new Map<string, SettingKey>(keys.map((key) => [settingTable[key].flag, key]));
 

@@ -12,20 +12,33 @@ import { homeFolder, pathPlaces, programFolder } from "../../platform/program/pr
 /** Rights of a node with these arguments. @throws {SkyringError} bad_setting */
 export function rightsOfNode(args: readonly string[]): string[] {
   const { config, read } = readSettings(args);
-  const { dataRoot, data, name } = config;
+  const write = writablePaths(config);
+  return nodeRights({
+    read: [programFolder, ...read, ...write, ...pathsIn(config.dataRoot).filter(isLink)],
+    write,
+    chain: config.tlsCert,
+  });
+}
+
+/** The folders that a node writes to, any of which may be on a separate disk. */
+export function storagePaths(config: Config): string[] {
+  return [...writablePaths(config), ...dataPaths(config)];
+}
+
+function writablePaths(config: Config): string[] {
   // A link may put a node's folder, or its blocks, on another disk.
+  return [config.dataRoot, config.data, config.backupFolder, ...dataPaths(config).filter(isLink)]
+    .filter((path) => path !== undefined);
+}
+
+/** The data folders that a node may choose, and their folders of blocks. */
+function dataPaths({ dataRoot, data, name }: Config): string[] {
   const folders = data !== undefined
     ? [data]
     : name !== undefined
     ? [join(dataRoot, name)]
     : pathsIn(dataRoot);
-  const links = folders.flatMap((folder) => [folder, join(folder, "blocks")]).filter(isLink);
-  const write = [dataRoot, data, config.backupFolder, ...links];
-  return nodeRights({
-    read: [programFolder, ...read, ...write, ...pathsIn(dataRoot).filter(isLink)],
-    write,
-    chain: config.tlsCert,
-  });
+  return folders.flatMap((folder) => [folder, join(folder, "blocks")]);
 }
 
 /** Rights of a gateway with these arguments. @throws {SkyringError} bad_setting */

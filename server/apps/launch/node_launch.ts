@@ -13,12 +13,14 @@ import { onStopSignals } from "../../platform/work/system.ts";
 import type { Config } from "./config.ts";
 import { argumentsOfDisk, diskNumberVariable, siblingVariable } from "./disk_plan.ts";
 import { type DenoChild, startDeno } from "./deno_program.ts";
-import { readSettings, rightsOfNode } from "./launch.ts";
+import { readSettings, rightsOfNode, storagePaths } from "./launch.ts";
 import { machineZone, machineZoneVariable } from "./machine.ts";
 import { memoryVariable, nodeMemory } from "./machine_memory.ts";
 import { namedLine } from "./plain_or_json.ts";
 import { partArguments, programFile } from "../../platform/program/program.ts";
 import { encodeInvite } from "../../../shared/peer/invite.ts";
+import { startOf, startVariable } from "./start_command.ts";
+import { spaceUnitVariables } from "../../platform/work/space_unit.ts";
 
 const refusedCode = 2;
 const lookMs = 100;
@@ -62,7 +64,9 @@ export async function runNodes(args: readonly string[]): Promise<number> {
   let sibling: Sibling | undefined;
   for (const disk of disks) {
     if (stopping.signal.aborted) break;
-    if (ends.length > 0 && !sibling && isNew(disk) && config.join.length === 0) {
+    // The node of an erased disk must start, since it may have to finish the erasure.
+    const needsSibling = isNew(disk) && config.join.length === 0 && !isErased(disk);
+    if (ends.length > 0 && !sibling && needsSibling) {
       say(
         `${disk} was not started: it is a new disk, and no other disk has a running node for ` +
           "it to join",
@@ -74,6 +78,13 @@ export async function runNodes(args: readonly string[]): Promise<number> {
     const child = start();
     ends.push(keepRunning(child, { ...launch, disk, start }));
     const started = await whenListening(child, disk);
+    if (started && sibling && started.secret !== sibling.secret) {
+      say(
+        `${disk} has a different pool secret than the other disks. If it was first started ` +
+          "alone, it holds a separate pool: to add this disk, use a new folder on it instead",
+        config,
+      );
+    }
     sibling ??= started;
   }
   return Math.max(0, ...await Promise.all(ends));
@@ -83,12 +94,21 @@ function holdsNode(disk: string): boolean {
   return existsSync(join(disk, "identity")) && !existsSync(join(disk, "left"));
 }
 
+function isErased(disk: string): boolean {
+  try {
+    return JSON.parse(readTextFile(join(disk, "left")) ?? "{}").erase === true;
+  } catch {
+    return false; // an unreadable disk must not keep the others from starting
+  }
+}
+
 function startNode(
   args: readonly string[],
   { config, more }: { readonly config: Config; readonly more: Record<string, string> },
 ): DenoChild {
   const environment = {
     ...more,
+    ...spaceUnitVariables(storagePaths(readSettings(args).config)),
     [machineZoneVariable]: machineZone(config.advertise),
     [memoryVariable]: String(Math.floor(nodeMemory() / Math.max(1, config.disks.length))),
   };
@@ -108,7 +128,10 @@ function startDisk(
 ) {
   const { config, sibling, isNew } = given;
   const index = config.disks.indexOf(disk);
-  const more: Record<string, string> = { [diskNumberVariable]: String(index + 1) };
+  const more: Record<string, string> = {
+    [diskNumberVariable]: String(index + 1),
+    [startVariable]: JSON.stringify(startOf(config)),
+  };
   let args = argumentsOfDisk(index, given);
   if (sibling !== undefined) more[siblingVariable] = sibling.addresses.join();
   // Only a new node gets --join, which would let a used one start on a disk that is not mounted.

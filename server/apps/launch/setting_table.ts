@@ -5,13 +5,7 @@
 import { isIP } from "node:net";
 import { readAddressRange } from "../../platform/net/address_ranges.ts";
 import { Buffer } from "node:buffer";
-import {
-  GiB,
-  groupDefault,
-  MiB,
-  replicasDefault,
-  replicasMax,
-} from "../../../shared/base/limits.ts";
+import { groupDefault, MiB, replicasDefault, replicasMax } from "../../../shared/base/limits.ts";
 import {
   durationDoubt,
   durationExamples,
@@ -37,6 +31,7 @@ import {
   readPort,
   readWhole,
 } from "../../platform/program/typed_values.ts";
+import { capacityDefaultBytes } from "../../../shared/base/disk_limits.ts";
 
 /** One setting. `read` returns undefined for a value that is not allowed. */
 export interface Setting<T> {
@@ -314,7 +309,7 @@ export const settingTable = {
     help: "space for blocks in use; the data folder can grow larger (default 10GiB)",
     read: (text) => within(parseSize(text), MiB),
     doubt: sizeDoubt,
-    fallback: 10 * GiB,
+    fallback: capacityDefaultBytes,
   }),
   replicas: setting<number>("replicas", "N", {
     allowed: `1 to ${replicasMax}`,

@@ -13,6 +13,7 @@ import type { NodeFacesOptions } from "./node_faces.ts";
 import type { SavedSettings } from "./saved_settings.ts";
 import { assertLocksAllow, lossPortsOf } from "./node_settings.ts";
 import { poolFlags } from "../../../shared/upkeep/admin/pool_settings.ts";
+import { commandWithDisk, startOf } from "../launch/start_command.ts";
 
 interface AdminParts extends Omit<NodeFacesOptions, "http" | "callNode"> {
   readonly log: RecentLog;
@@ -54,6 +55,8 @@ export function makeAdmin(
         await assertLocksAllow(parts, change.flag);
         await settings.save(change, lossPortsOf(parts));
       },
+      "disk.command": ({ folder }) =>
+        commandWithDisk(startOf(config), { current: seat.lock.folder, added: folder }),
       "restart.state": () => ({
         bootId,
         isReady: view.ready().ready,

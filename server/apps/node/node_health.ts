@@ -122,10 +122,19 @@ function taskReport({ workers, engines }: HealthParts): NodeReport {
   };
 }
 
-function withAdvice(report: HealthReport, { config, address }: HealthParts): HealthReport {
-  // A node cannot know how many machines serve the domain of --https.
-  const advice = config.https.length > 0 ? [] : address.pool.status().advice;
+function withAdvice(report: HealthReport, parts: HealthParts): HealthReport {
+  const { config, address, seat: { emptyPoolWarning } } = parts;
+  const advice = [
+    ...emptyPoolWarning && isEmptyAndAlone(parts) ? [emptyPoolWarning] : [],
+    // A node cannot know how many machines serve the domain of --https.
+    ...config.https.length > 0 ? [] : address.pool.status().advice,
+  ];
   return advice.length === 0 ? report : { ...report, advice: [...advice, ...report.advice ?? []] };
+}
+
+function isEmptyAndAlone({ view, network, engines }: HealthParts): boolean {
+  const zones = new Set(network.netmap.roster()?.members.map(({ zone }) => zone));
+  return zones.size <= 1 && engines.store.use().blockBytes === 0 && view.fileCount() === 0;
 }
 
 /** How this node reaches the members, if it needs a relay for any. */

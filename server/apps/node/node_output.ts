@@ -13,6 +13,7 @@ import { banner, isForPerson, isRelayed, newsMark, tellPerson } from "../launch/
 import { supervisedVariable } from "../launch/supervisor.ts";
 import type { Seat } from "./seat.ts";
 import { outdatedInvitationWarning } from "../../platform/disk/pool_secret.ts";
+import { emptyPoolCode } from "../../../shared/upkeep/health/disk_advice.ts";
 
 const newsDelay = { ms: 1_000, idleMs: idlePollMs };
 
@@ -56,6 +57,7 @@ export function announce(node: NodeFace, place: Place & { readonly log: Log }): 
   if (outdated !== undefined) log.warn("invitation_outdated", outdated);
   if (isForPerson(config)) {
     if (!isRelayed()) console.log(nodeBanner(node, place));
+    warnOfEmptyPool(node, place);
     return tellNews(node, place);
   }
   const { id, http, p2p, line } = node;
@@ -63,7 +65,15 @@ export function announce(node: NodeFace, place: Place & { readonly log: Log }): 
   const facts = { name, id, group: config.group, pid: Deno.pid, http, p2p, line };
   if (config.log === "json") log.info("node_listens", { ...facts, data: lock.folder });
   else console.log(welcome(node, place));
+  warnOfEmptyPool(node, place);
   return () => {};
+}
+
+/** Comes after the banner, so that it is the last thing on the screen. */
+function warnOfEmptyPool(node: NodeFace, { seat, log }: Place & { readonly log: Log }): void {
+  if (seat.emptyPoolWarning === undefined) return;
+  const advice = node.look().health.advice?.find(({ code }) => code === emptyPoolCode);
+  if (advice) log.warn("other_data_folder", { help: `${advice.message} ${advice.action}` });
 }
 
 function tellNews(node: NodeFace, { seat }: Place): () => void {

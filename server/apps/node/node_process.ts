@@ -16,7 +16,7 @@ import type { CommonParts } from "./engine_parts.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
 import { publishWithChain, readProcessConfig } from "../launch/process_config.ts";
 import { type Seat, takeSeat } from "./seat.ts";
-import { noteUsedFolder, requireUsedFolder } from "./used_folders.ts";
+import { noteUsedFolder, requireUsedFolder, withEmptyPoolWarning } from "./used_folders.ts";
 import { announce, type NodeFace } from "./node_output.ts";
 import { createProcessLog, isForPerson, isRelayed, tellPerson } from "../launch/process_output.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
@@ -26,6 +26,7 @@ import { isSupervised, supervisorGone } from "../launch/supervisor.ts";
 import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
 import { RecentLog } from "../../platform/work/recent_log.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
+import { diagnoseFailedOpen } from "../../platform/disk/failed_open.ts";
 
 /**
  * An exit code, or a request to the process. "again": stop the node and start it once more.
@@ -90,7 +91,8 @@ export async function runNodeProcess(start: StartNode, args: readonly string[]):
     return code;
   } catch (error) {
     log.debug("start_failed", { error });
-    sayFailure(withRemedy(withDiskAdvice(error, config.data ?? "the data folder")), args);
+    const explained = withDiskAdvice(diagnoseFailedOpen(error), config.data ?? "the data folder");
+    sayFailure(withRemedy(explained), args);
     const erased = error instanceof SkyringError && error.data["erasedFolder"];
     if (config.stayDown && typeof erased === "string") return await stayDown(erased, log);
     const refused = hasCode(error, ...refusals);
@@ -110,7 +112,7 @@ function withRemedy(error: unknown): unknown {
 
 async function runSeated(start: StartNode, config: Config, log: Log): Promise<number> {
   await requireUsedFolder(config);
-  const seat = await takeSeat(config, () => Date.now());
+  const seat = await withEmptyPoolWarning(await takeSeat(config, () => Date.now()), config);
   // A service may have no home folder that it can write to.
   const note = () => noteUsedFolder(config).catch((error) => log.debug("not_noted", { error }));
   try {

@@ -37,6 +37,7 @@ import { isPrimaryNode } from "../launch/https_setup.ts";
 import { keyIdIn } from "../../../shared/access/people/account_forms.ts";
 import { choosePoolSecret } from "../../platform/disk/pool_secret.ts";
 import { refuseErasedFolder } from "../../engine/cluster/membership/departed.ts";
+import type { Advice } from "../../../shared/upkeep/health/problem.ts";
 
 const defaultPort = 8080;
 const defaultP2pPort = 10_090;
@@ -69,6 +70,8 @@ export interface Seat {
   readonly awaitsToken: boolean;
   /** The content of node.json. It is written again when the addresses are known. */
   readonly info: FolderInfo;
+  /** What to say while this node has an empty pool, if the machine has used other folders. */
+  readonly emptyPoolWarning?: Advice | undefined;
 }
 
 /**

@@ -18,6 +18,10 @@ import { holdsDatabase } from "../../platform/disk/renewal.ts";
 import type { Config } from "../launch/config.ts";
 import { usedNotePath } from "../../platform/disk/used_notes.ts";
 import { shellWord } from "../../../shared/base/shell.ts";
+import { otherUsedFolders } from "../../platform/disk/other_folders.ts";
+import { emptyPoolAdvice } from "../../../shared/upkeep/health/disk_advice.ts";
+import { startOf } from "../launch/start_command.ts";
+import type { Seat } from "./seat.ts";
 
 type Settings = Pick<Config, "data" | "dataRoot" | "join" | "newPool">;
 
@@ -56,6 +60,17 @@ export async function requireUsedFolder(config: Settings): Promise<void> {
     ].join("\n  "),
     { data: { folder: data } },
   );
+}
+
+/** Adds a warning for a node that joins no pool, although this machine has other data folders. */
+export async function withEmptyPoolWarning(seat: Seat, config: Config): Promise<Seat> {
+  const { folder } = seat.lock;
+  const { kind, disks } = startOf(config);
+  if (seat.join.length > 0 || config.newPool || kind === "cluster") return seat;
+  const others = await otherUsedFolders(config.dataRoot, [folder, ...disks]);
+  return others.length === 0
+    ? seat
+    : { ...seat, emptyPoolWarning: emptyPoolAdvice(folder, others) };
 }
 
 /** Notes the folder of a node, or forgets it when the node has left. @throws system errors */

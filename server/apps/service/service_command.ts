@@ -36,6 +36,10 @@ import {
   npmSetup,
 } from "./this_machine.ts";
 import { shellCommand } from "../../../shared/base/shell.ts";
+import { serviceVariable } from "../launch/start_command.ts";
+import { otherUsedFolders } from "../../platform/disk/other_folders.ts";
+import { emptyPoolAdvice } from "../../../shared/upkeep/health/disk_advice.ts";
+import { holdsDatabase } from "../../platform/disk/renewal.ts";
 
 const help = `Usage: skyring service install [node] [FLAGS OF A NODE]
        skyring service install sync DIR [FOLDER] [FLAGS OF SYNC]
@@ -156,6 +160,7 @@ async function install(order: Order): Promise<void> {
     );
   }
   await prepareAccount(order, service);
+  if (kind === "node") await warnOfEmptyPool(order, service);
   const files = manager.filesOf(service);
   await writeFiles(files);
   const [file, log] = [files[0]?.path ?? "", manager.logOf(name)];
@@ -181,6 +186,16 @@ async function install(order: Order): Promise<void> {
   if (manager.caveat !== undefined) terminal.warn(`${manager.caveat}. The program is ${program}`);
 }
 
+/** The node gives the same warning, but only to the system log and the dashboard. */
+async function warnOfEmptyPool({ terminal }: Order, service: Service): Promise<void> {
+  const { home, folder, folders, joinsPool } = service;
+  if (joinsPool || (await Promise.all(folders.map(holdsDatabase))).includes(true)) return;
+  const others = await otherUsedFolders(join(home, "data"), folders);
+  if (others.length === 0) return;
+  const { message, action } = emptyPoolAdvice(folder, others);
+  terminal.warn(`${message} ${action}`);
+}
+
 /** The command that does the service's work in a terminal, without its secrets. */
 function foregroundCommand({ words }: Order, { kind, secrets }: Service): string {
   const shown = (words[0] === kind ? words.slice(1) : words).map((word) => {
@@ -190,7 +205,7 @@ function foregroundCommand({ words }: Order, { kind, secrets }: Service): string
   return shellCommand(`skyring ${kind}`, [], shown);
 }
 
-function serviceOf({ flags, words, account, home }: Order): Service {
+function serviceOf({ flags, words, account, home, isSystem }: Order): Service {
   const script = partArguments(partFile("server/skyring_main.ts"), ["--allow-all"]);
   const service = planService(words, {
     ...pathPlaces(),
@@ -214,7 +229,15 @@ function serviceOf({ flags, words, account, home }: Order): Service {
     (isPackage ? join(home, "cache") : join(account.homeFolder, ".cache/deno"));
   const name = flags.get("service") ?? service.name;
   if (/^skyring[\w-]{0,60}$/.test(name)) {
-    return { ...service, name, ...!isSingleFile && { cache } };
+    const identity = [
+      ...isSystem ? ["--system", `--run-as=${account.name}`] : ["--user"],
+      ...flags.has("service") ? [`--service=${name}`] : [],
+    ];
+    const environment = {
+      ...service.environment,
+      ...service.kind === "node" && { [serviceVariable]: identity.join() },
+    };
+    return { ...service, name, environment, ...!isSingleFile && { cache } };
   }
   throw misuse(
     `Cannot use --service ${name}: expected 'skyring' followed by letters, digits, '_' or '-'`,

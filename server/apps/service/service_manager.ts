@@ -27,6 +27,8 @@ export interface Service {
   readonly keyFiles?: readonly string[];
   /** Whether the service listens on a port below 1024, which Linux reserves for root. */
   readonly needsLowPorts?: true;
+  /** Whether the node has --join, and so never creates a pool. */
+  readonly joinsPool?: boolean;
   /** Further paths that it writes to: `blocks/` where that is a link or a disk of its own. */
   readonly innerPaths: readonly string[];
   /** Where all these are mounted, but for the disks of the system and of the user's home. */

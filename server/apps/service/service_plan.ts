@@ -42,6 +42,7 @@ type Part = Pick<
   | "command"
   | "probe"
   | "needsLowPorts"
+  | "joinsPool"
   | "secrets"
 >;
 
@@ -145,6 +146,7 @@ function planNode(args: readonly string[], sources: PlanSources): Part {
     command,
     secrets,
     ...low,
+    ...config.join.length > 0 && { joinsPool: true },
   };
 }
 

@@ -10,6 +10,7 @@ import { MiB } from "../../../shared/base/limits.ts";
 import { hasRoomBeside, isDiskFull, probeBytes } from "./disk_errors.ts";
 import { removeIfThere, statIfThere } from "./durable_file.ts";
 import { randomBytes } from "../work/random.ts";
+import { spaceUnitOf } from "../work/space_unit.ts";
 
 /** Source: BTRFS_SUPER_MAGIC in Linux */
 const btrfsType = 0x9123683e;
@@ -24,9 +25,8 @@ export function freeBytes(path: string): number {
 
 /** The free and total bytes of the file system of `path`. @throws as freeBytes() */
 export function spaceOf(path: string): { readonly free: number; readonly total: number } {
-  // `bsize` is the best size of a write: 1 MiB on shared folders of virtual machines.
-  const { bavail, blocks, bsize, frsize = 0 }: DiskFacts = fs.statfsSync(path);
-  const unit = frsize > 0 ? frsize : bsize;
+  const { bavail, blocks, bsize } = fs.statfsSync(path);
+  const unit = spaceUnitOf(path, { blocks, bsize });
   return { free: bavail * unit, total: blocks * unit };
 }
 
@@ -37,13 +37,6 @@ export function isOnBtrfs(folder: string): boolean {
   } catch {
     return false; // whoever uses the folder reports what is wrong with it
   }
-}
-
-interface DiskFacts {
-  readonly bavail: number;
-  readonly blocks: number;
-  readonly bsize: number;
-  readonly frsize?: number;
 }
 
 /** A file that reserves space on the disk. Its bytes are random, so no compression removes it. */

@@ -16,6 +16,12 @@ const kindByCode: ReadonlyMap<number, Failure["kind"]> = new Map([
 /** SQLITE_CANTOPEN, and SQLITE_IOERR with WRITE, TRUNCATE, SHMOPEN and SHMSIZE. */
 const failedWriteCodes: ReadonlySet<number> = new Set([14, 778, 1_546, 4_618, 4_874]);
 
+/** SQLITE_IOERR_SHMMAP. SQLite calls it a "disk I/O error", although the disk is healthy. */
+const failedMapCode = 5_386;
+const failedMapMessage = "its file system refused a shared memory map, which SQLite needs. " +
+  "This is not a disk failure. Put the data folder directly on a local disk, or mount mergerfs " +
+  "with cache.files=auto-full";
+
 const kindByText: readonly (readonly [string, Failure["kind"]])[] = [
   ["attempt to write a readonly database", "disk"],
   ["disk I/O error", "disk"],
@@ -30,6 +36,7 @@ const kindByText: readonly (readonly [string, Failure["kind"]])[] = [
 export function failureOf(thrown: unknown): Failure {
   const message = thrown instanceof Error ? thrown.message : String(thrown);
   const code = errcodeOf(thrown);
+  if (isFailedMap(thrown)) return { kind: "disk", message: failedMapMessage };
   const byCode = code === undefined ? undefined : kindByCode.get(code & 0xff);
   const byText = kindByText.find(([text]) => message.includes(text))?.[1];
   return { kind: byCode ?? byText ?? "statement", message };
@@ -41,6 +48,11 @@ export function failureOf(thrown: unknown): Failure {
  */
 export function isFailedWrite(thrown: unknown): boolean {
   return failedWriteCodes.has(errcodeOf(thrown) ?? 0);
+}
+
+/** Whether the file system refused the shared memory map of a database. */
+export function isFailedMap(thrown: unknown): boolean {
+  return errcodeOf(thrown) === failedMapCode;
 }
 
 function errcodeOf(thrown: unknown): number | undefined {

@@ -3,6 +3,7 @@
 
 import * as v from "valibot";
 import { whole } from "../../cluster/consensus/register_value.ts";
+import type { ColocationWarning } from "./colocation_warning.ts";
 
 /** A text of at most so many characters. */
 export const text = (most: number) => v.pipe(v.string(), v.maxLength(most));
@@ -113,6 +114,8 @@ export const planShape = v.pipe(
 export interface RoomChange {
   readonly roomBytes: number;
   readonly roomAfterBytes: number;
+  /** Present if some blocks would then have two copies on one machine. */
+  readonly colocation?: ColocationWarning;
 }
 
 /**

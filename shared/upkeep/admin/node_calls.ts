@@ -56,6 +56,17 @@ export const nodeCalls = {
     input: v.object({ flag: text, value: v.pipe(text, v.maxLength(128)), isConfirmed: flag }),
     output: nothing,
   },
+  /** The command that restarts the nodes of this machine with one more data folder. */
+  "disk.command": {
+    isRead: true,
+    input: v.object({ folder: v.pipe(text, v.maxLength(1_024)) }),
+    output: v.object({
+      kind: v.picklist(["terminal", "service", "older service", "container"]),
+      command: text,
+      /** Environment variables that the admin must set first, since their values are not shown. */
+      variables: v.array(text),
+    }),
+  },
   "restart.state": {
     isRead: true,
     input: nothing,

@@ -21,6 +21,7 @@ import { surveyOf } from "./survey.ts";
 import { backlogProblems, zoneBacklogOf } from "./zone_backlog.ts";
 import { earlyPurgeProblems, quotaPurgeAdvice } from "./early_purge.ts";
 import { overdueProblems, scrubPeriodsOf, sleepAdvice } from "./schedule_problems.ts";
+import { colocationAdvice } from "./disk_advice.ts";
 
 /** Judges a pool. */
 export function healthOf(facts: PoolFacts): HealthReport {
@@ -51,7 +52,11 @@ export function healthOf(facts: PoolFacts): HealthReport {
   ];
   const unready = isKnown ? [...ownProblems(facts, found), ...unreadyProblems(pool, found)] : [];
   const problems = [...found, ...unready, ...holdProblems(facts.holds ?? [])].sort(byRank);
-  const advice = [...sleepAdvice(pool), ...quotaPurgeAdvice(facts)];
+  const advice = [
+    ...sleepAdvice(pool),
+    ...quotaPurgeAdvice(facts),
+    ...isKnown ? colocationAdvice(facts) : [],
+  ];
   const scrubs = scrubPeriodsOf(pool);
   return {
     status: problems[0]?.severity ?? "ok",

@@ -40,6 +40,7 @@ export function NodesPage(
       <div class="asides">
         {view.cluster !== null && <a class="btn" href="/ui/cluster?order=add">Add a node…</a>}
         <a class="btn" href="/ui/node/add">Add a machine…</a>
+        {view.cluster === null && <a class="btn" href="/ui/node/disk">Add a disk…</a>}
         <a class="btn" href="/ui/node/restart?node=all">Restart all…</a>
         <Heal />
       </div>

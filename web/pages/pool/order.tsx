@@ -16,6 +16,7 @@ import { SizeForm } from "./size_form.tsx";
 import { agreeing, counted, listed, percent } from "../base/words.ts";
 import { isGone } from "../../../shared/cluster/membership/status.ts";
 import { forgottenAccessWarning } from "../../../shared/words/removal_words.ts";
+import { ColocationNotice } from "./disk_notices.tsx";
 
 export type OrderKind = "leave" | "stop" | "kill" | "resize" | "forget";
 
@@ -190,6 +191,9 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
         <TextNotice sign="suspect" tone="wanted">
           <b>{node.name} serves this page.</b> Watch the repair through another node or a gateway.
         </TextNotice>
+      )}
+      {view.plan?.colocation && (
+        <ColocationNotice warning={view.plan.colocation} href={orderHref(node.id, kind)} />
       )}
       {view.plan !== null && <Plan view={view} plan={view.plan} />}
       {view.checking !== undefined && (

@@ -20,18 +20,21 @@ import { freshMs, type Headline, tabsOf, takesChanges, wantedOf } from "./health
 import { centreOf, LastHour, PastRing } from "./last_hour.tsx";
 import { answers, nodeHref } from "./node_sign.ts";
 import { CodeHint } from "./policies.tsx";
-import { Command, Fact, Glyph, Legend, Picture, Section } from "../base/picture.tsx";
+import { Command, Fact, Glyph, Legend, Picture, Section, TextNotice } from "../base/picture.tsx";
 import type { CopiesView, PoolView, RingSummary } from "../base/pool_view.ts";
 import { agreeing, counted, sinceText, sizeOf, whole } from "../base/words.ts";
 import { Advice } from "./advice.tsx";
 import { ProblemList, Recommendation, Remedies } from "./problem_list.tsx";
 import { BackupReminder } from "./backup.tsx";
+import { type SpareSpace, SpareSpaceOffer } from "./disk_notices.tsx";
+import { emptyPoolCode } from "../../../shared/upkeep/health/disk_advice.ts";
 
 /** The pool, and the headline about it. */
 interface Overview {
   readonly view: PoolView;
   readonly headline: Headline;
   readonly lacksBackup?: boolean;
+  readonly spareSpace?: readonly SpareSpace[];
   /** The ring some minutes ago, which stands in the place of the present one. */
   readonly past: { readonly ago: number; readonly ring: RingSummary } | null;
   /** What tabs have told about themselves. Some of them may have gone. */
@@ -73,7 +76,8 @@ function FirstSteps({ view }: Pick<Overview, "view">) {
 
 /** The part that a poll replaces. */
 export function OverviewPart(
-  { view, headline, past, gain, lacksBackup, namedTabs = [], crowds = [] }: Overview,
+  { view, headline, past, gain, lacksBackup, spareSpace = [], namedTabs = [], crowds = [] }:
+    Overview,
 ) {
   const stars = [
     ...crowds.map((visitors) => ({ name: "Crowd", visitors })),
@@ -107,7 +111,10 @@ export function OverviewPart(
           accepted={view.health.accepted}
           cluster={view.cluster}
         />
-        {view.health.advice?.map((advice) => <Recommendation key={advice.message} {...advice} />)}
+        {view.health.advice?.filter(({ code }) => code !== emptyPoolCode).map((advice) => (
+          <Recommendation key={advice.message} {...advice} />
+        ))}
+        <SpareSpaceOffer nodes={spareSpace} />
         <div class="cols cols-21">
           <Section id="events" title="Events" look="">
             <IncidentList {...view} limit={12} />
@@ -123,6 +130,7 @@ export function OverviewPart(
 }
 
 function Health({ view, headline }: Pick<Overview, "view" | "headline">) {
+  const emptyPool = view.health.advice?.find(({ code }) => code === emptyPoolCode);
   return (
     <div
       class="health"
@@ -130,6 +138,13 @@ function Health({ view, headline }: Pick<Overview, "view" | "headline">) {
       aria-live="polite"
       data-problem={headline.problem?.code}
     >
+      {emptyPool && (
+        <div class="outcome said">
+          <TextNotice sign="suspect" tone="wanted">
+            <b>{emptyPool.message}</b> {emptyPool.action}
+          </TextNotice>
+        </div>
+      )}
       <p class={`sign is-${headline.tone}`}>
         <Glyph sign={headline.sign} tone={headline.tone} />
         {headline.word}

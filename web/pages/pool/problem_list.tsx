@@ -14,6 +14,7 @@ import { Notice, Section } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import { counted, fileHref } from "../base/words.ts";
 import { quotaPurgeCode } from "../../../shared/upkeep/health/early_purge.ts";
+import { colocatedCode } from "../../../shared/upkeep/health/disk_advice.ts";
 
 const shownMax = 12;
 
@@ -60,7 +61,18 @@ export function ProblemList(
 }
 
 /** One piece of advice from the health report, with a button or link that follows it. */
-export function Recommendation({ code, message, graceDays }: HealthAdvice) {
+export function Recommendation({ code, message, action, graceDays }: HealthAdvice) {
+  if (code === colocatedCode) {
+    return (
+      <div class="block-end">
+        <Notice sign="suspect" tone="wanted">
+          <p>
+            <b>{message}</b> {action} <a href="/ui/nodes">Review capacities</a>
+          </p>
+        </Notice>
+      </div>
+    );
+  }
   if (graceDays === undefined) {
     return (
       <p class="block-end">

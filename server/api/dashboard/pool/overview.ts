@@ -16,6 +16,7 @@ import { text } from "../../../../shared/api/fields.ts";
 import { page, part, routeLivePart, type Ui } from "../base/page_routes.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { needsBackupReminder } from "../../../engine/files/own/backup_reports.ts";
+import { watchSpareSpace } from "./spare_space.ts";
 
 const foundFilesMax = 12;
 const foundFoldersMax = 5;
@@ -24,6 +25,7 @@ const foundFoldersMax = 5;
 export function routeOverview(app: App, ui: Ui): void {
   const { services, views } = ui;
   const steady = createSteadyHeadline();
+  const spareSpaceOf = watchSpareSpace(services);
   const overview = (request: Request) => {
     const view = views.pool(request);
     const asked = new URL(request.url).searchParams.get("minute") ?? String(lastMinute);
@@ -37,6 +39,8 @@ export function routeOverview(app: App, ui: Ui): void {
     return {
       view,
       lacksBackup,
+      // The nodes of a cluster share one disk, so none of them can have all of its space.
+      spareSpace: view.cluster === null ? spareSpaceOf(view.nodes) : [],
       headline: steady(headlineOf(view), view.now),
       past,
       gain,

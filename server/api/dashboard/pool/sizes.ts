@@ -50,7 +50,7 @@ export async function possibleSizes(
 }
 
 /** Nodes of all releases tell how much their disk can hold when they refuse more. */
-async function diskRoom(id: string, actions: NodeActions): Promise<number | undefined> {
+export async function diskRoom(id: string, actions: NodeActions): Promise<number | undefined> {
   try {
     await actions.resize(id, Number.MAX_SAFE_INTEGER, { dryRun: true, force: false });
     return undefined;

@@ -3,7 +3,6 @@
 // that it reaches, and its data folders.
 
 import { existsSync } from "node:fs";
-import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import * as v from "valibot";
 import { messageOf } from "../../../../shared/base/errors.ts";
@@ -22,6 +21,7 @@ import type { Command, Verb } from "../../../command/command.ts";
 import { awaitHealth, type Health } from "./health_verb.ts";
 import { tableLines } from "../../../command/terminal.ts";
 import { aboutIndex } from "./index_finding.ts";
+import { spaceOf } from "../../../platform/disk/disk_space.ts";
 
 interface Examined {
   readonly findings: readonly Finding[];
@@ -131,10 +131,9 @@ async function aboutMachine({ args }: Command): Promise<readonly Finding[]> {
 }
 
 async function aboutFolder(folder: string): Promise<readonly Finding[]> {
-  const { bavail, blocks, bsize } = await statfs(folder);
-  const free = formatSize(bavail * bsize);
-  const isTight = bavail < blocks * 0.05;
-  const disk = `${free} free at ${folder}`;
+  const { free, total } = spaceOf(folder);
+  const isTight = free < total * 0.05;
+  const disk = `${formatSize(free)} free at ${folder}`;
   return [
     isTight
       ? { what: "disk", state: "bad", found: disk, todo: "free some space, or `resize` the node" }

@@ -14,6 +14,8 @@ import type { Command, Verb } from "../../../command/command.ts";
 import { followJob, showJobDuring } from "./job_verbs.ts";
 import { forgottenAccessWarning } from "../../../../shared/words/removal_words.ts";
 import { isMissingRoute } from "../../../../web/client/old_node.ts";
+import { adviceList } from "../../../../shared/api/health_answers.ts";
+import { colocatedCode } from "../../../../shared/upkeep/health/disk_advice.ts";
 
 const planSchema = allFieldsOf(planShape);
 
@@ -83,13 +85,21 @@ export const resizeVerb: Verb = {
   run: resize,
 };
 
-function resize(command: Command): Promise<void> {
+async function resize(command: Command): Promise<void> {
   const text = command.args.operands[1] ?? "";
   const bytes = parseSize(text);
   if (bytes === undefined || bytes < 1) {
     throw misuse(`Cannot use size ${text}: ${sizeAdvice(text)}, at least 1 MiB`);
   }
-  return order(command, { method: "PUT", verb: "capacity", json: { bytes } });
+  await order(command, { method: "PUT", verb: "capacity", json: { bytes } });
+  const { args: { flags }, client, terminal } = command;
+  if (flags.has("dry-run") || flags.has("detach")) return;
+  // The resize has succeeded, even if its effect cannot be shown.
+  const health = await client.json("GET", "/api/health").catch(() => undefined);
+  const advice = readShape(adviceList, health?.["advice"] ?? []).find(({ code }) =>
+    code === colocatedCode
+  );
+  if (advice) terminal.warn(`${advice.message} ${advice.action}`);
 }
 
 /** The verb `forget`. */
@@ -207,6 +217,9 @@ function rowsOf(plan: Plan): string[][] {
   }
   if (plan.action === "leave" && plan.remaining < replicasDefault) {
     rows.push(["copies afterwards", `${plan.remaining} of ${replicasDefault}: add a node`]);
+  }
+  if (plan.colocation) {
+    rows.push(["warning", plan.colocation.message], ["", `-> ${plan.colocation.action}`]);
   }
   if (plan.estimated) rows.push(["accuracy", "estimated, since an exact count takes too long"]);
   if (plan.refusal !== undefined) rows.push(["it would be refused", plan.refusal]);

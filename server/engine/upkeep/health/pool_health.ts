@@ -32,6 +32,8 @@ import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import type { StepReport, WorkerFailure, Workers } from "../../../platform/work/workers.ts";
 import type { Netmap } from "../../cluster/membership/netmap.ts";
 import type { HealthFile, HealthMemory } from "./health_file.ts";
+import { colocationOf } from "../../../../shared/cluster/ring/colocation.ts";
+import { colocationWarning } from "../../../../shared/upkeep/admin/colocation_warning.ts";
 
 /** The health of the pool, for the API and the pages. */
 export interface PoolHealth {
@@ -148,7 +150,15 @@ export class HealthWatch implements PoolHealth {
     const members = facts.members.map((node) => ({ ...node, state: "alive" as const }));
     const now = roomOf({ ...facts, members });
     const then = { ...placed, replicas, members: resized(members) };
-    return { roomBytes: now.free, roomAfterBytes: freeRoomAfter(now, then) };
+    const question = { replicas, changed: id };
+    // On a single machine, no change can separate the copies, and health already says so.
+    const colocation = new Set(members.map(({ zone }) => zone)).size > 1 &&
+      colocationWarning(colocationOf(then.members, question), { ...question, nodes: then.members });
+    return {
+      roomBytes: now.free,
+      roomAfterBytes: freeRoomAfter(now, then),
+      ...colocation && { colocation },
+    };
   }
 
   async accept(isOn: boolean): Promise<void> {

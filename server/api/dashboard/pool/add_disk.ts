@@ -1,0 +1,62 @@
+// The route of "Add a disk". It changes nothing: the admin runs the command on the node's machine.
+
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
+import { isGone, type NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
+import { colocationOf } from "../../../../shared/cluster/ring/colocation.ts";
+import { colocationWarning } from "../../../../shared/upkeep/admin/colocation_warning.ts";
+import { AddDiskPage, type DiskPlan } from "../../../../web/pages/pool/add_disk.tsx";
+import { capacityMin } from "../../../engine/upkeep/admin/resize.ts";
+import type { App } from "../../app/routes.ts";
+import { page, refusalText, type Ui } from "../base/page_routes.ts";
+import { bytesOf } from "./sizes.ts";
+
+/** Adds the page. */
+export function routeAddDisk(app: App, ui: Ui): void {
+  app.get("/ui/node/disk", ({ req }) =>
+    page(ui, req.raw, async (frame) => {
+      const form = {
+        node: req.query("node") ?? ui.services.status().id,
+        folder: req.query("folder")?.trim() ?? "",
+        size: req.query("size") ?? "",
+      };
+      const nodes = ui.services.nodes().filter(({ state }) => !isGone(state));
+      const view = { form, nodes, plan: null, refusal: null };
+      if (form.folder === "") return AddDiskPage({ frame, view });
+      try {
+        const plan = await planDisk(ui, {
+          ...form,
+          node: nodes.find(({ id }) => id === form.node),
+        });
+        return AddDiskPage({ frame, view: { ...view, plan } });
+      } catch (error) {
+        return AddDiskPage({ frame, view: { ...view, refusal: refusalText(error) } });
+      }
+    }));
+}
+
+async function planDisk(
+  { services }: Ui,
+  { node, folder, size }: {
+    readonly node: NodeSnapshot | undefined;
+    readonly folder: string;
+    readonly size: string;
+  },
+): Promise<DiskPlan> {
+  if (node === undefined) {
+    throw new SkyringError("not_found", "Cannot find that node among the online ones");
+  }
+  const bytes = bytesOf(size, node);
+  if (bytes < capacityMin) {
+    throw new SkyringError(
+      "bad_setting",
+      `Cannot use size: it must be at least ${formatSize(capacityMin)}`,
+    );
+  }
+  const start = await services.callNode(node.id, "disk.command", { folder });
+  const added = { id: "new", name: "the new disk", zone: node.zone, capacity: bytes, used: 0 };
+  const nodes = [...services.nodes(), added];
+  const question = { replicas: services.poolSettings.get("replicas"), changed: added.id };
+  const warning = colocationWarning(colocationOf(nodes, question), { ...question, nodes });
+  return { ...start, name: node.name, bytes, warning };
+}

@@ -1,0 +1,146 @@
+// Records how a machine's nodes were started, and derives the command that adds a disk to them.
+// The record has no secrets, because the dashboard shows it. Node.js runs this file, too.
+
+import { isAbsolute, relative, resolve, sep } from "node:path";
+import process from "node:process";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { shellCommand, shellWord } from "../../../shared/base/shell.ts";
+import { controlCharacter } from "../../../shared/base/visible.ts";
+import {
+  type NodeSetting,
+  settingCharactersMax,
+} from "../../../shared/upkeep/admin/control_message.ts";
+import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
+import { homeFolder, pathPlaces } from "../../platform/program/program.ts";
+import { readPath } from "../../platform/program/typed_values.ts";
+import { commandLine, type Config } from "./config.ts";
+import { environmentName, type Setting, settingTable } from "./setting_table.ts";
+import { supervisedVariable } from "./supervisor.ts";
+
+/** The launcher's Start as JSON. The node of one disk sees only its own folder, name and ports. */
+export const startVariable = "SKYRING_START";
+/** The flags of `service install` that identify an installed service, separated by commas. */
+export const serviceVariable = "SKYRING_SERVICE_FLAGS";
+
+type DiskCommand = CallOutput<"disk.command">;
+
+/** What is needed to repeat a start. */
+export interface Start extends Pick<DiskCommand, "variables"> {
+  readonly kind: DiskCommand["kind"] | "cluster";
+  /** All flags except --data. */
+  readonly flags: readonly string[];
+  /** Empty if the node uses its default folder. */
+  readonly disks: readonly string[];
+  /** SKYRING_HOME, if it was set. */
+  readonly home: string | undefined;
+}
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+const omittedFlags = ["data", "renew", "new-pool", "group"];
+const programs = {
+  terminal: "deno task node",
+  service: "skyring service install",
+  "older service": "skyring service install",
+  container: "node",
+} as const;
+
+/** Describes the start of this process, or of its launcher if that runs several disks. */
+export function startOf(config: Config, environment: Environment = process.env): Start {
+  const inherited = environment[startVariable];
+  if (inherited !== undefined) return JSON.parse(inherited);
+  const kind = kindOf(config, environment);
+  // A container keeps its variables when its command changes.
+  const repeatsVariables = kind !== "container";
+  const given = config.settings.filter(({ flag, origin }) =>
+    !omittedFlags.includes(flag) &&
+    (origin === commandLine || repeatsVariables && origin?.startsWith("environment "))
+  );
+  // The settings have no value for a secret, and a long value may be truncated.
+  const isKnown = ({ value }: NodeSetting): boolean =>
+    value !== null && value.length < settingCharactersMax / 4;
+  const joins = given.some(({ flag }) => flag === "join");
+  const others = given.filter(({ flag }) => flag !== "join");
+  return {
+    kind,
+    flags: [
+      ...environment[serviceVariable]?.split(",") ?? [],
+      ...others.filter(isKnown).map(flagOf),
+      // These replace an invitation, whose secret is in the data folder by now.
+      ...joins ? [`--join=${config.join.join()}`] : [],
+      ...config.group === settingTable.group.fallback ? [] : [`--group=${config.group}`],
+    ],
+    variables: others.filter((setting) => !isKnown(setting)).map(({ flag }) =>
+      environmentName(flag)
+    ),
+    disks: config.disks,
+    home: repeatsVariables && environment["SKYRING_HOME"] ? homeFolder() : undefined,
+  };
+}
+
+/**
+ * The command that starts the same nodes, and one more in `added`. `current` is the node's folder.
+ * @throws {SkyringError} bad_setting
+ */
+export function commandWithDisk(
+  start: Start,
+  { current, added }: { readonly current: string; readonly added: string },
+): DiskCommand {
+  const { kind, flags, variables, home } = start;
+  const disks = start.disks.length > 0 ? start.disks : [current];
+  if (kind === "cluster") {
+    const text = 'Cannot add a disk to a cluster: use "Add a machine" to run a node on that disk';
+    throw new SkyringError("bad_setting", text);
+  }
+  requireNewFolder(added, disks);
+  const data = [...disks, resolve(added)].map((disk) => `--data=${disk}`);
+  const command = shellCommand(programs[kind], [], [...flags, ...data]);
+  if (kind === "container") return { kind, variables, command };
+  if (process.platform === "win32") {
+    return {
+      kind,
+      command,
+      variables: home === undefined ? variables : [...variables, "SKYRING_HOME"],
+    };
+  }
+  const prefix = [
+    ...flags.includes("--system") ? ["sudo"] : [],
+    ...home === undefined ? [] : [`SKYRING_HOME=${shellWord(home)}`],
+    // The shell refuses the command while a variable is unset. A placeholder that was pasted
+    // unchanged would become the new secret.
+    ...variables.map((name) => `${name}="\${${name}:?}"`),
+  ];
+  return { kind, variables, command: [...prefix, command].join(" ") };
+}
+
+function kindOf({ stayDown, log, data }: Config, environment: Environment): Start["kind"] {
+  if (environment[supervisedVariable] === "1") return "cluster";
+  if (environment[serviceVariable] !== undefined) return "service";
+  if (stayDown && environment["SKYRING_STAY_DOWN"]) return "container";
+  // A service that 0.8.0 installed does not identify itself, but always has these settings.
+  const hasPlaces = environment["SKYRING_HOME"] && environment["SKYRING_CWD"] && data;
+  return hasPlaces && log === "json" ? "older service" : "terminal";
+}
+
+/** Paths become absolute, so that the command works in any directory. */
+function flagOf({ flag, value }: NodeSetting): string {
+  const settings: readonly Setting<unknown>[] = Object.values(settingTable);
+  const takes = settings.find((setting) => setting.flag === flag)?.takes;
+  if (takes === "switch" && value === "true") return `--${flag}`;
+  const read = takes === "FILE" || takes === "DIR"
+    ? readPath(value ?? "", pathPlaces())
+    : undefined;
+  return `--${flag}=${read !== undefined && "path" in read ? read.path : value}`;
+}
+
+function requireNewFolder(folder: string, disks: readonly string[]): void {
+  if (!isAbsolute(folder) || controlCharacter(folder) !== undefined) {
+    throw new SkyringError("bad_setting", "Cannot use that folder: enter its full path");
+  }
+  const used = disks.find((disk) => {
+    const path = relative(disk, folder);
+    return !isAbsolute(path) && path.split(sep)[0] !== "..";
+  });
+  if (used === undefined) return;
+  throw new SkyringError("bad_setting", `Cannot use that folder: a node already uses ${used}`);
+}

@@ -1,0 +1,39 @@
+// Adds a large second disk to one of three machines, and follows the pool's advice.
+
+import assert from "node:assert/strict";
+import { until } from "../e2e/until.ts";
+import { testToken } from "../http/token_fetch.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
+import { LocalPool } from "./local_pool.ts";
+import { runVerb } from "./local_verbs.ts";
+
+simulatedTest("the pool warns of two copies on one machine, and offers a safe size", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const node = pool.node(0);
+  const kitchen = await pool.add(["--zone=kitchen"]);
+  await pool.add(["--zone=cellar", "--capacity=10GiB"]);
+  await pool.formed();
+  const run = async (line: string) =>
+    (await runVerb(line.split(" "), { url: node.url, token: testToken, folder: pool.folder })).text;
+  const page = async (path: string) => await (await node.fetch(path)).text();
+
+  // The third node's capacity was chosen, so it gets no offer.
+  const offer = /n0 could store 7\d\.\d GB.* 1 other node has unused space/;
+  await until("the offer to resize", async () => offer.test(await page("/ui/part/overview")));
+
+  const guide = `/ui/node/disk?node=${kitchen.running.id}&folder=/mnt/b`;
+  const steps = await page(`${guide}&size=60GB`);
+  assert.ok(steps.includes(`--data=${kitchen.folder} --data=/mnt/b`));
+  assert.ok(!steps.includes(testToken));
+  assert.match(steps, /53 % of all blocks would have two.*zone kitchen.*>Use 3.00 GB</);
+  assert.match(await page(`${guide}&size=3.00 GB`), /no block has two copies on one machine/);
+  assert.match(await page(`${guide}&size=much`), /Cannot use size/);
+
+  await pool.add(["--zone=kitchen"]);
+  await pool.formed();
+  await until("the advice", async () => /advice +35 % of all blocks/.test(await run("health")));
+  await until("the new name", () => node.look().nodes.some(({ name }) => name === "n3"));
+  assert.match(await run("resize --dry-run n3 60GB"), /53 % of all.*limit n3 to 3.00 GB/s);
+  assert.match(await run("resize n3 60GB"), /53 % of all blocks have two/);
+  assert.doesNotMatch(await run("resize n3 3GB") + await run("health"), /of all blocks have two/);
+});

@@ -1,0 +1,63 @@
+// The command of "Add a disk" repeats a node's settings and folders, but no secret.
+
+import assert from "node:assert/strict";
+import { resolveConfig } from "../../../../../server/apps/launch/config.ts";
+import {
+  commandWithDisk,
+  serviceVariable,
+  startOf,
+  startVariable,
+} from "../../../../../server/apps/launch/start_command.ts";
+import { encodeInvite } from "../../../../../shared/peer/invite.ts";
+
+const secret = "s".repeat(32);
+
+function startWith(args: string[], environment = {}) {
+  const places = { home: "/home", userFolder: "/", tildeFolder: () => "/", exists: () => false };
+  return startOf(resolveConfig({ ...places, args, environment, readFile() {} }), environment);
+}
+
+function commandOf(args: string[], environment = {}, added = "/new disk") {
+  return commandWithDisk(startWith(args, environment), { current: "/default", added }).command;
+}
+
+Deno.test("commandWithDisk() names the default folder, and omits one-time flags", () => {
+  assert.equal(
+    commandOf(["--no-mdns", "--renew"]),
+    "deno task node --no-mdns --data=/default '--data=/new disk'",
+  );
+});
+
+Deno.test("commandWithDisk() keeps a service's identity and variables, but shows no secret", () => {
+  const address = "http://127.0.0.1:8080";
+  const command = commandOf(["--data=/a"], {
+    [serviceVariable]: "--system,--run-as=anna",
+    SKYRING_JOIN: encodeInvite({ group: "office", addresses: [address], secret }),
+    SKYRING_TOKEN: secret,
+    SKYRING_NAME: "attic",
+  });
+  assert.equal(
+    command,
+    'sudo SKYRING_TOKEN="${SKYRING_TOKEN:?}" skyring service install --system --run-as=anna ' +
+      `--name=attic --join=${address} --group=office --data=/a '--data=/new disk'`,
+  );
+});
+
+Deno.test("commandWithDisk() repeats the whole machine's command on any of its nodes", () => {
+  const launcher = startWith(["--port=80", "--data=/a", "--data=/b"]);
+  assert.equal(
+    commandOf(["--port=81", "--data=/b"], { [startVariable]: JSON.stringify(launcher) }, "/c"),
+    "deno task node --port=80 --data=/a --data=/b --data=/c",
+  );
+});
+
+Deno.test("commandWithDisk() leaves a container's variables to the container", () => {
+  const environment = { SKYRING_STAY_DOWN: "true", SKYRING_DATA: "/data", SKYRING_TOKEN: secret };
+  assert.equal(commandOf([], environment, "/data2"), "node --data=/data --data=/data2");
+});
+
+Deno.test("commandWithDisk() refuses relative and used folders", () => {
+  for (const added of ["disk", "~/disk", "/a\n/b", "/default/", "/x/../default/blocks"]) {
+    assert.throws(() => commandOf([], {}, added), /Cannot use that folder/, added);
+  }
+});
