@@ -371,6 +371,7 @@ function portsOf(
     consensus,
     setHandingOff,
     replicasOf: (cid: Cid) => engines.repair.sureReplicasOf(cid),
+    presumeReplicas: engines.repair.presumeReplicas,
     tallyPages: engines.repair.tallyPages,
     freeOf: (id: NodeId) => {
       const row = rowOf(id);

@@ -4,7 +4,7 @@ import { fileKey } from "../../../shared/files/file_record.ts";
 import { createLinkedFiles, linkHooksOf } from "../../engine/access/links/linked_files.ts";
 import { dialAddressesOf } from "../../platform/net/http_address.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
-import type { BlockStore } from "../../../shared/blocks/block_store.ts";
+import type { VerifiableStore } from "../../../shared/blocks/block_store.ts";
 import { contentKinds } from "../../../shared/upkeep/replication/contents.ts";
 import { createPoolRecords, type PoolRecords } from "../../engine/upkeep/rescue/pool_records.ts";
 import { Activity } from "../../engine/files/activity.ts";
@@ -72,7 +72,7 @@ import { type EarlyPurge, earlyPurgeRecords } from "../../../shared/upkeep/healt
 import { isOlderRelease } from "../../../shared/base/version.ts";
 
 export interface NodeEngines extends NodeCatalog {
-  readonly store: BlockStore;
+  readonly store: VerifiableStore;
   readonly exchange: NodeBlocks["ports"]["exchange"];
   readonly tabs: TabBlocks;
   readonly mesh: Mesh;

@@ -42,9 +42,9 @@ export const erasureMutants: readonly ErasureMutant[] = [
     to: "return facts.sameEpoch;",
   }),
   broken("leave-without-shards", 4, {
-    file: "server/engine/upkeep/admin/hand_off.ts",
-    from: "  if (!one.mine) {",
-    to: "  if (!one.mine && !isShardId(one.block.cid)) {",
+    file: "server/engine/upkeep/admin/block_delivery.ts",
+    from: "if (one.mine) return",
+    to: "if (one.mine || isShardId(cid)) return",
   }),
   broken("any-point-counts", 5, {
     file: `${blocks}/store/own_point.ts`,

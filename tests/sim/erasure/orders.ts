@@ -74,6 +74,7 @@ function movePorts(world: World, { machine, engines }: Parts) {
     setHandingOff: (on: boolean) => void (state.handsOff = on),
     replicasOf: repair.sureReplicasOf,
     referencesKnown: () => repair.view.known,
+    presumeReplicas: repair.presumeReplicas,
     tallyPages: repair.tallyPages,
     freeOf: () => roomBytes,
     possible: () => roomBytes,

@@ -33,6 +33,8 @@ type Job = v.InferOutput<typeof jobSchema>;
 const pollMs = 300;
 /** How many questions may fail before the job counts as lost. */
 const missesMax = 20;
+/** Jobs with several steps, each with its own progress. Their note names the current one. */
+const kindsWithSteps: ReadonlySet<string> = new Set(["leave", "capacity"]);
 const notEnough: ReadonlySet<string> = new Set(["conflict", "full", "no_quorum", "read_only"]);
 
 /** The verb `jobs`. */
@@ -109,15 +111,18 @@ export async function awaitJob(
         continue;
       }
       if (job.state !== "waiting" && job.state !== "running") return { job, answer };
+      const hasSteps = kindsWithSteps.has(job.kind);
+      const isNewStep = hasSteps && (job.bytes.done < shown || job.bytes.total < 0.98 * total);
       // A job of several nodes learns its size from one after the other.
-      if (job.bytes.total > 1.02 * total) {
+      if (isNewStep || job.bytes.total > 1.02 * total) {
         (bar ?? progress).end();
         total = job.bytes.total;
+        shown = job.bytes.done;
         bar = startProgress({ label: job.what, total, terminal, now });
         bar.skip(shown);
       }
-      const showsNote = bar === undefined || job.state === "waiting";
-      (bar ?? progress).label(printable(showsNote ? job.note : job.what));
+      if (bar === undefined) progress.label(printable(noteOf(job)));
+      else bar.label(printable(hasSteps || job.state === "waiting" ? job.note : job.what));
       bar?.add(Math.max(0, job.bytes.done - shown));
       shown = Math.max(shown, job.bytes.done);
       await waitFor(pollMs, signal);
@@ -139,7 +144,7 @@ export async function showJobDuring<Result>(
       const items = await client.items("/api/jobs").catch(() => []);
       job = readShape(v.array(jobSchema), items)
         .findLast((one) => one.kind === kind && one.state === "running") ?? job;
-      if (job !== undefined) progress.label(printable(`${job.what}: ${job.note}`));
+      if (job !== undefined) progress.label(printable(`${job.what}: ${noteOf(job)}`));
     }
     return await request;
   } catch (error) {
@@ -203,14 +208,20 @@ async function nodeNames({ client }: Command): Promise<Map<string, string>> {
   return new Map((await client.nodes.list()).map(({ id, name }) => [id, name]));
 }
 
+/** A job's current step, with its remaining time if that is known. */
+function noteOf({ note, state, timeLeftMs }: Job): string {
+  const isKnown = state === "running" && timeLeftMs !== null && timeLeftMs >= 1_000;
+  return isKnown ? `${note}, ${formatDuration(timeLeftMs)} left` : note;
+}
+
 function rowsOf(list: readonly Job[]): string[][] {
   const rows = list.map((job) => {
-    const { id, name, state, blocks, bytes, what, note } = job;
+    const { id, name, state, blocks, bytes, what } = job;
     // A job on files moves no blocks, and its note has the counts.
     const progress = isFileJob(job)
       ? ["-", "-"]
       : [`${blocks.done}/${blocks.total}`, `${formatSize(bytes.done)}/${formatSize(bytes.total)}`];
-    return [id, name, state, ...progress, `${what}: ${note}`];
+    return [id, name, state, ...progress, `${what}: ${noteOf(job)}`];
   });
   return [["id", "node", "state", "blocks", "bytes", "what"], ...rows];
 }

@@ -1,269 +1,259 @@
-// Sends the blocks of this node to their owners under a future roster. In each pass it asks the
-// owners which blocks they have, and sends what they lack. It ends after a whole pass that found
-// nothing missing. If an owner is full or unreachable, the next node clockwise stands in.
-// A shard cannot be passed on: this node gets the leaf, and encodes it for each new holder.
+// Gives the blocks of this node to their owners under a future roster, in two kinds of passes:
 //
-// A push sends its blocks by send_copies.ts instead. It ends when enough nodes have a block, and
-// leaves out slow ones. A hand-off must reach every owner, however long that takes.
+//   transfer  in disk order, once. It reads without seeks, and keeps files together at the receiver
+//   check     in hash order, in which every node's index is cheap to read. It asks for each block,
+//             sends what the transfer missed, and repeats until nothing is missing
+//
+// Both resume after a restart (checkpoints.ts).
 //
 // Invariants: a hand-off removes nothing. A block is "safe" only if others confirmed it in the last
-// pass; having sent it is not enough. See `stillOwns` for the one exception.
+// check; having sent it is not enough.
 
+import * as v from "valibot";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { asCid, type Cid, type NodeId } from "../../../../shared/base/ids.ts";
+import { handOffPageBlocks } from "../../../../shared/base/limits.ts";
 import { counted } from "../../../../shared/base/words.ts";
-import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
-import type { Cid, NodeId } from "../../../../shared/base/ids.ts";
-import { handOffAtOnceMax } from "../../../../shared/base/limits.ts";
-import { formatCount } from "../../../../shared/base/units.ts";
-import { isShardId, needOf } from "../../../../shared/blocks/shard_id.ts";
-import { placement } from "../../../../shared/cluster/ring/placement.ts";
+import type { BlockAtPlace, VerifiableStore } from "../../../../shared/blocks/block_store.ts";
 import type { Member } from "../../../../shared/cluster/ring/roster.ts";
-import { slotOfCid } from "../../../../shared/cluster/ring/slot.ts";
-import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
-import { fetchBlock } from "../../blocks/pull.ts";
-import { decodeLeaf, isShardOf } from "../../blocks/shards/coder.ts";
-import { fetchShards, sendBlock } from "../../blocks/shards/shard_transfer.ts";
-import { heldForms, leafOfForms } from "../replication/other_forms.ts";
+import { Semaphore } from "../../../platform/work/semaphore.ts";
 import {
+  evidenceSchema,
+  extendEvidence,
+  isStillValid,
+  type PassRun,
+} from "../replication/checkpoints.ts";
+import {
+  createHolderLookup,
   type HeldBlocksPorts,
-  type PlacedBlock,
-  placedBlocks,
+  loadHeldPages,
+  loadPageByPlace,
 } from "../replication/held_blocks.ts";
-import type { JobReport } from "../../../../shared/upkeep/admin/job.ts";
+import { type PresumedBlocksPorts, presumePlacings } from "../replication/presumed_blocks.ts";
+import { type Delivered, deliverPage, type OutgoingBlock } from "./block_delivery.ts";
 
-export interface HandOffOptions {
-  /** Members under the future roster. Each pass asks again. */
+export interface HandOffPorts extends HeldBlocksPorts, PresumedBlocksPorts {
+  readonly store: VerifiableStore;
+}
+
+export interface HandOffOptions extends PassRun {
+  /** Members under the future roster. They can change during a pass. */
   readonly members: () => readonly Member[];
   /** Whether one verified copy elsewhere, or k shards, are enough when more cannot be made. */
   readonly force: boolean;
   /**
-   * Set while the roster has not changed yet, so that uploads keep bringing blocks. Sending those
-   * then requires no further pass, or a large and busy node would never finish. The caller must
-   * have them confirmed before it gives them up.
+   * Set while the roster has not changed yet, so that uploads keep bringing blocks. Those then
+   * require no further pass, or a large and busy node would never finish. The caller must have them
+   * confirmed before it gives them up.
    */
   readonly stillOwns?: boolean;
-  readonly signal: AbortSignal;
-  readonly report: (report: JobReport) => void;
-}
-
-const putTimeoutMs = 15_000;
-const restMs = 1_000;
-const askAgainMs = 200;
-/** After so many passes without progress, `force` accepts fewer copies. */
-const vainPasses = 3;
-
-interface Tally {
-  held: number;
-  bytes: number;
-  safe: number;
-  safeBytes: number;
-  /**
-   * `short` counts blocks with too few copies; `verified` counts those of them with one good copy.
-   */
-  short: number;
-  verified: number;
-  sent: number;
-  /** The members that must be added, because a code needs more than there are. */
-  lackingNodes: number;
-}
-
-/**
- * Resolves when every block of this node is safe elsewhere; with `force`, one verified copy is
- * enough. It has no time limit. @throws the signal's reason; {SkyringError} disk_failed
- */
-export async function handOff(ports: HeldBlocksPorts, options: HandOffOptions): Promise<void> {
-  let best = Infinity;
-  let vain = 0;
-  const newSince = options.stillOwns ? ports.clock.now() : Infinity;
-  for (;;) {
-    const full = new Set<NodeId>();
-    const verify = options.force && vain >= vainPasses;
-    const tally = await onePass(ports, { ...options, full, verify, newSince });
-    // The next pass must confirm the blocks sent in this one: a confirmed put is not enough.
-    if (tally.short === 0 && tally.sent === 0) return;
-    if (verify && tally.sent === 0 && tally.verified === tally.short) return;
-    vain = tally.sent > 0 || tally.short < best ? 0 : vain + 1;
-    best = Math.min(best, tally.short);
-    await ports.clock.sleep(tally.short > 0 ? restMs : askAgainMs, options.signal);
-    options.signal.throwIfAborted();
-  }
 }
 
 interface Pass extends HandOffOptions {
   /** Members that refused a block in this pass because they are full. */
   readonly full: Set<NodeId>;
   readonly verify: boolean;
-  /** Blocks that were stored after this time need no confirmation by a further pass. */
-  readonly newSince: number;
 }
 
-interface PassState {
-  readonly pass: Pass;
-  readonly members: readonly Member[];
-  readonly tally: Tally;
+/** One page of a pass. */
+interface PageWork {
+  readonly locate: (members: readonly Member[]) => Promise<readonly OutgoingBlock[]>;
+  /** Receives the number of the page's blocks that are delivered so far. */
+  readonly onProgress: (blocks: number) => void;
 }
 
-async function onePass(ports: HeldBlocksPorts, pass: Pass): Promise<Tally> {
-  const members = pass.members();
-  const use = ports.store.use();
-  const tally: Tally = {
-    held: use.blocks,
-    bytes: use.blockBytes,
-    safe: 0,
-    safeBytes: 0,
-    short: 0,
-    verified: 0,
-    sent: 0,
-    lackingNodes: 0,
-  };
-  for await (const page of placedBlocks(ports, { ...pass, members })) {
-    await forEachConcurrent(page, handOffAtOnceMax, async (one) => {
-      pass.signal.throwIfAborted();
-      await handOver(ports, one, { pass, members, tally });
-    });
-  }
-  show(pass, tally);
-  return tally;
-}
+/** `blocksMax` ends a transfer that cannot keep up with new uploads. */
+const transferSchema = v.object({
+  after: v.optional(v.string()),
+  blocks: v.number(),
+  blocksMax: v.number(),
+});
 
-async function handOver(
-  ports: HeldBlocksPorts,
-  one: PlacedBlock,
-  { pass, members, tally }: PassState,
-): Promise<void> {
-  if (!one.mine) {
-    const holders = new Set(one.holders);
-    const lacking = await sendAll(ports, one, { pass, members, holders, tally });
-    const isRemains = lacking === "unreadable" && one.parting.replicas === 0;
-    if (!isRemains && (lacking !== false || holders.size < one.need)) {
-      tally.short += 1;
-      const least = pass.force ? one.parting.need : one.need;
-      tally.lackingNodes = Math.max(tally.lackingNodes, least - one.parting.others);
-      if (pass.verify && await isVerified(ports, one, { holders, pass })) tally.verified += 1;
-      return;
-    }
-  }
-  tally.safe += 1;
-  if (one.block.kind === "leaf") tally.safeBytes += one.block.bytes;
-  show(pass, tally);
+/** `unconfirmed` counts the blocks that require another pass, although they are not `short`. */
+const checkSchema = v.object({
+  after: v.optional(v.pipe(v.string(), v.transform(asCid))),
+  evidence: evidenceSchema,
+  verify: v.boolean(),
+  safe: v.number(),
+  short: v.number(),
+  verified: v.number(),
+  unconfirmed: v.number(),
+  lackingNodes: v.number(),
+});
+
+type Check = Readonly<v.InferOutput<typeof checkSchema>>;
+
+const restMs = 1_000;
+const askAgainMs = 200;
+/** After so many passes without progress, `force` accepts fewer copies. */
+const vainPasses = 3;
+const pageAttemptsMax = 3;
+/** An upload that stored a block this recently may still be storing more. */
+const recentMs = 60_000;
+
+/** Whether an earlier run of the job has passed its plan, and may have sent blocks. */
+export function hasBegunHandOff({ checkpoints }: PassRun): boolean {
+  return checkpoints?.load("transfer", transferSchema) !== undefined;
 }
 
 /**
- * Sends a block to owners that lack it, then to stand-ins.
- * @returns whether an owner still lacks it; `unreadable`: too few shards are left to make one
+ * Resolves when every block of this node is safe elsewhere; with `force`, one verified copy is
+ * enough. It has no time limit. @throws the signal's reason; {SkyringError} disk_failed
  */
-async function sendAll(
-  ports: HeldBlocksPorts,
-  one: PlacedBlock,
-  { pass, members, holders, tally }: PassState & { readonly holders: Set<NodeId> },
-): Promise<boolean | "unreadable"> {
-  const { ring } = ports;
-  const missing = one.owners.filter((id) => !holders.has(id));
-  const enough = missing.length === 0 && holders.size >= one.need;
-  if (enough || members.length === 0) return false;
-  const { cid } = one.block;
-  const takes = (id: NodeId) =>
-    id !== ring.self && !holders.has(id) && ring.isUsable(id) && !pass.full.has(id);
-  // To read a coded leaf costs k shards from other nodes, in every pass.
-  if (isShardId(cid) && !members.some(({ id }) => takes(id))) return false;
-  const bytes = await (isShardId(cid) ? readLeaf(ports, one, pass.signal) : readHere(ports, cid));
-  if (bytes === "later") return true;
-  if (bytes === "unreadable") return bytes;
-  if (bytes === undefined) return false; // trim dropped it: its owners have it
-  const send = async (id: NodeId) => {
-    if (!takes(id)) return;
-    const options = { to: id, timeoutMs: putTimeoutMs, signal: pass.signal };
-    const outcome = await sendBlock(ports, { id: cid, leaf: bytes }, options);
-    if (outcome.ok) {
-      holders.add(id);
-      if (one.block.touchedAt <= pass.newSince) tally.sent += 1;
-    } else if (outcome.code === "full") pass.full.add(id);
+export async function handOff(ports: HandOffPorts, options: HandOffOptions): Promise<void> {
+  if (isLarge(ports)) await transfer(ports, { ...options, full: new Set(), verify: false });
+  let resumed = await loadCheck(ports, options);
+  let best = Infinity;
+  let vain = resumed?.verify ? vainPasses : 0;
+  for (;;) {
+    const pass: Pass = { ...options, full: new Set(), verify: options.force && vain >= vainPasses };
+    const { short, verified, unconfirmed } = await check(ports, pass, resumed);
+    if (unconfirmed === 0 && verified === short) return;
+    resumed = undefined;
+    vain = unconfirmed > 0 || short < best ? 0 : vain + 1;
+    // A large node has had the transfer and a long check to make more copies.
+    if (isLarge(ports)) vain = vainPasses;
+    best = Math.min(best, short);
+    await ports.clock.sleep(short > 0 ? restMs : askAgainMs, options.signal);
+    options.signal.throwIfAborted();
+  }
+}
+
+/** Neither the order nor a restart matters for a single page. */
+function isLarge({ store }: HandOffPorts): boolean {
+  return store.use().blocks > handOffPageBlocks;
+}
+
+async function transfer(ports: HandOffPorts, pass: Pass): Promise<void> {
+  const { store } = ports;
+  // Concurrent reads would reach the disk out of order.
+  const reads = new Semaphore(() => 1);
+  const readerOf = (block: BlockAtPlace) => () => reads.run(() => store.readInPlace?.(block));
+  let state = pass.checkpoints?.load("transfer", transferSchema) ??
+    { blocks: 0, blocksMax: 2 * store.use().blocks };
+  for (let isEnd = false;;) {
+    await pass.checkpoints?.save("transfer", () => state);
+    if (isEnd || state.blocks >= state.blocksMax) return;
+    const page = await loadPageByPlace(store, { after: state.after, limit: handOffPageBlocks });
+    await handOffPage(ports, pass, {
+      locate: async (members) =>
+        (await presumePlacings(ports, page, { ...pass, members }))
+          .map((one) => ({ ...one, readInPlace: readerOf(one.block) })),
+      onProgress: (blocks) => show(ports, pass, { step: "transfer", done: state.blocks + blocks }),
+    });
+    const after = page.at(-1)?.place ?? state.after;
+    state = { ...state, after, blocks: state.blocks + page.length };
+    isEnd = page.length < handOffPageBlocks;
+  }
+}
+
+function checkNameOf({ stillOwns }: HandOffOptions): string {
+  return stillOwns ? "check" : "final check";
+}
+
+/** Returns the saved state of an interrupted check, if its confirmations can still be trusted. */
+async function loadCheck(ports: HandOffPorts, options: HandOffOptions): Promise<Check | undefined> {
+  const saved = options.checkpoints?.load(checkNameOf(options), checkSchema);
+  if (saved === undefined) return undefined;
+  // By the final check, the other nodes own the blocks, so they report any that they have lost.
+  const isIntact = (id: NodeId): boolean =>
+    options.stillOwns === true || ports.ring.lacksNothing?.(id) === true;
+  return await isStillValid(ports, saved.evidence, { ...options, isIntact }) ? saved : undefined;
+}
+
+async function check(ports: HandOffPorts, pass: Pass, resumed: Check | undefined): Promise<Check> {
+  const { store } = ports;
+  const lookUp = createHolderLookup(ports, pass);
+  const counts = { safe: 0, short: 0, verified: 0, unconfirmed: 0, lackingNodes: 0 };
+  let state: Check = resumed ?? { ...counts, verify: pass.verify, evidence: extendEvidence(ports) };
+  const recentSince = pass.stillOwns ? Infinity : state.evidence.beganAt - recentMs;
+  const onProgress = (blocks: number): void =>
+    show(ports, pass, { step: "check", done: state.safe + blocks, lacking: state.lackingNodes });
+  for await (const page of loadHeldPages(store, state.after)) {
+    // A block that failed its verification is in quarantine by the next attempt.
+    const locate: PageWork["locate"] = (members) =>
+      lookUp(page.filter(({ cid }) => store.sizeOf(cid) !== undefined), members);
+    const { last, sent } = await handOffPage(ports, pass, { locate, onProgress });
+    // Further blocks of a running upload may have arrived behind this position.
+    const recent = page.filter(({ cid, touchedAt }) => sent.has(cid) && touchedAt >= recentSince);
+    state = {
+      after: page.at(-1)?.cid,
+      evidence: extendEvidence(ports, state.evidence),
+      verify: pass.verify,
+      safe: state.safe + page.length - last.short,
+      short: state.short + last.short,
+      verified: state.verified + last.verified,
+      unconfirmed: state.unconfirmed + last.sent.size + recent.length,
+      lackingNodes: Math.max(state.lackingNodes, last.lackingNodes),
+    };
+    if (isLarge(ports)) await pass.checkpoints?.save(checkNameOf(pass), () => state);
+  }
+  onProgress(0);
+  return state;
+}
+
+/**
+ * Repeats a page until its receivers confirm what was sent, so that a brief fault does not cost a
+ * whole pass. @returns the last attempt's outcome, and the blocks sent in any attempt
+ */
+async function handOffPage(
+  ports: HandOffPorts,
+  pass: Pass,
+  { locate, onProgress }: PageWork,
+): Promise<{ readonly last: Delivered; readonly sent: ReadonlySet<Cid> }> {
+  const delivered = new Set<Cid>();
+  const onDelivered = (cid: Cid): void => {
+    if (!delivered.has(cid)) onProgress(delivered.add(cid).size);
   };
-  for (const id of missing) await send(id);
-  for (const id of placement({ members }).walk(slotOfCid(one.block.cid))) {
-    if (holders.size >= one.need) break;
-    await send(id);
-  }
-  return missing.some(takes);
-}
-
-/** The leaf of a shard, from this node and the other holders. */
-async function readLeaf(
-  ports: HeldBlocksPorts,
-  { block: { cid }, holders }: PlacedBlock,
-  signal: AbortSignal,
-): Promise<Uint8Array | "later" | "unreadable"> {
-  try {
-    if (holders.length + 1 >= needOf(cid)) {
-      return await fetchBlock(ports, cid, { hints: holders, signal });
-    }
-  } catch (error) {
-    if (!hasCode(error, "unavailable", "busy")) throw error;
-  }
-  const [forms = []] = await heldForms(ports, [cid], signal);
-  const found = await leafOfForms(ports, forms, signal);
-  if (found.kind === "leaf") return found.leaf;
-  return found.kind === "later" ? "later" : "unreadable";
-}
-
-/** A bad block is now in quarantine, so the next pass no longer finds it. */
-async function readHere(
-  ports: HeldBlocksPorts,
-  cid: Cid,
-): Promise<Uint8Array | undefined | "later"> {
-  try {
-    return await ports.store.get(cid);
-  } catch (error) {
-    const passes = hasCode(error, "corrupt", "busy");
-    if (passes) return "later";
-    throw error;
+  let sent = new Set<Cid>();
+  for (let attempt = 1;; attempt++) {
+    const members = pass.members();
+    const last = await deliverPage(ports, await locate(members), { ...pass, members, onDelivered });
+    sent = sent.union(last.sent);
+    // A page that needs no other node would otherwise never yield to requests.
+    if (isLarge(ports)) await ports.clock.sleep(0, pass.signal);
+    pass.signal.throwIfAborted();
+    const mayWait = last.short > 0 && !pass.force && isLarge(ports);
+    if (mayWait && await awaitOfflineMember(ports, pass)) attempt = 0;
+    else if (last.sent.size === 0 || attempt >= pageAttemptsMax) return { last, sent };
   }
 }
 
-/** Whether a holder can really give the block. The exchange verifies it. */
-async function isVerified(
-  ports: HeldBlocksPorts,
-  one: PlacedBlock,
-  { holders, pass }: { readonly holders: ReadonlySet<NodeId>; readonly pass: Pass },
-): Promise<boolean> {
-  const { cid } = one.block;
-  if (isShardId(cid)) return await hasRightShards(ports, one, { holders, pass });
-  for (const id of holders) {
-    const got = await ports.exchange.want(id, cid, { timeoutMs: putTimeoutMs });
-    if (got.ok) return true;
+/** Waits until a node returns, joins or is removed. @returns false at once if none is offline */
+async function awaitOfflineMember({ ring, clock }: HandOffPorts, pass: Pass): Promise<boolean> {
+  const isOffline = ({ id }: Member): boolean => id !== ring.self && !ring.isUsable(id);
+  const states = (): string => pass.members().map(isOffline).join();
+  const before = states();
+  const { length } = pass.members().filter(isOffline);
+  while (length > 0 && states() === before) {
+    pass.report?.({ state: "waiting", note: `waiting for ${counted(length, "offline node")}` });
+    await clock.sleep(restMs, pass.signal);
+    pass.signal.throwIfAborted();
   }
-  return false;
+  return length > 0;
 }
 
-/** Whether k holders give right shards. A wrong one is replaced, and counts in the next pass. */
-async function hasRightShards(
-  ports: HeldBlocksPorts,
-  { block: { cid: id }, parting }: PlacedBlock,
-  { holders, pass: { signal } }: { readonly holders: ReadonlySet<NodeId>; readonly pass: Pass },
-): Promise<boolean> {
-  const { shards: found, isWhole } = await fetchShards(ports, id, { signal });
-  const given = found.filter(({ holder }) => holders.has(holder));
-  const leaf = decodeLeaf(id, { shards: found.map(({ bytes }) => bytes) });
-  // If all have answered, the leaf is lost with or without this node.
-  if (leaf === undefined) {
-    return isWhole && parting.usable === parting.others && given.length === holders.size;
-  }
-  const wrong = given.filter(({ bytes }) => !isShardOf({ id, leaf }, bytes));
-  for (const { holder: to } of wrong) {
-    await sendBlock(ports, { id, leaf }, { to, timeoutMs: putTimeoutMs, signal });
-  }
-  return given.length - wrong.length >= parting.need;
-}
-
-function show(pass: Pass, tally: Tally): void {
+function show(
+  { store }: HandOffPorts,
+  pass: Pass,
+  { step, lacking = 0, ...progress }: {
+    readonly step: "transfer" | "check";
+    readonly done: number;
+    readonly lacking?: number;
+  },
+): void {
+  const { blocks: total, blockBytes } = store.use();
+  const done = Math.min(progress.done, total);
+  const checking = pass.stillOwns ? "checking copies" : "checking copies again";
+  const doing = step === "transfer" || total <= handOffPageBlocks ? "sending blocks" : checking;
   const full = pass.full.size === 0 ? "" : `; ${counted(pass.full.size, "node", "is")} full`;
-  const few = tally.lackingNodes === 0
-    ? ""
-    : `; coded files need ${formatCount(tally.lackingNodes, "more node")}`;
-  pass.report({
+  const few = lacking === 0 ? "" : `; coded files need ${counted(lacking, "more node")}`;
+  pass.report?.({
     state: "running",
-    note: `${tally.safe} of ${counted(tally.held, "block", "is")} safe elsewhere${full}${few}`,
-    blocks: { done: Math.min(tally.safe, tally.held), total: tally.held },
-    bytes: { done: Math.min(tally.safeBytes, tally.bytes), total: tally.bytes },
+    note: `${doing}${full}${few}`,
+    blocks: { done, total },
+    // The size of each block would cost the transfer a lookup.
+    bytes: { done: Math.floor(done / Math.max(1, total) * blockBytes), total: blockBytes },
   });
 }
 

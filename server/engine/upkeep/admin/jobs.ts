@@ -18,6 +18,8 @@ import {
 } from "../../../../shared/upkeep/admin/job.ts";
 import { toHex } from "../../../../shared/base/hash.ts";
 import type { Database, Migrations } from "../../../platform/disk/database.ts";
+import type { Checkpoints } from "../replication/checkpoints.ts";
+import { JobCheckpoints } from "./job_checkpoints.ts";
 
 /** The jobs' table, for openDatabase(). */
 export const jobMigrations: Migrations = {
@@ -39,6 +41,8 @@ export interface JobRun {
   readonly signal: AbortSignal;
   /** The last mark, "" at first. After a restart the runner continues from here. */
   readonly mark: string;
+  /** Positions within the steps between two marks. */
+  readonly checkpoints: Checkpoints;
   /** Tells a cancellation from a shutdown, which both abort the signal. */
   isCancelled(): boolean;
   report(report: JobReport): void;
@@ -65,8 +69,10 @@ export interface JobsOptions {
 
 interface Job {
   snapshot: JobSnapshot;
-  readonly params: JobParams;
+  params: JobParams;
   mark: string;
+  /** Set while the job runs. */
+  checkpoints?: JobCheckpoints | undefined;
   readonly abort: AbortController;
   cancelled: boolean;
   ended: Promise<void>;
@@ -235,6 +241,11 @@ export class Jobs {
   }
 
   async #carry(job: Job, runner: JobRunner | undefined): Promise<void> {
+    const { checkpoints: saved, ...params } = job.params;
+    const write = (): Promise<void> => undefinedIf("metadata_full", this.#save(job));
+    const checkpoints = new JobCheckpoints(saved, { now: this.#options.now, write });
+    job.params = params;
+    job.checkpoints = checkpoints;
     try {
       if (runner === undefined) {
         throw new SkyringError(
@@ -244,7 +255,8 @@ export class Jobs {
       }
       const result = await runner({
         id: job.snapshot.id,
-        params: job.params,
+        params,
+        checkpoints,
         signal: job.abort.signal,
         mark: job.mark,
         isCancelled: () => job.cancelled,
@@ -255,7 +267,7 @@ export class Jobs {
       await this.#end(job, { state: "done", error: null });
     } catch (error) {
       if (job.cancelled) return await this.#end(job, { state: "cancelled", error: null });
-      if (this.#stopping) return;
+      if (this.#stopping) return await checkpoints.flush();
       this.#options.onFailed(job.snapshot, error);
       const code = error instanceof SkyringError ? error.code : "internal";
       const detail = messageOf(error).slice(0, 1_024);
@@ -267,8 +279,8 @@ export class Jobs {
     const before = job.snapshot;
     const progress = work ?? report.bytes ?? before.bytes;
     const now = this.#options.now();
-    // Each pass over the blocks counts from zero, and has its own speed.
-    if (progress.done < job.lastDone) job.base = undefined;
+    // Each pass over the blocks counts from zero, and has its own speed. Waiting has none.
+    if (progress.done < job.lastDone || before.state === "waiting") job.base = undefined;
     job.base ??= { at: now, done: progress.done };
     job.lastDone = progress.done;
     job.snapshot = {
@@ -316,13 +328,14 @@ export class Jobs {
       updatedAt: at,
       endedAt: at,
     };
+    job.checkpoints = undefined;
     await this.#save({ ...job, snapshot });
     job.snapshot = snapshot;
     this.#options.onChange(snapshot);
   }
 
   async #save(
-    { snapshot, params, mark }: Pick<Job, "snapshot" | "params" | "mark">,
+    { snapshot, params, mark, checkpoints }: Job,
   ): Promise<void> {
     const sql = "INSERT OR REPLACE INTO job (id, started, snapshot, params, mark) " +
       "VALUES (?, ?, ?, ?, ?)";
@@ -332,7 +345,7 @@ export class Jobs {
         snapshot.id,
         snapshot.startedAt,
         JSON.stringify(snapshot),
-        JSON.stringify(params),
+        JSON.stringify({ ...params, checkpoints: checkpoints?.serialize() }),
         mark,
       ],
     }]);

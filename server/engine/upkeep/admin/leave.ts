@@ -11,12 +11,12 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import type { Member } from "../../../../shared/cluster/ring/roster.ts";
 import type { ConsensusDriver } from "../../cluster/consensus/consensus_driver.ts";
-import { assertDecidable, handOff } from "./hand_off.ts";
+import { assertDecidable, handOff, type HandOffPorts, hasBegunHandOff } from "./hand_off.ts";
 import type { JobRun } from "./jobs.ts";
 import { assertPlan, type MovePlanPorts, planMoves, type Planning } from "./move_plan.ts";
 import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
 
-export interface LeavePorts extends MovePlanPorts {
+export interface LeavePorts extends HandOffPorts, Omit<MovePlanPorts, "store"> {
   readonly consensus: Pick<ConsensusDriver, "status" | "propose" | "roster">;
   /** Whether the pool has all records that this node brought from an earlier pool. */
   readonly offered: () => boolean;
@@ -60,6 +60,8 @@ export async function runLeave(ports: LeavePorts, run: JobRun): Promise<void> {
   const { signal, report } = run;
   const replicas = ports.replicas();
   try {
+    // If this node confirmed its copies, the receivers would drop theirs as surplus.
+    if (hasBegunHandOff(run)) ports.setHandingOff(true);
     if (run.mark !== proposedMark) {
       // The roster may lose the mark meanwhile, by a restart or an expulsion.
       do await handOffFirst(ports, run); while (!hasTurn(ports));
@@ -73,7 +75,7 @@ export async function runLeave(ports: LeavePorts, run: JobRun): Promise<void> {
       lineage = lineageOf();
       await leaveRoster(ports, run);
       await awaitReferences(ports, { signal, withinMs: Infinity });
-      await handOff(ports, { members: () => membersOf(ports), force, signal, report });
+      await handOff(ports, { ...run, members: () => membersOf(ports), force });
       await awaitSettled(ports, run);
     } while (lineage !== lineageOf());
     const remains = await ports.markDeparted({ erase: run.params["erase"] === true });
@@ -104,10 +106,11 @@ async function handOffFirst(ports: LeavePorts, run: JobRun): Promise<void> {
     await ports.clock.sleep(pollMs, signal);
     signal.throwIfAborted();
   }
-  assertPlan(await planLeave(ports, { signal, report, withinMs: Infinity }), { force });
+  if (hasBegunHandOff(run)) await awaitReferences(ports, { signal, withinMs: Infinity });
+  else assertPlan(await planLeave(ports, { ...run, withinMs: Infinity }), { force });
   ports.setHandingOff(true);
   const others = () => membersOf(ports).filter(({ id }) => id !== ports.ring.self);
-  await handOff(ports, { members: others, force, signal, report, stillOwns: true });
+  await handOff(ports, { ...run, members: others, force, stillOwns: true });
 }
 
 /** Whether the roster says that this node is the one that leaves. */

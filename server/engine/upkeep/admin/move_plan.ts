@@ -4,9 +4,10 @@
 // An exact plan looks up every block, which takes too long for a request to a large node. That gets
 // an estimate from the totals per slot instead, and its job makes the exact plan before it acts.
 
+import * as v from "valibot";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import type { NodeId } from "../../../../shared/base/ids.ts";
-import type { JobReport, MovePlan } from "../../../../shared/upkeep/admin/job.ts";
+import { asCid, type NodeId } from "../../../../shared/base/ids.ts";
+import { type MovePlan, planShape } from "../../../../shared/upkeep/admin/job.ts";
 import {
   copiesOf,
   type Form,
@@ -15,8 +16,9 @@ import {
 } from "../../../../shared/upkeep/replication/shard_rule.ts";
 import type { Member } from "../../../../shared/cluster/ring/roster.ts";
 import {
+  createHolderLookup,
   type HeldBlocksPorts,
-  placedBlocks,
+  loadHeldPages,
   placerFor,
   type Placing,
 } from "../replication/held_blocks.ts";
@@ -24,6 +26,12 @@ import { formatCount } from "../../../../shared/base/units.ts";
 import type { SlotTally } from "../replication/references/reference_rows.ts";
 import type { BlockKind } from "../../../../shared/blocks/block_store.ts";
 import { handOffPageBlocks } from "../../../../shared/base/limits.ts";
+import {
+  evidenceSchema,
+  extendEvidence,
+  isStillValid,
+  type PassRun,
+} from "../replication/checkpoints.ts";
 
 export interface MovePlanPorts extends HeldBlocksPorts {
   /** How many bytes a member says it has free. */
@@ -33,12 +41,9 @@ export interface MovePlanPorts extends HeldBlocksPorts {
 }
 
 /** How a plan is made. */
-export interface Planning {
-  readonly signal: AbortSignal;
+export interface Planning extends PassRun {
   /** Whether an estimate is returned if the exact plan takes too long. */
   readonly mayEstimate?: boolean;
-  /** Receives the progress of an exact plan. */
-  readonly report?: (report: JobReport) => void;
 }
 
 export interface PlannedAction extends Planning {
@@ -48,6 +53,14 @@ export interface PlannedAction extends Planning {
 }
 
 type Counts = { -readonly [Key in keyof MovePlan]: MovePlan[Key] };
+
+const codeSchema = v.exactOptional(v.object({ need: v.number(), replicas: v.number() }));
+const checkpointSchema = v.object({
+  after: v.pipe(v.string(), v.transform(asCid)),
+  evidence: evidenceSchema,
+  plan: planShape,
+  codes: v.object({ below: codeSchema, lost: codeSchema }),
+});
 
 /** The widest code among the shards with each risk. */
 type Codes = Partial<Record<"below" | "lost", Form>>;
@@ -63,33 +76,64 @@ const exactMsMax = 3_000;
 /** No machine looks up more blocks in that time, so it is not worth trying. */
 const exactBlocksMax = 200_000;
 
-/** Counts what the action would do. @throws {SkyringError} as placedBlocks() */
+/** Counts what the action would do. @throws {SkyringError} as the store */
 export async function planMoves(ports: MovePlanPorts, planned: PlannedAction): Promise<MovePlan> {
   const { blocks, blockBytes } = ports.store.use();
-  const countExactly = (signal: AbortSignal): Promise<MovePlan> =>
-    sumUp(ports, { ...planned, pages: heldGroups(ports, { ...planned, signal }) });
   // A single page is slow only while it waits for a silent member, which is worth the wait.
   if (!planned.mayEstimate || blocks <= handOffPageBlocks) {
-    return await countExactly(planned.signal);
+    return await countExactly(ports, planned);
   }
   if (blocks <= exactBlocksMax) {
     const attempt = new AbortController();
     const signal = AbortSignal.any([planned.signal, attempt.signal]);
-    const exact = await Promise.race([countExactly(signal), ports.clock.sleep(exactMsMax, signal)])
+    const counting = countExactly(ports, { ...planned, signal });
+    const exact = await Promise.race([counting, ports.clock.sleep(exactMsMax, signal)])
       .finally(() => attempt.abort());
     if (exact) return exact;
   }
-  const plan = await sumUp(ports, { ...planned, pages: estimatedGroups(ports, planned) });
-  return { ...plan, held: blocks, heldBytes: blockBytes, estimated: true };
+  const plan = emptyPlan(ports, planned);
+  const codes: Codes = {};
+  for await (const page of estimatedGroups(ports, planned)) {
+    for (const group of page) count(plan, group, codes);
+    await ports.clock.sleep(0, planned.signal);
+    planned.signal.throwIfAborted();
+  }
+  return { ...withCode(plan, codes), held: blocks, heldBytes: blockBytes, estimated: true };
 }
 
-async function* heldGroups(
-  ports: MovePlanPorts,
-  planned: PlannedAction,
-): AsyncGenerator<readonly BlockGroup[]> {
-  for await (const page of placedBlocks(ports, planned)) {
-    yield page.map((one) => ({ ...one, blocks: 1, bytes: one.block.bytes, kind: one.block.kind }));
+async function countExactly(ports: MovePlanPorts, planned: PlannedAction): Promise<MovePlan> {
+  const { signal, members } = planned;
+  const { blocks, blockBytes } = ports.store.use();
+  const checkpoints = blocks > handOffPageBlocks ? planned.checkpoints : undefined;
+  let saved = checkpoints?.load("plan", checkpointSchema);
+  if (saved && !await isStillValid(ports, saved.evidence, planned)) saved = undefined;
+  const empty = emptyPlan(ports, planned);
+  const plan: Counts = { ...saved?.plan ?? empty, freeBytes: empty.freeBytes };
+  const codes: Codes = saved?.codes ?? {};
+  let evidence = extendEvidence(ports, saved?.evidence);
+  const lookUp = createHolderLookup(ports, planned);
+  for await (const page of loadHeldPages(ports.store, saved?.after)) {
+    let placed = await lookUp(page, members);
+    // Another node's restart must not make a job fail after hours of planning.
+    while (checkpoints && !evidence.nodes.every((id) => ports.ring.isUsable(id))) {
+      if (!await isStillValid(ports, evidence, planned)) evidence = extendEvidence(ports);
+      placed = await lookUp(page, members);
+    }
+    for (const { block: { bytes, kind }, ...placing } of placed) {
+      count(plan, { ...placing, blocks: 1, bytes, kind }, codes);
+    }
+    const done = Math.min(plan.held, blocks);
+    planned.report?.({
+      state: "running",
+      note: "planning",
+      blocks: { done, total: blocks },
+      bytes: { done: Math.min(plan.heldBytes, blockBytes), total: blockBytes },
+    });
+    await checkpoints?.save("plan", () => ({ after: page.at(-1)?.cid, evidence, plan, codes }));
+    await ports.clock.sleep(0, signal);
+    signal.throwIfAborted();
   }
+  return withCode(plan, codes);
 }
 
 /** Assumes that every online owner has its blocks, and that all leaves have the same size. */
@@ -117,18 +161,13 @@ async function* estimatedGroups(
   }
 }
 
-async function sumUp(
-  ports: MovePlanPorts,
-  planned: PlannedAction & { readonly pages: AsyncIterable<readonly BlockGroup[]> },
-): Promise<MovePlan> {
-  const { ring, freeOf } = ports;
-  const { action, members } = planned;
+function emptyPlan({ ring, freeOf }: MovePlanPorts, { action, members }: PlannedAction): Counts {
   const others = members.map(({ id }) => id).filter((id) => id !== ring.self);
   const usable = others.filter((id) => ring.isUsable(id) || ring.isSilent?.(id));
-  const plan: Counts = {
+  return {
     action,
     node: ring.self,
-    remaining: others.length,
+    remaining: action === "capacity" ? members.length : others.length,
     held: 0,
     heldBytes: 0,
     blocks: 0,
@@ -139,21 +178,9 @@ async function sumUp(
     freeBytes: usable.reduce((sum, id) => sum + freeOf(id), 0),
     keptBytes: 0,
   };
-  if (action === "capacity") plan.remaining = members.length;
-  const codes: Codes = {};
-  const { blocks, blockBytes } = ports.store.use();
-  for await (const page of planned.pages) {
-    for (const group of page) count(plan, group, codes);
-    const done = Math.min(plan.held, blocks);
-    planned.report?.({
-      state: "running",
-      note: `planning: checked ${done} of ${formatCount(blocks, "block")}`,
-      blocks: { done, total: blocks },
-      bytes: { done: Math.min(plan.heldBytes, blockBytes), total: blockBytes },
-    });
-    await ports.clock.sleep(0, planned.signal);
-    planned.signal.throwIfAborted();
-  }
+}
+
+function withCode(plan: Counts, codes: Codes): MovePlan {
   const code = plan.lost > 0 ? codes.lost : codes.below;
   return code === undefined ? plan : { ...plan, codeNeed: code.need, codeShards: widthOf(code) };
 }

@@ -13,7 +13,7 @@ import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
 import { diskCapacityOf } from "../../../../shared/upkeep/health/room.ts";
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
 import type { Member } from "../../../../shared/cluster/ring/roster.ts";
-import { assertDecidable, handOff } from "./hand_off.ts";
+import { assertDecidable, handOff, type HandOffPorts, hasBegunHandOff } from "./hand_off.ts";
 import type { JobRun } from "./jobs.ts";
 import {
   awaitReferences,
@@ -27,7 +27,10 @@ import { assertPlan, type MovePlanPorts, planMoves, type Planning } from "./move
 import type { StepReport, Workers } from "../../../platform/work/workers.ts";
 
 export interface ResizePorts
-  extends MovePlanPorts, Pick<LeavePorts, "consensus" | "referencesKnown" | "setHandingOff"> {
+  extends
+    HandOffPorts,
+    Omit<MovePlanPorts, "store">,
+    Pick<LeavePorts, "consensus" | "referencesKnown" | "setHandingOff"> {
   /** The most that the disk can hold. */
   readonly possible: () => number;
   /** Saves the capacity durably for the next starts. */
@@ -76,16 +79,18 @@ export async function runResize(ports: ResizePorts, run: JobRun): Promise<void> 
   const shrinks = bytes < ports.store.use().capacityBytes;
   try {
     if (shrinks && run.mark !== proposedMark) {
+      // If this node confirmed its copies, the receivers would drop theirs as surplus.
+      if (hasBegunHandOff(run)) ports.setHandingOff(true);
       await untilDecidable(ports, run);
       await awaitReferences(ports, { signal, withinMs: Infinity });
-      if (run.params["estimated"] === true) {
-        const plan = await planResize(ports, bytes, { signal, report });
+      if (run.params["estimated"] === true && !hasBegunHandOff(run)) {
+        const plan = await planResize(ports, bytes, run);
         if (!force) assertFits(plan, bytes);
         assertPlan(plan, { force });
       }
       ports.setHandingOff(true);
       const members = () => offering(ports, bytes);
-      await handOff(ports, { members, force, signal, report, stillOwns: true });
+      await handOff(ports, { ...run, members, force, stillOwns: true });
     }
     await run.setMark(proposedMark, { final: true });
     await ports.keep(bytes);
@@ -93,7 +98,8 @@ export async function runResize(ports: ResizePorts, run: JobRun): Promise<void> 
     await untilInRoster(ports, bytes, run);
     if (ports.store.use().blockBytes > bytes) {
       ports.setHandingOff(true);
-      await handOff(ports, { members: () => membersOf(ports), force, signal, report });
+      await awaitReferences(ports, { signal, withinMs: Infinity });
+      await handOff(ports, { ...run, members: () => membersOf(ports), force });
     }
   } finally {
     ports.setHandingOff(false);
@@ -163,9 +169,13 @@ async function untilTrimmed(
   bytes: number,
   { signal, report }: JobRun,
 ): Promise<void> {
+  let total = 0;
   for (let used = store.use().blockBytes; used > bytes; used = store.use().blockBytes) {
+    total = Math.max(total, used - bytes);
     report({
-      note: `${formatSize(used - bytes)} of surplus copies must still be removed from this node`,
+      state: "running",
+      bytes: { done: total - (used - bytes), total },
+      note: "removing surplus copies",
     });
     await clock.sleep(trimPollMs, signal);
     signal.throwIfAborted();

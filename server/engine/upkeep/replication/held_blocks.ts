@@ -4,7 +4,12 @@
 
 import type { Cid, NodeId, Slot } from "../../../../shared/base/ids.ts";
 import { handOffPageBlocks, silenceMsMax } from "../../../../shared/base/limits.ts";
-import type { BlockStore, HeldBlock } from "../../../../shared/blocks/block_store.ts";
+import type {
+  BlockAtPlace,
+  BlockStore,
+  HeldBlock,
+  VerifiableStore,
+} from "../../../../shared/blocks/block_store.ts";
 import { needOf } from "../../../../shared/blocks/shard_id.ts";
 import {
   type Form,
@@ -55,37 +60,55 @@ export function* heldPages(
   } while (after !== undefined);
 }
 
+/** Like heldPages(), from a position, and without blocking the main thread on the disk. */
+export async function* loadHeldPages(
+  store: Pick<BlockStore, "list" | "preload">,
+  after: Cid | undefined,
+): AsyncGenerator<readonly HeldBlock[]> {
+  const list = (): readonly HeldBlock[] => store.list(after, handOffPageBlocks);
+  do {
+    await store.preload?.([after], list);
+    const page = list();
+    if (page.length > 0) yield page;
+    after = page[handOffPageBlocks - 1]?.cid;
+  } while (after !== undefined);
+}
+
+/** Lists the next blocks in disk order, without blocking the main thread on the disk. */
+export async function loadPageByPlace(
+  store: Pick<VerifiableStore, "listByPlace" | "preload">,
+  { after, limit }: { readonly after: string | undefined; readonly limit: number },
+): Promise<readonly BlockAtPlace[]> {
+  await store.preload?.([after], () => store.listByPlace(after, limit));
+  return store.listByPlace(after, limit);
+}
+
 /**
- * Lists all held blocks in pages, judged under `members`. A block without a file may belong to a
- * running push or a deleted file; it needs one copy elsewhere, or k shards.
- * @throws {SkyringError} as the store; the signal's reason
+ * Returns a function for one pass, which asks all nodes for a page and judges it under `members`.
+ * A block without a file may belong to a running push or a deleted file; it needs one copy
+ * elsewhere, or k shards. The function throws as the store does, or the signal's reason.
  */
-export async function* placedBlocks(
+export function createHolderLookup(
   ports: HeldBlocksPorts,
-  { members, signal, force = false }: {
-    readonly members: readonly Member[];
-    readonly signal: AbortSignal;
-    readonly force?: boolean;
-  },
-): AsyncGenerator<readonly PlacedBlock[]> {
-  const { store, ring } = ports;
-  const place = placerFor(ring, { members, force });
+  { signal, force = false }: { readonly signal: AbortSignal; readonly force?: boolean },
+): (page: readonly HeldBlock[], members: readonly Member[]) => Promise<readonly PlacedBlock[]> {
   let isPatient = true;
-  for (const page of heldPages(store, handOffPageBlocks)) {
+  return async (page, members) => {
     signal.throwIfAborted();
     // A member that stalls for a moment must not make a plan unsafe. One that stays cut off is
     // waited for once.
     const waitsUntil = ports.clock.now() + (isPatient ? silenceMsMax : 0);
     const cids = page.map(({ cid }) => cid);
     const found = await searchHolders(ports, cids, { lease: false, signal, waitsUntil });
-    if (found.silent.length > 0) isPatient = false;
+    isPatient = found.silent.length === 0;
     signal.throwIfAborted();
-    yield page.map((block, index): PlacedBlock => {
+    const place = placerFor(ports.ring, { members, force });
+    return page.map((block, index): PlacedBlock => {
       const form = { need: needOf(block.cid), replicas: ports.replicasOf(block.cid) };
       const holders = found.holders[index] ?? [];
       return { block, ...place({ form, slot: slotOfCid(block.cid), holders }) };
     });
-  }
+  };
 }
 
 /** Returns a function that judges a block of this node under the roster of `members`. */

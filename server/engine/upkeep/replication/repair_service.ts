@@ -33,6 +33,7 @@ import type { SoughtBlock, WantedView } from "./references/wanted.ts";
 import type { ReferenceRows, SlotTally } from "./references/reference_rows.ts";
 import { FileOrder } from "./references/file_order.ts";
 import { ContentLeases } from "./content_leases.ts";
+import { createReplicaPresumer, type PresumedBlocksPorts } from "./presumed_blocks.ts";
 
 type PartOptions =
   & CollectOptions
@@ -102,6 +103,7 @@ export interface RepairService {
   /** The number of referenced blocks in each slot of the whole pool, by form. */
   tallyPages(): AsyncIterable<readonly SlotTally[]>;
   readonly leaseContent: ContentLeases["acquire"];
+  readonly presumeReplicas: PresumedBlocksPorts["presumeReplicas"];
   readonly usePages: ReferenceRows["usePages"];
   /** Fetches what is missing in the whole pool; the last line is the report. */
   heal(signal: AbortSignal): AsyncIterable<HealLine>;
@@ -200,7 +202,8 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     replicasOf: (cid) => references.replicasOf(cid),
     sureReplicasOf: (cid) => sweep.sureReplicasOf(cid),
     leaseContent: (content, signal) => leases.acquire(content, signal),
-    usePages: () => references.rows.usePages(),
+    presumeReplicas: createReplicaPresumer(references.rows, options.clock),
+    usePages: (firstSlot) => references.rows.usePages(firstSlot),
     tallyPages: () => references.rows.tallyPages(),
     heal: (signal) => heal.run(signal),
     collect: (signal, onProgress) => collector.now(signal, onProgress),

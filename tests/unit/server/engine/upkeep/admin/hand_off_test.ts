@@ -18,6 +18,7 @@ import { slotOfCid } from "../../../../../../shared/cluster/ring/slot.ts";
 import { createTestPool, inVirtualTime, testBytes, type TestPool } from "../../blocks/test_pool.ts";
 import type { JobReport } from "../../../../../../shared/upkeep/admin/job.ts";
 import { killRisks, mayLackCopies } from "../../../../../../shared/upkeep/admin/kill_risks.ts";
+import { JobCheckpoints } from "../../../../../../server/engine/upkeep/admin/job_checkpoints.ts";
 
 const blockBytes = 4_096;
 const GiB = 2 ** 30;
@@ -54,6 +55,7 @@ function portsOf({ pool, blocks }: Scene, at = 0) {
   return {
     ...pool.ports(at),
     replicasOf: (cid: Cid) => blocks.get(cid) ?? 0,
+    presumeReplicas: (cids) => cids.map((cid) => blocks.get(cid) ?? 0),
     freeOf: () => GiB,
     async *tallyPages() {
       yield [...blocks].map(([cid, replicas]) => ({
@@ -280,7 +282,7 @@ Deno.test("runResize() checks an estimated plan exactly before it changes anythi
       report: ({ note }) => notes.push(note),
     };
     await assert.rejects(runResize(ports, run), { code: "full" });
-    assert.deepEqual(notes, ["planning: checked 300 of 300 blocks"]);
+    assert.deepEqual(notes, ["planning"]);
   }));
 
 Deno.test("mayLackCopies() accepts a full member only if the pool has counted all copies", () => {
@@ -307,14 +309,102 @@ Deno.test("handOff() ends although uploads bring a new block during every pass",
     const storeOf = () => createMemoryStore({ capacityBytes: GiB, now: () => clock.now() });
     const scene = await sceneOf(clock, { nodes: 4, replicas: Array(20).fill(3), storeOf });
     const ports = portsOf(scene);
+    const old = ports.store.list(undefined, 100);
     let passes = 0;
     const members = () => {
-      assert.ok(++passes <= 2, "one pass sends the old blocks, and one confirms them");
+      assert.ok(++passes <= 2, "one attempt sends the old blocks, and one confirms them");
       const bytes = testBytes(blockBytes, 1_000 + passes);
       ports.store.put(cidOfDigest(sha256(bytes), "raw"), bytes, "leaf");
       return without(scene, 0);
     };
     const { signal } = new AbortController();
     await handOff(ports, { members, signal, report: () => undefined, stillOwns: true });
-    assert.ok(ports.store.list(undefined, 100).every(({ cid }) => elsewhere(scene, cid) > 0));
+    assert.ok(old.every(({ cid }) => elsewhere(scene, cid) === 3));
+  }));
+
+/** Four nodes, of which the first has three pages of blocks. All report that they lack nothing. */
+async function largeScene(clock) {
+  const scene = await sceneOf(clock, { nodes: 4, replicas: Array(1_800).fill(3) });
+  const base = portsOf(scene);
+  const ports = { ...base, ring: { ...base.ring, lacksNothing: () => true } };
+  const members = without(scene, 0);
+  const held = ports.store.listByPlace(undefined, Infinity).map(({ cid }) => cid);
+  assert.ok(held.length > 1_024);
+  let saved;
+  /** Runs a job from its checkpoints, and stops it at a report. Returns undefined if stopped. */
+  async function runUntil(stopsAt, work) {
+    const abort = new AbortController();
+    const write = () => void (saved = checkpoints.serialize());
+    const checkpoints = new JobCheckpoints(saved, { now: () => clock.now(), write });
+    const report = (one) => stopsAt(one) && abort.abort();
+    try {
+      return await work({ signal: abort.signal, report, checkpoints }) ?? "done";
+    } catch (error) {
+      if (error !== abort.signal.reason) throw error;
+      await checkpoints.flush();
+    }
+  }
+  const handOffUntil = (stopsAt) =>
+    runUntil(stopsAt, (run) => handOff(ports, { ...run, members: () => members, force: false }));
+  const isSafe = () => held.every((cid) => elsewhere(scene, cid) === 3);
+  return { scene, ports, members, held, runUntil, handOffUntil, isSafe };
+}
+
+Deno.test("handOff() reads in disk order, and waits for a receiver that is offline", () =>
+  inVirtualTime(async (clock) => {
+    const { scene, ports, held, handOffUntil, isSafe } = await largeScene(clock);
+    const { store } = ports;
+    const read = [];
+    ports.store = {
+      ...store,
+      get: () => assert.fail("a lookup costs a seek"),
+      readInPlace: ({ cid }) => read.push(cid) && store.get(cid),
+    };
+    scene.pool.node(1).manner = "dead";
+    await handOffUntil(({ note }) => {
+      if (note === "waiting for 1 offline node") scene.pool.node(1).manner = "well";
+    });
+    assert.deepEqual(read.slice(512), held.slice(512));
+    assert.ok(isSafe());
+  }));
+
+Deno.test("A plan and a hand-off end although no run lasts for two pages", () =>
+  inVirtualTime(async (clock) => {
+    const { ports, members, runUntil, handOffUntil, isSafe } = await largeScene(clock);
+    const plan = (run) => planMoves(ports, { ...run, action: "leave", members });
+    const uninterrupted = await plan({ signal: new AbortController().signal });
+    for (let page = 0; page < 3; page++) await runUntil(() => true, plan);
+    assert.deepEqual(await runUntil(() => true, plan), uninterrupted);
+    let runs = 0;
+    for (let reports = 0; !await handOffUntil(() => ++reports > 600); reports = 0) {
+      assert.ok(++runs < 10);
+    }
+    assert.ok(runs >= 3 && isSafe());
+  }));
+
+Deno.test("handOff() checks from the start again if earlier confirmations may be stale", () =>
+  inVirtualTime(async (clock) => {
+    const { scene, ports, handOffUntil, isSafe } = await largeScene(clock);
+    const [{ cid }] = ports.store.list(undefined, 1);
+    await handOffUntil(({ note, blocks }) => /^checking/.test(note) && blocks.done > 600);
+    const changes = {
+      "a week has passed": () =>
+        ports.clock = { ...clock, now: () => clock.now() + 8 * 86_400_000 },
+      "a node lacks blocks": () => ports.ring.lacksNothing = () => false,
+    };
+    for (const [name, change] of Object.entries(changes)) {
+      await scene.pool.node(1).store.remove(cid);
+      await change();
+      await handOffUntil(() => false);
+      assert.ok(isSafe(), name);
+    }
+  }));
+
+Deno.test("handOff() does not rely on what the transfer presumed", () =>
+  inVirtualTime(async (clock) => {
+    const { scene, ports, held, handOffUntil, isSafe } = await largeScene(clock);
+    for (const cid of held.slice(0, 50)) await scene.pool.node(1).store.remove(cid);
+    ports.presumeReplicas = (cids) => cids.map((_, index) => index % 4);
+    await handOffUntil(() => false);
+    assert.ok(isSafe());
   }));
