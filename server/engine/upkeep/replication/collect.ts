@@ -37,6 +37,7 @@ import { type RenameTargetPorts, RenameTargets } from "../../names/rename_target
 import type { Progress } from "../../../../shared/upkeep/admin/job.ts";
 import type { ContentLeases } from "./content_leases.ts";
 import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
+import { SharedWalks } from "./shared_walks.ts";
 
 export interface CollectOptions
   extends SettlementPorts, UnusedWalkPorts, Pick<RenameTargetPorts, "fetchRecord"> {
@@ -80,6 +81,7 @@ const everyMsMin = 1_000;
 export class Collector {
   readonly #options: CollectOptions;
   readonly #walk: UnusedWalk;
+  readonly #walks = new SharedWalks<CollectedNow>((...args) => this.#collectNow(...args));
   /** When the loop's last walk ended, and how long the next one waits. */
   #rest = { from: -Infinity, ms: 0 };
   /** When the brake last judged a walk with all names, and the records at that time. */
@@ -111,9 +113,16 @@ export class Collector {
    * @throws {SkyringError} read_only, unavailable (a member or an inner block is missing, or this
    * node has just started again), conflict (the brake)
    */
-  async now(
+  now(
     signal: AbortSignal = new AbortController().signal,
     onProgress: (records: Progress) => void = () => undefined,
+  ): Promise<CollectedNow> {
+    return this.#walks.join(signal, onProgress);
+  }
+
+  async #collectNow(
+    signal: AbortSignal,
+    onProgress: (records: Progress) => void,
   ): Promise<CollectedNow> {
     const { sweep, writable, brake, references, clock } = this.#options;
     if (!writable()) throw notWritable();
@@ -178,7 +187,7 @@ export class Collector {
     const isOutdated = judged?.records !== records() || clock.now() - judged.at >= sweepEveryMs;
     if (judged === undefined || isOutdated && this.#hasRested()) {
       const before = { at: clock.now(), records: records() };
-      await this.#withRest(() => this.#isBraked(signal));
+      await this.#withRest(signal, () => this.#isBraked(signal));
       this.#judged = before;
     }
     if (brake.doubts()) return `waiting because ${brake.waits()?.reason ?? "a scan is incomplete"}`;
@@ -229,7 +238,11 @@ export class Collector {
     const settledAt = await settledBefore(this.#options, signal);
     if (settledAt < order.at) return;
     await brake.countNames(signal);
-    await this.#collect(this.#unusedBy(order.at), { settledAt, dueBy: order.at, targets, signal });
+    await this.#walks.runAlone(
+      signal,
+      () =>
+        this.#collect(this.#unusedBy(order.at), { settledAt, dueBy: order.at, targets, signal }),
+    );
     const isHeld = references.rows.unusedBy(order.at, undefined, collectPageBlocks)
       .some(({ cid }) => holds.isHeld(slotOfCid(cid), monotonic()));
     if (this.#order === next && !isHeld) this.#order = undefined;
@@ -250,7 +263,7 @@ export class Collector {
     if (due.length === 0) return { completedAt: clock.now() };
     using targets = new RenameTargets(this.#options);
     const settledAt = await settledBefore(this.#options, signal);
-    await this.#withRest(async () => {
+    await this.#withRest(signal, async () => {
       await brake.countNames(signal);
       return await this.#collect(this.#unusedBy(dueBy), { settledAt, dueBy, targets, signal });
     });
@@ -270,11 +283,11 @@ export class Collector {
     return Math.abs(this.#options.clock.now() - this.#rest.from) >= this.#rest.ms;
   }
 
-  async #withRest(walk: () => Promise<unknown>): Promise<void> {
+  async #withRest(signal: AbortSignal, walk: () => Promise<unknown>): Promise<void> {
     const { clock, monotonic, keepMs } = this.#options;
     const began = monotonic();
     try {
-      await walk();
+      await this.#walks.runAlone(signal, walk);
       this.#walkFailure = undefined;
     } catch (error) {
       this.#walkFailure = messageOf(error);
