@@ -22,6 +22,7 @@ import {
   wholeCidOf,
 } from "../../../../shared/blocks/shard_id.ts";
 import type { ExchangeOptions } from "../../../../shared/peer/block_exchange.ts";
+import { BacklogPace } from "../../../../shared/upkeep/replication/backlog_pace.ts";
 import { Budget } from "../../../../shared/upkeep/replication/budget.ts";
 import { busyRepairRate } from "../../../../shared/upkeep/replication/upkeep_rates.ts";
 import { fastestSource, rarestFirst } from "../../../../shared/upkeep/replication/plan.ts";
@@ -104,6 +105,7 @@ const longPauseMs = 250;
 export class Repair {
   readonly #options: RepairOptions;
   readonly #budget: Budget;
+  readonly #pace = new BacklogPace();
   readonly #inFlight = new Map<NodeId, number>();
   #wake: () => void = () => undefined;
   #counts = { blocks: 0, bytes: 0 };
@@ -485,7 +487,8 @@ export class Repair {
     const { missing } = this.#options.references;
     const { blocks, bytes } = this.#counts;
     const left = missing === 0 ? "none wanted" : `${missing} wanted`;
-    return `${left}, ${counted(blocks, "block")} (${bytes} bytes) restored`;
+    return `${left}, ${counted(blocks, "block")} (${bytes} bytes) restored` +
+      this.#pace.describe({ now: this.#options.clock.now(), done: blocks, left: missing });
   }
 }
 

@@ -1,6 +1,7 @@
 // Drops surplus copies by the rule of shared/upkeep/replication/trim_rule.ts, and answers other
 // nodes that want to drop theirs. For each batch it asks every owner twice, a few seconds apart. It
-// checks everything again just before it removes a copy.
+// checks everything again just before it removes a copy. A large backlog goes by slot: disk order
+// would save each owner one seek per block for the read, but cost it two for the lookups.
 //
 // Invariant: a copy goes only while every owner's second answer is fresh and the epoch is
 // unchanged. This node must also have promised nothing for the slot. An owner vouches only for a
@@ -8,9 +9,15 @@
 
 import { counted } from "../../../../shared/base/words.ts";
 import type { Cid, NodeId } from "../../../../shared/base/ids.ts";
-import { trimApartMs, trimLeaseMs, vouchBlocksMax } from "../../../../shared/base/limits.ts";
+import {
+  trimApartMs,
+  trimFreshMs,
+  trimLeaseMs,
+  vouchBlocksMax,
+} from "../../../../shared/base/limits.ts";
 import type { VerifiableStore } from "../../../../shared/blocks/block_store.ts";
 import { holdersWanted, needOf } from "../../../../shared/blocks/shard_id.ts";
+import { BacklogPace } from "../../../../shared/upkeep/replication/backlog_pace.ts";
 import { judgeBlock } from "../../../../shared/upkeep/replication/plan.ts";
 import { leavesEnough } from "../../../../shared/upkeep/replication/shard_rule.ts";
 import {
@@ -71,6 +78,9 @@ const verifyAtOnce = 4;
 export class Trim {
   readonly #options: TrimOptions;
   readonly #passedOver = new Map<Cid, number>();
+  /** When blocks were verified for a first question, oldest first. */
+  readonly #verifiedAt = new Map<Cid, number>();
+  readonly #pace = new BacklogPace();
   #batches = 1;
   #dropped = 0;
   #droppedBytes = 0;
@@ -88,9 +98,12 @@ export class Trim {
   async vouch(asked: Extract<RepairRequest, { kind: "vouch" }>): Promise<RepairReply> {
     const { references, holds, monotonic, ring } = this.#options;
     const mine: boolean[] = asked.blocks.map(() => false);
+    // A single block may be one whose copy another node doubts, so it is always read.
+    const isBatch = asked.blocks.length > 1;
+    if (isBatch && !this.#options.writable()) return { kind: "vouched", mine };
     const blocks = asked.blocks.entries();
     await forEachConcurrent(blocks, verifyAtOnce, async ([index, { cid, replicas }]) => {
-      const verified = await this.#verified(cid);
+      const verified = await (isBatch ? this.#verifiedOnce(cid) : this.#verified(cid));
       // These checks come after the read, and the promise follows without any await between them.
       const sameEpoch = this.#isEpoch(asked) && this.#options.writable();
       const slot = slotOfCid(cid);
@@ -101,6 +114,19 @@ export class Trim {
       mine[index] = true;
     });
     return { kind: "vouched", mine };
+  }
+
+  /** Reads a block only once for the two questions about it. */
+  async #verifiedOnce(cid: Cid): Promise<boolean> {
+    const { monotonic } = this.#options;
+    for (const [old, at] of this.#verifiedAt) {
+      if (monotonic() - at < trimFreshMs) break;
+      this.#verifiedAt.delete(old);
+    }
+    if (this.#verifiedAt.delete(cid)) return true;
+    const isGood = await this.#verified(cid);
+    if (isGood) this.#verifiedAt.set(cid, monotonic());
+    return isGood;
   }
 
   async #verified(cid: Cid): Promise<boolean> {
@@ -140,7 +166,8 @@ export class Trim {
       this.#batches = references.surplus > 0 ? trimBatches(last) : 1;
     }
     const progress = `${references.surplus} surplus, ${counted(this.#dropped, "block")} (` +
-      `${this.#droppedBytes} bytes) dropped`;
+      `${this.#droppedBytes} bytes) dropped` +
+      this.#pace.describe({ now: monotonic(), done: this.#dropped, left: references.surplus });
     return { more: this.#dropped > before, progress };
   }
 
@@ -153,6 +180,9 @@ export class Trim {
         this.#passedOver.delete(cid);
       }
     }
+    // A leaving owner confirms nothing, so the other owners would read their copies in vain.
+    const leaver = this.#options.roster()?.members.find(({ leaving }) => leaving)?.id;
+    const mayVouch = (id: NodeId): boolean => ring.isUsable(id) && id !== leaver;
     const batch: Candidate[] = [];
     for (const cid of references.surplusBlocks(this.#batches * vouchBlocksMax, this.#passedOver)) {
       const facts = references.factsOf(cid);
@@ -163,7 +193,7 @@ export class Trim {
       const { replicas } = facts;
       const owners = ring.placement().ownersOf(slotOfCid(cid), holdersWanted(cid, replicas));
       const isEnough = leavesEnough({ need: needOf(cid), replicas }, owners.length);
-      if (!isEnough || !this.#mayDrop(cid) || !owners.every((id) => ring.isUsable(id))) {
+      if (!isEnough || !this.#mayDrop(cid) || !owners.every(mayVouch)) {
         this.#passedOver.set(cid, now);
         continue;
       }
