@@ -1,5 +1,5 @@
 // Removes a dead node from the pool, after checking that no file needs it. The check reads every
-// record, so it runs as a job, which shows progress and can be cancelled.
+// record, so it runs as a job, which shows progress, can be cancelled, and resumes after a restart.
 //
 // Invariant: without `force`, a node is forgotten only after a complete check has found no loss.
 
@@ -7,7 +7,8 @@ import type { Shaped } from "../../../../shared/api/fields.ts";
 import type { forgottenAnswer, Losses } from "../../../../shared/api/job_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { toHex } from "../../../../shared/base/hash.ts";
-import type { NodeId } from "../../../../shared/base/ids.ts";
+import { asNodeId, type NodeId } from "../../../../shared/base/ids.ts";
+import { silenceMsMax } from "../../../../shared/base/limits.ts";
 import { counted, listed, whole } from "../../../../shared/base/words.ts";
 import { stateWord } from "../../../../shared/cluster/membership/state_word.ts";
 import { isGone } from "../../../../shared/cluster/membership/status.ts";
@@ -18,7 +19,7 @@ import type { LossQuery } from "../replication/losses.ts";
 import { assertDecidable } from "./hand_off.ts";
 import type { JobRun } from "./jobs.ts";
 import type { KnownJobPorts } from "./known_jobs.ts";
-import { proposedMark } from "./leave.ts";
+import { proposedMark, untilDecidable } from "./leave.ts";
 
 /** The result of forgetting a node. */
 export type Forgotten = Shaped<typeof forgottenAnswer> & { readonly mayBeLost: Losses };
@@ -57,13 +58,14 @@ export function registerForget(ports: ForgetPorts): (request: ForgetRequest) => 
   const { jobs, clock } = ports;
   const attempts = new Map<unknown, Attempt>();
   jobs.register("forget", async (run) => {
-    const attempt = attempts.get(run.params["key"]);
-    if (attempt === undefined) throw interrupted();
+    const known = attempts.get(run.params["key"]);
+    const attempt = known ?? newAttempt(resumedRequestOf(run));
+    attempts.set(run.params["key"], attempt);
     attempt.resolve(
-      runForget(ports, attempt.request, run)
+      (known ? runForget : resumeForget)(ports, attempt.request, run)
         .catch((error) => Promise.reject(run.signal.aborted ? interrupted() : error)),
     );
-    await attempt.promise;
+    await attempt.promise.finally(() => attempt.endedAt = clock.now());
   }, { mayBeLost: true });
   return async (request) => {
     const { id, dryRun, force, isPoll } = request;
@@ -72,12 +74,35 @@ export function registerForget(ports: ForgetPorts): (request: ForgetRequest) => 
     const last = attempts.get(key);
     const since = isPoll ? clock.now() - resultKeptMs : Infinity;
     if (last !== undefined && last.endedAt >= since) return await last.promise;
-    const attempt: Attempt = { ...Promise.withResolvers(), request, endedAt: Infinity };
+    const attempt = newAttempt(request);
     attempts.set(key, attempt);
     const what = `forget ${ports.nameOf(id)}${dryRun ? " (dry run)" : ""}`;
-    jobs.start("forget", { what, params: { key } }).catch(attempt.reject);
+    jobs.start("forget", { what, params: { key, id, dryRun, force } }).catch(attempt.reject);
     return await attempt.promise.finally(() => attempt.endedAt = clock.now());
   };
+}
+
+function newAttempt(request: ForgetRequest): Attempt {
+  return { ...Promise.withResolvers(), request, endedAt: Infinity };
+}
+
+/** A forced removal never resumes: it could split a pool whose other nodes are merely starting. */
+function resumedRequestOf({ params: { id, dryRun, force } }: JobRun): ForgetRequest {
+  if (typeof id !== "string" || force === true && dryRun !== true) throw interrupted();
+  return { id: asNodeId(id), dryRun: dryRun === true, force: force === true };
+}
+
+async function resumeForget(
+  ports: ForgetPorts,
+  request: ForgetRequest,
+  run: JobRun,
+): Promise<Forgotten> {
+  // Just after a start, this node does not know which nodes are online.
+  run.report({ state: "waiting", note: "waiting until the other nodes are ready" });
+  await ports.clock.sleep(silenceMsMax, run.signal);
+  run.signal.throwIfAborted();
+  if (!request.dryRun) await untilDecidable(ports, run);
+  return await runForget(ports, request, run);
 }
 
 function interrupted(): SkyringError {
@@ -99,14 +124,18 @@ async function runForget(
   const rosters = consensus.history().filter(({ epoch }) => epoch >= settledEpoch)
     .slice(-rostersJudged);
   const onProgress: LossQuery["onProgress"] = (work, unit) =>
-    run.report({ note: `checked ${whole(work.done)} of ${counted(work.total, unit)}`, work });
+    run.report({
+      state: "running",
+      note: `checked ${whole(work.done)} of ${counted(work.total, unit)}`,
+      work,
+    });
   let gone = new Set<NodeId>();
   let losses: Losses | undefined;
   // A result is valid until another operator forgets a further node.
   const check = async (): Promise<Losses> => {
     while (losses === undefined || roster().lost.some((lost) => !gone.has(lost))) {
       gone = new Set([...roster().lost, id]);
-      losses = await ports.losses({ rosters, gone, signal: run.signal, onProgress });
+      losses = await ports.losses({ ...run, rosters, gone, onProgress });
     }
     return losses;
   };

@@ -2,6 +2,7 @@
 // members have no copy or fewer than k shards, with their files, and slots without a majority of
 // their deciders. A block that another member without an answer may have is not lost, but unknown.
 
+import * as v from "valibot";
 import type { Losses } from "../../../../shared/api/job_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../../shared/base/ids.ts";
@@ -25,9 +26,15 @@ import { type FoundHolders, type HoldersPorts, searchHolders } from "../../block
 import { batchesOf, blocksOf } from "../../blocks/dag_blocks.ts";
 import { scanCatalog, type ScanPorts } from "../../names/catalog_scan.ts";
 import type { VersionRetention } from "../../../../shared/files/version_retention.ts";
-import { findSafeContents, type SafeContentPorts, type SafeContents } from "./safe_contents.ts";
+import {
+  findSafeContents,
+  type SafeContentPorts,
+  type SafeContents,
+  safeStateSchema,
+} from "./safe_contents.ts";
 import type { Progress } from "../../../../shared/upkeep/admin/job.ts";
 import { slotOfCid } from "../../../../shared/cluster/ring/slot.ts";
+import { evidenceSchema, extendEvidence, isStillValid, type PassRun } from "./checkpoints.ts";
 
 export interface LossesPorts extends HoldersPorts, SafeContentPorts {
   readonly alive: () => readonly NodeId[];
@@ -36,14 +43,15 @@ export interface LossesPorts extends HoldersPorts, SafeContentPorts {
   /** Fetches the records that this node lacks. Returns false if some may still be missing. */
   readonly syncCatalog: () => Promise<boolean>;
   readonly retention: VersionRetention;
+  /** How many damaged or vanished blocks a node has reported on its disk. */
+  readonly badBlocksOf: (id: NodeId) => number;
 }
 
 /** The nodes whose loss is checked, and how the check is controlled. */
-export interface LossQuery {
+export interface LossQuery extends PassRun {
   /** The rosters whose registers may still be read. */
   readonly rosters: readonly Roster[];
   readonly gone: ReadonlySet<NodeId>;
-  readonly signal: AbortSignal;
   /** Receives the progress of the current pass. */
   readonly onProgress?: (progress: Progress, unit: "ring slot" | "name") => void;
 }
@@ -76,16 +84,23 @@ const namesMax = 100;
 /** A smaller block index is in memory, so the order of the lookups does not matter. */
 const bySlotBlocksMin = 10_000;
 
+const checkpointSchema = v.object({
+  gone: v.string(),
+  evidence: evidenceSchema,
+  badBlocks: v.record(v.string(), v.number()),
+  state: safeStateSchema,
+});
+
 /**
  * Checks every block of every record, however long that takes.
  * @throws as the catalog; the signal's reason
  */
 export async function lossesOf(ports: LossesPorts, query: LossQuery): Promise<Losses> {
   const search: Search = { ...query, isPatient: true, awaited: new Set() };
+  const countIfSafe = await checkBySlot(ports, search);
   const found = { blocksChecked: 0, blocksLost: 0, complete: await ports.syncCatalog() };
   const lost = new Map<string, string>();
   const [unknown, histories] = [new Set<string>(), new Set<string>()];
-  const countIfSafe = await checkBySlot(ports, search);
   const isSafe: Selection["isSafe"] = async (content, { isExpiring }) => {
     const blocks = await countIfSafe?.(content);
     query.signal.throwIfAborted();
@@ -138,10 +153,35 @@ async function checkBySlot(ports: LossesPorts, search: Search): Promise<SafeCont
   if (ports.store.use().blocks < bySlotBlocksMin) return undefined;
   // Doubtful blocks are checked again by file, which decides who is waited for and reported.
   const trial: Search = { ...search, isPatient: false, awaited: new Set() };
-  return await findSafeContents(ports, async (ids) => {
+  const gone = [...search.gone].sort().join();
+  const saved = await loadCheckpoint(ports, search, gone);
+  let evidence = extendEvidence(ports, saved?.evidence);
+  const badBlocks = Object.fromEntries(
+    ports.ring.placement().members.map(({ id }) => [id, ports.badBlocksOf(id)]),
+  );
+  const areSafe = async (ids: readonly Cid[]): Promise<boolean[]> => {
     if (ids[0]) search.onProgress?.({ done: slotOfCid(ids[0]), total: slotCount }, "ring slot");
-    return (await judgeBatch(ports, ids, trial)).map((verdict) => verdict === "safe");
+    const verdicts = await judgeBatch(ports, ids, trial);
+    evidence = extendEvidence(ports, evidence);
+    return verdicts.map((verdict) => verdict === "safe");
+  };
+  return await findSafeContents(ports, areSafe, {
+    saved: saved?.state,
+    save: (stateOf) =>
+      search.checkpoints?.save("losses", () => ({ gone, evidence, badBlocks, state: stateOf() })),
   });
+}
+
+/** Returns an interrupted check's state, unless a node may have lost a block that it confirmed. */
+async function loadCheckpoint(
+  ports: LossesPorts,
+  run: PassRun,
+  gone: string,
+): Promise<v.InferOutput<typeof checkpointSchema> | undefined> {
+  const saved = run.checkpoints?.load("losses", checkpointSchema);
+  if (saved?.gone !== gone || !await isStillValid(ports, saved.evidence, run)) return undefined;
+  const isIntact = (id: NodeId): boolean => ports.badBlocksOf(id) === (saved.badBlocks[id] ?? 0);
+  return [ports.ring.self, ...saved.evidence.nodes].every(isIntact) ? saved : undefined;
 }
 
 /** Files with lost blocks. */

@@ -28,6 +28,7 @@ export function lossPorts(
     syncCatalog: () => Promise.resolve(true),
     retention: fixedRetention(Infinity),
     alive: () => pool.nodes.filter(({ manner }) => manner !== "dead").map(({ id }) => id),
+    badBlocksOf: () => 0,
     nameOf: (id) => id,
     loadInner: () => Promise.reject(new SkyringError("unavailable", "Cannot fetch block")),
   };
