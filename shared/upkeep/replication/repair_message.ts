@@ -10,6 +10,7 @@
 //   locate  [5, [cid, ...]]     where on your disk         -> [5, [position, ...]]
 //   gaps    [6, lineage, epoch] which slots lack blocks    -> [6, [slot, ...] or null]
 //   lease   [7, cid, size, replicas, need]                 -> [7]
+//   scan    [8, place]          as read, in disk order     -> [8, next, read, held, bad]
 
 import { encode } from "cborg";
 import * as v from "valibot";
@@ -51,6 +52,8 @@ export type RepairRequest =
   | { readonly kind: "locate"; readonly cids: readonly Cid[] }
   /** Reads blocks back for about a second, in the order of their CIDs. null: from the first. */
   | { readonly kind: "read"; readonly after: Cid | null }
+  /** The same in the order of the disk. Nodes of 0.8.0 do not answer this. */
+  | { readonly kind: "scan"; readonly after: string | null }
   /** Compares the answerer's shard with the others of its leaf, and replaces a wrong one. */
   | { readonly kind: "remake"; readonly cid: Cid };
 
@@ -60,9 +63,9 @@ export interface BlockAmount {
 }
 
 /** What one step of a full check did on a node. */
-export interface ReadStep {
+export interface ReadStep<Position = Cid> {
   /** Where the next step begins; null after the last block. */
-  readonly next: Cid | null;
+  readonly next: Position | null;
   readonly read: BlockAmount;
   /** Everything that the node holds. */
   readonly held: BlockAmount;
@@ -89,6 +92,7 @@ export type RepairReply =
   | { readonly kind: "vouched"; readonly mine: readonly boolean[] }
   | { readonly kind: "healing"; readonly state: HealState }
   | { readonly kind: "read"; readonly step: ReadStep }
+  | { readonly kind: "scanned"; readonly step: ReadStep<string> }
   | { readonly kind: "checked" }
   | { readonly kind: "leased" }
   /** The slots in which the answerer may lack blocks under that roster; null if it cannot tell. */
@@ -112,6 +116,7 @@ const cid = v.pipe(
 );
 const copies = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(replicasMax));
 const lineage = v.pipe(v.string(), v.maxLength(128), v.transform(asLineage));
+const place = v.nullable(v.pipe(v.string(), v.maxLength(128), v.regex(/^-?\d{1,18}( \w*)?$/)));
 const block = v.strictTuple([cid, copies]);
 
 const amount = v.pipe(
@@ -166,8 +171,19 @@ const request = v.union([
       content: { cid: root, size, replicas, need },
     })),
   ),
+  v.pipe(
+    v.strictTuple([v.literal(8), place]),
+    v.transform(([, after]): RepairRequest => ({ kind: "scan", after })),
+  ),
 ]);
 const reply = v.union([
+  v.pipe(
+    v.strictTuple([v.literal(8), place, amount, amount, count]),
+    v.transform(([, next, read, held, bad]): RepairReply => ({
+      kind: "scanned",
+      step: { next, read, held, bad },
+    })),
+  ),
   v.pipe(v.strictTuple([v.literal(7)]), v.transform((): RepairReply => ({ kind: "leased" }))),
   v.pipe(
     v.strictTuple([v.literal(6), v.nullable(v.pipe(v.array(count), v.maxLength(slotCount)))]),
@@ -221,6 +237,8 @@ export function encodeRepairRequest(asked: RepairRequest): Uint8Array {
       return encode([2]);
     case "read":
       return encode([3, asked.after && cidToBytes(asked.after)]);
+    case "scan":
+      return encode([8, asked.after]);
     case "locate":
       return encode([5, asked.cids.map(cidToBytes)]);
     case "gaps":
@@ -258,12 +276,19 @@ export function encodeRepairReply(answer: RepairReply): Uint8Array {
       return encode([4]);
     case "pushing":
       return encode([2, answer.oldestMs, answer.quietMs]);
-    case "read": {
-      const { next, read, held, bad } = answer.step;
-      const amounts = [read, held].map(({ blocks, bytes }) => [blocks, bytes]);
-      return encode([3, next && cidToBytes(next), ...amounts, bad]);
-    }
+    case "read":
+      return encode([
+        3,
+        answer.step.next && cidToBytes(answer.step.next),
+        ...countsOf(answer.step),
+      ]);
+    case "scanned":
+      return encode([8, answer.step.next, ...countsOf(answer.step)]);
   }
+}
+
+function countsOf({ read, held, bad }: ReadStep<unknown>): unknown[] {
+  return [[read.blocks, read.bytes], [held.blocks, held.bytes], bad];
 }
 
 /** An answer from bytes. @throws {SkyringError} bad_message */

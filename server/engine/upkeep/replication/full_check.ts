@@ -4,6 +4,9 @@
 // This node asks each member for one short step after the other (scrub.ts). So a cancelled job
 // leaves nothing running, and a member that restarts goes on where it was. The job's mark has the
 // position of every member, so the job also survives a restart of this node.
+//
+// The first step is in hash order, which 0.8.0 understands too. A member with many blocks then
+// starts over in disk order.
 
 import * as v from "valibot";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
@@ -18,6 +21,7 @@ import type { Clock } from "../../../platform/work/clock.ts";
 import type { HealLine, HealReport } from "./heal.ts";
 import type { RepairTalk } from "./repair_talk.ts";
 import type { JobReport } from "../../../../shared/upkeep/admin/job.ts";
+import type { Scrub } from "./scrub.ts";
 
 /** What the check needs of its job (admin/jobs.ts). */
 export interface CheckRun {
@@ -33,8 +37,7 @@ export interface FullCheckPorts {
   readonly members: () => readonly NodeId[];
   readonly nameOf: (id: NodeId) => string;
   readonly talk: RepairTalk;
-  /** One step on this node. */
-  readonly readAfter: (after: Cid | null) => Promise<ReadStep>;
+  readonly scrub: Pick<Scrub, "readAfter" | "scanAfter">;
   readonly heal: (signal: AbortSignal) => AsyncIterable<HealLine>;
   readonly clock: Clock;
 }
@@ -42,6 +45,8 @@ export interface FullCheckPorts {
 const amount = v.object({ blocks: v.number(), bytes: v.number() });
 const readingShape = v.object({
   after: v.nullable(v.pipe(v.string(), v.transform(asCid))),
+  /** Set if the member reads in disk order; `after` is then null. */
+  place: v.exactOptional(v.nullable(v.string())),
   isDone: v.boolean(),
   read: amount,
   held: amount,
@@ -58,7 +63,10 @@ const notBegun: Reading = { after: null, isDone: false, read: nothing, held: not
 const askAgainMs = 1_000;
 /** A member that has answered before gets this long for a restart. */
 const restartMsMax = 120_000;
-/** Otherwise it is dead. */
+/** A check in disk order can take days, so it outlasts a node that is off for a weekend. */
+const absenceMsMax = 3 * 86_400_000;
+const hashOrderBlocksMax = 1_000;
+/** A member that has never answered is dead after so many requests. */
 const firstTriesMax = 2;
 const markEveryMs = 10_000;
 const filesNamed = 3;
@@ -75,13 +83,14 @@ export async function checkAllBlocks(run: CheckRun, ports: FullCheckPorts): Prom
   const note = async (id: NodeId, reading: Reading) => {
     readings.set(id, reading);
     run.report(progressOf([...readings.values()]));
-    if (Math.abs(ports.clock.now() - markedAt) < markEveryMs) return;
+    const endsLongCheck = reading.isDone && reading.place !== undefined;
+    if (!endsLongCheck && Math.abs(ports.clock.now() - markedAt) < markEveryMs) return;
     markedAt = ports.clock.now();
     const mark = JSON.stringify(Object.fromEntries(readings));
     await undefinedIf("metadata_full", run.setMark(mark, { final: false }));
   };
   const ends = await Promise.allSettled(
-    [...readings].map(([id, from]) => readMember(ports, { id, from, note, signal })),
+    [...readings].map(([id, from]) => readMember(ports, { id, from, note, run })),
   );
   signal.throwIfAborted();
   for (const end of ends) if (end.status === "rejected") throw end.reason;
@@ -96,49 +105,64 @@ export async function checkAllBlocks(run: CheckRun, ports: FullCheckPorts): Prom
 
 async function readMember(
   ports: FullCheckPorts,
-  { id, from, note, signal }: {
+  { id, from, note, run }: {
     readonly id: NodeId;
     readonly from: Reading;
     readonly note: (id: NodeId, reading: Reading) => Promise<void>;
-    readonly signal: AbortSignal;
+    readonly run: CheckRun;
   },
 ): Promise<void> {
   const { clock } = ports;
+  const { signal } = run;
   let reading = from;
-  let [answeredAt, misses] = [clock.now(), 0];
+  let answeredAt = clock.now();
+  let misses = 0;
   while (!reading.isDone && !signal.aborted) {
-    const step = await stepOf(ports, { id, after: reading.after, signal });
-    if (step === undefined) {
+    let next = await advance(ports, reading, { id, signal });
+    if (next === undefined) {
+      const patienceMs = reading.place === undefined ? restartMsMax : absenceMsMax;
       const isGone = reading === notBegun
         ? ++misses >= firstTriesMax
-        : clock.now() - answeredAt > restartMsMax;
+        : clock.now() - answeredAt > patienceMs;
       if (isGone) return;
+      run.report({ note: `waiting for ${ports.nameOf(id)}` });
       await clock.sleep(askAgainMs, signal);
       continue;
     }
+    if (reading === notBegun && next.held.blocks > hashOrderBlocksMax) {
+      const inDiskOrder: Reading = { ...notBegun, place: null, bad: next.bad };
+      next = await advance(ports, inDiskOrder, { id, signal }) ?? next;
+    }
     answeredAt = clock.now();
-    reading = {
-      after: step.next,
-      isDone: step.next === null,
-      read: sumOf([reading.read, step.read]),
-      held: step.held,
-      bad: reading.bad + step.bad,
-    };
+    reading = next;
     await note(id, reading);
   }
 }
 
-async function stepOf(
-  { self, readAfter, talk }: FullCheckPorts,
-  { id, after, signal }: {
-    readonly id: NodeId;
-    readonly after: Cid | null;
-    readonly signal: AbortSignal;
-  },
-): Promise<ReadStep | undefined> {
-  if (id === self) return await readAfter(after);
-  const reply = await talk.ask(id, { kind: "read", after }, signal);
-  return reply?.kind === "read" ? reply.step : undefined;
+/** Has a member take one step. @returns undefined if it does not respond */
+async function advance(
+  { self, scrub, talk }: FullCheckPorts,
+  reading: Reading,
+  { id, signal }: { readonly id: NodeId; readonly signal: AbortSignal },
+): Promise<Reading | undefined> {
+  const { after, place } = reading;
+  const add = (step: ReadStep<unknown>): Omit<Reading, "after"> => ({
+    isDone: step.next === null,
+    read: sumOf([reading.read, step.read]),
+    held: step.held,
+    bad: reading.bad + step.bad,
+  });
+  if (place === undefined) {
+    const reply = id === self
+      ? { kind: "read", step: await scrub.readAfter(after) } as const
+      : await talk.ask(id, { kind: "read", after }, signal);
+    return reply?.kind === "read" ? { ...add(reply.step), after: reply.step.next } : undefined;
+  }
+  const reply = id === self
+    ? { kind: "scanned", step: await scrub.scanAfter(place) } as const
+    : await talk.ask(id, { kind: "scan", after: place }, signal);
+  if (reply?.kind !== "scanned") return undefined;
+  return { ...add(reply.step), after: null, place: reply.step.next };
 }
 
 function sumOf(amounts: readonly BlockAmount[]): BlockAmount {

@@ -49,6 +49,8 @@ export type HealReport = Complete<typeof healReportShape>;
 /** The search for the files of lost blocks sends no lines, and a silent HTTP request ends. */
 const searchMsMax = 20_000;
 const pollMs = 500;
+/** A smaller node checks its references within minutes, so it can afford to start over. */
+const resumeBlocksMin = 10_000;
 /** A member that misses so many polls counts as dead in this healing. */
 const silentPollsMax = 4;
 
@@ -70,7 +72,8 @@ export class Heal {
 
   /** Answers another node that heals the pool. */
   answer(begin: boolean): RepairReply {
-    if (begin) this.#begin();
+    // After a restart, this node no longer knows of the healing that is being polled.
+    if (begin || this.#mine === undefined) this.#begin();
     return { kind: "healing", state: this.#state() };
   }
 
@@ -121,9 +124,10 @@ export class Heal {
   }
 
   #begin(): void {
-    const { sweep, repair, compare, clock } = this.#options;
+    const { sweep, repair, compare, clock, store } = this.#options;
     compare();
-    this.#mine = { pass: sweep.request(), before: repair.counts.blocks, at: clock.now() };
+    const pass = sweep.request({ mayResume: store.use().blocks >= resumeBlocksMin });
+    this.#mine = { pass, before: repair.counts.blocks, at: clock.now() };
     repair.retry();
   }
 

@@ -175,7 +175,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
         ...upkeep,
         self,
         members,
-        readAfter: (after) => scrub.readAfter(after),
+        scrub,
         heal: (signal) => heal.run(signal),
       }),
     offlineBlocks: () => sampleOfflineBlocks(upkeep),
@@ -230,6 +230,8 @@ async function answer(
       return heal.answer(asked.begin);
     case "read":
       return { kind: "read", step: await scrub.readAfter(asked.after) };
+    case "scan":
+      return { kind: "scanned", step: await scrub.scanAfter(asked.after) };
     case "locate": {
       const positionOf = (cid: Cid): number => options.store.positionOf?.(cid) ?? 0;
       await options.store.preload?.(asked.cids, positionOf);

@@ -37,6 +37,7 @@ import type { Activity } from "../../files/activity.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
 import type { StepReport, WorkerOptions, Workers } from "../../../platform/work/workers.ts";
 import type { TimeFile } from "../../../platform/disk/time_file.ts";
+import { loadPageByPlace } from "./held_blocks.ts";
 
 export interface ScrubOptions {
   /** Must report quarantined blocks (repair_service.ts), so that repair fetches them again. */
@@ -100,23 +101,44 @@ export class Scrub {
 
   /** One step of a full check: reads the next blocks after a CID. @throws as the store */
   async readAfter(after: Cid | null): Promise<ReadStep> {
-    const { store, clock, activity, checkMark } = this.#options;
+    const { store } = this.#options;
     await store.preload?.([after ?? undefined], (from) => store.list(from, collectPageBlocks));
-    const page = store.list(after ?? undefined, collectPageBlocks);
+    const step = await this.#readStep(store.list(after ?? undefined, collectPageBlocks));
+    return { ...step, next: step.next?.cid ?? null };
+  }
+
+  /** The same in disk order, without a seek per block. It misses blocks stored a moment ago. */
+  async scanAfter(after: string | null): Promise<ReadStep<string>> {
+    const { store } = this.#options;
+    const page = await loadPageByPlace(store, {
+      after: after ?? undefined,
+      limit: collectPageBlocks,
+    });
+    const step = await this.#readStep(page, (block) => store.verifyInPlace?.(block));
+    return { ...step, next: step.next?.place ?? null };
+  }
+
+  async #readStep<Block extends { readonly cid: Cid }>(
+    page: readonly Block[],
+    verifyInPlace?: (block: Block) => Promise<number | undefined> | undefined,
+  ): Promise<ReadStep<Block>> {
+    const { store, clock, activity, checkMark } = this.#options;
     const began = clock.now();
-    const verified: Cid[] = [];
     const read = { blocks: 0, bytes: 0 };
     let bad = 0;
-    for (const held of page) {
-      const verdict = await this.#check(held.cid);
-      if (verdict === "good") verified.push(held.cid);
+    const verified: Cid[] = [];
+    for (const block of page) {
+      const intactBytes = await verifyInPlace?.(block);
+      const size = intactBytes ?? store.sizeOf(block.cid) ?? 0;
+      const verdict = intactBytes === undefined ? await this.#check(block.cid) : "good";
+      if (verdict === "good" && intactBytes === undefined) verified.push(block.cid);
       if (verdict === "bad") bad++;
-      if (verdict === "good") bad += (await this.#options.checkShards?.(held.cid))?.bad ?? 0;
+      if (verdict === "good") bad += (await this.#options.checkShards?.(block.cid))?.bad ?? 0;
       read.blocks++;
-      read.bytes += held.bytes;
+      read.bytes += size;
       // Hashing blocks the event loop, so yield to requests after each large block.
-      const pauseMs = activity.busy ? held.bytes / compactBusyBytesPerSecond * 1_000 : 0;
-      if (held.bytes >= chunkBytesDefault || read.blocks % stepBlocks === 0) {
+      const pauseMs = activity.busy ? size / compactBusyBytesPerSecond * 1_000 : 0;
+      if (size >= chunkBytesDefault || read.blocks % stepBlocks === 0) {
         await clock.sleep(pauseMs);
       }
       if (Math.abs(clock.now() - began) >= readStepMs) break;
@@ -129,7 +151,7 @@ export class Scrub {
       await checkMark.note(clock.now());
     }
     const { blocks, blockBytes: bytes } = store.use();
-    const next = isEnd ? null : page[read.blocks - 1]?.cid ?? null;
+    const next = isEnd ? null : page[read.blocks - 1] ?? null;
     return { next, read, held: { blocks, bytes }, bad };
   }
 
@@ -173,9 +195,7 @@ export class Scrub {
   ): Promise<Pick<ScrubState, "after" | "blocksLeft"> & Record<"bytes" | "read", number>> {
     const { store } = this.#options;
     const limit = Math.min(readBlocksMax, blocksLeft);
-    const list = () => store.listByPlace(after ?? undefined, limit);
-    await store.preload?.([after], list);
-    const page = list();
+    const page = await loadPageByPlace(store, { after: after ?? undefined, limit });
     const stride = Math.ceil(blocks / lookupsPerPass);
     const week = Math.floor(beganAt / scrubAgainMs);
     let bytes = 0;

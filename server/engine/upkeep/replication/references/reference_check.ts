@@ -4,6 +4,7 @@
 //   records (walk each) -> ranges (drop roots of no record) -> slots (survey) -> held (judge each)
 
 import * as v from "valibot";
+import { asCid } from "../../../../../shared/base/ids.ts";
 import { slotCount } from "../../../../../shared/base/limits.ts";
 import type { VerifiableStore } from "../../../../../shared/blocks/block_store.ts";
 import { markOf } from "../../../../../shared/names/catalog_entry.ts";
@@ -15,7 +16,7 @@ import type { References } from "./references.ts";
 
 export interface CheckPorts {
   readonly catalog: Pick<Catalog, "page" | "whenCached">;
-  readonly store: Pick<VerifiableStore, "listByPlace" | "preload">;
+  readonly store: Pick<VerifiableStore, "list" | "listByPlace" | "preload">;
   readonly references: References;
   readonly feed: ReferenceFeed;
 }
@@ -27,7 +28,12 @@ export const checkPositionSchema = v.variant("phase", [
     after: v.nullable(v.object({ kind: v.picklist(contentKinds), name: v.string() })),
   }),
   v.object({ phase: v.picklist(["ranges", "slots"]), from: v.number() }),
-  v.object({ phase: v.literal("held"), after: v.nullable(v.string()) }),
+  // Only 0.8.0 uses `after`, a place on the disk.
+  v.object({
+    phase: v.literal("held"),
+    after: v.nullable(v.string()),
+    afterCid: v.optional(v.pipe(v.string(), v.transform(asCid))),
+  }),
 ]);
 
 export type CheckPosition = Readonly<v.InferOutput<typeof checkPositionSchema>>;
@@ -43,7 +49,7 @@ export async function checkStep(
   ports: CheckPorts,
   { at, signal }: { readonly at: CheckPosition; readonly signal: AbortSignal },
 ): Promise<CheckPosition | null> {
-  const { catalog, references, feed } = ports;
+  const { catalog, references, feed, store } = ports;
   switch (at.phase) {
     case "records": {
       const page = await catalog.whenCached(() =>
@@ -69,8 +75,12 @@ export async function checkStep(
       return { phase: "slots", from };
     }
     case "held": {
-      const { after, isEnd } = await judgeHeld(ports, at.after);
-      return isEnd ? null : { phase: "held", after };
+      // In disk order, each block would cost a seek in the reference table.
+      await store.preload?.([at.afterCid], (after) => store.list(after, pageBlocks));
+      const cids = store.list(at.afterCid, pageBlocks).map(({ cid }) => cid);
+      await references.rejudgeHeld(cids);
+      const afterCid = cids[pageBlocks - 1];
+      return afterCid === undefined ? null : { phase: "held", after: null, afterCid };
     }
   }
 }

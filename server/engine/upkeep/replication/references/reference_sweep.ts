@@ -66,6 +66,7 @@ const stateSchema = v.object({
   /** The slow check, and when its last round began. */
   check: v.nullable(checkPositionSchema),
   checkBeganAt: v.number(),
+  isCheckRequested: v.optional(v.boolean()),
 });
 
 type State = v.InferOutput<typeof stateSchema>;
@@ -110,6 +111,7 @@ export class ReferenceSweep implements WantedView {
   /** Whether the comparison began while the catalog was being rebuilt. It then removes nothing. */
   #isPartial = false;
   #known = false;
+  #mustRestartCheck = false;
   #hasMoved = false;
   #isDiskResting = false;
   /** Whether the last step found expired versions, so that more may be waiting. */
@@ -195,9 +197,13 @@ export class ReferenceSweep implements WantedView {
     throw new SkyringError("not_ready", text, { retriable: true });
   }
 
-  /** Requests a check of everything, without rests. @returns what `whole.pass` is at its end */
-  request(): number {
+  /**
+   * Requests a check of everything, without rests. With `mayResume`, an earlier requested check
+   * continues instead, even after a restart. @returns what `whole.pass` is at its end
+   */
+  request({ mayResume = false } = {}): number {
     this.#wake();
+    this.#mustRestartCheck ||= !mayResume;
     return this.#passes.requested = this.#passes.begun + 1;
   }
 
@@ -423,7 +429,13 @@ export class ReferenceSweep implements WantedView {
     const isDue = state.check === null && !this.#isDiskResting &&
       Math.abs(began - state.checkBeganAt) >= sweepEveryMs;
     if (isDue || passes.requested > passes.begun) {
-      [state.check, state.checkBeganAt, passes.begun] = [checkStart, began, passes.requested];
+      if (state.check === null || !state.isCheckRequested || this.#mustRestartCheck) {
+        state.check = checkStart;
+        state.checkBeganAt = began;
+      }
+      state.isCheckRequested = passes.requested > passes.begun;
+      passes.begun = passes.requested;
+      this.#mustRestartCheck = false;
     }
     const isUrgent = passes.begun > passes.ended;
     if (isUrgent) state.check ??= checkStart; // the table was replaced meanwhile
