@@ -372,6 +372,7 @@ function portsOf(
     setHandingOff,
     replicasOf: (cid: Cid) => engines.repair.sureReplicasOf(cid),
     presumeReplicas: engines.repair.presumeReplicas,
+    askIfComplete: engines.repair.askIfComplete,
     tallyPages: engines.repair.tallyPages,
     freeOf: (id: NodeId) => {
       const row = rowOf(id);

@@ -75,6 +75,7 @@ function movePorts(world: World, { machine, engines }: Parts) {
     replicasOf: repair.sureReplicasOf,
     referencesKnown: () => repair.view.known,
     presumeReplicas: repair.presumeReplicas,
+    askIfComplete: repair.askIfComplete,
     tallyPages: repair.tallyPages,
     freeOf: () => roomBytes,
     possible: () => roomBytes,

@@ -34,6 +34,8 @@ import { type Delivered, deliverPage, type OutgoingBlock } from "./block_deliver
 
 export interface HandOffPorts extends HeldBlocksPorts, PresumedBlocksPorts {
   readonly store: VerifiableStore;
+  /** Asks a member whether it has all blocks that it owns. A node that has left gets no gossip. */
+  readonly askIfComplete: (id: NodeId, signal: AbortSignal) => Promise<boolean>;
 }
 
 export interface HandOffOptions extends PassRun {
@@ -156,8 +158,8 @@ async function loadCheck(ports: HandOffPorts, options: HandOffOptions): Promise<
   const saved = options.checkpoints?.load(checkNameOf(options), checkSchema);
   if (saved === undefined) return undefined;
   // By the final check, the other nodes own the blocks, so they report any that they have lost.
-  const isIntact = (id: NodeId): boolean =>
-    options.stillOwns === true || ports.ring.lacksNothing?.(id) === true;
+  const isIntact = async (id: NodeId): Promise<boolean> =>
+    options.stillOwns === true || await ports.askIfComplete(id, options.signal);
   return await isStillValid(ports, saved.evidence, { ...options, isIntact }) ? saved : undefined;
 }
 

@@ -54,13 +54,18 @@ export function extendEvidence({ ring, clock }: Ports, earlier?: Evidence): Evid
 export async function isStillValid(
   { ring, clock }: Ports,
   { beganAt, nodes }: Evidence,
-  run: PassRun & { readonly isIntact?: ((id: NodeId) => boolean) | undefined },
+  run: PassRun & { readonly isIntact?: ((id: NodeId) => Promise<boolean>) | undefined },
 ): Promise<boolean> {
   if (Math.abs(clock.now() - beganAt) > evidenceMsMax) return false;
-  for (let waitedMs = 0; waitedMs < returnMsMax; waitedMs += pollMs) {
+  const awaited = new Set(nodes);
+  const waitsSince = clock.now();
+  while (Math.abs(clock.now() - waitsSince) < returnMsMax) {
     const members = ring.placement().members.map(({ id }) => id);
     if (!nodes.every((id) => members.includes(id))) return false;
-    if (nodes.every((id) => ring.isUsable(id) && run.isIntact?.(id) !== false)) return true;
+    for (const id of awaited) {
+      if (ring.isUsable(id) && await run.isIntact?.(id) !== false) awaited.delete(id);
+    }
+    if (awaited.size === 0 && nodes.every((id) => ring.isUsable(id))) return true;
     run.report?.({ state: "waiting", note: "waiting until the other nodes are ready" });
     await clock.sleep(pollMs, run.signal);
     run.signal.throwIfAborted();

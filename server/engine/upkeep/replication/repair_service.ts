@@ -24,7 +24,7 @@ import { Heal, type HealLine, type HealOptions } from "./heal.ts";
 import { ReferenceSweep, type ReferenceSweepOptions } from "./references/reference_sweep.ts";
 import { References, type ReferencesPorts } from "./references/references.ts";
 import { Repair, type RepairCounts, type RepairOptions } from "./repair.ts";
-import { createRepairTalk } from "./repair_talk.ts";
+import { createRepairTalk, type RepairTalk } from "./repair_talk.ts";
 import { type OfflineBlock, sampleOfflineBlocks } from "./offline_blocks.ts";
 import { Scrub, type ScrubOptions } from "./scrub.ts";
 import { ShardCheck } from "./shard_check.ts";
@@ -104,6 +104,8 @@ export interface RepairService {
   tallyPages(): AsyncIterable<readonly SlotTally[]>;
   readonly leaseContent: ContentLeases["acquire"];
   readonly presumeReplicas: PresumedBlocksPorts["presumeReplicas"];
+  /** Whether a member responds that it has all blocks that it owns under this roster. */
+  askIfComplete(peer: NodeId, signal: AbortSignal): Promise<boolean>;
   readonly usePages: ReferenceRows["usePages"];
   /** Fetches what is missing in the whole pool; the last line is the report. */
   heal(signal: AbortSignal): AsyncIterable<HealLine>;
@@ -202,12 +204,25 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     replicasOf: (cid) => references.replicasOf(cid),
     sureReplicasOf: (cid) => sweep.sureReplicasOf(cid),
     leaseContent: (content, signal) => leases.acquire(content, signal),
+    askIfComplete: (peer, signal) => askIfComplete(upkeep, peer, signal),
     presumeReplicas: createReplicaPresumer(references.rows, options.clock),
     usePages: (firstSlot) => references.rows.usePages(firstSlot),
     tallyPages: () => references.rows.tallyPages(),
     heal: (signal) => heal.run(signal),
     collect: (signal, onProgress) => collector.now(signal, onProgress),
   };
+}
+
+async function askIfComplete(
+  ports: Pick<RepairServiceOptions, "roster"> & { readonly talk: RepairTalk },
+  peer: NodeId,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const roster = ports.roster();
+  if (roster === undefined) return false;
+  const { lineage, epoch } = roster;
+  const reply = await ports.talk.ask(peer, { kind: "gaps", lineage, epoch }, signal);
+  return reply?.kind === "gaps" && reply.slots?.length === 0;
 }
 
 /** Answers another member. */

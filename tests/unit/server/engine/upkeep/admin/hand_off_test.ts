@@ -326,7 +326,11 @@ Deno.test("handOff() ends although uploads bring a new block during every pass",
 async function largeScene(clock) {
   const scene = await sceneOf(clock, { nodes: 4, replicas: Array(1_800).fill(3) });
   const base = portsOf(scene);
-  const ports = { ...base, ring: { ...base.ring, lacksNothing: () => true } };
+  const ports = {
+    ...base,
+    askIfComplete: () => true,
+    ring: { ...base.ring, lacksNothing: () => true },
+  };
   const members = without(scene, 0);
   const held = ports.store.listByPlace(undefined, Infinity).map(({ cid }) => cid);
   assert.ok(held.length > 1_024);
@@ -390,7 +394,7 @@ Deno.test("handOff() checks from the start again if earlier confirmations may be
     const changes = {
       "a week has passed": () =>
         ports.clock = { ...clock, now: () => clock.now() + 8 * 86_400_000 },
-      "a node lacks blocks": () => ports.ring.lacksNothing = () => false,
+      "a node lacks blocks": () => ports.askIfComplete = () => false,
     };
     for (const [name, change] of Object.entries(changes)) {
       await scene.pool.node(1).store.remove(cid);
