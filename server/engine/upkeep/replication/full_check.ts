@@ -10,7 +10,7 @@
 
 import * as v from "valibot";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { asCid, type Cid, type NodeId } from "../../../../shared/base/ids.ts";
+import { asCid, type NodeId } from "../../../../shared/base/ids.ts";
 import { formatCount, formatSize } from "../../../../shared/base/units.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import type {

@@ -1,5 +1,5 @@
 // Lets concurrent collections share walks, so that a node runs only one at a time. A caller cannot
-// join a walk that has begun, because it would miss what the caller has just deleted. So all callers
+// join a walk that has begun, because it would miss what the caller has just deleted. So callers
 // that arrive during a walk share the next one, which reads no file if no unused block is left.
 
 import type { Progress } from "../../../../shared/upkeep/admin/job.ts";

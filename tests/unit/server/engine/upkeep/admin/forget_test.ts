@@ -10,6 +10,8 @@ import type { LossQuery } from "../../../../../../server/engine/upkeep/replicati
 import type { Database } from "../../../../../../server/platform/disk/database.ts";
 import type { Losses } from "../../../../../../shared/api/job_answers.ts";
 import { asNodeId } from "../../../../../../shared/base/ids.ts";
+import { nextTurn } from "../../../../../../server/platform/work/clock.ts";
+import { newSnapshot } from "../../../../../../shared/upkeep/admin/job.ts";
 
 const [id, other] = [asNodeId("12D3KooWaaaaaaaaFirst1"), asNodeId("12D3KooWaaaaaaaaOther2")];
 const plain = { id, dryRun: false, force: false };
@@ -22,12 +24,12 @@ const noLoss = {
   complete: true,
 };
 
-function setUp(check: (query: LossQuery) => Partial<Losses> | void) {
+function setUp(check: (query: LossQuery) => Partial<Losses> | void, rows = []) {
   const roster = { lineage: "aa", epoch: 5, lost: new Array<string>(), members: [] };
   const node = { id, name: "attic", state: "dead" };
   const checked: string[][] = [];
   const jobs = new Jobs({
-    database: { read: () => [], write: () => Promise.resolve() } as unknown as Database,
+    database: { read: () => rows, write: () => Promise.resolve() } as unknown as Database,
     node: "self",
     name: "self",
     now: () => 0,
@@ -49,7 +51,7 @@ function setUp(check: (query: LossQuery) => Partial<Losses> | void) {
       checked.push([...query.gone]);
       return Promise.resolve({ ...noLoss, ...check(query) });
     },
-    clock: { now: () => 0 },
+    clock: { now: () => 0, sleep: () => undefined },
   } as unknown as ForgetPorts);
   return { forget, roster, node, checked, jobs, consensus };
 }
@@ -103,4 +105,19 @@ Deno.test("forget shows progress, and shares a check only with identical request
   await forget(dry);
   await forget(plain);
   assert.equal(checked.length, 3);
+});
+
+Deno.test("forget resumes after a restart, unless it was forced or the node is back", async () => {
+  const snapshot = JSON.stringify(newSnapshot({ id: "job", kind: "forget", startedAt: 0 }));
+  const lostAfter = async ({ force = false, state = "dead" }) => {
+    const params = JSON.stringify({ ...plain, key: "key", force });
+    const { jobs, roster, node } = setUp(() => undefined, [{ snapshot, params, mark: "" }]);
+    node.state = state;
+    jobs.resume();
+    while (jobs.unfinished().length > 0) await nextTurn();
+    return roster.lost;
+  };
+  assert.deepEqual(await lostAfter({}), [id]);
+  assert.deepEqual(await lostAfter({ force: true }), []);
+  assert.deepEqual(await lostAfter({ state: "alive" }), []);
 });

@@ -97,6 +97,29 @@ Deno.test("checkAll() reads whole pages of blocks, and goes on at its mark after
     assert.equal(blocks?.done, 2 * collectPageBlocks - 10);
   }));
 
+Deno.test("checkAll() reads a large member in disk order, and waits for it overnight", () =>
+  inVirtualTime(async (clock) => {
+    const upkeep = createUpkeepPool(clock, 2);
+    const { store, node } = upkeep.at(1);
+    const cids = [];
+    for (let at = 0; at < 1_200; at++) {
+      const bytes = testBytes(64, at + 1);
+      cids.push(cidOfDigest(sha256(bytes), "raw"));
+      await store.put(cids[at], bytes, "leaf");
+    }
+    const read = [];
+    store.verifyInPlace = ({ cid }) => {
+      if (read.push(cid) === 700) {
+        node.manner = "unreachable";
+        clock.sleep(3_000).then(() => upkeep.jump(dayMs / 2));
+        clock.sleep(20_000).then(() => node.manner = "well");
+      }
+      return 64;
+    };
+    assert.equal((await checkAll(upkeep)).blocks?.done, cids.length);
+    assert.deepEqual([...new Set(read)], cids);
+  }));
+
 Deno.test("Scrub reports its last check, and reads blocks that a wrong clock has dated ahead", () =>
   inVirtualTime(async (clock) => {
     const upkeep = createUpkeepPool(clock, 1);

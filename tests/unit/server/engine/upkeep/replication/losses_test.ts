@@ -172,3 +172,30 @@ Deno.test("lossesOf() on a large node checks by file only what the check by slot
     }, { rosters: [], gone: new Set([pool.node(1).id]), signal: new AbortController().signal });
     assert.deepEqual([files, blocksChecked, lookups], [["file-1"], 2, [0, 1, 1].map(cidOf)]);
   }));
+
+Deno.test("lossesOf() resumes only for the same nodes, and if none has reported damage since", () =>
+  inVirtualTime(async (clock) => {
+    const pool = createTestPool({ nodes: 3, clock });
+    const base = lossPorts(pool, []);
+    let stateOf;
+    const checkpoints = { load: () => stateOf?.(), save: (_, latest) => void (stateOf = latest) };
+    const resumes = async ({ gone, bad }) => {
+      let firstSlot;
+      const ports = {
+        ...base,
+        store: { ...base.store, use: () => ({ blocks: 1e6 }) },
+        badBlocksOf: () => bad,
+        *usePages(slot) {
+          firstSlot = slot;
+          yield [];
+        },
+      };
+      const { signal } = new AbortController();
+      await lossesOf(ports, { rosters: [], gone: new Set([gone]), signal, checkpoints });
+      return firstSlot > 0;
+    };
+    assert.equal(await resumes({ gone: "a", bad: 0 }), false);
+    assert.equal(await resumes({ gone: "a", bad: 0 }), true);
+    assert.equal(await resumes({ gone: "b", bad: 0 }), false);
+    assert.equal(await resumes({ gone: "b", bad: 1 }), false);
+  }));
