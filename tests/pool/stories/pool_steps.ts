@@ -8,7 +8,7 @@ import { backupSteps } from "./backup_steps.ts";
 import { dayMs, isLive, type Model, token } from "./model.ts";
 import { filesBelow, keepMs } from "./model_files.ts";
 import { checkReadable, readAs } from "./reads.ts";
-import { allOf, pickAdmin, type Step } from "./step.ts";
+import { type Act, allOf, pickAdmin, type Step, Violation } from "./step.ts";
 import { Visitor } from "./visitor.ts";
 
 const byOperator = { who: token, way: "cli", names: [], outcome: "done" } as const;
@@ -22,6 +22,9 @@ const stopNode: Step = {
   plan(model, dice) {
     if (model.nodes < 3 || model.stoppedNode !== undefined) return;
     const index = dice.oneOf("node", [0, 1, 2]);
+    if (dice.explores("interrupted jobs", 0.5) && dice.chance("during a job", 0.5)) {
+      return restartDuringJob(model, { index, job: dice.oneOf("job", ["resize", "heal --read"]) });
+    }
     // Other steps could not use a content that needs this node, so it comes back at once.
     const returns = model.needsAllNodes;
     return {
@@ -50,6 +53,34 @@ const stopNode: Step = {
     };
   },
 };
+
+/** The job must finish by itself after the restart, and changes nothing that users see. */
+function restartDuringJob(model: Model, { index, job }: { index: number; job: string }): Act {
+  return {
+    ...byOperator,
+    says: `restarts node ${index + 1} during ${job}`,
+    async perform(visitor) {
+      const { stage } = visitor;
+      const node = stage.pool.node(index);
+      const admin = new Visitor(stage, { who: token, url: node.url });
+      const { id, capacity } = await node.json("/api/status");
+      const started = job === "resize"
+        ? await admin.json("PUT", `/api/nodes/${id}/capacity`, { bytes: capacity - 1 })
+        : await admin.api("POST", "/api/heal/read");
+      if (!started.ok) return started;
+      stage.script.push(`# Kill node-${index + 1} as soon as it has begun ${job}.`);
+      node.kill();
+      await startAgain(visitor, { model, index });
+      const { state, note } = await until("the end of the job", async () => {
+        const snapshot = await node.json(`/api/jobs/${JSON.parse(started.text).job}`);
+        return snapshot.endedAt !== null && snapshot;
+      });
+      if (state !== "done") throw new Violation("result", `${job} failed after a restart: ${note}`);
+      return { ok: true };
+    },
+    apply() {},
+  };
+}
 
 const startNode: Step = {
   name: "start the node",
