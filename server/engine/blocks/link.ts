@@ -26,6 +26,8 @@ export interface LinkOptions {
   readonly need?: number | undefined;
   /** Whether to wait for every holder, however slow, instead of only a quorum. */
   readonly waitsForAll?: boolean | undefined;
+  /** Receives the position in the file, from 0 to 1, while missing copies are made. */
+  readonly onProgress?: ((share: number) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 
@@ -80,7 +82,7 @@ async function isCoded(
 
 async function linkAs(
   ports: PullPorts,
-  { cid, size, need, replicas, signal, waitsForAll }: Linking,
+  { cid, size, need, replicas, signal, waitsForAll, onProgress }: Linking,
 ): Promise<LinkedContent> {
   // One fetcher for all blocks: a node that has one block of a file mostly has the next.
   const fetcher = new BlockFetcher(ports);
@@ -88,7 +90,15 @@ async function linkAs(
     return orAborted(fetcher.get(wholeCidOf(block), hints), signal);
   };
   const share = ports.shares.join();
-  const copies = new SentCopies(ports, { replicas, need, signal, fetch, share, waitsForAll });
+  const copies = new SentCopies(ports, {
+    replicas,
+    need,
+    signal,
+    fetch,
+    share,
+    waitsForAll,
+    onProgress,
+  });
   const pieces = new PieceCount();
   const loadInner = async (inner: Cid) => {
     const bytes = await fetch(inner);

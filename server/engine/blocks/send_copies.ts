@@ -62,6 +62,8 @@ export interface SendOptions {
   readonly waitsForAll?: boolean | undefined;
   /** Ends all sending, as stop() does. */
   readonly signal?: AbortSignal | undefined;
+  /** Receives the position in the file, from 0 to 1, while missing copies are made. */
+  readonly onProgress?: ((share: number) => void) | undefined;
   /** The memory that blocks may take while they are sent again. By default there is no limit. */
   readonly share?: TransferShare;
   /** Gets the whole block of an id that has too few holders. By default its holders are asked. */
@@ -409,6 +411,7 @@ export class SentCopies {
     );
     const sendAgain = async (row: number) => {
       if (this.signal.aborted || !this.#isWeak(row, this.#needed(this.#ledger.needAt(row)))) return;
+      this.#options.onProgress?.(row / this.#ledger.rows);
       const bytes = await fetch(this.#ledger.cidAt(row), this.#ledger.holdersOf(row));
       if (bytes !== undefined && await this.send(row, bytes)) this.#ports.buffers?.free(bytes);
     };

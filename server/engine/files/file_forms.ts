@@ -28,7 +28,7 @@ import {
   type WantedForm,
   type WriteFacts,
 } from "../../../shared/upkeep/policies/policy.ts";
-import { linkContent } from "../blocks/link.ts";
+import { linkContent, type LinkOptions } from "../blocks/link.ts";
 import { hasShards } from "../blocks/place.ts";
 import type { PullPorts } from "../blocks/pull.ts";
 import { changeOf } from "../names/request_mark.ts";
@@ -113,14 +113,10 @@ function contentIn(entry: FileEntry, cid: Cid): Chosen | undefined {
  */
 export async function storeInForm(
   ports: PullPorts & Pick<PoolPorts, "sleptMs">,
-  { cid, to, signal }: {
-    readonly cid: Cid;
-    readonly to: Form;
-    readonly signal?: AbortSignal | undefined;
-  },
+  { to, ...link }: Pick<LinkOptions, "cid" | "signal" | "onProgress"> & { readonly to: Form },
 ): Promise<number> {
   const store = async (): Promise<void> => {
-    const { need, least } = await linkContent(ports, { cid, ...to, signal, waitsForAll: true });
+    const { need, least } = await linkContent(ports, { ...link, ...to, waitsForAll: true });
     if (isFormWhole(to, { need, least, members: ports.ring.placement().members.length })) return;
     const text = `Cannot convert to ${formWords(to)} now: too few online nodes have free space`;
     throw new SkyringError("too_few_copies", text, { retriable: true });

@@ -27,9 +27,8 @@ export const erasureMutants: readonly ErasureMutant[] = [
   }),
   broken("record-before-form", 2, {
     file: "server/engine/upkeep/policies/converter.ts",
-    from: "const sleptMs = await storeInForm(ports, { cid, to, signal });",
-    to:
-      "await histories.change(name, { edit, signal });\n const sleptMs = await storeInForm(ports, { cid, to, signal });",
+    from: "const sleptMs = await storeInForm(",
+    to: "await histories.change(name, { edit, signal });\n const sleptMs = await storeInForm(",
   }),
   broken("search-without-shards", 3, {
     file: `${blocks}/block_fetcher.ts`,

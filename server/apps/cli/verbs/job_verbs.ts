@@ -121,9 +121,9 @@ export async function awaitJob(
         bar = startProgress({ label: job.what, total, terminal, now });
         bar.skip(shown);
       }
+      bar?.add(Math.max(0, job.bytes.done - shown));
       if (bar === undefined) progress.label(printable(noteOf(job)));
       else bar.label(printable(hasSteps || job.state === "waiting" ? job.note : job.what));
-      bar?.add(Math.max(0, job.bytes.done - shown));
       shown = Math.max(shown, job.bytes.done);
       await waitFor(pollMs, signal);
     }

@@ -77,13 +77,17 @@ interface Job {
   cancelled: boolean;
   ended: Promise<void>;
   shownAt: number;
-  /** The time and progress when the current pass began, to estimate the time left. */
+  /** An earlier time and progress in the current pass, to estimate the time left. */
   base: { readonly at: number; readonly done: number } | undefined;
+  /** Replaces `base` when that becomes too old. */
+  nextBase?: Job["base"];
   lastDone: number;
 }
 
 /** The shortest time between two progress reports. Changes of state are reported at once. */
 const showMs = 500;
+/** The time left follows from the speed in at least this much recent time. */
+const paceMs = 300_000;
 const paramsShape = v.record(v.string(), v.union([v.string(), v.number(), v.boolean()]));
 
 /** A random id for a job. */
@@ -281,7 +285,13 @@ export class Jobs {
     const now = this.#options.now();
     // Each pass over the blocks counts from zero, and has its own speed. Waiting has none.
     if (progress.done < job.lastDone || before.state === "waiting") job.base = undefined;
-    job.base ??= { at: now, done: progress.done };
+    // Work that a resumed job skips at its start must not count as speed for days.
+    const sample = { at: now, done: progress.done };
+    if (job.base === undefined || job.nextBase === undefined) job.base = job.nextBase = sample;
+    else if (now - job.nextBase.at >= paceMs) {
+      job.base = job.nextBase;
+      job.nextBase = sample;
+    }
     job.lastDone = progress.done;
     job.snapshot = {
       ...before,
@@ -387,7 +397,7 @@ function whole({ done, total }: { readonly done: number; readonly total: number 
   return { done: most, total: most };
 }
 
-/** Estimates the time left from the mean rate of this run; null before there is a rate. */
+/** Estimates the time left from the mean rate since `base`; null before there is a rate. */
 function timeLeft(
   { done, total }: Progress,
   base: NonNullable<Job["base"]>,

@@ -82,6 +82,8 @@ class ConversionRun {
   readonly #folder: string;
   #total: Amount | undefined;
   #done: Amount = [0, 0, 0];
+  /** The finished part of each running conversion, by name. A huge file takes days. */
+  readonly #partial = new Map<string, Amount>();
   #stalls = 0;
   #hasLeft = false;
   /** Whether some content only needs fewer copies now. Trim drops those, and no collection. */
@@ -212,13 +214,6 @@ class ConversionRun {
 
   /** Repeats passes while they convert something. @returns what the last one has left */
   async #passes(): Promise<Left | undefined> {
-    const { signal } = this.#run;
-    const onDone = (one: Conversion) => {
-      this.#done = plus(this.#done, one);
-      this.#stalls = 0;
-      this.#hasThinned ||= isThinner(one.from, one.to);
-      this.#report();
-    };
     for (;;) {
       const before = this.#done[0];
       let left: Left | undefined;
@@ -226,7 +221,7 @@ class ConversionRun {
       for await (const page of this.#pages()) {
         await forEachConcurrent(page, namesAtOnce, async ({ name }) => {
           if (!this.#isMine(this.#ports.policies.table().get(this.#folder))) return;
-          const error = await convertName(this.#ports, { name, signal, onDone });
+          const error = await this.#convert(name);
           if (error !== undefined) left = { name, error, ...left, names: (left?.names ?? 0) + 1 };
         });
         if (this.#isMine(this.#ports.policies.table().get(this.#folder))) continue;
@@ -234,6 +229,24 @@ class ConversionRun {
       }
       if (this.#done[0] === before) return left;
     }
+  }
+
+  #convert(name: string): Promise<SkyringError | undefined> {
+    return convertName(this.#ports, {
+      name,
+      signal: this.#run.signal,
+      onProgress: ({ blocks, size }, share) => {
+        this.#partial.set(name, [0, Math.floor(share * blocks), Math.floor(share * size)]);
+        this.#report();
+      },
+      onDone: (one) => {
+        this.#partial.delete(name);
+        this.#done = plus(this.#done, one);
+        this.#stalls = 0;
+        this.#hasThinned ||= isThinner(one.from, one.to);
+        this.#report();
+      },
+    }).finally(() => this.#partial.delete(name));
   }
 
   /** The names that have work. Those with a page that cannot be read are among them. */
@@ -287,7 +300,7 @@ class ConversionRun {
 
   #report(): void {
     const amount = (at: 1 | 2) => {
-      const done = this.#done[at];
+      const done = this.#partial.values().reduce((sum, part) => sum + part[at], this.#done[at]);
       return { done, total: Math.max(done, this.#total?.[at] ?? 0) };
     };
     this.#run.report({

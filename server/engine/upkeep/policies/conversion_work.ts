@@ -57,10 +57,12 @@ export function lackOfNodes(
  */
 export async function convertName(
   ports: WorkPorts,
-  { name, signal, onDone }: {
+  { name, signal, onDone, onProgress }: {
     readonly name: string;
     readonly signal: AbortSignal;
     readonly onDone: (conversion: Conversion) => void;
+    /** Receives the converted share of the current content, from 0 to 1. */
+    readonly onProgress?: (conversion: Conversion, share: number) => void;
   },
 ): Promise<SkyringError | undefined> {
   const { converter, batches } = ports;
@@ -80,7 +82,12 @@ export async function convertName(
       await tried(async () => {
         const lack = lackOfNodes(ports, one.to);
         if (lack !== undefined) throw lack;
-        const work = () => converter.convert(name, one, signal);
+        const work = () =>
+          converter.convert(
+            name,
+            { ...one, onProgress: (share) => onProgress?.(one, share) },
+            signal,
+          );
         await (isThinner(one.from, one.to) ? work() : batches.run(one, { work, signal }));
         onDone(one);
       });

@@ -13,10 +13,14 @@ import {
   conversionsIn,
   converted,
 } from "../../../../shared/upkeep/policies/conversion.ts";
+import type { LinkOptions } from "../../blocks/link.ts";
 import { storeInForm } from "../../files/file_forms.ts";
 import { Histories } from "../../files/history_changes.ts";
 import type { EntryEdit } from "../../files/entry_edits.ts";
 import type { PoolPorts } from "../../files/pool_ports.ts";
+
+/** A smaller file is converted within minutes, so little is lost if that starts over. */
+const leasedBlocksMin = 1_024;
 
 /** Methods throw as those of Pool. */
 export class Converter {
@@ -50,7 +54,11 @@ export class Converter {
   }
 
   /** Converts one content. It does nothing to a record that no longer has it. */
-  async convert(name: string, { cid, to }: Conversion, signal: AbortSignal): Promise<void> {
+  async convert(
+    name: string,
+    { cid, to, size, blocks, onProgress }: Conversion & Pick<LinkOptions, "onProgress">,
+    signal: AbortSignal,
+  ): Promise<void> {
     const [ports, histories] = [this.#ports, this.#histories];
     ports.assertWritable();
     if (to.need > 1) await ports.policies.useCodes(signal);
@@ -60,7 +68,9 @@ export class Converter {
       return converted(entry, { cid, to, rule: this.ruleFor(name), open });
     };
     await ports.activity.countPush(async () => {
-      const sleptMs = await storeInForm(ports, { cid, to, signal });
+      // No file uses the shards of an interrupted run yet, and renewing their leases takes long.
+      if (blocks >= leasedBlocksMin) await ports.leaseContent?.({ cid, size, ...to }, signal);
+      const sleptMs = await storeInForm(ports, { cid, to, signal, onProgress });
       const change = { signal, sleptMs, keepsTime: true };
       // Each change unfolds one page at most.
       while ((await histories.change(name, { edit, ...change })).ok && hasPages) {

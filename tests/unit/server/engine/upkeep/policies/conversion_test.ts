@@ -348,3 +348,13 @@ Deno.test("a plan tells of an empty folder and of the first policy, and unsets o
     await pool.remove("in/a");
     assert.deepEqual((await order("in", undefined, { force: false })).plan.warnings, []);
   }));
+
+Deno.test("a conversion shows its progress within a file", () =>
+  withPolicyPool(async ({ put, order, run }) => {
+    await put("in/a", { size: 3 * MiB });
+    await order("in", "4+2");
+    const done = (await run()).flatMap(({ bytes }) => bytes?.done ?? []);
+    assert.ok(done.some((bytes) => bytes > 0 && bytes < 3 * MiB));
+    assert.deepEqual(done, done.toSorted((one, other) => one - other));
+    assert.equal(done.at(-1), 3 * MiB);
+  }));
