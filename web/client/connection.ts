@@ -3,6 +3,7 @@
 // A change carries an Idempotency-Key, so that it counts once, whichever nodes get it. A POST has
 // no such key: after a broken connection nobody knows whether it happened, and it is not repeated.
 
+import { type LateResponse, lateType } from "../../shared/api/late_response.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
 import { KiB, MiB } from "../../shared/base/limits.ts";
@@ -53,6 +54,8 @@ export interface Ask extends CallOptions {
   readonly onSent?: Progress | undefined;
   /** How long the node may be silent before another one is asked. Milliseconds. */
   readonly quietMs?: number;
+  /** Set for a read that may visit every block of a file, as any change may. */
+  readonly mayBeSlow?: boolean;
   /** Waits also for nodes that do not answer at all: they answered just before. */
   readonly insists?: boolean;
   /** A POST that may arrive twice, because the second time changes nothing. */
@@ -203,7 +206,7 @@ async function askOne(
   // to try, so that reads fail over instead of hanging.
   const label = !isRead(request) || node.isLast ? labelRequest(base) : undefined;
   const refresh = nodes.refreshHeaders();
-  const headers = { ...request.headers, ...label?.headers, ...refresh };
+  const headers = { ...acceptLate(request), ...request.headers, ...label?.headers, ...refresh };
   const token = request.tokens?.[node.tokenBase] ?? request.token;
   const liveness = { isPending: label?.isPending, monitor };
   const watch = startWatch(quietMs, request.signal, liveness);
@@ -214,8 +217,12 @@ async function askOne(
   };
   try {
     const mayFailOver = nodes.all.length > 1;
-    const response = await send({ ...request, headers, token }, { base, watch, mayFailOver });
+    let response = await send({ ...request, headers, token }, { base, watch, mayFailOver });
     monitor.markAlive();
+    // A downloaded file may have any type, so the type alone is not enough.
+    if (acceptLate(request) && response.headers.get("content-type") === lateType) {
+      response = unwrapLate(await readBody(response, onPiece));
+    }
     if (response.ok) {
       const bytes = request.isWhole ? await readBody(response, onPiece) : new Uint8Array();
       livenessOf.set(response, liveness);
@@ -241,6 +248,17 @@ async function askOne(
   } finally {
     watch.end();
   }
+}
+
+/** The header that lets a node keep a long request alive. Uploads have their own means. */
+function acceptLate(request: Request): { readonly accept: string } | undefined {
+  const { isWhole, body, mayBeSlow = !isRead(request) } = request;
+  return isWhole && body === undefined && mayBeSlow ? { accept: `${lateType}, */*` } : undefined;
+}
+
+function unwrapLate(bytes: Uint8Array): Response {
+  const { body, ...head }: LateResponse = JSON.parse(new TextDecoder().decode(bytes));
+  return new Response(body || null, head);
 }
 
 function notInPool(base: string): SkyringError {

@@ -262,7 +262,8 @@ export class Files {
   ): Promise<FileInfo & Doubts> {
     const counting = copies === true ? "" : `&copies=${copies || 0}`;
     const path = `${await this.#path(name)}?view=info${counting}`;
-    const { value, headers } = await this.#connection.askJson("GET", path, options);
+    const ask = { ...options, mayBeSlow: copies === true };
+    const { value, headers } = await this.#connection.askJson("GET", path, ask);
     return { ...await this.#infoOf(value), ...doubtsOf(headers) };
   }
 

@@ -20,6 +20,7 @@ import { isLoopback } from "../../platform/net/loopback.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { bodyChunks, type Chunks } from "./body_chunks.ts";
 import { compressResponse, shouldCompress } from "./compression.ts";
+import { lateFormatOf, withHeartbeat } from "./heartbeat.ts";
 import type { Connection, HttpSocket } from "./http_sockets.ts";
 import { fieldsOf, plainHeaders } from "./plain_headers.ts";
 import { plainRequest } from "./plain_request.ts";
@@ -125,9 +126,14 @@ function signalOf(exchange: Exchange): AbortSignal {
 async function answer(exchange: Exchange, listener: Listener): Promise<void> {
   const { incoming, outgoing } = exchange;
   try {
-    const plain = await responseTo(exchange, listener);
+    const responding = responseTo(exchange, listener)
+      .then((response) => listener.end.finish(incoming, response, outgoing.destroyed));
+    const format = lateFormatOf(incoming);
+    const plain = await (format
+      ? withHeartbeat(responding, { format, signal: signalOf(exchange) })
+      : responding);
     const response = shouldCompress(incoming, plain) ? await compressResponse(plain) : plain;
-    await send(listener.end.finish(incoming, response, outgoing.destroyed), exchange, listener);
+    await send(response, exchange, listener);
   } catch (error) {
     listener.log.error("http_answer_failed", { ...loggedOf(incoming), error });
     outgoing.destroy();

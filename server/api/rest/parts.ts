@@ -80,6 +80,7 @@ export function routeParts(app: App, services: Services): void {
       return pushAnswer(
         await uploads.complete(req.param("id"), {
           cids: await cidsIn(raw),
+          signal: raw.signal,
           name: (parts, file) => pool.join(parts, { ...file, ...asked, finalCheck }),
         }),
       );

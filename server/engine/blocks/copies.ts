@@ -8,12 +8,15 @@
 
 import { assert } from "../../../shared/base/assert.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
+import { haveCidsMax } from "../../../shared/base/limits.ts";
 import { cidOfDigest, codecOf, digestBytes, digestOf } from "../../../shared/blocks/cid.ts";
 import { needOf, storedIdOf } from "../../../shared/blocks/shard_id.ts";
 
 /** Most files have one block, and each push has a ledger. */
 const segmentRows = 64;
 const none = 255;
+/** A sort key is three bytes of the digest and a row number, in the 53 bits of a double. */
+const rowsMax = 2 ** 29;
 
 /** Copies confirmed in one push. Rows are numbered from 0 in the order of add(). */
 export class CopyLedger {
@@ -22,6 +25,7 @@ export class CopyLedger {
   readonly #peers: NodeId[] = [];
   readonly #peerIndex = new Map<NodeId, number>();
   #rows = 0;
+  #sortKeys = new Float64Array(0);
 
   /** @param width holders remembered per block at most */
   constructor(width: number) {
@@ -95,6 +99,25 @@ export class CopyLedger {
     return ids;
   }
 
+  /**
+   * The rows in batches that fit one query; with `holder`, only those that it has confirmed. They
+   * are in hash order, so that a node reads and writes each page of its block index only once.
+   */
+  *batches(holder?: NodeId): Generator<number[]> {
+    if (this.#sortKeys.length !== this.#rows) {
+      this.#sortKeys = new Float64Array(this.#rows).map((_, row) => this.#sortKeyOf(row)).sort();
+    }
+    let batch: number[] = [];
+    for (const key of this.#sortKeys) {
+      const row = key % rowsMax;
+      if (holder !== undefined && !this.has(row, holder)) continue;
+      if (batch.push(row) < haveCidsMax) continue;
+      yield batch;
+      batch = [];
+    }
+    if (batch.length > 0) yield batch;
+  }
+
   /** Holders of each block, in order. */
   *all(): Generator<NodeId[]> {
     for (let row = 0; row < this.#rows; row++) yield this.holdersOf(row);
@@ -105,6 +128,11 @@ export class CopyLedger {
     let count = 0;
     for (const index of this.#holders(row)) if (index !== none) count++;
     return count;
+  }
+
+  #sortKeyOf(row: number): number {
+    const [, high = 0, middle = 0, low = 0] = this.#row(row);
+    return (high << 16 | middle << 8 | low) * rowsMax + row;
   }
 
   #row(row: number): Uint8Array {

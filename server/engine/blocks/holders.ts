@@ -62,7 +62,7 @@ interface PeerQuery extends HoldersQuery {
 export interface CopyCount {
   readonly least: number;
   readonly zones: number;
-  /** Set if the numbers follow from the states of the nodes, and no block was looked up. */
+  /** Set if the numbers rely on the states of the nodes, because not every block was looked up. */
   readonly estimated?: true;
   /** Set for an estimate while nodes are offline or lack blocks: the file may be unreadable. */
   readonly uncertain?: true;

@@ -7,6 +7,7 @@ import { chunkBytesLarge } from "../../../shared/base/limits.ts";
 import { createDagBuilder, type InnerBlock } from "../../../shared/blocks/dag_builder.ts";
 import { linksMaxOf } from "../../../shared/blocks/file_layout.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
+import { reportProgress } from "../../platform/work/work_progress.ts";
 import { BlockFetcher } from "./block_fetcher.ts";
 import { hashBlock } from "./block_hash.ts";
 import { piecesOf } from "./dag_blocks.ts";
@@ -48,6 +49,7 @@ export async function joinContent(
   const dag = createDagBuilder({ linksMax: linksMaxOf(chunkBytes), hash: hashBlock });
   try {
     for (const part of filled) {
+      reportProgress(signal);
       if (!isEven) {
         await store(dag.add(part));
         continue;

@@ -7,14 +7,16 @@
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
 import { chunkBytesDefault, chunkBytesLarge } from "../../../shared/base/limits.ts";
 import { needPossible } from "../../../shared/upkeep/replication/push_rule.ts";
-import { isShardId, needForSize, storedIdOf, wholeCidOf } from "../../../shared/blocks/shard_id.ts";
+import { isShardId, needForSize, wholeCidOf } from "../../../shared/blocks/shard_id.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
+import { reportProgress } from "../../platform/work/work_progress.ts";
 import { BlockFetcher } from "./block_fetcher.ts";
-import { batchesOf, blocksOf } from "./dag_blocks.ts";
+import { blocksOf } from "./dag_blocks.ts";
+import { idsInHashOrder } from "./hash_order.ts";
 import { type CopyCount, holdersOf } from "./holders.ts";
 import { PieceCount } from "./piece_count.ts";
 import { shardTakers } from "./place.ts";
-import { fetchBlock, openDag, type PullPorts } from "./pull.ts";
+import { openDag, type PullPorts } from "./pull.ts";
 import { SentCopies } from "./send_copies.ts";
 
 export interface LinkOptions {
@@ -71,9 +73,8 @@ async function isCoded(
   ports: PullPorts,
   { cid, size, need, signal }: Omit<Linking, "replicas">,
 ): Promise<boolean> {
-  const blocks = blocksOf({ root: cid, size }, (inner) => fetchBlock(ports, inner, { signal }));
-  for await (const batch of batchesOf(blocks)) {
-    const ids = batch.map((block) => storedIdOf(block.cid, need)).filter(isShardId);
+  for await (const batch of idsInHashOrder(ports, { cid, size, need, signal })) {
+    const ids = batch.filter(isShardId);
     const holders = await holdersOf(ports, ids, { lease: false, signal });
     if (holders.some(({ length }) => length <= need)) return false;
   }
@@ -103,22 +104,18 @@ async function linkAs(
   const loadInner = async (inner: Cid) => {
     const bytes = await fetch(inner);
     pieces.note(inner, bytes);
+    reportProgress(signal);
     return bytes;
   };
   try {
     let largest = 0;
-    const askedAt = ports.clock.now();
-    for await (const batch of batchesOf(blocksOf({ root: cid, size }, loadInner))) {
-      const cids = batch.map((block) => copies.idOf(block.cid));
-      const holders = await copies.findHolders(cids);
-      signal?.throwIfAborted();
-      for (const [index, block] of batch.entries()) {
-        copies.add(block.cid, holders[index]);
-        if (block.kind === "leaf") largest = Math.max(largest, block.size);
-      }
+    for await (const block of blocksOf({ root: cid, size }, loadInner)) {
+      copies.add(block.cid);
+      if (block.kind === "leaf") largest = Math.max(largest, block.size);
     }
     const blocks = pieces.leavesBelow(cid);
-    const counted = await orAborted(copies.settle({ askedAt }), signal);
+    await copies.findHolders();
+    const counted = await orAborted(copies.settle(), signal);
     // Other programs cut files into blocks of any size.
     const usual = largest > chunkBytesDefault ? chunkBytesLarge : chunkBytesDefault;
     const chunkBytes = blocks > 1 ? largest : usual;

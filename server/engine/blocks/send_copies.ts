@@ -7,11 +7,12 @@
 //
 // With a code, a leaf goes out as shards instead: each node gets the one at its own point.
 //
-// Invariant: settle() returns copies that live nodes confirmed just before.
+// Invariant: settle() returns copies that were confirmed in its last pass over the blocks, by nodes
+// that are still alive.
 
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { Cid, NodeId } from "../../../shared/base/ids.ts";
-import { blockBytesMax, haveCidsMax } from "../../../shared/base/limits.ts";
+import { blockBytesMax } from "../../../shared/base/limits.ts";
 import { counted } from "../../../shared/base/words.ts";
 import type { NewBlock } from "../../../shared/blocks/block_store.ts";
 import { codecOf } from "../../../shared/blocks/cid.ts";
@@ -25,6 +26,7 @@ import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 import { workIsOver } from "../../../shared/peer/wait.ts";
 import { forEachConcurrent, Semaphore } from "../../platform/work/semaphore.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
+import { reportProgress } from "../../platform/work/work_progress.ts";
 import { CopyLedger } from "./copies.ts";
 import { type CopyCount, heldBy, type Holders, type HoldersPorts, weakest } from "./holders.ts";
 import { pointOf, secondZoneTargets, targetsOf, usableRemotes } from "./place.ts";
@@ -97,6 +99,8 @@ export class SentCopies {
   readonly #sweeper: Promise<void>;
   /** When the first block began to go to nodes, if none had it before. */
   #firstSentAt = -Infinity;
+  /** When findHolders() began. */
+  #searchedAt: number | undefined;
 
   constructor(ports: HoldersPorts, options: SendOptions) {
     this.#ports = ports;
@@ -121,16 +125,25 @@ export class SentCopies {
     return storedIdOf(cid, this.#options.need ?? 1);
   }
 
-  /** Adds a block, and the nodes that already have it in the right form. @returns its row */
-  add(cid: Cid, holders: readonly NodeId[] = []): number {
+  /** Adds a block without holders. @returns its row */
+  add(cid: Cid): number {
     this.#lanes.retryRested();
-    const row = this.#ledger.add(this.idOf(cid));
-    for (const id of holders) this.#ledger.confirm(row, id);
-    return row;
+    return this.#ledger.add(this.idOf(cid));
   }
 
-  /** Finds the holders of at most `haveCidsMax` blocks, and renews their leases. */
-  async findHolders(cids: readonly Cid[]): Promise<Holders> {
+  /** Finds the holders of all added blocks, and renews their leases. @throws the signal's reason */
+  async findHolders(): Promise<void> {
+    const ledger = this.#ledger;
+    this.#searchedAt = this.#ports.clock.now();
+    for (const rows of ledger.batches()) {
+      const holders = await this.#holdersOf(rows.map((row) => ledger.cidAt(row)));
+      this.signal.throwIfAborted();
+      rows.forEach((row, at) => holders[at]?.forEach((id) => ledger.confirm(row, id)));
+      reportProgress(this.#options.signal);
+    }
+  }
+
+  async #holdersOf(cids: readonly Cid[]): Promise<Holders> {
     const { ring } = this.#ports;
     const peers = [ring.self, ...usableRemotes(ring)];
     const query = { cids, lease: true, timeoutMs: haveTimeoutMs, signal: this.signal };
@@ -192,15 +205,14 @@ export class SentCopies {
     }
   }
 
-  /**
-   * Counts again, makes missing copies, and returns the count. `askedAt` is when the holders given
-   * to add() were first asked. @throws as send()
-   */
-  async settle({ askedAt = -Infinity } = {}): Promise<CopyCount> {
+  /** Counts again, makes missing copies, and returns the count. @throws as send() */
+  async settle(): Promise<CopyCount> {
     for (let round = 0;; round++) {
-      const ageMs = this.#ports.clock.now() - askedAt;
+      const ageMs = this.#ports.clock.now() - (this.#searchedAt ?? -Infinity);
       const isFresh = round === 0 && ageMs >= 0 && ageMs < justSentMs;
-      if (!isFresh) await this.#recount();
+      // A second pass would take as long as the search, so its results would be no more recent.
+      const mayStopEarly = round === 0 && this.#searchedAt !== undefined;
+      if (!isFresh) await this.#recount({ mayStopEarly });
       const [weak] = this.#weakRows();
       if (weak === undefined) return weakest(this.#ports, this.#ledger.all(), this.#ledger.needs());
       if (round === topUpRounds) {
@@ -338,14 +350,17 @@ export class SentCopies {
     return made ?? encodeShards({ id: block.cid, leaf: block.bytes }, making)[0];
   }
 
-  /** Asks every claimed holder again, renews leases, and removes copies that are not there. */
-  async #recount(): Promise<void> {
+  /**
+   * Asks every claimed holder again, renews leases, and removes copies that are not there. With
+   * `mayStopEarly`, a holder that still has the batch that it confirmed first is asked no further.
+   */
+  async #recount(how: { readonly mayStopEarly: boolean }): Promise<void> {
     const sentMs = this.#ports.clock.now() - this.#firstSentAt;
     if (this.#ledger.rows === 1 && sentMs >= 0 && sentMs < justSentMs) return;
     const ledger = this.#ledger;
     const peers = [...ledger.peers];
     const counted = await this.#stragglers.gather(peers, {
-      ask: (peer) => this.#recountAt(peer).then(() => true),
+      ask: (peer) => this.#recountAt(peer, how).then(() => true),
       isQuorum: (responses) =>
         ledger.all().every((holders, row) =>
           holders.filter((id) => responses.has(id)).length >= this.#quorum(ledger.needAt(row))
@@ -356,21 +371,23 @@ export class SentCopies {
     }
   }
 
-  async #recountAt(peer: NodeId): Promise<void> {
+  async #recountAt(
+    peer: NodeId,
+    { mayStopEarly }: { readonly mayStopEarly: boolean },
+  ): Promise<void> {
     const { ring, clock } = this.#ports;
     const { signal } = this;
-    for (let next = 0; next < this.#ledger.rows && !signal.aborted;) {
-      const rows: number[] = [];
-      for (; next < this.#ledger.rows && rows.length < haveCidsMax; next++) {
-        if (this.#ledger.has(next, peer)) rows.push(next);
-      }
-      if (rows.length === 0) return;
+    for (const rows of this.#ledger.batches(peer)) {
+      if (signal.aborted) return;
       const cids = rows.map((row) => this.#ledger.cidAt(row));
       const lease = clock.now() - this.#begunAt > leaseFreshMs;
       const query = { peer, cids, lease, timeoutMs: haveTimeoutMs, signal };
       const held = await heldBy(this.#ports, query);
       if (held?.includes(false) && peer !== ring.self) this.#lanes.exclude(peer);
       for (const [at, row] of rows.entries()) if (!held?.[at]) this.#ledger.revoke(row, peer);
+      reportProgress(this.#options.signal);
+      mayStopEarly &&= held?.every(Boolean) === true;
+      if (mayStopEarly) return;
     }
   }
 
@@ -418,6 +435,7 @@ export class SentCopies {
     await forEachConcurrent(weak, topUpAtOnce, async (row) => {
       const release = await memory.take(topUpBlockBytes);
       await sendAgain(row).finally(release);
+      reportProgress(this.#options.signal);
     });
   }
 

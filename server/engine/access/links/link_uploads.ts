@@ -142,6 +142,7 @@ export class LinkUploads {
   ): Promise<{ readonly size: number }> {
     const result = await this.#partsOf(link).complete(id, {
       cids,
+      signal,
       name: async (parts, { name: wanted }) => {
         const arrived = parts.reduce((sum, part) => sum + part.size, 0);
         const size = { arrived, isCounted: false, upload: id };

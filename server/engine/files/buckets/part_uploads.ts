@@ -228,7 +228,8 @@ export class PartUploads {
    */
   async complete<Result extends object>(
     id: string,
-    { cids, name }: {
+    { cids, name, signal }: {
+      readonly signal?: AbortSignal;
       readonly cids: readonly string[];
       readonly name: (parts: readonly FileInfo[], file: NameOptions) => Promise<Result>;
     },
@@ -249,7 +250,7 @@ export class PartUploads {
       result = receipt.result;
     }
     // The file is stored in any case. What is left of its upload expires.
-    await closeUpload(own, { ...place, receipt: JSON.stringify({ asked, result }) })
+    await closeUpload(own, { ...place, signal, receipt: JSON.stringify({ asked, result }) })
       .catch((error) => isRefusal(error) ? undefined : Promise.reject(error));
     return result;
   }

@@ -10,6 +10,7 @@ import { ownFolders } from "../../../../shared/names/own_names.ts";
 import { randomWord } from "../../../platform/work/random.ts";
 import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
+import { reportProgress } from "../../../platform/work/work_progress.ts";
 import { entryPages, filePages, openIfThere } from "../pool_reads.ts";
 import type { ChangeCaller, FileInfo, KnownFile } from "../pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
@@ -123,11 +124,15 @@ export async function findParts<Named extends { readonly number: number }>(
   return parts;
 }
 
-/** Deletes the records of an upload, the first one first: without it, the upload has ended. */
+/**
+ * Deletes the records of an upload, the first one first: without it, the upload has ended. The
+ * signal only receives the progress, because parts that stay would keep using quota.
+ */
 export async function dropUpload(
   own: OwnRecords,
   upload: Pick<Upload, "place">,
-  { keepsFirst = false }: { readonly keepsFirst?: boolean } = {},
+  { keepsFirst = false, signal }: Pick<ChangeCaller, "signal"> & { readonly keepsFirst?: boolean } =
+    {},
 ): Promise<void> {
   const folder = ownFolders.uploads;
   const handled = new Set(keepsFirst ? [partName(upload, 0)] : []);
@@ -137,6 +142,7 @@ export async function dropUpload(
       removedAtOnce,
       ({ name }) => {
         handled.add(name);
+        reportProgress(signal);
         return own.remove({ folder }, name.slice(folder.length));
       },
     );
@@ -152,10 +158,12 @@ export async function dropUpload(
 /** Ends an upload, and leaves a receipt for a client that did not get the answer. */
 export async function closeUpload(
   own: OwnRecords,
-  { place, receipt }: Pick<Upload, "place"> & { readonly receipt: string },
+  { place, receipt, signal }: Pick<Upload, "place"> & Pick<ChangeCaller, "signal"> & {
+    readonly receipt: string;
+  },
 ): Promise<void> {
   await writeFirst(own, { place, headers: { [receiptHeader]: receipt } });
-  await dropUpload(own, { place }, { keepsFirst: true });
+  await dropUpload(own, { place }, { keepsFirst: true, signal });
 }
 
 /** What closeUpload() has left, if that was lately. */

@@ -240,16 +240,29 @@ export class ReferenceFeed {
     }
     await this.#commitWhenFull(work);
     for (const { root, needed } of walks) {
+      const visited: DagBlock[] = [];
+      const useVisited = async (): Promise<void> => {
+        await this.#preload(visited, root);
+        for (const block of visited.splice(0)) this.#use(block, { root, needed, file, work });
+      };
       const isWhole = await walkContent(needed, {
         ports: this.#ports,
         signal: work.signal,
-        visit: (block) => this.#use(block, { root, needed, file, work }),
-        onTurn: () => this.#commitWhenFull(work),
+        visit: (block) => visited.push(block),
+        onTurn: () => useVisited().then(() => this.#commitWhenFull(work)),
       });
+      await useVisited();
       if (isWhole && !root.isWhole) this.#putRoot({ ...root, isWhole: 1 }, work);
       await this.#commitWhenFull(work);
     }
     return left.values();
+  }
+
+  /** Loads the rows that #use() reads. On a hard disk, they would stall this thread for seconds. */
+  async #preload(blocks: readonly DagBlock[], { isWhole }: Root): Promise<void> {
+    const { references: { rows }, store } = this.#ports;
+    if (isWhole) await rows.preload(blocks, ({ cid }) => rows.useOf(cid));
+    else await store.preload?.(blocks, ({ cid }) => store.has(cid));
   }
 
   #putRoot(root: Root, work: Work): void {

@@ -5,6 +5,7 @@ import { setImmediate } from "node:timers";
 import { sha256 } from "../../../../../shared/base/hash.ts";
 import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
 import { encodeFileNode } from "../../../../../shared/blocks/unixfs.ts";
+import { slotOfCid } from "../../../../../shared/cluster/ring/slot.ts";
 import { HaveBatches } from "../../../../../server/engine/blocks/have_batches.ts";
 import { linkContent } from "../../../../../server/engine/blocks/link.ts";
 import { pushBytes } from "../../../../../server/engine/blocks/push.ts";
@@ -99,4 +100,41 @@ Deno.test("linkContent() counts repeated blocks without a walk over them, up to 
     await assert.rejects(linkContent(pool.ports(0), { cid: link.cid, replicas: 1 }), {
       code: "too_large",
     });
+  }));
+
+/** A file of four batches on three nodes. `onAsk` gets each query to the last of them. */
+async function manyBlocks(clock, onAsk) {
+  const pool = createTestPool({ nodes: 3, clock });
+  const plain = pool.ports(0);
+  const { root: cid } = await pushBytes(plain, pieces(testBytes(3_200 * 32)), { chunkBytes: 32 });
+  const have = async (peer, cids, options) => {
+    await clock.sleep(1_000);
+    const reply = await plain.exchange.have(peer, cids, options);
+    if (peer === pool.node(2).id) onAsk({ cids, ...options });
+    return reply;
+  };
+  const ports = { ...plain, exchange: { ...plain.exchange, have } };
+  return { pool, link: (signal?) => linkContent(ports, { cid, replicas: 3, signal }) };
+}
+
+Deno.test("linkContent() leases each block of a huge file once, in slot order", () =>
+  inVirtualTime(async (clock) => {
+    let queries = [];
+    let onQuery = () => {};
+    const { pool, link } = await manyBlocks(clock, (query) => onQuery(queries.push(query)));
+    assert.equal((await link()).least, 3);
+    assert.deepEqual(queries.pop().cids, queries[0].cids, "one batch shows that it is still alive");
+    const slots = queries.filter(({ lease }) => lease).flatMap(({ cids }) => cids.map(slotOfCid));
+    const held = pool.node(2).store.list(undefined, Infinity).map(({ cid }) => slotOfCid(cid));
+    assert.deepEqual(slots, held.sort((one, other) => one - other));
+
+    const client = new AbortController();
+    queries = [];
+    onQuery = () => client.abort();
+    await assert.rejects(link(client.signal), { name: "AbortError" });
+    assert.equal(queries.length, 1, "it stops when its client leaves");
+
+    queries = [];
+    onQuery = (count) => count === 4 && (pool.node(2).manner = "dead");
+    assert.equal((await link()).least, 2, "a holder that dies after its last batch does not count");
   }));
