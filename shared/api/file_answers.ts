@@ -54,7 +54,7 @@ export const fileAnswer = answer(
         v.pipe(v.boolean(), v.description("True if it is an estimate while copies may be missing")),
       ),
       estimated: v.exactOptional(
-        v.pipe(v.boolean(), v.description("True if no block was looked up")),
+        v.pipe(v.boolean(), v.description("True if not every block was looked up")),
       ),
     }),
   }),

@@ -6,15 +6,19 @@ import type { FileRecord } from "../../../shared/files/file_record.ts";
 import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 import { type DagBlock, piecesOf } from "../blocks/dag_blocks.ts";
 import { holdersOf, type HoldersPorts, presumedHolders } from "../blocks/holders.ts";
+import { incompleteMembers } from "../blocks/place.ts";
 import type { BlockRow } from "./pool.ts";
-import { isQuickToCount } from "./file_copies.ts";
+import { areLookupsCostly, isQuickToCount, quickSeeksMax } from "./file_copies.ts";
 
 interface Page {
   readonly file: FileRecord;
   /** The index of the last leaf before the page, -1 at first. */
   readonly after: number;
   readonly limit: number;
-  /** Whether the owners of a large file are believed if they report that they lack nothing. */
+  /**
+   * Whether the owners of a large file are believed if they report that they lack nothing. The page
+   * is then shorter than `limit` if the remaining lookups would be slow.
+   */
   readonly mayEstimate?: boolean;
   readonly loadInner: (cid: Cid) => Promise<Uint8Array>;
 }
@@ -25,7 +29,10 @@ export async function blockRows(
   page: Page,
 ): Promise<{ items: readonly BlockRow[]; next: number | null }> {
   const { file } = page;
-  const { leaves, isLast } = await leavesOf(page);
+  const isSlow = page.mayEstimate && incompleteMembers(ports.ring).length > 0 &&
+    areLookupsCostly(ports);
+  const limit = isSlow ? Math.min(page.limit, quickSeeksMax) : page.limit;
+  const { leaves, isLast } = await leavesOf({ ...page, limit });
   const idOf = (cid: Cid) => storedIdOf(cid, file.need ?? 1);
   const ids = leaves.map(({ cid }) => idOf(cid));
   const holders = page.mayEstimate && !isQuickToCount([file])

@@ -2,7 +2,8 @@
 //
 //   few blocks                        counted, and remembered
 //   many blocks, no copy is missing   estimated, without any lookup
-//   many blocks, copies are missing   counted in the background, and estimated until that ends
+//   many blocks, copies are missing   estimated; unless the nodes are large, the blocks in question
+//                                     are looked up in the background for a better estimate
 //
 // All counts expire when another set of members answers. A list that is requested often gets its
 // counts renewed after the response; a file with too few copies is soon counted again.
@@ -14,6 +15,7 @@ import type { FileRecord } from "../../../shared/files/file_record.ts";
 import { holdersOf, presumedHolders } from "../blocks/holders.ts";
 import { incompleteMembers } from "../blocks/place.ts";
 import {
+  areLookupsCostly,
   countFiles,
   type CountPorts,
   estimateCopies,
@@ -80,11 +82,12 @@ export function createCopyCounts(ports: CountPorts): CopyCounts {
   async function countMany(files: readonly FileRecord[]): Promise<FileCopies[] | undefined> {
     const remember = rememberer(known, files);
     const startedAt = clock.now();
-    const counts = await countFiles(ports, {
+    const presumed = await countFiles(ports, {
       files,
       findHolders: (blocks) =>
         clock.now() - wantedAt < abandonedMs ? presumedHolders(ports, blocks) : undefined,
     });
+    const counts = presumed?.map((copies): FileCopies => ({ ...copies, estimated: true }));
     const tookMs = clock.now() - startedAt;
     restsUntil = tookMs > waitMsMax ? clock.now() + restFactor * tookMs : 0;
     remember(counts, Math.max(startedAt, restsUntil));
@@ -113,7 +116,7 @@ export function createCopyCounts(ports: CountPorts): CopyCounts {
 
   return async (files) => {
     const isQuick = isQuickToCount(files);
-    if (!isQuick && incompleteMembers(ring).length === 0) {
+    if (!isQuick && (incompleteMembers(ring).length === 0 || areLookupsCostly(ports))) {
       return files.map((file) => estimateCopies(ports, file));
     }
     const usable = ring.placement().members.flatMap(({ id }) => ring.isUsable(id) ? id : []).join();

@@ -9,7 +9,8 @@ import type { FileRecord } from "../../../shared/files/file_record.ts";
 import { nodesOfForm } from "../../../shared/upkeep/policies/form.ts";
 import { copiesOf } from "../../../shared/upkeep/replication/shard_rule.ts";
 import type { FetchPorts } from "../blocks/block_fetcher.ts";
-import { batchesOf, blocksOf, piecesOf } from "../blocks/dag_blocks.ts";
+import { batchesOf, piecesOf } from "../blocks/dag_blocks.ts";
+import { idsInHashOrder } from "../blocks/hash_order.ts";
 import {
   type CopyCount,
   type Holders,
@@ -45,7 +46,9 @@ interface FileTally {
 }
 
 /** About a second of a hard disk. */
-const quickSeeksMax = 128;
+export const quickSeeksMax = 128;
+/** The index of this many blocks is assumed to stay in memory, even on a small machine. */
+const cachedBlocksMax = 200_000;
 /** Reading an inner block takes its row, its segment and its bytes. */
 const innerSeeks = 3;
 /** The limit of blocks on a page, and of one file alone; counting more takes too long. */
@@ -61,18 +64,23 @@ export function isQuickToCount(files: readonly FileRecord[]): boolean {
   return seeks <= quickSeeksMax;
 }
 
+/** Whether the largest member may have to seek for each block that it looks up. */
+export function areLookupsCostly({ ring, store }: Pick<CountPorts, "ring" | "store">): boolean {
+  const { members } = ring.placement();
+  const largest = Math.max(...members.map(({ capacity }) => capacity));
+  const own = members.find(({ id }) => id === ring.self)?.capacity || largest;
+  return store.use().blocks * largest / own > cachedBlocksMax;
+}
+
 /** Asks every member about every block. @throws as fetchBlock(); the signal's reason */
 export async function countExactly(
   ports: CountPorts,
-  { cid: root, size, need = 1 }: FileRecord,
+  { cid, size, need = 1 }: FileRecord,
   { signal }: { readonly signal?: AbortSignal | undefined },
 ): Promise<CopyCount> {
-  const blocks = blocksOf({ root, size }, (cid) => fetchBlock(ports, cid, { signal }));
   let copies: CopyCount | undefined;
-  for await (const batch of batchesOf(blocks)) {
-    const ids = batch.map(({ cid }) => storedIdOf(cid, need));
+  for await (const ids of idsInHashOrder(ports, { cid, size, need, signal })) {
     const holders = await holdersOf(ports, ids, { lease: false, signal });
-    signal?.throwIfAborted();
     copies = weakerOf(copies ?? unlimited, weakest(ports, holders, ids.map(needOf)));
   }
   return copies ?? { least: 0, zones: 0 };

@@ -230,7 +230,8 @@ function fileSentence({ file, pieces, nodes, copiesKnown, whole: along }: FileVi
     ? ` Add ${counted(wanted - due, "node")} to reach ${wanted} ${nouns}.`
     : "";
   const isOneMachine = due > 1 && file.replicas.zones <= 1;
-  return `${name} ${due === need || isOneMachine ? "can be read" : "is safe"}. ${each} ${
+  const isSafe = due > need && !isOneMachine && !file.replicas.uncertain;
+  return `${name} ${isSafe ? "is safe" : "can be read"}. ${each} ${
     due === 1 ? "a copy" : `${due} ${nouns}`
   }${isOneMachine ? `, ${code ? "too many of them" : "all"} on one computer` : ""}.${few}`;
 }
@@ -295,6 +296,7 @@ function About({ view }: { readonly view: FileView }) {
         )}
         <Term name={code === undefined ? "Copies" : "Shards"}>
           {wanted} wanted; {view.copiesKnown ? existWords(file) : "the number is not known yet"}
+          {view.copiesKnown && file.replicas.estimated && " (estimated)"}
         </Term>
         {file.mtime !== undefined && <Term name="Changed">{exactTime(file.mtime)}</Term>}
         <Term name="Stored">

@@ -390,7 +390,7 @@ function Copies(
           ? (
             <span class={`copies ${tone}`} title={code && `Shards of the erasure code ${code}`}>
               <Picture svg={pips(least, due, need)} />
-              {file.replicas.estimated && least < due && "about "}
+              {file.replicas.estimated && "about "}
               {least === 0 && need > 1 ? `under ${need}` : least} of {due}
             </span>
           )

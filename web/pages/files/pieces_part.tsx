@@ -85,11 +85,12 @@ function WholeBar({ view, sections, holders }: {
   const least = holders.of(Math.min(...sections));
   const none = code ? "too few shards" : "no copy";
   const words = sections.length === 0
-    ? `The ${nouns} of the whole file are being counted.`
-    : `The whole file, ${formatSize(file.size)}: ` + (least >= due
-      ? `every block has all its ${nouns}.`
-      : `its weakest block has ${least === 0 ? none : `${least} of ${counted(due, noun)}`}. ` +
-        "Each section shows the state of its weakest block.");
+    ? `The ${nouns} of the whole file have not been counted.`
+    : `The whole file, ${formatSize(file.size)}${file.replicas.estimated ? " (estimated)" : ""}: ` +
+      (least >= due
+        ? `every block has all its ${nouns}.`
+        : `its weakest block has ${least === 0 ? none : `${least} of ${counted(due, noun)}`}. ` +
+          "Each section shows the state of its weakest block.");
   return (
     <>
       {cells.length > 0 && (
@@ -144,7 +145,7 @@ function Axis({ view }: { readonly view: FileView }) {
 
 function Windows({ view }: { readonly view: FileView }) {
   const { file, from, windowBlocks } = view;
-  if (file.blocks <= windowBlocks) return null;
+  if (from === 0 && file.blocks <= windowBlocks) return null;
   const href = (start: number) =>
     `/ui/file?${new URLSearchParams({ name: file.name, from: String(start) })}`;
   return (

@@ -195,11 +195,12 @@ export function ShareGone() {
 export function ShareState({ file, nodes, copiesKnown, isMember }: SharedFile) {
   const holders = holdersFor(file, nodes);
   const [{ due, nouns }, least] = [holders, holders.of(file.replicas.least)];
+  const about = file.replicas.estimated ? "about " : "";
   if (isMember ? least >= holders.need || !copiesKnown : least >= due && due > 1) {
     return (
       <p class="line is-held">
         <Glyph sign="seeding" />
-        Ready to share{!isMember && `: ${due} of ${due} ${nouns}`}
+        Ready to share{!isMember && `: ${about}${due} of ${due} ${nouns}`}
       </p>
     );
   }
@@ -222,7 +223,7 @@ export function ShareState({ file, nodes, copiesKnown, isMember }: SharedFile) {
   return (
     <p class="line is-wanted">
       <Glyph sign="fetching" />
-      {least === 0 ? "Not readable yet" : "The link works"}; {least} of {due} {nouns} so far
+      {least === 0 ? "Not readable yet" : "The link works"}; {about + least} of {due} {nouns} so far
     </p>
   );
 }

@@ -162,13 +162,14 @@ export function createFileViews(services: Services, views: Views): FileViews {
       ]);
       const { start, rows, content } = early?.cid === file.cid ? early : await readDetails(file);
       const kept = items.flatMap((item) => item.kind === "version" ? rowOf(item.version) : []);
+      const shownBlocks = start + rows.length < file.blocks ? rows.length : windowBlocks;
       return {
         now: services.now(),
         file,
         pieces: rows,
         from: start,
-        windowBlocks,
-        whole: file.blocks > windowBlocks ? wholeOf(file) : null,
+        windowBlocks: shownBlocks,
+        whole: file.blocks > shownBlocks ? wholeOf(file) : null,
         nodes: views.members(),
         copiesKnown: views.copiesKnown(),
         preview: content.isText ? "text" : previewKind(file.name, file.size),
@@ -287,7 +288,8 @@ async function readWindow(pool: Pool, name: string, from: number): Promise<Piece
       mayEstimate: true,
     });
     rows.push(...page.items);
-    after = page.next;
+    // The pool shortens a page if its lookups are slow.
+    after = page.items.length < pageBlocks ? null : page.next;
   }
   return rows;
 }

@@ -79,6 +79,9 @@ async function ls(command: Command): Promise<void> {
   if (files.length === 0 && prefix !== "" && !doubts.stale) {
     terminal.remark(`no name begins with ${prefix}${pastFolderHint(prefix)}`);
   }
+  if (!doubts.copiesUnknown && files.some(({ replicas }) => replicas.estimated)) {
+    terminal.remark("copy counts are estimated from the states of the nodes");
+  }
   tellDoubts(terminal, doubts, prefix);
 }
 
@@ -90,7 +93,7 @@ function tellDoubts(terminal: Terminal, { stale, copiesUnknown }: Doubts, prefix
   if (stale) throw incompleteListing(prefix || "the pool");
   if (copiesUnknown) {
     terminal.remark(
-      "this node has not heard from all other nodes yet: copy counts are unknown",
+      "some nodes have not responded, or are still being repaired: copy counts are unknown",
     );
   }
 }
@@ -310,7 +313,7 @@ async function copies({ args, client, terminal }: Command): Promise<void> {
   const state = file.need === undefined
     ? `${wanted} copies requested, ${least} now`
     : holdersText(file);
-  terminal.report(`${text}: ${state}`, file);
+  terminal.report(`${text}: ${state}${file.replicas.estimated ? " (estimated)" : ""}`, file);
   if (form.need > 1 && file.need === undefined) {
     terminal.remark("files under 1 MiB are always stored as copies");
   }

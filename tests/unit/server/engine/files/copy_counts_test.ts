@@ -8,6 +8,7 @@ import { pushBytes } from "../../../../../server/engine/blocks/push.ts";
 import { createCopyCounts } from "../../../../../server/engine/files/copy_counts.ts";
 import { createTestPool, inVirtualTime, pieces, testBytes } from "../blocks/test_pool.ts";
 import { countExactly } from "../../../../../server/engine/files/file_copies.ts";
+import { blockRows } from "../../../../../server/engine/files/block_rows.ts";
 
 /** A pool of four with one file, the counts of its first node, and the questions that it asked. */
 function counting(clock: Clock) {
@@ -88,8 +89,8 @@ async function largeFile(clock: Clock) {
   const counts = createCopyCounts(ports);
   const count = async () => {
     const [{ least, estimated, uncertain }] = await counts([file]);
-    assert.equal(uncertain, state.repairing.length > 0 ? estimated : undefined);
-    return `${estimated ? "about " : ""}${least}`;
+    assert.ok(estimated);
+    return `${uncertain ? "perhaps" : "about"} ${least}`;
   };
   return { pool, ports, file, state, count };
 }
@@ -102,7 +103,11 @@ Deno.test("a large file is looked up only on the nodes that report missing block
     assert.deepEqual([await count(), state.asked], ["about 3", []]);
     assert.equal((await countExactly(ports, file, {})).least, 2, "it trusts no report");
     Object.assign(state, { repairing: [id], asked: [] });
-    assert.deepEqual(await Promise.all([count(), count()]), ["2", "about 2"], "one at a time");
+    assert.deepEqual(
+      await Promise.all([count(), count()]),
+      ["about 2", "perhaps 2"],
+      "one at a time",
+    );
     assert.deepEqual(state.asked, [id, id]);
   }));
 
@@ -115,7 +120,19 @@ Deno.test("counts of a large file stop when nobody waits for them", () =>
     assert.equal(state.asked.length, 2, "one of two batches, on both other nodes");
     const { id } = pool.node(1);
     Object.assign(state, { repairing: [id], asked: [], onAsk: () => clock.sleep(20_000) });
-    assert.equal(await count(), "about 2");
+    assert.equal(await count(), "perhaps 2");
     await clock.sleep(60_000);
-    assert.deepEqual([await count(), state.asked], ["about 2", [id]], "and it rests afterwards");
+    assert.deepEqual([await count(), state.asked], ["perhaps 2", [id]], "and it rests afterwards");
+  }));
+
+Deno.test("large nodes look up no block for a listing, and few for a block map", () =>
+  inVirtualTime(async (clock) => {
+    const { pool, ports, file, state, count } = await largeFile(clock);
+    state.repairing = [pool.node(1).id];
+    const page = { file, after: -1, limit: 1_000, mayEstimate: true, loadInner: ports.store.get };
+    assert.equal((await blockRows(ports, page)).items.length, 1_000);
+    ports.store.use = () => ({ blocks: 1e6 });
+    state.asked = [];
+    assert.deepEqual([await count(), state.asked], ["perhaps 2", []]);
+    assert.equal((await blockRows(ports, page)).next, 127);
   }));
