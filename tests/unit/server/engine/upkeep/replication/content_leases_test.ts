@@ -2,6 +2,9 @@
 
 import assert from "node:assert/strict";
 import { ContentLeases } from "../../../../../../server/engine/upkeep/replication/content_leases.ts";
+import { undefinedIf } from "../../../../../../shared/base/errors.ts";
+import { changeDeadlineMs } from "../../../../../../shared/base/limits.ts";
+import { beginRename } from "./rename_race.ts";
 import { ReferenceWorld } from "./references/reference_world.ts";
 
 /**
@@ -71,4 +74,32 @@ Deno.test("since() refuses a time for which leases were dropped", () => {
   while (now <= 10_000) leases.grant({});
   assert.throws(() => leases.since(0), { code: "unavailable" });
   assert.equal(leases.since(1).length, 10_000);
+});
+
+Deno.test("a rename expires before a node that lost its lease in a restart collects", async () => {
+  for (const restartsAtSecond of [0, 10, 25]) {
+    const world = new ReferenceWorld();
+    const rename = await beginRename(world);
+    const leasedAt = world.now;
+    world.now += 1_000 * restartsAtSecond;
+    assert.equal(await rename.collect(), 0);
+    world.startedAt = world.now;
+    world.start();
+    await world.run();
+    let lastValidAt;
+    while (await undefinedIf("unavailable", rename.collect()) === undefined) {
+      const proposed = Promise.try(rename.assertLeased).then(() => lastValidAt = world.now);
+      await undefinedIf("busy", proposed);
+      world.now += 1_000;
+    }
+    assert.equal(world.store.use().blocks, 0, "the restart has erased the lease");
+    assert.ok(lastValidAt > leasedAt + 25_000, "the rename had time");
+    assert.ok(lastValidAt + changeDeadlineMs < world.now, "its last write has ended by now");
+    world.now = leasedAt - 3_600_000;
+    assert.throws(
+      rename.assertLeased,
+      { code: "busy" },
+      "a clock that is set back extends nothing",
+    );
+  }
 });

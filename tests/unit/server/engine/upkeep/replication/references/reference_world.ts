@@ -67,6 +67,8 @@ export class ReferenceWorld {
   /** The size that files claim for their leaves. */
   leafBytes = 8;
   boot = 0;
+  /** When the next start seems to have happened. A node deletes nothing for a minute from then. */
+  startedAt = 0;
   roster = 0;
   /** Blocks that were looked up in the store's index. */
   lookups = 0;
@@ -222,7 +224,7 @@ export class ReferenceWorld {
       writable: () => true,
       rebuilding: () => this.catalog.rebuilding,
       records: () => this.catalog.count(),
-      holds: new SlotHolds(0),
+      holds: new SlotHolds(this.startedAt),
       brake: { ...brake, doubts: () => false, judge: () => false, note: () => Promise.resolve() },
       others: () => [],
       nameOf: String,
