@@ -31,11 +31,11 @@ import {
   type NeededContent,
   onlyBlockOf,
   recordsAtOnce,
-  walkContent,
   type WalkPorts,
 } from "./content_walk.ts";
 import { addUnused, addUse, dropRoot, dropUse, putRoot, type Root } from "./reference_rows.ts";
 import type { References } from "./references.ts";
+import { walkInBatches } from "./sorted_walk.ts";
 import { reportedNameOf, type WantedBlocks } from "./wanted.ts";
 
 export interface FeedPorts extends WalkPorts {
@@ -240,18 +240,16 @@ export class ReferenceFeed {
     }
     await this.#commitWhenFull(work);
     for (const { root, needed } of walks) {
-      const visited: DagBlock[] = [];
-      const useVisited = async (): Promise<void> => {
-        await this.#preload(visited, root);
-        for (const block of visited.splice(0)) this.#use(block, { root, needed, file, work });
-      };
-      const isWhole = await walkContent(needed, {
+      const isWhole = await walkInBatches(needed, {
         ports: this.#ports,
         signal: work.signal,
-        visit: (block) => visited.push(block),
-        onTurn: () => useVisited().then(() => this.#commitWhenFull(work)),
+        mustFetch: ({ cid }) => this.#ports.references.mustFetch(cid, needed.replicas),
+        visit: async (blocks) => {
+          await this.#preload(blocks, root);
+          for (const block of blocks) this.#use(block, { root, needed, file, work });
+          await this.#commitWhenFull(work);
+        },
       });
-      await useVisited();
       if (isWhole && !root.isWhole) this.#putRoot({ ...root, isWhole: 1 }, work);
       await this.#commitWhenFull(work);
     }

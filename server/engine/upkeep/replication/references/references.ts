@@ -127,6 +127,11 @@ export class References {
     return this.#factsAt(cid, this.replicasOf(cid));
   }
 
+  /** Whether this node lacks a block that it owns at this number of copies. */
+  mustFetch(cid: Cid, replicas: number): boolean {
+    return judgeBlock(this.#factsAt(cid, replicas)) === "fetch";
+  }
+
   /** Begins with tables that were just opened. Their last checkpoint counts if it `isTrusted`. */
   load({ isTrusted }: { readonly isTrusted: boolean }): void {
     const { rows } = this;
@@ -190,7 +195,7 @@ export class References {
   listEarly(block: WantedBlock): void {
     const { cid, replicas } = block;
     if (this.wanted.size >= overfillMax * this.wanted.max || !this.mayBeUnlisted(block)) return;
-    if (judgeBlock(this.#factsAt(cid, replicas)) !== "fetch") return;
+    if (!this.mustFetch(cid, replicas)) return;
     this.wanted.add(block);
     const slot = slotOfCid(cid);
     const counts = this.#unlisted.wanted;
