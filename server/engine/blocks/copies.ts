@@ -61,12 +61,7 @@ export class CopyLedger {
 
   /** How many holders it takes to read the block of a row. */
   needAt(row: number): number {
-    return this.#row(row)[0] || 1;
-  }
-
-  /** needAt() of each block, in order. */
-  *needs(): Generator<number> {
-    for (let row = 0; row < this.#rows; row++) yield this.needAt(row);
+    return this.#byteAt(row, 0) || 1;
   }
 
   /** Notes a confirmed copy. A full row ignores it, so the count can only be too low. */
@@ -118,21 +113,40 @@ export class CopyLedger {
     if (batch.length > 0) yield batch;
   }
 
-  /** Holders of each block, in order. */
-  *all(): Generator<NodeId[]> {
-    for (let row = 0; row < this.#rows; row++) yield this.holdersOf(row);
+  /**
+   * One row for each combination of form and holders. Judging every row of a terabyte would stall
+   * the node for so long that the write counts as suspended.
+   */
+  distinctRows(): number[] {
+    const rows = new Map<string, number>();
+    for (let row = 0; row < this.#rows; row++) {
+      let key = String.fromCharCode(this.#byteAt(row, 0));
+      for (let at = 1 + digestBytes; at < this.#rowBytes; at++) {
+        key += String.fromCharCode(this.#byteAt(row, at));
+      }
+      rows.set(key, row);
+    }
+    return [...rows.values()];
   }
 
   /** Number of confirmed copies. */
   countOf(row: number): number {
     let count = 0;
-    for (const index of this.#holders(row)) if (index !== none) count++;
+    for (let at = 1 + digestBytes; at < this.#rowBytes; at++) {
+      if (this.#byteAt(row, at) !== none) count++;
+    }
     return count;
   }
 
   #sortKeyOf(row: number): number {
-    const [, high = 0, middle = 0, low = 0] = this.#row(row);
-    return (high << 16 | middle << 8 | low) * rowsMax + row;
+    const digest = this.#byteAt(row, 1) << 16 | this.#byteAt(row, 2) << 8 | this.#byteAt(row, 3);
+    return digest * rowsMax + row;
+  }
+
+  /** Unlike #row(), this allocates nothing, which matters in a loop over all rows. */
+  #byteAt(row: number, offset: number): number {
+    const segment = this.#segments[Math.floor(row / segmentRows)] as Uint8Array;
+    return segment[(row % segmentRows) * this.#rowBytes + offset] as number;
   }
 
   #row(row: number): Uint8Array {

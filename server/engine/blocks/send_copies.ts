@@ -214,7 +214,7 @@ export class SentCopies {
       const mayStopEarly = round === 0 && this.#searchedAt !== undefined;
       if (!isFresh) await this.#recount({ mayStopEarly });
       const [weak] = this.#weakRows();
-      if (weak === undefined) return weakest(this.#ports, this.#ledger.all(), this.#ledger.needs());
+      if (weak === undefined) return this.#weakest();
       if (round === topUpRounds) {
         const need = this.#ledger.needAt(weak);
         throw this.#tooFew({ need, needed: this.#needed(need), have: this.#ledger.countOf(weak) });
@@ -362,8 +362,9 @@ export class SentCopies {
     const counted = await this.#stragglers.gather(peers, {
       ask: (peer) => this.#recountAt(peer, how).then(() => true),
       isQuorum: (responses) =>
-        ledger.all().every((holders, row) =>
-          holders.filter((id) => responses.has(id)).length >= this.#quorum(ledger.needAt(row))
+        ledger.distinctRows().every((row) =>
+          ledger.holdersOf(row).filter((id) => responses.has(id)).length >=
+            this.#quorum(ledger.needAt(row))
         ),
     });
     for (const peer of peers.filter((id) => !counted.has(id))) {
@@ -389,6 +390,13 @@ export class SentCopies {
       mayStopEarly &&= held?.every(Boolean) === true;
       if (mayStopEarly) return;
     }
+  }
+
+  #weakest(): CopyCount {
+    const ledger = this.#ledger;
+    const rows = ledger.distinctRows();
+    const holders = rows.map((row) => ledger.holdersOf(row));
+    return weakest(this.#ports, holders, rows.map((row) => ledger.needAt(row)));
   }
 
   /** The blocks with fewer holders than this push waits for. */

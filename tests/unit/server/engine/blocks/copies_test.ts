@@ -41,7 +41,7 @@ Deno.test("CopyLedger equals a map of sets, whatever is confirmed and revoked", 
         assert.equal(ledger.has(row, peerAt(peer)), holders.has(peerAt(peer)));
       }
     }
-    assert.deepEqual(weakest({ ring }, ledger.all()), {
+    assert.deepEqual(weakest({ ring }, ledger.distinctRows().map((row) => ledger.holdersOf(row))), {
       least: Math.min(...oracle.map((holders) => holders.size)),
       zones: Math.min(...oracle.map((holders) => new Set([...holders].map(zoneOf)).size)),
     });
