@@ -74,6 +74,16 @@ const busyBackoff = { firstMs: 100, maxMs: 1_000 };
 const batchedCidsMax = 16;
 /** How often a question that takes long looks whether the peer can still be used. */
 const lookMs = 250;
+/** The index of this many blocks is assumed to stay in memory, even on a small machine. */
+const cachedBlocksMax = 200_000;
+
+/** Whether the largest member may have to seek for each block that it looks up. */
+export function areLookupsCostly({ ring, store }: Pick<HoldersPorts, "ring" | "store">): boolean {
+  const { members } = ring.placement();
+  const largest = Math.max(...members.map(({ capacity }) => capacity));
+  const own = members.find(({ id }) => id === ring.self)?.capacity || largest;
+  return store.use().blocks * largest / own > cachedBlocksMax;
+}
 
 /** Asks this node and every usable member which blocks they hold. @throws as the store */
 export async function holdersOf(

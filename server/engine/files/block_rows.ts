@@ -5,10 +5,15 @@ import { holdersWanted, storedIdOf } from "../../../shared/blocks/shard_id.ts";
 import type { FileRecord } from "../../../shared/files/file_record.ts";
 import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 import { type DagBlock, piecesOf } from "../blocks/dag_blocks.ts";
-import { holdersOf, type HoldersPorts, presumedHolders } from "../blocks/holders.ts";
+import {
+  areLookupsCostly,
+  holdersOf,
+  type HoldersPorts,
+  presumedHolders,
+} from "../blocks/holders.ts";
 import { incompleteMembers } from "../blocks/place.ts";
 import type { BlockRow } from "./pool.ts";
-import { areLookupsCostly, isQuickToCount, quickSeeksMax } from "./file_copies.ts";
+import { isQuickToCount, quickSeeksMax } from "./file_copies.ts";
 
 interface Page {
   readonly file: FileRecord;

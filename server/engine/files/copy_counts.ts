@@ -12,10 +12,9 @@ import { isSkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { countedFilesMax } from "../../../shared/base/limits.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { FileRecord } from "../../../shared/files/file_record.ts";
-import { holdersOf, presumedHolders } from "../blocks/holders.ts";
+import { areLookupsCostly, holdersOf, presumedHolders } from "../blocks/holders.ts";
 import { incompleteMembers } from "../blocks/place.ts";
 import {
-  areLookupsCostly,
   countFiles,
   type CountPorts,
   estimateCopies,
@@ -124,7 +123,9 @@ export function createCopyCounts(ports: CountPorts): CopyCounts {
     if (usable !== answering) known = new RecentMap(countedFilesMax);
     answering = usable;
     const now = clock.now();
-    const counts = files.map(remembered);
+    // A short listing is exact, even if a longer one has just estimated some of its files.
+    const counts = files.map(remembered)
+      .map((count) => isQuick && count?.copies.estimated ? undefined : count);
     const open = files.filter((_, index) => counts[index] === undefined);
     const found = await (isQuickToCount(open) ? countFew(open) : countInBackground(open));
     if (isQuick) renew(files.filter((_, index) => now - (counts[index]?.at ?? now) >= renewMs));

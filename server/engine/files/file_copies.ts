@@ -47,8 +47,6 @@ interface FileTally {
 
 /** About a second of a hard disk. */
 export const quickSeeksMax = 128;
-/** The index of this many blocks is assumed to stay in memory, even on a small machine. */
-const cachedBlocksMax = 200_000;
 /** Reading an inner block takes its row, its segment and its bytes. */
 const innerSeeks = 3;
 /** The limit of blocks on a page, and of one file alone; counting more takes too long. */
@@ -62,14 +60,6 @@ const unlimited: CopyCount = { least: Infinity, zones: Infinity };
 export function isQuickToCount(files: readonly FileRecord[]): boolean {
   const seeks = files.reduce((sum, { blocks }) => sum + blocks + (blocks > 1 ? innerSeeks : 0), 0);
   return seeks <= quickSeeksMax;
-}
-
-/** Whether the largest member may have to seek for each block that it looks up. */
-export function areLookupsCostly({ ring, store }: Pick<CountPorts, "ring" | "store">): boolean {
-  const { members } = ring.placement();
-  const largest = Math.max(...members.map(({ capacity }) => capacity));
-  const own = members.find(({ id }) => id === ring.self)?.capacity || largest;
-  return store.use().blocks * largest / own > cachedBlocksMax;
 }
 
 /** Asks every member about every block. @throws as fetchBlock(); the signal's reason */

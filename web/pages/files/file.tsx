@@ -219,6 +219,10 @@ function fileSentence({ file, pieces, nodes, copiesKnown, whole: along }: FileVi
       : `${name} cannot be read completely: no copy is available for ${whole(none)} of ` +
         `${scope} blocks.`;
   }
+  if (file.replicas.uncertain && pieces.length < file.blocks) {
+    return `${name} may be missing ${nouns}. The blocks shown can be read; ` +
+      "the others were not checked.";
+  }
   if (short > 0) {
     return isOnly
       ? `${name} is readable from every node. It has ${copies[0]} of ${counted(due, noun)}.`
@@ -230,8 +234,7 @@ function fileSentence({ file, pieces, nodes, copiesKnown, whole: along }: FileVi
     ? ` Add ${counted(wanted - due, "node")} to reach ${wanted} ${nouns}.`
     : "";
   const isOneMachine = due > 1 && file.replicas.zones <= 1;
-  const isSafe = due > need && !isOneMachine && !file.replicas.uncertain;
-  return `${name} ${isSafe ? "is safe" : "can be read"}. ${each} ${
+  return `${name} ${due === need || isOneMachine ? "can be read" : "is safe"}. ${each} ${
     due === 1 ? "a copy" : `${due} ${nouns}`
   }${isOneMachine ? `, ${code ? "too many of them" : "all"} on one computer` : ""}.${few}`;
 }

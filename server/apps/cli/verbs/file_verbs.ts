@@ -79,7 +79,8 @@ async function ls(command: Command): Promise<void> {
   if (files.length === 0 && prefix !== "" && !doubts.stale) {
     terminal.remark(`no name begins with ${prefix}${pastFolderHint(prefix)}`);
   }
-  if (!doubts.copiesUnknown && files.some(({ replicas }) => replicas.estimated)) {
+  const isEstimated = files.some(({ replicas }) => replicas.estimated);
+  if (isEstimated && !doubts.copiesUnknown && !args.flags.has("json")) {
     terminal.remark("copy counts are estimated from the states of the nodes");
   }
   tellDoubts(terminal, doubts, prefix);

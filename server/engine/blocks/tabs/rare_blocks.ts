@@ -23,7 +23,7 @@ import {
   wholeCidOf,
 } from "../../../../shared/blocks/shard_id.ts";
 import { slotOfCid } from "../../../../shared/cluster/ring/slot.ts";
-import { holdersOf, type HoldersPorts } from "../holders.ts";
+import { areLookupsCostly, holdersOf, type HoldersPorts } from "../holders.ts";
 import { shardHeaderBytes } from "../shards/shard_format.ts";
 
 export interface RarePorts extends HoldersPorts {
@@ -103,7 +103,9 @@ async function scan(ports: RarePorts): Promise<Candidate[]> {
   const found: Candidate[] = [];
   let after: Cid | undefined = start;
   let turned = false;
-  for (let seen = 0; seen < rareScanBlocksMax;) {
+  // Tabs ask every few seconds, so a larger sample would keep a hard disk seeking.
+  const sampled = areLookupsCostly(ports) ? rareBlocksKept : rareScanBlocksMax;
+  for (let seen = 0; seen < sampled;) {
     const page: ReturnType<BlockStore["list"]> = store.list(after, collectPageBlocks);
     for (const { cid, bytes } of page) {
       if (turned && cid > start) return found;
