@@ -6,7 +6,6 @@ import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { until } from "../e2e/until.ts";
 import type { FixturePool } from "../http/fixture_pool.ts";
-import { signS3 } from "../pool/stories/visitor.ts";
 import { type Ask, type Team, withTeam } from "../http/team.ts";
 import { addAccounts, type Age, agedName, agedRecords, dayMs, logIn } from "./aged_records.ts";
 import {
@@ -17,6 +16,7 @@ import {
   targets,
   unmeasured,
 } from "./route_samples.ts";
+import { sendSample, signing } from "./sample_requests.ts";
 import { RowCounter } from "./row_counter.ts";
 import { fixedRetention } from "../fixed_retention.ts";
 
@@ -89,7 +89,7 @@ class Pass {
   }
 
   async run(user: string): Promise<void> {
-    const { app, endpoint, stranger, keyOf } = this.#team;
+    const { app, endpoint, keyOf } = this.#team;
     const [browser, program] = [await logIn(endpoint, user), await keyOf(user)];
     for (const { method, path } of app.routes) {
       if (method !== "GET" || path.startsWith("/static/")) continue;
@@ -107,12 +107,7 @@ class Pass {
       const ask = sample[0].includes(" /ui/") ? browser : program;
       await this.#measure(ask, sample, `${sample[0]} (sample ${index})`);
     }
-    const signed: Ask = (request) => {
-      const [method = "", path] = request.split(" ");
-      const headers = { "x-amz-content-sha256": "UNSIGNED-PAYLOAD" };
-      const signature = signS3(new URL(endpoint + path), { method, headers, key: program.key });
-      return stranger(request, { headers: { ...headers, ...signature } });
-    };
+    const signed = signing(endpoint, program.key);
     for (const request of s3Samples) {
       const { status, text } = await this.#measure(signed, [request], `S3 ${request}`);
       assert.ok(status < 300, `${request}: ${text}`);
@@ -127,23 +122,13 @@ class Pass {
 
   async #measure(
     ask: Ask,
-    [request, body, saves = {}]: Sample,
+    sample: Sample,
     label: string,
   ): Promise<Measurement> {
     const { app, endpoint, services } = this.#team;
     const variables = this.#variables;
-    const fill = (text: string) => text.replace(/\$(\w+)/g, (_, name) => variables[name] ?? "none");
-    const [method = "", target = ""] = fill(request).split(" ");
-    const value = body &&
-      JSON.parse(fill(JSON.stringify(body).replace(/"(\$(start|tomorrow))"/g, "$1")));
     this.#counter.take();
-    const { status, text, json } = await ask(`${method} ${target}`, {
-      headers: {
-        depth: method === "PROPFIND" ? "1" : "infinity",
-        destination: endpoint + fill("/dav/$dir/moved/"),
-      },
-      ...value && { body: /^\/(api|dav|s)\//.test(target) ? value : new URLSearchParams(value) },
-    });
+    const { method, target, status, text } = await sendSample(ask, sample, { endpoint, variables });
     const rows = this.#counter.take();
     const isIdle = () =>
       services.nodeActions.jobsOf(services.caller).every(({ state }) => state !== "running");
@@ -153,11 +138,6 @@ class Pass {
         if (!query.startsWith("RecordIndex.all")) rows.set(query, (rows.get(query) ?? 0) + count);
       }
     }
-    for (const [name, path] of Object.entries(saves)) {
-      variables[name] = path.split(".").reduce((part, field) => part?.[field], json) ??
-        (name === "url" ? "/none" : "none");
-    }
-    variables["grant"] = variables["url"]?.split("/")[2] ?? "";
     const matched = app.router.match(method, target.split("?")[0] ?? "")[0][0]?.[0][1];
     const result = { route: matched && `${matched.method} ${matched.path}`, status, text, rows };
     this.results.set(`${label} as ${variables["me"]}`, result);

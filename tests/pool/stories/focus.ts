@@ -32,6 +32,7 @@ export const subjects: readonly Subject[] = [{
     "move": 2,
     "write": 2,
     "rename a folder": 0.7,
+    "write many blocks, and estimate their copies": 0.5,
     "change a link's expiry": 0.5,
     "delete, and press Undo": 0.5,
   },

@@ -6,6 +6,7 @@ import { bucketSteps } from "./bucket_steps.ts";
 import { computerSteps } from "./computer_steps.ts";
 import { crashSteps } from "./crash_steps.ts";
 import { Dice } from "./dice.ts";
+import { estimateSteps } from "./estimate_steps.ts";
 import { fileSteps } from "./file_steps.ts";
 import { type Focus, focusOf } from "./focus.ts";
 import { folderSteps } from "./folder_steps.ts";
@@ -31,7 +32,13 @@ import { versionSteps } from "./version_steps.ts";
 import { writeSteps } from "./write_steps.ts";
 
 /** These change no permission and no setting, so the checks after them are shorter. */
-export const stepsOnFiles = [...writeSteps, ...fileSteps, ...versionSteps, ...holdSteps];
+export const stepsOnFiles = [
+  ...writeSteps,
+  ...fileSteps,
+  ...versionSteps,
+  ...holdSteps,
+  ...estimateSteps,
+];
 export const allSteps: readonly Step[] = [
   ...stepsOnFiles,
   ...undoSteps,
