@@ -23,12 +23,14 @@ import type { Model, ModelRows } from "./model_row.ts";
 import { segmentRows } from "./segment_rows.ts";
 import { storeRows } from "./store_rows.ts";
 import { fileRows } from "./file_rows.ts";
+import { hugeFileRows } from "./huge_file_rows.ts";
 
 const allRows: ModelRows = {
   ...fileRows,
   ...storeRows,
   ...backupRows,
   ...segmentRows,
+  ...hugeFileRows,
 };
 
 const cacheBytes = 512e6;
