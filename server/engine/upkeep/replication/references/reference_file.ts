@@ -1,6 +1,6 @@
 // The file that has a node's references: a SQLite database beside the node's own. Everything in it
 // follows from the catalog and the blocks. So damage does not stop the node: the file is removed,
-// and filled again. Earlier releases do not know the file, and leave it alone.
+// and filled again.
 //
 // A small table moves into memory when the disk has no room for it, until the next start.
 
@@ -24,11 +24,11 @@ export interface ReferenceFile {
    * @returns false if they stay, because a full disk is their only fault and memory is too small
    */
   discard(why: "damaged" | "full"): Promise<boolean>;
-  /** Whether the disk has room for writes that can wait. */
+  /** Whether the disk has free space for writes that can wait. */
   hasRoom?(): boolean;
 }
 
-/** Leaves room for the longest write-ahead logs of this database and of the node's own. */
+/** Leaves space for the longest write-ahead logs of this database and of the node's own. */
 const spareBytesMin = 128 * MiB;
 
 /** The name of the file in a data folder. */

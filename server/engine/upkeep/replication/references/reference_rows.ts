@@ -168,7 +168,7 @@ export class ReferenceRows {
 
   /**
    * Runs one step of the migration. No other write may run meanwhile.
-   * @returns the approximate share that is done; undefined if the disk has no room for a step
+   * @returns the approximate share that is done; undefined if the disk lacks free space
    */
   async migrate(): Promise<number | undefined> {
     if (this.#file.hasRoom?.() === false) return undefined;

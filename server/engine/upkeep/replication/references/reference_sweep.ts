@@ -408,19 +408,23 @@ export class ReferenceSweep implements WantedView {
       if (this.#retriedTo > 0) return true;
       this.#at.retry = clock.now();
     }
-    const isMigrating = await this.#migrate();
+    const isMigrating = !isBusy && await this.#migrate(signal);
     return this.known && await this.#check(signal, { isBusy }) || isMigrating;
   }
 
   /** Runs one step of the migration, if it is allowed. @returns whether more steps are due */
-  async #migrate(): Promise<boolean> {
-    const { references: { rows }, mayMigrate } = this.#options;
+  async #migrate(signal: AbortSignal): Promise<boolean> {
+    const { references: { rows }, mayMigrate, clock } = this.#options;
     if (rows.isMigrated || mayMigrate?.() === false) return false;
+    const began = clock.now();
     const share = await rows.migrate();
     this.#migration = share === undefined
       ? ", migration waiting for free disk space"
       : `, ${Math.floor(100 * share)} % migrated`;
-    return share !== undefined && !rows.isMigrated;
+    if (share === undefined || rows.isMigrated) return false;
+    // Requests get half of the disk's time.
+    await clock.sleep(Math.min(everyMs, Math.abs(clock.now() - began)), signal);
+    return true;
   }
 
   async #check(signal: AbortSignal, { isBusy }: { isBusy: boolean }): Promise<boolean> {

@@ -3,17 +3,21 @@
 //
 // The migration creates the table, copies the index in pages, and then drops it. Each step is one
 // transaction, and triggers add the uses that are written meanwhile, even by 0.8.0. SQLite reuses
-// the freed pages, so the file does not shrink.
+// the freed pages, so the file does not shrink. If 0.8.0 still gets the finished file, it treats it
+// as damaged at its first deletion, and rebuilds it.
 //
 // Invariant: once the index is gone, every use has a prefix. A prefix may match no use, or several.
 
+import { slotCount } from "../../../../../shared/base/limits.ts";
 import type { Statement } from "../../../../platform/disk/database.ts";
 import type { Tables } from "../../../../platform/disk/memory_tables.ts";
 
-/** The four bytes of a block's type, and three of its digest: about two blocks at 20 TiB. */
+/** Four bytes for the type, and three of the digest. At 20 TiB, about two blocks share them. */
 const prefixOf = (block: string): string => `substr(${block}, 1, 7)`;
-/** The first 14 bits of the digest. Only its JSON parser lets SQLite read a hexadecimal number. */
-const slotOfPrefix = "(json_extract('0x' || hex(substr(prefix, 5, 2)), '$') >> 2)";
+/** The first bits of the digest. Only its JSON parser lets SQLite read a hexadecimal number. */
+const slotOfPrefix = `(json_extract('0x' || hex(substr(prefix, 5, 2)), '$') / ${
+  2 ** 16 / slotCount
+})`;
 const usesPerStep = 4_096;
 
 /**
