@@ -1,5 +1,7 @@
 // Sends spaces while a request works through the blocks of a huge file, so that neither its client
 // nor a proxy gives up. Only progress causes a space, so a node with a hung disk still times out.
+//
+// Invariant: no download reports progress, because a late response is buffered as text.
 
 import type { IncomingMessage } from "node:http";
 import { type LateResponse, lateType } from "../../../shared/api/late_response.ts";

@@ -99,8 +99,8 @@ export class SentCopies {
   readonly #sweeper: Promise<void>;
   /** When the first block began to go to nodes, if none had it before. */
   #firstSentAt = -Infinity;
-  /** When findHolders() began. */
-  #searchedAt: number | undefined;
+  /** When findHolders() began, and the members at that time. */
+  #search: { readonly at: number; readonly members: string } | undefined;
 
   constructor(ports: HoldersPorts, options: SendOptions) {
     this.#ports = ports;
@@ -134,7 +134,7 @@ export class SentCopies {
   /** Finds the holders of all added blocks, and renews their leases. @throws the signal's reason */
   async findHolders(): Promise<void> {
     const ledger = this.#ledger;
-    this.#searchedAt = this.#ports.clock.now();
+    this.#search = { at: this.#ports.clock.now(), members: this.#membersKey() };
     for (const rows of ledger.batches()) {
       const holders = await this.#holdersOf(rows.map((row) => ledger.cidAt(row)));
       this.signal.throwIfAborted();
@@ -208,10 +208,12 @@ export class SentCopies {
   /** Counts again, makes missing copies, and returns the count. @throws as send() */
   async settle(): Promise<CopyCount> {
     for (let round = 0;; round++) {
-      const ageMs = this.#ports.clock.now() - (this.#searchedAt ?? -Infinity);
+      const ageMs = this.#ports.clock.now() - (this.#search?.at ?? -Infinity);
       const isFresh = round === 0 && ageMs >= 0 && ageMs < justSentMs;
       // A second pass would take as long as the search, so its results would be no more recent.
-      const mayStopEarly = round === 0 && this.#searchedAt !== undefined;
+      // It is still needed if blocks are moving, and before a conversion deletes the old form.
+      const mayStopEarly = round === 0 && !this.#options.waitsForAll &&
+        this.#search !== undefined && this.#search.members === this.#membersKey();
       if (!isFresh) await this.#recount({ mayStopEarly });
       const [weak] = this.#weakRows();
       if (weak === undefined) return this.#weakest();
@@ -352,7 +354,7 @@ export class SentCopies {
 
   /**
    * Asks every claimed holder again, renews leases, and removes copies that are not there. With
-   * `mayStopEarly`, a holder that still has the batch that it confirmed first is asked no further.
+   * `mayStopEarly`, only a holder's first batch is rechecked, unless blocks are missing from it.
    */
   async #recount(how: { readonly mayStopEarly: boolean }): Promise<void> {
     const sentMs = this.#ports.clock.now() - this.#firstSentAt;
@@ -390,6 +392,11 @@ export class SentCopies {
       mayStopEarly &&= held?.every(Boolean) === true;
       if (mayStopEarly) return;
     }
+  }
+
+  /** Changes whenever blocks may get other owners. */
+  #membersKey(): string {
+    return JSON.stringify(this.#ports.ring.placement().members);
   }
 
   #weakest(): CopyCount {

@@ -114,7 +114,7 @@ async function manyBlocks(clock, onAsk) {
     return reply;
   };
   const ports = { ...plain, exchange: { ...plain.exchange, have } };
-  return { pool, link: (signal?) => linkContent(ports, { cid, replicas: 3, signal }) };
+  return { pool, link: (options?) => linkContent(ports, { cid, replicas: 3, ...options }) };
 }
 
 Deno.test("linkContent() leases each block of a huge file once, in slot order", () =>
@@ -128,10 +128,14 @@ Deno.test("linkContent() leases each block of a huge file once, in slot order", 
     const held = pool.node(2).store.list(undefined, Infinity).map(({ cid }) => slotOfCid(cid));
     assert.deepEqual(slots, held.sort((one, other) => one - other));
 
+    queries = [];
+    await link({ waitsForAll: true });
+    assert.equal(queries.length, 8, "a conversion rechecks every block");
+
     const client = new AbortController();
     queries = [];
     onQuery = () => client.abort();
-    await assert.rejects(link(client.signal), { name: "AbortError" });
+    await assert.rejects(link({ signal: client.signal }), { name: "AbortError" });
     assert.equal(queries.length, 1, "it stops when its client leaves");
 
     queries = [];
