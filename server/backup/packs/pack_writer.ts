@@ -20,6 +20,8 @@ interface OpenPack {
   buffer: Uint8Array;
   readonly entries: IndexEntry[];
   bytes: number;
+  /** The size of the inner blocks that its index repeats. */
+  innerBytes: number;
 }
 
 /** Some of these are in memory at a time, and a break loses as many. */
@@ -28,6 +30,8 @@ const packBlocksMax = 16_384;
 const packsAtOnce = 2;
 /** A larger block of dag-pb has bytes of a file, as those of other programs may. */
 const innerBytesMax = 128 * KiB;
+/** An index takes several times the size of its inner blocks in memory, as base64 and JSON. */
+const packInnerBytesMax = 1 * MiB;
 
 /** Adds blocks to an encrypted backup. After a failure of the store, all methods throw it. */
 export class PackWriter {
@@ -70,7 +74,10 @@ export class PackWriter {
       open.buffer.set(piece, open.bytes);
       open.bytes += piece.length;
     }
-    if (open.bytes >= packBytes || open.entries.length >= packBlocksMax) await this.#send();
+    if (isInner) open.innerBytes += bytes.length;
+    const isIndexFull = open.entries.length >= packBlocksMax ||
+      open.innerBytes >= packInnerBytesMax;
+    if (open.bytes >= packBytes || isIndexFull) await this.#send();
     return open.pack;
   }
 
@@ -94,7 +101,7 @@ export class PackWriter {
     const key = this.#ports.key.keyFor(`packs/${pack.id}`);
     // The last block reaches beyond the size of a pack.
     const buffer = this.#spare.pop() ?? new Uint8Array(packBytes + 2 * MiB);
-    return { pack, key, buffer, entries: [], bytes: 0 };
+    return { pack, key, buffer, entries: [], bytes: 0, innerBytes: 0 };
   }
 
   /** Resolves when the open pack is on its way. */

@@ -176,6 +176,17 @@ sceneTest("a run retries content that was briefly unavailable", async (scene) =>
   await scene.verify();
 });
 
+sceneTest("a pack of inner blocks ends before its index grows large", async (scene) => {
+  using backup = await scene.open();
+  await backup.loadIndex();
+  const writer = new PackWriter(backup);
+  const [{ cid, bytes }] = modelFile("film", 1_000).inner;
+  const packs = new Set();
+  for (let sum = 0; sum < 2.5e6; sum += bytes.length) packs.add(await writer.add(cid, bytes));
+  await writer.flush();
+  assert.equal(packs.size, 3);
+});
+
 sceneTest("the cache has no inner block in plaintext", async (scene) => {
   const cache = Buffer.from(await Deno.readFile(join(scene.folder, "a/index")));
   const [{ cid, bytes }] = modelFile("film", 40).inner;
