@@ -51,6 +51,7 @@ import { ifExists } from "../platform/disk/disk_errors.ts";
 import {
   listedRecordsMax,
   type ListEntry,
+  removeSegmentList,
   writeSegmentList,
 } from "../engine/blocks/store/segment_list.ts";
 
@@ -223,6 +224,8 @@ class FolderWriter implements BackupWriter {
       const entries: ListEntry[] = [];
       const onHeader = (entry: ListEntry): void => addToList(entries, entry);
       this.#blocks.addSegment(path, { checks: isOpen, readsHeaders, onHeader });
+      // A segment with a damaged header gets no new list, and must not keep its old one.
+      if (readsHeaders) await removeSegmentList(path);
       if (!isOpen) await writeSegmentList(path, entries);
       this.#segment = Math.max(this.#segment, number);
     }

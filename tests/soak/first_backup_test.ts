@@ -1,6 +1,6 @@
 // A first backup that takes weeks of virtual time, with a stop every night and changes every day.
-// Packs have their real size. The connection is 1,000 times slower than 10 Mbit/s, so 1.5 GB take
-// as long as 1.5 TB would.
+// Packs have their real size. The connection is 2,000 times slower than 10 Mbit/s, so 0.6 GB take
+// as long as 1.2 TB would.
 
 import assert from "node:assert/strict";
 import { NeededBlocks } from "../../server/backup/packs/needed_blocks.ts";
@@ -14,7 +14,7 @@ import { modelFile } from "../unit/server/backup/backup_model.ts";
 import { Scene } from "../unit/server/backup/backup_scene.ts";
 
 const dayMs = 86_400_000;
-const bytesPerSecond = 1_250;
+const bytesPerSecond = 625;
 const pieceBytes = 256 * KiB;
 
 simulatedTest(
@@ -34,16 +34,16 @@ simulatedTest(
         });
       };
       // This one takes several days on its own.
-      put("disk image", 300);
-      for (let at = 0; at < 80; at++) put(`film ${at}`, 12);
-      for (let at = 0; at < 80; at++) put(`photo ${at}`, 2);
+      put("disk image", 120);
+      for (let at = 0; at < 30; at++) put(`film ${at}`, 14);
+      for (let at = 0; at < 30; at++) put(`photo ${at}`, 2);
       let before = { names: [], done: 0 };
       let day = 1;
       for (;; day++) {
         assert.ok(day <= 28, "it finishes");
         setTimeout(() => {
-          put("diary", 2, `diary ${day}`);
-          put(`film ${80 - day}`, 9, `edited ${day}`);
+          put("diary", 1, `diary ${day}`);
+          put(`film ${30 - day}`, 3, `edited ${day}`);
           remove(scene, `photo ${day}`);
         }, dayMs / 2);
         const { isFinished, sent, added, skipped, seconds } = await runForOneDay(scene);

@@ -18,7 +18,9 @@ import { refusalCauseOf } from "../../transfer/s3/store_errors.ts";
 interface Destination {
   readonly store: ObjectStore;
   /** Stores the lists of the current run with these records. */
-  readonly saveLists: (pages: NewRun["pages"]) => Promise<RunDocument>;
+  readonly saveLists: (
+    parts: Pick<NewRun, "pages"> & Partial<Pick<NewRun, "own">>,
+  ) => Promise<RunDocument>;
 }
 
 /** A record whose blocks are in the packs up to `lastPack`, which may not be stored yet. */
@@ -37,7 +39,9 @@ export class Checkpoints implements Disposable {
   readonly #records = new LatestRecords();
   readonly #turn = new Semaphore(() => 1);
   #last: RunDocument | undefined;
-  /** The first of the names that the last checkpoint lacks. */
+  /** The file count of an archived checkpoint, which a smaller one must not replace. */
+  #archivedFiles = 0;
+  /** Records that the last checkpoint lacks, up to `unlistedBytesMax`. */
   #unlisted: AddedRecord[] = [];
   #unlistedBytes = 0;
   #hasChanged = false;
@@ -57,9 +61,11 @@ export class Checkpoints implements Disposable {
     if (checkpoint === undefined) return;
     try {
       const last = await this.#backup.documentOf(checkpoint);
+      this.#archivedFiles = last.totals.files;
       for await (const record of this.#backup.recordsIn(last.records, () => undefined)) {
         this.#records.add(record);
       }
+      this.#archivedFiles = 0;
       this.#last = last;
     } catch (error) {
       if (!isDamage(error) && refusalCauseOf(error) !== "archived") throw error;
@@ -116,9 +122,11 @@ export class Checkpoints implements Disposable {
       addToTotals(sums, record);
       return record;
     });
-    const lists = await saveLists(batchesOf(ReadableStream.from(counted)));
+    const pages = batchesOf(ReadableStream.from(counted));
+    const lists = await saveLists(base ? { pages, own: [] } : { pages });
+    if (sums.files < this.#archivedFiles) return;
     const document = {
-      ...lists,
+      ...base ?? lists,
       totals: { ...lists.totals, ...sums },
       records: [...base?.records ?? [], ...lists.records],
     };

@@ -66,7 +66,7 @@ export async function loadIndex(
   await readMergedIndexes(ports, use);
   await forEachConcurrent(ports.index.packs(packsToRead[use]), indexesAtOnce, async (pack) => {
     await fill(ports, pack);
-    // Reading from a folder never waits, and signals need a turn.
+    // Reading from a folder never waits, so yield to the event loop to notice a stop.
     if (pack.number % indexesPerTurn === 0) await nextTurn();
     stopping?.throwIfAborted();
   });

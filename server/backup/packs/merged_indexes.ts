@@ -99,7 +99,7 @@ async function* readNewestFirst(
     // The newest list includes the older ones.
     if (obsolete.length === 0) obsolete = document?.obsolete ?? [];
     yield { object, entries: document?.packs ?? [] };
-    // Reading from a folder never waits, and signals need a turn.
+    // Reading from a folder never waits, so yield to the event loop to notice a stop.
     await nextTurn();
   }
 }

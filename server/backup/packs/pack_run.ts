@@ -144,13 +144,13 @@ export class PackRun implements BackupWriter {
     this.#packs.onStored = run.onStored;
     using checkpoints = backup.runs.length > 0
       ? undefined
-      : new Checkpoints(backup, (pages) => this.#saveLists({ ...run, pages }));
+      : new Checkpoints(backup, (parts) => this.#saveLists({ ...run, ...parts }));
     await checkpoints?.inherit();
     this.#checkpoints = checkpoints;
     try {
       const document = await this.#saveLists(run);
       // The store now has replacements for the damaged blocks that check() found in these packs.
-      backup.index.database.run("DELETE FROM touched");
+      if (this.archived === undefined) backup.index.database.run("DELETE FROM touched");
       await backup.addRun(run.at, document);
     } catch (error) {
       // If the pool has failed, this may be the last chance to save its names.
@@ -200,7 +200,7 @@ export class PackRun implements BackupWriter {
 
   async #writeLastCheckpoint(run: NewRun): Promise<void> {
     if (!this.#stop?.signal.aborted) return await this.#checkpoints?.write();
-    // This fails at once unless the target is a folder without a rate limit.
+    // A folder without a rate limit can still take the pending packs. Other stores fail at once.
     await this.#packs.flush().catch(() => undefined);
     const { key, index } = this.#backup;
     const store = this.#stop.reopenStore();
@@ -208,7 +208,7 @@ export class PackRun implements BackupWriter {
     // The index still lists the blocks of the abandoned packs, so it must not be asked.
     const blocks = { has: () => false, add: packs.add.bind(packs), flush: () => packs.flush() };
     await this.#checkpoints?.writeAtStop(
-      { store, saveLists: (pages) => this.#saveLists({ ...run, pages }, blocks) },
+      { store, saveLists: (parts) => this.#saveLists({ ...run, ...parts }, blocks) },
       (lastPack) => this.#packs.hasStored(lastPack),
     );
   }

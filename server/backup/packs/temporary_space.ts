@@ -3,7 +3,6 @@
 import { MiB } from "../../../shared/base/limits.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
-import { programFolder } from "../../platform/program/program.ts";
 import { measureSpace } from "../../transfer/local/space_budget.ts";
 
 /** Smaller than a cache's reserve, because a restore cannot do without these tables. */
@@ -13,12 +12,10 @@ const reserveBytes = 128 * MiB;
 export function temporarySpaceFailure(bytes: number): CliFailure | undefined {
   const isWindows = Deno.build.os === "windows";
   const variables = isWindows ? ["TMP", "TEMP"] : ["SQLITE_TMPDIR", "TMPDIR"];
-  // This is SQLite's search order. A node may read none of these folders, so it measures its
-  // program's folder, which is usually on the same disk.
+  // This is SQLite's search order. A process that may read none of them is never refused.
   const folders = [
     ...variables.flatMap((name) => Deno.env.get(name) || []),
     ...isWindows ? [] : ["/var/tmp", "/usr/tmp", "/tmp"],
-    programFolder,
   ];
   const disk = folders.values().map(measureSpace).find(({ total }) => total > 0);
   const free = disk?.free ?? Infinity;

@@ -202,7 +202,8 @@ export class NodeBackups {
       // the beginning, so with nightly restarts it could prevent all further runs.
       const error = task.kind === "restore"
         ? "The node stopped during the restore. Start it again to continue"
-        : "The node stopped before the verification finished. Start it again";
+        : "The node stopped before the verification finished. Start it again, or verify a part " +
+          "with skyring backup --check --sample 5%";
       const now = Date.now();
       const result = { task, at: now, isOk: false, lines: [error] };
       await this.#amend(id, { task: undefined, result });

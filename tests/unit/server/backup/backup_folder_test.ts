@@ -32,4 +32,5 @@ Deno.test("a run reads the list of a segment, and a check reads its headers", ()
     await segment.utime(mtime, mtime);
     await scene.run({ target, checkedShare: 1 });
     assert.match(scene.lines.join(), / 1 new block /);
+    assert.deepEqual([...Deno.readDirSync(join(folder, "blocks/lists"))], []);
   }));

@@ -22,7 +22,8 @@ const hash = (bytes: Uint8Array) => createHash("sha256").update(bytes).digest();
 export function modelFile(name: string, leafCount: number, leafBytes = 32) {
   const builder = createDagBuilder({ linksMax: 1_024, hash });
   const leaves = Array.from({ length: leafCount }, (_, at) => {
-    const bytes = Buffer.alloc(leafBytes, `${name} ${at}`.padEnd(32));
+    const bytes = Buffer.alloc(leafBytes);
+    bytes.write(`${name} ${at}`.padEnd(32));
     return { cid: cidOfDigest(hash(bytes), "raw"), bytes };
   });
   const inner = leaves.flatMap(({ cid }) => builder.add({ cid, size: leafBytes }));
