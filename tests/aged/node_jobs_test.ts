@@ -59,7 +59,7 @@ async function runWithCrashes(node: LocalNode, { path, passes, isDone }) {
   let mustCrash = false;
   using _ = wrap(JobCheckpoints.prototype, "save", async function (saving, pass, stateOf) {
     await saving;
-    const position = stateOf().after ?? stateOf().state?.slot;
+    const position = stateOf()?.after ?? stateOf()?.state?.slot;
     if (position === undefined || positions[pass].push(position) > 1) return;
     await this.flush();
     mustCrash = true;

@@ -441,7 +441,10 @@ function lossPorts(options: NodeControlOptions, signal: AbortSignal): LossesPort
     ...ports,
     catalog,
     alive: netmap.alive,
-    badBlocksOf: (id) => netmap.profileOf(id)?.report?.badBlocks?.found ?? 0,
+    badBlocksOf: (id) => {
+      const report = netmap.profileOf(id)?.report;
+      return report && (report.badBlocks?.found ?? 0);
+    },
     usePages: options.engines.repair.usePages,
     nameOf: netmap.nameOf,
     retention: options.live.retention,

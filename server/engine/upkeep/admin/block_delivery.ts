@@ -67,8 +67,8 @@ export async function deliverPage(
     const holders = new Set(one.holders);
     const lacking = await sendAll(ports, one, { ...delivery, holders });
     if (holders.size > one.holders.length) result.sent.add(cid);
-    const isRemains = lacking === "unreadable" && one.parting.replicas === 0;
-    if (isRemains || lacking === false && holders.size >= one.need) return onDelivered(cid);
+    const isUnusedShard = lacking === "unreadable" && one.parting.replicas === 0;
+    if (isUnusedShard || lacking === false && holders.size >= one.need) return onDelivered(cid);
     result.short += 1;
     const least = force ? one.parting.need : one.need;
     result.lackingNodes = Math.max(result.lackingNodes, least - one.parting.others);
@@ -139,8 +139,7 @@ async function readHere(
   try {
     return await readInPlace?.() ?? await ports.store.get(block.cid);
   } catch (error) {
-    const passes = hasCode(error, "corrupt", "busy");
-    if (passes) return "later";
+    if (hasCode(error, "corrupt", "busy")) return "later";
     throw error;
   }
 }

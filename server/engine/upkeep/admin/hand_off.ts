@@ -71,9 +71,13 @@ const transferSchema = v.object({
   blocksMax: v.number(),
 });
 
-/** `unconfirmed` counts the blocks that require another pass, although they are not `short`. */
+/**
+ * `unconfirmed` counts the blocks that require another pass, although they are not `short`. Blocks
+ * that arrive during the check are stored after the place `arrivalsAfter`.
+ */
 const checkSchema = v.object({
   after: v.optional(v.pipe(v.string(), v.transform(asCid))),
+  arrivalsAfter: v.optional(v.string()),
   evidence: evidenceSchema,
   verify: v.boolean(),
   safe: v.number(),
@@ -87,11 +91,12 @@ type Check = Readonly<v.InferOutput<typeof checkSchema>>;
 
 const restMs = 1_000;
 const askAgainMs = 200;
-/** After so many passes without progress, `force` accepts fewer copies. */
-const vainPasses = 3;
+/** `force` accepts fewer copies after so many passes without progress, or after one long pass. */
+const stalledPassesMax = 3;
+const longPassMs = 600_000;
 const pageAttemptsMax = 3;
-/** An upload that stored a block this recently may still be storing more. */
-const recentMs = 60_000;
+/** A page that waits for an offline node is retried this often, since the cause may be another. */
+const offlineRetryMs = 30_000;
 
 /** Whether an earlier run of the job has passed its plan, and may have sent blocks. */
 export function hasBegunHandOff({ checkpoints }: PassRun): boolean {
@@ -103,18 +108,28 @@ export function hasBegunHandOff({ checkpoints }: PassRun): boolean {
  * enough. It has no time limit. @throws the signal's reason; {SkyringError} disk_failed
  */
 export async function handOff(ports: HandOffPorts, options: HandOffOptions): Promise<void> {
-  if (isLarge(ports)) await transfer(ports, { ...options, full: new Set(), verify: false });
+  const arrivalsAfter = isLarge(ports)
+    ? await transfer(ports, { ...options, full: new Set(), verify: false })
+    : undefined;
   let resumed = await loadCheck(ports, options);
   let best = Infinity;
-  let vain = resumed?.verify ? vainPasses : 0;
+  let stalledPasses = resumed?.verify ? stalledPassesMax : 0;
   for (;;) {
-    const pass: Pass = { ...options, full: new Set(), verify: options.force && vain >= vainPasses };
-    const { short, verified, unconfirmed } = await check(ports, pass, resumed);
-    if (unconfirmed === 0 && verified === short) return;
+    const verify = options.force && stalledPasses >= stalledPassesMax;
+    const counts = { safe: 0, short: 0, verified: 0, unconfirmed: 0, lackingNodes: 0 };
+    const start = resumed ?? { ...counts, verify, arrivalsAfter, evidence: extendEvidence(ports) };
+    const pass: Pass = { ...options, full: new Set(), verify };
+    const { short, verified, unconfirmed, evidence } = await check(ports, pass, start);
+    if (unconfirmed === 0 && verified === short) {
+      if (!isLarge(ports)) return;
+      // A node that confirmed the first blocks may have failed in the hours since.
+      const isValid = await isStillValid(ports, evidence, options);
+      await options.checkpoints?.save(checkNameOf(options), () => null);
+      if (isValid) return;
+    }
     resumed = undefined;
-    vain = unconfirmed > 0 || short < best ? 0 : vain + 1;
-    // A large node has had the transfer and a long check to make more copies.
-    if (isLarge(ports)) vain = vainPasses;
+    stalledPasses = unconfirmed > 0 || short < best ? 0 : stalledPasses + 1;
+    if (ports.clock.now() - evidence.beganAt > longPassMs) stalledPasses = stalledPassesMax;
     best = Math.min(best, short);
     await ports.clock.sleep(short > 0 ? restMs : askAgainMs, options.signal);
     options.signal.throwIfAborted();
@@ -126,7 +141,8 @@ function isLarge({ store }: HandOffPorts): boolean {
   return store.use().blocks > handOffPageBlocks;
 }
 
-async function transfer(ports: HandOffPorts, pass: Pass): Promise<void> {
+/** @returns the place on the disk that it has reached */
+async function transfer(ports: HandOffPorts, pass: Pass): Promise<string | undefined> {
   const { store } = ports;
   // Concurrent reads would reach the disk out of order.
   const reads = new Semaphore(() => 1);
@@ -135,7 +151,7 @@ async function transfer(ports: HandOffPorts, pass: Pass): Promise<void> {
     { blocks: 0, blocksMax: 2 * store.use().blocks };
   for (let isEnd = false;;) {
     await pass.checkpoints?.save("transfer", () => state);
-    if (isEnd || state.blocks >= state.blocksMax) return;
+    if (isEnd || state.blocks >= state.blocksMax) return state.after;
     const page = await loadPageByPlace(store, { after: state.after, limit: handOffPageBlocks });
     await handOffPage(ports, pass, {
       locate: async (members) =>
@@ -163,35 +179,57 @@ async function loadCheck(ports: HandOffPorts, options: HandOffOptions): Promise<
   return await isStillValid(ports, saved.evidence, { ...options, isIntact }) ? saved : undefined;
 }
 
-async function check(ports: HandOffPorts, pass: Pass, resumed: Check | undefined): Promise<Check> {
+async function check(ports: HandOffPorts, pass: Pass, start: Check): Promise<Check> {
   const { store } = ports;
   const lookUp = createHolderLookup(ports, pass);
-  const counts = { safe: 0, short: 0, verified: 0, unconfirmed: 0, lackingNodes: 0 };
-  let state: Check = resumed ?? { ...counts, verify: pass.verify, evidence: extendEvidence(ports) };
-  const recentSince = pass.stillOwns ? Infinity : state.evidence.beganAt - recentMs;
+  let state = start;
   const onProgress = (blocks: number): void =>
     show(ports, pass, { step: "check", done: state.safe + blocks, lacking: state.lackingNodes });
-  for await (const page of loadHeldPages(store, state.after)) {
+  for await (const { page, position } of pagesToCheck(ports, pass, start)) {
     // A block that failed its verification is in quarantine by the next attempt.
     const locate: PageWork["locate"] = (members) =>
       lookUp(page.filter(({ cid }) => store.sizeOf(cid) !== undefined), members);
     const { last, sent } = await handOffPage(ports, pass, { locate, onProgress });
-    // Further blocks of a running upload may have arrived behind this position.
-    const recent = page.filter(({ cid, touchedAt }) => sent.has(cid) && touchedAt >= recentSince);
+    // A small node finds the further blocks of a running upload by repeating the whole pass.
+    const unconfirmed = isLarge(ports) || pass.stillOwns ? last.sent : sent;
     state = {
-      after: page.at(-1)?.cid,
+      ...state,
+      ...position,
       evidence: extendEvidence(ports, state.evidence),
-      verify: pass.verify,
       safe: state.safe + page.length - last.short,
       short: state.short + last.short,
       verified: state.verified + last.verified,
-      unconfirmed: state.unconfirmed + last.sent.size + recent.length,
+      unconfirmed: state.unconfirmed + unconfirmed.size,
       lackingNodes: Math.max(state.lackingNodes, last.lackingNodes),
     };
     if (isLarge(ports)) await pass.checkpoints?.save(checkNameOf(pass), () => state);
   }
   onProgress(0);
   return state;
+}
+
+/** Lists all blocks in hash order, and for the final check, then those that arrived meanwhile. */
+async function* pagesToCheck(
+  ports: HandOffPorts,
+  { stillOwns }: Pass,
+  { after, arrivalsAfter }: Check,
+): AsyncGenerator<{
+  readonly page: readonly { readonly cid: Cid }[];
+  readonly position: Pick<Check, "after" | "arrivalsAfter">;
+}> {
+  for await (const page of loadHeldPages(ports.store, after)) {
+    yield { page, position: { after: page.at(-1)?.cid } };
+  }
+  if (stillOwns || !isLarge(ports)) return;
+  for (;;) {
+    const page = await loadPageByPlace(ports.store, {
+      after: arrivalsAfter,
+      limit: handOffPageBlocks,
+    });
+    arrivalsAfter = page.at(-1)?.place;
+    if (page.length > 0) yield { page, position: { arrivalsAfter } };
+    if (page.length < handOffPageBlocks) return;
+  }
 }
 
 /**
@@ -215,24 +253,25 @@ async function handOffPage(
     // A page that needs no other node would otherwise never yield to requests.
     if (isLarge(ports)) await ports.clock.sleep(0, pass.signal);
     pass.signal.throwIfAborted();
+    if (last.sent.size > 0 && attempt < pageAttemptsMax) continue;
     const mayWait = last.short > 0 && !pass.force && isLarge(ports);
-    if (mayWait && await awaitOfflineMember(ports, pass)) attempt = 0;
-    else if (last.sent.size === 0 || attempt >= pageAttemptsMax) return { last, sent };
+    if (!mayWait || !await awaitOfflineMember(ports, pass)) return { last, sent };
+    attempt = 0;
   }
 }
 
-/** Waits until a node returns, joins or is removed. @returns false at once if none is offline */
+/** Waits a while for an offline node to return or be removed. @returns false if there is none */
 async function awaitOfflineMember({ ring, clock }: HandOffPorts, pass: Pass): Promise<boolean> {
-  const isOffline = ({ id }: Member): boolean => id !== ring.self && !ring.isUsable(id);
-  const states = (): string => pass.members().map(isOffline).join();
-  const before = states();
-  const { length } = pass.members().filter(isOffline);
-  while (length > 0 && states() === before) {
-    pass.report?.({ state: "waiting", note: `waiting for ${counted(length, "offline node")}` });
+  const countOffline = (): number =>
+    pass.members().filter(({ id }) => id !== ring.self && !ring.isUsable(id)).length;
+  const offline = countOffline();
+  if (offline === 0) return false;
+  pass.report?.({ state: "waiting", note: `waiting for ${counted(offline, "offline node")}` });
+  for (let ms = 0; ms < offlineRetryMs && countOffline() >= offline; ms += restMs) {
     await clock.sleep(restMs, pass.signal);
     pass.signal.throwIfAborted();
   }
-  return length > 0;
+  return true;
 }
 
 function show(

@@ -7,6 +7,7 @@
 // The new capacity is on disk before the node asks for a new roster. So a restarted node offers it
 // again by itself.
 
+import * as v from "valibot";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
@@ -96,10 +97,13 @@ export async function runResize(ports: ResizePorts, run: JobRun): Promise<void> 
     await ports.keep(bytes);
     ports.store.resize(bytes);
     await untilInRoster(ports, bytes, run);
-    if (ports.store.use().blockBytes > bytes) {
+    // Trim confirms each copy itself, and would pause for a repeated hand-off after every restart.
+    const isTrimming = hasBegunHandOff(run) && run.checkpoints.load("trim", v.boolean());
+    if (!isTrimming && ports.store.use().blockBytes > bytes) {
       ports.setHandingOff(true);
       await awaitReferences(ports, { signal, withinMs: Infinity });
       await handOff(ports, { ...run, members: () => membersOf(ports), force });
+      if (hasBegunHandOff(run)) await run.checkpoints.save("trim", () => true);
     }
   } finally {
     ports.setHandingOff(false);

@@ -68,7 +68,8 @@ export class Converter {
       return converted(entry, { cid, to, rule: this.ruleFor(name), open });
     };
     await ports.activity.countPush(async () => {
-      // No file uses the shards of an interrupted run yet, and renewing their leases takes long.
+      // Keeps the collector from deleting the shards of an interrupted run before storeInForm() has
+      // found them. If the lease fails, they may have to be made again.
       if (blocks >= leasedBlocksMin) await ports.leaseContent?.({ cid, size, ...to }, signal);
       const sleptMs = await storeInForm(ports, { cid, to, signal, onProgress });
       const change = { signal, sleptMs, keepsTime: true };

@@ -29,8 +29,8 @@ export interface HeldBlocksPorts extends HoldersPorts {
 }
 
 /** One block that this node holds. */
-export interface PlacedBlock extends Placing {
-  readonly block: HeldBlock;
+export interface PlacedBlock<Block> extends Placing {
+  readonly block: Block;
 }
 
 /** Where a block is, and where it belongs under a given roster. */
@@ -91,7 +91,10 @@ export async function loadPageByPlace(
 export function createHolderLookup(
   ports: HeldBlocksPorts,
   { signal, force = false }: { readonly signal: AbortSignal; readonly force?: boolean },
-): (page: readonly HeldBlock[], members: readonly Member[]) => Promise<readonly PlacedBlock[]> {
+): <Block extends { readonly cid: Cid }>(
+  page: readonly Block[],
+  members: readonly Member[],
+) => Promise<readonly PlacedBlock<Block>[]> {
   let isPatient = true;
   return async (page, members) => {
     signal.throwIfAborted();
@@ -103,7 +106,7 @@ export function createHolderLookup(
     isPatient = found.silent.length === 0;
     signal.throwIfAborted();
     const place = placerFor(ports.ring, { members, force });
-    return page.map((block, index): PlacedBlock => {
+    return page.map((block, index) => {
       const form = { need: needOf(block.cid), replicas: ports.replicasOf(block.cid) };
       const holders = found.holders[index] ?? [];
       return { block, ...place({ form, slot: slotOfCid(block.cid), holders }) };

@@ -43,8 +43,8 @@ export interface LossesPorts extends HoldersPorts, SafeContentPorts {
   /** Fetches the records that this node lacks. Returns false if some may still be missing. */
   readonly syncCatalog: () => Promise<boolean>;
   readonly retention: VersionRetention;
-  /** How many damaged or vanished blocks a node has reported on its disk. */
-  readonly badBlocksOf: (id: NodeId) => number;
+  /** How many damaged or vanished blocks a node has reported on its disk, if that is known. */
+  readonly badBlocksOf: (id: NodeId) => number | undefined;
 }
 
 /** The nodes whose loss is checked, and how the check is controlled. */
@@ -87,7 +87,7 @@ const bySlotBlocksMin = 10_000;
 const checkpointSchema = v.object({
   gone: v.string(),
   evidence: evidenceSchema,
-  badBlocks: v.record(v.string(), v.number()),
+  badBlocks: v.record(v.string(), v.optional(v.number())),
   state: safeStateSchema,
 });
 
@@ -180,7 +180,8 @@ async function loadCheckpoint(
 ): Promise<v.InferOutput<typeof checkpointSchema> | undefined> {
   const saved = run.checkpoints?.load("losses", checkpointSchema);
   if (saved?.gone !== gone || !await isStillValid(ports, saved.evidence, run)) return undefined;
-  const isIntact = (id: NodeId): boolean => ports.badBlocksOf(id) === (saved.badBlocks[id] ?? 0);
+  const isIntact = (id: NodeId): boolean =>
+    saved.badBlocks[id] !== undefined && ports.badBlocksOf(id) === saved.badBlocks[id];
   return [ports.ring.self, ...saved.evidence.nodes].every(isIntact) ? saved : undefined;
 }
 

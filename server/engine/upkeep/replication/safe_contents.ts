@@ -38,6 +38,8 @@ interface Resumption {
   readonly save?: (stateOf: () => SafeState) => Promise<void> | undefined;
 }
 
+/** Limits memory. The trees of further contents are read again after a restart. */
+const safeContentsMax = 250_000;
 /** Two checksums add up without rounding. */
 const modulus = 2 ** 52;
 
@@ -87,7 +89,7 @@ export async function findSafeContents(
     );
     if (!checksums.has(distinct.reduce(addHash, 0))) return undefined;
     // A single block has no tree to read, so repeating its check costs nothing.
-    if (hashes.length > 1) {
+    if (hashes.length > 1 && safe.size < safeContentsMax) {
       safe.set(key, hashes.length);
       await save?.(stateOf);
     }

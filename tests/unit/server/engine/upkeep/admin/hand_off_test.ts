@@ -322,6 +322,8 @@ Deno.test("handOff() ends although uploads bring a new block during every pass",
     assert.ok(old.every(({ cid }) => elsewhere(scene, cid) === 3));
   }));
 
+const isPastFirstPage = ({ note, blocks }) => /^checking/.test(note) && blocks.done > 600;
+
 /** Four nodes, of which the first has three pages of blocks. All report that they lack nothing. */
 async function largeScene(clock) {
   const scene = await sceneOf(clock, { nodes: 4, replicas: Array(1_800).fill(3) });
@@ -345,6 +347,7 @@ async function largeScene(clock) {
       return await work({ signal: abort.signal, report, checkpoints }) ?? "done";
     } catch (error) {
       if (error !== abort.signal.reason) throw error;
+    } finally {
       await checkpoints.flush();
     }
   }
@@ -390,13 +393,14 @@ Deno.test("handOff() checks from the start again if earlier confirmations may be
   inVirtualTime(async (clock) => {
     const { scene, ports, handOffUntil, isSafe } = await largeScene(clock);
     const [{ cid }] = ports.store.list(undefined, 1);
-    await handOffUntil(({ note, blocks }) => /^checking/.test(note) && blocks.done > 600);
     const changes = {
+      "the check has ended": () => handOffUntil(() => false),
       "a week has passed": () =>
         ports.clock = { ...clock, now: () => clock.now() + 8 * 86_400_000 },
       "a node lacks blocks": () => ports.askIfComplete = () => false,
     };
     for (const [name, change] of Object.entries(changes)) {
+      await handOffUntil(isPastFirstPage);
       await scene.pool.node(1).store.remove(cid);
       await change();
       await handOffUntil(() => false);
@@ -411,4 +415,27 @@ Deno.test("handOff() does not rely on what the transfer presumed", () =>
     ports.presumeReplicas = (cids) => cids.map((_, index) => index % 4);
     await handOffUntil(() => false);
     assert.ok(isSafe());
+  }));
+
+Deno.test("handOff() delivers blocks that arrive behind the position of its last check", () =>
+  inVirtualTime(async (clock) => {
+    const { scene, ports, handOffUntil } = await largeScene(clock);
+    const contents = Array.from({ length: 20 }, (_, at) => testBytes(64, 5_000 + at));
+    const cids = contents.map((bytes) => cidOfDigest(sha256(bytes), "raw"));
+    await handOffUntil((report) => {
+      if (!isPastFirstPage(report)) return;
+      contents.splice(0).forEach((bytes, at) => ports.store.put(cids[at], bytes, "leaf"));
+    });
+    assert.ok(cids.every((cid) => elsewhere(scene, cid) > 0));
+  }));
+
+Deno.test("handOff() does not end if a node fails after it has confirmed its blocks", () =>
+  inVirtualTime(async (clock) => {
+    const { scene, held, handOffUntil } = await largeScene(clock);
+    const outcome = await handOffUntil((report) => {
+      const isAtEnd = isPastFirstPage(report) && report.blocks.done === held.length;
+      if (isAtEnd) scene.pool.node(1).manner = "dead";
+      return report.note === "waiting for 1 offline node";
+    });
+    assert.equal(outcome, undefined);
   }));
