@@ -4,8 +4,8 @@
 // the old name's tombstone before the new name, and a purge can erase where the file went. So the
 // rename first tells every member, whose collector then keeps all blocks below that root.
 //
-// The lease says nothing about whether the blocks exist, so only a rename may rely on it. It is
-// kept in memory: a restarted node deletes nothing until the rename's deadline has passed.
+// The lease says nothing about whether the blocks exist, so only a rename may skip their check. It
+// is kept in memory: a restarted node deletes nothing until the rename's deadline has passed.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
