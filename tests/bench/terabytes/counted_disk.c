@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -132,4 +133,20 @@ ssize_t read(int fd, void *to, size_t bytes) {
 int close(int fd) {
   if (fd >= 0 && fd < files_max) files[fd].kind = unknown;
   return syscall(SYS_close, fd);
+}
+
+// Adds 32 TiB of free space. With only the real disk's, a large model would be a full pool, and
+// the collector's walks would count toward every measurement.
+int statfs64(const char *path, struct statfs64 *info) {
+  int result = syscall(SYS_statfs, path, info);
+  if (result != 0 || !disk) return result;
+  uint64_t added = (32ull << 40) / info->f_bsize;
+  info->f_blocks += added;
+  info->f_bfree += added;
+  info->f_bavail += added;
+  return 0;
+}
+
+int statfs(const char *path, struct statfs *info) {
+  return statfs64(path, (struct statfs64 *)info);
 }

@@ -79,7 +79,8 @@ export class ModelNode {
     const isIdle = async () => {
       const workers: { name: string; state: string; progress: string | null }[] =
         JSON.parse(await this.request("/api/workers")).items;
-      return workers.every(({ name, state, progress }) =>
+      // On a node that is over half full, `versions` sleeps through a scan that takes hours.
+      return workers.filter(({ name }) => name !== "versions").every(({ name, state, progress }) =>
         state !== "running" && !progress?.includes("database check") &&
         (name !== "references" || progress?.includes("up to date"))
       );

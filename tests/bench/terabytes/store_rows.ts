@@ -21,7 +21,7 @@ export const storeRows: ModelRows = {
   async upload(model) {
     const node = await model.node();
     // A longer upload would find more and more of a small model's index in the cache.
-    const uploadMib = Math.max(uploadMibMin, model.gib / 4);
+    const uploadMib = Math.max(uploadMibMin, Math.min(1_024, model.gib / 2));
     await model.measure("upload, per MiB", async () => {
       await node.put("upload.mp4", uploadMib * MiB);
       await node.settle();
