@@ -67,7 +67,7 @@ const doomedListsSchema = `
     INSERT OR IGNORE INTO doomed_lists VALUES (old.id);
   END;`;
 
-/** Creates the index of blocks in the order of the disk. It is part of a released step. */
+/** Creates the index in disk order. A released migration uses this text, so do not change it. */
 export const createPlaceIndex = "CREATE INDEX blocks_by_place ON blocks (place)";
 
 /** The tables of the block store, for openDatabase(). */

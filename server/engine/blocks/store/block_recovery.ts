@@ -128,7 +128,7 @@ async function enterSorted(disk: StoreDisk, pass: SegmentPass): Promise<void> {
         yield entryOf(record, { file, segment, at: now() });
       }
     },
-    onSorting: () => pass.onProgress("all segments read; sorting their blocks"),
+    onProgress: pass.onProgress,
   });
 }
 

@@ -1,5 +1,5 @@
 // Checksums of large leaves, so that a node hashes a leaf only once. They are the states of one
-// CRC-32 after each piece of the leaf, so one pass checks any run of pieces:
+// CRC-32 after each piece, or every second one in a large leaf. One pass checks any run of them:
 //
 //   0 --piece 0--> sum 0 --piece 1--> sum 1 ... last sum, the CRC-32 of the whole leaf
 //
@@ -15,7 +15,7 @@ import { KiB } from "../../../../shared/base/limits.ts";
 import { codecOf } from "../../../../shared/blocks/cid.ts";
 import { isShardId } from "../../../../shared/blocks/shard_id.ts";
 
-/** The least that is read and checked of a leaf. A smaller leaf is hashed fast enough. */
+/** The unit in which parts of a leaf are checked. A smaller leaf is hashed fast enough. */
 export const pieceBytes = 32 * KiB;
 const sumBytes = 4;
 /** A leaf with more pieces gets one sum for every two, since sums are much of a large database. */
@@ -41,7 +41,7 @@ export function piecesAround(
   return { from: from - from % step, to: Math.min(size, Math.ceil(to / step) * step) };
 }
 
-/** The bytes that each sum of a leaf adds. Releases up to 0.8.0 stored a sum for every piece. */
+/** How many bytes of a leaf each checksum covers. Up to 0.8.0, that was always one piece. */
 export function stepOfSums(sums: Uint8Array, size: number): number {
   return sums.length === sumBytes * Math.ceil(size / pieceBytes) ? pieceBytes : 2 * pieceBytes;
 }

@@ -56,8 +56,9 @@ export interface IndexOptions {
 /** A filter is made again when it has taken more new blocks than it began with, and than these. */
 const filterAddsMin = 500_000;
 /**
- * A larger store has no filter. Loading one would cost its hard disk a seek for every few uploaded
- * blocks, and save none, because a new row needs the same page as its lookup.
+ * A larger store has no filter, so a lookup of an absent block may cost a seek. But loading one
+ * would cost a seek for every ten lookups after each start, until there had been one lookup for
+ * every four blocks. It saves an upload nothing, since a new row needs the same page as its lookup.
  */
 const filteredBytesMax = 128 * GiB;
 type Filter = Pick<TableFilter, "add" | "mayHave">;

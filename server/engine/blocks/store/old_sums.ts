@@ -13,7 +13,7 @@ import type { StepReport, Workers } from "../../../platform/work/workers.ts";
 
 export interface OldSumsOptions {
   readonly database: Database;
-  /** Whether the pool's last node has been upgraded, so that none goes back to 0.8.0. */
+  /** Whether the pool's last node has been upgraded, which ends the support for downgrades. */
   readonly isUpgraded: () => boolean;
   readonly isDiskFull: () => boolean;
   readonly workers: Pick<Workers, "start">;

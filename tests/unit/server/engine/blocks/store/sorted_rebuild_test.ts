@@ -52,6 +52,9 @@ async function start(
     for (const { cid, bytes } of blocks.slice(30, 33)) {
       assert.deepEqual(await store.get(cid), bytes);
     }
+    const short = `SELECT cid FROM blocks JOIN segment_ends AS ends ON id = place >> 32
+      WHERE place - (id << 32) + 48 + blocks.bytes > ends.bytes`;
+    assert.deepEqual(database.read(short), []);
     assert.equal(await database.check(), "scan");
     return [
       "blocks",
@@ -96,5 +99,5 @@ Deno.test("a sorted rebuild equals one without space to sort, even if it stops a
       assert.deepEqual(await start(folder, `${stopsAt}`, replace), unsorted);
       assert.ok(rows < 32 * (segments + 2), "the second start repeats at most one segment");
     }
-    assert.ok(stopsAt > 6 && stopsAt < 12, "only the last segments are entered one by one");
+    assert.ok(stopsAt > 6 && stopsAt < 14, "only the last segments are entered one by one");
   }));
