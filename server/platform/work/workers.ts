@@ -9,7 +9,7 @@
 
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
-import { MaintenanceWindow } from "../../../shared/base/maintenance_window.ts";
+import { dailyMaintenanceBefore, MaintenanceWindow } from "../../../shared/base/maintenance_window.ts";
 import type { WorkerSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { idlePollMs, IdleScheduler } from "./idle_scheduler.ts";
 import { type SavedLedger, TaskLedger } from "../../../shared/base/task_ledger.ts";
@@ -137,8 +137,12 @@ export class Workers {
     ledger.add(name, Date.now());
     const savePosition = (position: unknown): void => ledger.update(name, { position });
     let isPending = false;
+    let steppedAt = Date.now();
     return async (signal) => {
-      if (!this.#isDiskResting()) isPending = true;
+      // A task that was paused, or busy with one long step, can miss a whole window.
+      const missedWindow = steppedAt < dailyMaintenanceBefore(Date.now());
+      steppedAt = Date.now();
+      if (!this.#isDiskResting() || missedWindow) isPending = true;
       const { completedAt = 0, position } = ledger.get(name) ?? {};
       const task = { completedAt, position, savePosition, uptimeShare: ledger.uptimeShare };
       const report = await step(signal, !isPending, task);
