@@ -330,6 +330,7 @@ export const samples = {
       report: {
         scrub: { lastAt: at, isOverdue: false, periodDays: 7 },
         overdue: [{ name: "collector", completedAt: at, reason: "the worker is paused" }],
+        absent: [{ node: "n1", incarnation: 3 }],
         sleepers: [{ node: "n1", hours: 14 }],
       },
     },

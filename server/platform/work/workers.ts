@@ -9,7 +9,10 @@
 
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
-import { dailyMaintenanceBefore, MaintenanceWindow } from "../../../shared/base/maintenance_window.ts";
+import {
+  dailyMaintenanceBefore,
+  MaintenanceWindow,
+} from "../../../shared/base/maintenance_window.ts";
 import type { WorkerSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { idlePollMs, IdleScheduler } from "./idle_scheduler.ts";
 import { type SavedLedger, TaskLedger } from "../../../shared/base/task_ledger.ts";
@@ -148,7 +151,10 @@ export class Workers {
       const report = await step(signal, !isPending, task);
       if (report.completedAt !== undefined) {
         isPending = false;
-        ledger.update(name, { completedAt: report.completedAt });
+        // A date in the future was stored under a wrong clock.
+        if (report.completedAt <= Date.now()) {
+          ledger.update(name, { completedAt: report.completedAt });
+        }
       }
       return report;
     };

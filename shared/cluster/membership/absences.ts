@@ -99,6 +99,12 @@ export class Absences {
     return absence !== undefined && absence.state === state ? absence.countedMs : 0;
   }
 
+  /** The absent members, each with the last incarnation in which it is known to have run. */
+  absent(): { readonly id: string; readonly incarnation: number }[] {
+    return [...this.#current].filter(([, { state }]) => state !== "removed")
+      .map(([id, { incarnation }]) => ({ id, incarnation }));
+  }
+
   /** The nodes that were repeatedly removed while they slept, each with its longest sleep. */
   sleepers(wallMs: number): { readonly id: string; readonly longestMs: number }[] {
     return [...Map.groupBy(this.#recentSleeps(wallMs), ({ id }) => id)]

@@ -98,6 +98,10 @@ export const nodeReportShape = v.object({
     v.object({ lastAt: v.nullable(time), isOverdue: v.boolean(), periodDays: v.optional(count) }),
   ),
   overdue: fact(v.pipe(v.array(overdueTask), v.maxLength(reportedTasksMax))),
+  /** Offline members, each with the last SWIM incarnation in which it is known to have run. */
+  absent: fact(
+    v.pipe(v.array(v.object({ node, incarnation: count })), v.maxLength(reportedNodesMax)),
+  ),
   /** Nodes that are regularly offline beyond the grace period, each with its longest absence. */
   sleepers: fact(v.pipe(v.array(v.object({ node, hours: count })), v.maxLength(reportedNodesMax))),
   /** Present while syncs of the disk are slow: how long a typical one takes. */
@@ -190,7 +194,7 @@ export type NodeReport = Readonly<v.InferOutput<typeof nodeReportShape>>;
 
 /** The report for a profile that is too long. Every fault stays in it, with fewer details. */
 export function briefReport(
-  { tabs: _tabs, crowds: _crowds, sleepers: _sleepers, ...report }: NodeReport,
+  { tabs: _tabs, crowds: _crowds, sleepers: _sleepers, absent: _absent, ...report }: NodeReport,
 ): NodeReport {
   const { awaited, collectorWaits, keysOfOldSecret, mdns, refused, stoppedWorkers } = report;
   const reason = "they may belong to files whose metadata was lost";

@@ -94,6 +94,7 @@ export function sleepAdvice({ present, members, expelled }: Survey): Advice[] {
       `${verbFor(nodes, ["its", "their"])} copies.`,
     action:
       `To wait longer for any offline node, run \`skyring settings set grace ${graceDays}d\`. ` +
+      "Only the time in which the other nodes run counts. " +
       "Blocks with only one copy left are still repaired at once.",
     graceDays,
   }];

@@ -52,8 +52,10 @@ export class Checks {
       this.#equal("files", (await list("files")).sort(), [...files.keys()].sort());
       const trash = await list("trash");
       for (const { name, at, isDeleted } of replaced) {
-        if (!isDeleted || Date.now() - at >= retentionMs) continue;
-        this.#equal("trash", trash.find((one) => one === name), name);
+        const ageMs = Date.now() - at;
+        const listed = trash.find((one) => one === name);
+        if (isDeleted && ageMs < retentionMs) this.#equal("trash", listed, name);
+        if (ageMs > retentionMs + cleanupMs && isDeleted) this.#equal("trash", listed, undefined);
       }
     }
   }

@@ -25,7 +25,7 @@ interface AbsencePorts {
 export interface AbsenceWatch extends Pick<Absences, "countedMs"> {
   /** Takes in SWIM's current beliefs about all other members. */
   follow(members: readonly Remembered[]): void;
-  report(): Pick<NodeReport, "sleepers">;
+  report(): Pick<NodeReport, "absent" | "sleepers">;
   save(): Promise<void>;
 }
 
@@ -41,9 +41,18 @@ export function watchAbsences(ports: AbsencePorts): AbsenceWatch {
     countedMs: (id, state) => absences.countedMs(id, state),
     follow(members) {
       if (netmap.roster() === undefined) return;
-      const observed = members.map(({ id, incarnation, heardAt }) => (
-        { id, incarnation, state: netmap.stateOf(id), wasHeard: heardAt !== undefined }
-      ));
+      // A member may have returned while this node was off. SWIM forgets that when all nodes
+      // restart, but the nodes that saw it have stored the higher incarnation.
+      const reported = members.flatMap(({ facts }) => facts?.report?.absent ?? []);
+      const observed = members.map(({ id, incarnation, heardAt }) => ({
+        id,
+        incarnation: reported.reduce(
+          (last, one) => id.endsWith(one.node) ? Math.max(last, one.incarnation) : last,
+          incarnation,
+        ),
+        state: netmap.stateOf(id),
+        wasHeard: heardAt !== undefined,
+      }));
       const times = { now: ports.now(), wallMs: Date.now() };
       absences.observe(observed, { ...times, hearsCouncil: hearsCouncil(netmap) });
       if (absences.needsSaving) void save();
@@ -52,7 +61,15 @@ export function watchAbsences(ports: AbsencePorts): AbsenceWatch {
       const sleepers = absences.sleepers(Date.now())
         .filter(({ longestMs }) => longestMs > (ports.graceMs() ?? 0))
         .map(({ id, longestMs }) => ({ node: idEnding(id), hours: Math.ceil(longestMs / hourMs) }));
-      return { sleepers: sleepers.length > 0 ? sleepers.slice(0, reportedNodesMax) : undefined };
+      const absent = absences.absent().map(({ id, incarnation }) => ({
+        node: idEnding(id),
+        incarnation,
+      }));
+      return { absent: forReport(absent), sleepers: forReport(sleepers) };
     },
   };
+}
+
+function forReport<Item>(items: readonly Item[]): Item[] | undefined {
+  return items.length > 0 ? items.slice(0, reportedNodesMax) : undefined;
 }

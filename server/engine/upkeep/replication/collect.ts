@@ -256,7 +256,7 @@ export class Collector {
     if (this.#hasJustRestarted()) return { obstacle: "the node has just started" };
     if (!this.#hasRested()) {
       const obstacle = this.#walkFailure;
-      return obstacle === undefined ? { completedAt: clock.now() } : { obstacle };
+      return obstacle === undefined ? { completedAt: this.#rest.from } : { obstacle };
     }
     const { rows } = references;
     const due = await rows.whenCached(() => rows.unusedBy(dueBy, undefined, 1));
