@@ -62,6 +62,8 @@ for (const { bug, check, ...patch } of mutants) {
       patches: [patch],
       files: ["tests/pool/years/campaign.ts"],
     });
-    await assert.rejects(runYears(1, 2), { message: new RegExp(`^${check}: `) });
+    // Seed 1 includes the period of neglect, which is slow.
+    const seed = ["blocks", "warning", "clean health"].includes(check) ? 1 : 3;
+    await assert.rejects(runYears(seed, 2), { message: new RegExp(`^${check}: `) });
   });
 }
