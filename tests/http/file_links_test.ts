@@ -1,6 +1,7 @@
 // Links that follow a file, links that keep their version, and changing a link's expiry.
 
 import assert from "node:assert/strict";
+import { removeExpiredLinks } from "../../server/engine/access/links/new_links.ts";
 import { OwnRecords } from "../../server/engine/files/own/own_records.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { fileKey } from "../../shared/files/file_record.ts";
@@ -64,7 +65,7 @@ Deno.test("a link keeps its version until it expires, is revoked, or the owner p
     await bob(`DELETE /api/links/${two.id}`);
     assert.deepEqual(protectedSizes("bob/b"), []);
     clock.aheadMs = 48 * hourMs;
-    await office.link(bob, { names: ["bob/c"] }); // This removes the records of expired links.
+    await removeExpiredLinks({ own: ports.own, now: Date.now });
     assert.deepEqual(protectedSizes("bob/d"), ["shared".length]);
     await bob("DELETE /api/files/bob/d");
     clock.aheadMs = 60 * hourMs;

@@ -1,6 +1,7 @@
 // Share links: what they open, and what they must not open.
 
 import assert from "node:assert/strict";
+import { removeExpiredLinks } from "../../server/engine/access/links/new_links.ts";
 import { timesScript } from "../../server/api/app/static_files.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { sharedFilesMax } from "../../server/engine/access/links/picked_files.ts";
@@ -136,13 +137,13 @@ Deno.test("POST /api/shares refuses unknown names and times that are no future",
   assert.equal(await status({ name: "a", expires: new Date(now + 5_000).toISOString() }), 201);
 });
 
-Deno.test("a new link removes expired records and lists, also when another node is faster", async () => {
+Deno.test("expired links and their lists are removed, even if another node is faster", async () => {
   const { pool } = createFixture();
   const files = createPool({ ...pool.ports, isOwn: true });
   const put = (name: string) => files.push(ReadableStream.from([new Uint8Array(1)]), { name });
   const id = `${(now / 1_000 - 1).toString(36)}-x`;
   const expired = [`.skyring/shares/${id}`, `.skyring/records/links/${id}`];
-  for (const name of ["a", "b", ...expired]) await put(name);
+  for (const name of expired) await put(name);
   const seen = await files.entries({ prefix: ".skyring/", limit: 9 });
   assert.equal((await files.find(expired)).items.length, 2);
   const entries: typeof pool.entries = ({ prefix }) => {
@@ -151,14 +152,9 @@ Deno.test("a new link removes expired records and lists, also when another node 
     );
     return Promise.resolve({ ...seen, items });
   };
-  const fixture = createFixture({}, {
-    pool,
-    own: new OwnRecords({ ...files, entries }, pool.ports),
-  });
+  const own = new OwnRecords({ ...files, entries }, pool.ports);
   for (let turn = 0; turn < 2; turn++) {
-    const { url } = await (await share(fixture, { names: ["a", "b"], expires: now + 60_000 }))
-      .json();
-    assert.match(url, /^\/s\/.*\/2%20files\/$/);
+    await removeExpiredLinks({ own, now: () => now });
     assert.deepEqual((await files.find(expired)).items, []);
   }
 });

@@ -300,7 +300,12 @@ function workOnBuckets(options: NodeControlOptions, clock: ClockWatch): void {
   };
   const retentionMs = (): number => options.live.retention.periodMs();
   const clockIsRight = (): boolean => clock.fault() === undefined;
-  startRecordCleanup({ ...common, own, clockIsRight, retentionMs });
+  const zoneOf = (node: NodeId): string | undefined =>
+    network.netmap.roster()?.members.find(({ id }) => id === node)?.zone;
+  const isClockConfirmed = (): boolean =>
+    clock.confirmedBy().flatMap((id) => zoneOf(id) ?? [])
+      .some((zone) => zone !== zoneOf(network.self));
+  startRecordCleanup({ ...common, own, clockIsRight, isClockConfirmed, retentionMs });
   startAccountWork({ ...common, accounts, tokens, tabs });
 }
 

@@ -1,6 +1,12 @@
 // The periodic task that deletes the pool's expired internal records. One node does it for the
-// pool. It needs no saved position, because a later run finds only the records that are left.
+// pool. An interrupted run needs no cursor, because the next one finds only what is left.
+//
+// A clock that is ahead must not delete valid links. So unless another machine confirms the time,
+// expiry is judged by an earlier one (running_days.ts). The task's saved position lists those days.
 
+import * as v from "valibot";
+import { addRunningDay, safelyPassedTime } from "../../../shared/base/running_days.ts";
+import { isClockSet } from "../../../shared/cluster/consensus/clock.ts";
 import { isRefusal, messageOf } from "../../../shared/base/errors.ts";
 import { dailyTaskOverdueMs } from "../../../shared/base/task_ledger.ts";
 import { removeExpiredLinks } from "../../engine/access/links/new_links.ts";
@@ -15,26 +21,34 @@ export interface RecordCleanupOptions {
   readonly own: OwnRecords;
   readonly workers: Pick<Workers, "start">;
   readonly isOnDuty: () => boolean;
-  /** Whether this node's clock agrees with those of the other members. */
+  /** False while this node refuses changes because of its clock. */
   readonly clockIsRight: () => boolean;
+  /** Whether a member on another machine has the same time. */
+  readonly isClockConfirmed: () => boolean;
   /** How long the pool keeps earlier versions. */
   readonly retentionMs: () => number;
 }
 
-/** The pause between two batches. It also limits what a briefly wrong clock can delete. */
+/** The pause between two batches. */
 const everyMs = 30_000;
 const periodMs = 12 * 3_600_000;
+const daysShape = v.fallback(v.array(v.number()), []);
 
 /** Starts the task. */
 export function startRecordCleanup(options: RecordCleanupOptions): void {
   const step: WorkerOptions["step"] = async (_, isDiskResting, task) => {
     const now = Date.now();
     const idle = { more: false, progress: "up to date", completedAt: task?.completedAt ?? now };
-    if (isDiskResting || Math.abs(now - idle.completedAt) < periodMs) return idle;
+    if (isDiskResting || !isClockSet(now)) return idle;
+    const savedDays = v.parse(daysShape, task?.position);
+    const days = addRunningDay(savedDays, now);
+    if (days !== savedDays) task?.savePosition(days);
+    if (Math.abs(now - idle.completedAt) < periodMs) return idle;
     if (!options.isOnDuty()) return { more: false, progress: "left to another node" };
     if (!options.clockIsRight()) return { more: false, progress: "waiting for a correct clock" };
     try {
-      const removed = await removeBatch(options, now);
+      const passed = options.isClockConfirmed() ? now : safelyPassedTime(days);
+      const removed = passed === undefined ? 0 : await removeBatch(options, passed);
       if (removed === 0) return { ...idle, completedAt: now };
       return { more: false, progress: "deleting expired records" };
     } catch (error) {

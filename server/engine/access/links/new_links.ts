@@ -107,7 +107,6 @@ export async function createLink(
   // Another node may have overwritten a linked file before it learned of this link. Make sure that
   // the overwritten version is kept for the link.
   await tryToUpdateRetention(ports, { id, record, signal: maker.signal });
-  await removeExpiredLinks(ports);
   return { ...await listedLink(ports, { id, value: record }), expiresAt };
 }
 

@@ -49,6 +49,7 @@ export class ClockWatch {
   /** How far this clock is ahead of the others, if that is too far. */
   #aheadMs: number | undefined;
   #asked: readonly NodeId[] = [];
+  #agreeing: readonly NodeId[] = [];
   readonly #catchUps = new Set<Promise<unknown>>();
 
   constructor(options: ClockWatchOptions) {
@@ -104,6 +105,12 @@ export class ClockWatch {
       "against the other nodes";
   }
 
+  /** The members whose clocks matched this one at the last comparison, unless it jumped since. */
+  confirmedBy(): readonly NodeId[] {
+    const hasJumped = Math.abs(this.#drift() - (this.#base ?? Infinity)) >= offMsMin;
+    return hasJumped ? [] : this.#agreeing;
+  }
+
   /** How far this clock is ahead while it is wrong, in steps of ten seconds. */
   report(): { readonly aheadMs: number } | undefined {
     if (this.#aheadMs === undefined) return undefined;
@@ -132,14 +139,18 @@ export class ClockWatch {
     const { peers, ask, now, monotonic } = this.#options;
     const asked = this.#asked = peers().slice(0, askedMax);
     const readings: ClockReading[] = [];
+    const agreeing: NodeId[] = [];
     const ahead = (await Promise.all(asked.map(async (peer) => {
       const from = monotonic();
       const at = await ask(peer, signal);
       // Nobody knows at which moment of a long wait the member read its clock.
       if (at === undefined || monotonic() - from > offMsMin) return undefined;
       readings.push({ ms: at, at: monotonic() });
-      return now() - at - (monotonic() - from) / 2;
+      const aheadMs = now() - at - (monotonic() - from) / 2;
+      if (Math.abs(aheadMs) <= offMsMin) agreeing.push(peer);
+      return aheadMs;
     }))).filter((one) => one !== undefined).sort((one, other) => one - other);
+    this.#agreeing = agreeing;
     this.#options.clock.follow(fastestOf(readings, { ms: now(), at: monotonic() }));
     if (ahead.length === 0) {
       if (asked.length === 0) this.#base = this.#drift();

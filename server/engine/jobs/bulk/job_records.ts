@@ -94,10 +94,7 @@ export class JobRecords {
     await this.#own.files.push(ReadableStream.from([bytes]), file);
   }
 
-  /**
-   * Stores a job's undo data so that it outlives the job, and deletes some expired undo records.
-   * Never throws.
-   */
+  /** Stores a job's undo data so that it outlives the job. Never throws. */
   async keepUndo(id: string, { user, keyId, startedAt, undo }: JobRecord): Promise<void> {
     if (undo === undefined) return;
     try {

@@ -61,7 +61,7 @@ export function restoreRecorder(
       return { ...restore, lastAt: now(), authors };
     };
     try {
-      if (isFirst) await removeOldRestores(own, now());
+      if (isFirst) await removeOldRestores(own);
       await own.change(restoreRecords, { id, edit });
       missing.delete(author);
     } catch (error) {
@@ -120,8 +120,8 @@ export async function listRestores(
   return { items, next: Math.min(latest, now() - overlapMs) };
 }
 
-/** Deletes the expired records of restores, and the oldest ones if there are too many. */
-export async function removeOldRestores(own: OwnRecords, now: number): Promise<void> {
+/** Deletes the oldest records if there are too many. Given `now`, it also deletes expired ones. */
+export async function removeOldRestores(own: OwnRecords, now = -Infinity): Promise<void> {
   const all = await Array.fromAsync(own.all(restoreRecords));
   for (const [index, { id, value }] of all.entries()) {
     const isOld = index <= all.length - recordsMax || now - value.lastAt > keepMs;

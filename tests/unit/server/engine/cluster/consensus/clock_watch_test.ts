@@ -101,3 +101,12 @@ Deno.test("ClockWatch fetches the newest stamp of a member that has returned", a
   await watch.caughtUp();
   assert.deepEqual([clock.now() - time.wall, watch.caughtUp()], [9_000, undefined]);
 });
+
+Deno.test("confirmedBy() lists only members that have agreed since the last jump", async () => {
+  const { watch, time, compare } = watchOf([20, hour, undefined]);
+  assert.deepEqual(watch.confirmedBy(), []);
+  await compare();
+  assert.deepEqual(watch.confirmedBy(), ["node-0"]);
+  time.wall += hour;
+  assert.deepEqual(watch.confirmedBy(), []);
+});
