@@ -3,6 +3,9 @@
 
 import { fieldsOf } from "../../shared/api/fields.ts";
 import { statusAnswer } from "../../shared/api/node_answers.ts";
+import { settingsAnswer } from "../../shared/api/setting_answers.ts";
+import { tombstoneAgeMs } from "../../shared/base/limits.ts";
+import { parseDuration } from "../../shared/base/units.ts";
 import { hasCode, undefinedIf } from "../../shared/base/errors.ts";
 import { awaitsDecision, doubtedVersions } from "../../shared/sync/lost_versions.ts";
 import { isFolder, type Sides, topOf } from "../../shared/sync/sides.ts";
@@ -79,10 +82,10 @@ function isMostlyHere(here: Sides["here"], common: Sides["common"]): boolean {
 }
 
 /**
- * Protects the files that the pool may have lost in a rollback (lost_versions.ts). If the pool has
- * an older file instead, the synced version is forgotten. Otherwise, a rollback is possible only
- * after a restart that also invalidated the change feed's cursor, and the file is held until the
- * user decides (rollback_question.ts).
+ * Protects the files that the pool may have lost in a rollback (lost_versions.ts), by forgetting
+ * their synced versions, so that they are uploaded again. Unless the pool has an older file, a
+ * rollback is possible only after a restart that also invalidated the change feed's cursor. A file
+ * that is old enough to have left the trash is held until the user decides (rollback_question.ts).
  */
 export async function protectLostVersions(pass: Pass, sides: Listing): Promise<void> {
   const { command, command: { client, terminal }, folder, state } = pass;
@@ -90,6 +93,7 @@ export async function protectLostVersions(pass: Pass, sides: Listing): Promise<v
   const doubted = doubtedVersions(sides).filter(({ name }) => !vanished.has(name));
   const mayBeRolledBack = doubted.length > 0 && state.hasUncheckedListing &&
     (await statusOf(command)).bootId !== state.bootId;
+  const trashCutoff = mayBeRolledBack ? Date.now() - await trashPeriodMs(client) : -Infinity;
   const lost: string[] = [];
   await forEachConcurrent(doubted, askedAtOnce, async ({ name, base, isOlderThere }) => {
     if (!isOlderThere && !mayBeRolledBack) return;
@@ -97,7 +101,8 @@ export async function protectLostVersions(pass: Pass, sides: Listing): Promise<v
     // A file that was moved out of the folder leaves no version behind.
     const block = `/api/blocks/${base.cid}`;
     if (!isOlderThere && await undefinedIf("not_found", client.request("HEAD", block))) return;
-    if (!isOlderThere && sides.here.has(name)) return void vanished.add(name);
+    const mayHaveExpired = !isOlderThere && (base.modifiedAt ?? 0) <= trashCutoff;
+    if (mayHaveExpired && sides.here.has(name)) return void vanished.add(name);
     state.common.delete(name);
     if (sides.here.has(name)) lost.push(`${folder}/${name}`);
   });
@@ -114,6 +119,16 @@ export async function protectLostVersions(pass: Pass, sides: Listing): Promise<v
     `the pool no longer has the last synced content of ${someOf(lost.sort())}; the pool may have ` +
       "been restored to an earlier state, so the local content is uploaded again",
   );
+}
+
+/** How long the trash lasts. For a caller who may not read the settings, it assumes the default. */
+async function trashPeriodMs(client: Command["client"]): Promise<number> {
+  const answer = await client.json("GET", "/api/settings").catch((error) => {
+    if (!hasCode(error, "forbidden", "not_found")) throw error;
+  });
+  const { items } = readShape(settingsAnswer, answer ?? { items: [] });
+  const retention = items.find(({ name }) => name === "keep-versions")?.value ?? "";
+  return Math.min(tombstoneAgeMs, parseDuration(retention) ?? Infinity);
 }
 
 /** The CIDs of the earlier versions of a name. */

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { status } from "../../../http/app_fixture.ts";
+import { createFixturePool } from "../../../http/fixture_pool.ts";
 import { change, storedNames, syncBoth, textsOf } from "./synced_folders.ts";
 import { type VerbBench, withVerbs } from "../apps/cli/verb_bench.ts";
 
@@ -14,7 +15,8 @@ interface Bench extends VerbBench {
 }
 
 /** A bench whose folders `one` and `two` have synced the files `edited` and `kept`. */
-function inStep(test: (bench: Bench) => Promise<void>): Promise<void> {
+function inStep(test: (bench: Bench) => Promise<void>, retention = "30d"): Promise<void> {
+  const now = Date.now();
   let boots = 0;
   let isCursorExpired = false;
   const restart = ({ keepsFeed = false } = {}) => {
@@ -33,15 +35,45 @@ function inStep(test: (bench: Bench) => Promise<void>): Promise<void> {
         status: 410,
       });
     }
+    if (new URL(url).pathname === "/api/settings") {
+      const setting = { name: "keep-versions", value: retention, source: "pool", differing: [] };
+      return Response.json({ items: [setting] });
+    }
     const isStatus = new URL(url).pathname === "/api/status";
     return isStatus ? Response.json({ ...status, bootId: `boot ${boots}` }) : undefined;
-  });
+  }, { services: { pool: createFixturePool(() => now) } });
 }
 
 /** The clock of the pool in memory stands still, so a test dates a write itself. */
 async function shiftWrite({ pool }: Bench, { name, ms }: { name: string; ms: number }) {
   await pool.redate(name, (await pool.stat(name)).modifiedAt + ms);
 }
+
+Deno.test("sync sends again what the pool has lost when it was put back to a snapshot", () =>
+  inStep(async (bench) => {
+    const { one, two, pool } = bench;
+    const putBack = pool.snapshot();
+    const blocks = () => pool.ports.store.list(undefined, 100).map(({ cid }) => cid);
+    const held = blocks();
+    change(one, "edited", "second");
+    change(one, "new", "only here");
+    await syncBoth(bench);
+    change(one, "new", "only here, edited");
+    await bench.run("sync", "--once", "one", "shared");
+    await putBack();
+    await pool.lose(blocks().filter((cid) => !held.includes(cid)));
+    bench.restart();
+    const { complaints } = await bench.run("sync", "--once", "two", "shared");
+    assert.match(
+      complaints,
+      /no longer has the last synced content of shared\/edited, shared\/new; /,
+    );
+    bench.restart(); // The rollback has invalidated the other computer's cursor, too.
+    await syncBoth(bench);
+    const texts = ["first edited", "first kept", "only here", "only here, edited", "second"];
+    assert.deepEqual([...new Set(Object.values(textsOf(one)))].sort(), texts);
+    assert.deepEqual(textsOf(two), textsOf(one));
+  }));
 
 /** Replaces `edited` and deletes `gone` in the pool, and leaves no trace of the synced content. */
 async function vanish(bench: Bench): Promise<void> {
@@ -93,7 +125,7 @@ Deno.test("sync holds files and asks if it cannot tell a deletion from a rollbac
       for (const old of ["first edited", "first gone"]) {
         assert.equal(texts.includes(old), answer === "upload", old);
       }
-    });
+    }, "0s");
   }
 });
 
