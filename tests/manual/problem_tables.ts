@@ -114,6 +114,7 @@ const workerTasks: Readonly<Record<string, string>> = {
   "sets": "purges unused pages of file sets",
   "snapshots": "takes snapshots of the database",
   "token": "distributes the admin token",
+  "tombstones": "checks that the records of deleted names expire",
   "trim": "drops surplus copies",
   "versions": "purges excess earlier versions",
 };

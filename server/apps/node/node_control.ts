@@ -42,6 +42,7 @@ import type { NodeEngines } from "./node_engines.ts";
 import { takesRoom } from "../../engine/upkeep/policies/conversion_job.ts";
 import type { Policies } from "../../engine/upkeep/policies/policy_service.ts";
 import { dutyWorkers, isOnDuty } from "./node_network.ts";
+import { startTombstoneTask } from "../../engine/cluster/consensus/tombstone_task.ts";
 import { startRecordCleanup } from "./record_cleanup.ts";
 import { makePolicies } from "./node_policies.ts";
 import { startAccountWork } from "../../engine/access/people/account_work.ts";
@@ -171,7 +172,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
       jobs.resume();
       sweepBulkJobs(options, bulkJobs);
       limitVersions(options, { actions, collect });
-      workOnBuckets(options, clock);
+      startRecordUpkeep(options, clock);
       policies.start();
       options.network.report.add(startGrowth(ports.resize, options.workers));
     },
@@ -281,7 +282,7 @@ function sweepBulkJobs(options: NodeControlOptions, bulkJobs: BulkJobs): void {
   workers.start({ name: "jobs", everyMs: bulkSweepMs, step });
 }
 
-function workOnBuckets(options: NodeControlOptions, clock: ClockWatch): void {
+function startRecordUpkeep(options: NodeControlOptions, clock: ClockWatch): void {
   const { engines: { pool, own, catalog, sync, wantedBuckets: wanted }, network } = options;
   const common = {
     workers: dutyWorkers(options),
@@ -306,6 +307,8 @@ function workOnBuckets(options: NodeControlOptions, clock: ClockWatch): void {
     clock.confirmedBy().flatMap((id) => zoneOf(id) ?? [])
       .some((zone) => zone !== zoneOf(network.self));
   startRecordCleanup({ ...common, own, clockIsRight, isClockConfirmed, retentionMs });
+  const { workers, disk: { database, awake } } = options;
+  startTombstoneTask({ database, workers, netmap: network.netmap, now: awake.now });
   startAccountWork({ ...common, accounts, tokens, tabs });
 }
 

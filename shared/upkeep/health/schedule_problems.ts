@@ -18,6 +18,7 @@ const activities: Readonly<Record<string, string>> = {
   "old records": "deleting expired records",
   references: "checking which blocks are in use",
   snapshots: "a snapshot of its database",
+  tombstones: "removing the records of deleted names",
   versions: "limiting the space of earlier versions",
 };
 

@@ -100,7 +100,4 @@ export const consensusMigrations: readonly Migrations[] = [{
      );`,
     "DROP TABLE kept_value; ALTER TABLE offer ADD COLUMN content BLOB;",
   ],
-  // `tomb_ms` is NULL in all these rows, so the index lists them by rowid and stores no keys.
-  additions:
-    "CREATE INDEX IF NOT EXISTS register_empty ON register_row (tomb_ms) WHERE value IS NULL",
 }];

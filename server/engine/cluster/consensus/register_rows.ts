@@ -84,6 +84,12 @@ interface Overlay {
 /** How many keys each query reads when loading the keys of all consensus registers on disk. */
 const keysPerRead = 500;
 
+/**
+ * The `tomb_ms` of a row without a value. It puts the row into the index of tombstones, because
+ * building another index would read the whole table at startup. For 0.8.0, it never expires.
+ */
+export const emptyRowMark = Number.MAX_SAFE_INTEGER;
+
 interface StoredRow {
   readonly promised: Uint8Array | null;
   readonly accepted: Uint8Array | null;
@@ -254,11 +260,11 @@ function readRemovable(
   { beforeMs, after = [0, 0], limit }: RemovableQuery,
 ): RemovableRow[] {
   type Found = { slot: number; key: Uint8Array; ms: number; rowid: number };
-  const select = "SELECT slot, key, ifnull(tomb_ms, 0) AS ms, rowid FROM register_row";
+  const select = `SELECT slot, key, iif(tomb_ms = ${emptyRowMark}, 0, tomb_ms) AS ms, rowid
+                  FROM register_row`;
   const [afterMs, afterRow] = after;
   const empty = afterMs > 0 ? [] : database.read<Found>(
-    `${select} INDEXED BY register_empty
-     WHERE value IS NULL AND tomb_ms IS NULL AND rowid > ? ORDER BY rowid LIMIT ?`,
+    `${select} WHERE tomb_ms = ${emptyRowMark} AND rowid > ? ORDER BY rowid LIMIT ?`,
     afterRow,
     limit,
   );
@@ -316,7 +322,8 @@ function rowStatements(write: RegisterWrite): Statement[] {
     case "row": {
       const { promised, accepted, value, key } = write.row;
       if (write.isPromise === true && promised !== null) {
-        const sql = `INSERT INTO register_row (slot, key, promised) VALUES (?, ?, ?)
+        const sql = `INSERT INTO register_row (slot, key, promised, tomb_ms)
+                     VALUES (?, ?, ?, ${emptyRowMark})
                      ON CONFLICT (slot, key) DO UPDATE SET promised = excluded.promised`;
         return [{ sql, params: [write.slot, keyBytes(key), ballotBytes(promised)] }];
       }
@@ -389,7 +396,7 @@ function wholeSlots(
 }
 
 function valueParams(value: Value | null): SqlValue[] {
-  if (value === null) return [null, null];
+  if (value === null) return [null, emptyRowMark];
   return [encodeValue(value), expires(value) ? value.stamp[0] : null];
 }
 
