@@ -1,6 +1,7 @@
 // What `leave` and `leave --erase` leave on a disk, including after a crash at any write.
 
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import {
   eraseIfMarked,
@@ -110,4 +111,28 @@ Deno.test("erasure fails while the disk with the blocks is missing, and then fin
     await createFiles(root, ["disk/segments/1", "disk/photo.jpg"]);
     await assert.rejects(refuseErasedFolder(folder), /is erased/);
     assert.deepEqual(namesIn(join(root, "disk")), ["photo.jpg"]);
+  }));
+
+Deno.test("erasure keeps other files in folders that have the names of the node's", () =>
+  inFolder(async (root) => {
+    const cid = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku";
+    const others = [
+      "disk/202401/photo.jpg",
+      "disk/imported/photo.jpg",
+      "disk/lists/shopping",
+      "node/snapshots/monday/photo.jpg",
+      "node/thumbnails/photo.jpg",
+    ];
+    const own = [
+      `disk/000001/${cid}`,
+      "disk/checked",
+      "disk/lists/1.list",
+      "node/snapshots/2027-01-02T030000.000Z.records",
+      `node/thumbnails/${cid}.new`,
+    ];
+    await createFiles(root, [...others, ...own]);
+    await Deno.symlink(join(root, "disk"), join(root, "node/blocks"));
+    await markDeparted(join(root, "node"), "id", { erase: true });
+    await eraseIfMarked(join(root, "node"), unreadLog);
+    assert.deepEqual([...others, ...own].filter((name) => existsSync(join(root, name))), others);
   }));

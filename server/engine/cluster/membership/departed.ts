@@ -9,7 +9,7 @@
 //
 // Only known names are deleted, because a data folder may contain unrelated files.
 
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import * as v from "valibot";
 import {
   namesIn,
@@ -23,6 +23,7 @@ import { syncFolder } from "../../../platform/work/system.ts";
 import { parseJsonAs } from "../../../platform/work/json.ts";
 import type { Log } from "../../../platform/work/log.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
+import { parseCid } from "../../../../shared/blocks/cid.ts";
 import { listed } from "../../../../shared/base/words.ts";
 
 const markFile = "left";
@@ -61,7 +62,11 @@ const erasedNames = [
 const temporaryEnding = /(?:\.new|\.probe|-shm|-journal)$/;
 /** These may hold the only key to a backup, or the only record of a file. */
 const keptFolder = /^(?:backups|damaged(?:-\d+)?)$/;
-const blockPart = /^(?:segments|lists|quarantine|staging|reserve|checked|imported|\d{6,})$/;
+/** The folders and files that a node creates in `blocks/`. */
+const blockFolder = /^(?:segments|lists|quarantine|staging|\d{6,})$/;
+const blockMark = /^(?:reserve|checked|imported)$/;
+const segmentFile = /^\d+(?:\.list)?$/;
+const snapshotFile = /^(?:[\dT.-]+Z\.records|unfinished)$/;
 
 /**
  * Durably records that the folder's node `id` has left.
@@ -160,7 +165,9 @@ function describeKept(folder: string): string {
 async function removeDurably(folder: string, name: string): Promise<void> {
   const path = join(folder, name);
   try {
-    if (name === "blocks" && await isElsewhere(path, folder)) await empty(path);
+    if (name === "blocks" && await isElsewhere(path, folder)) await emptyBlocks(path);
+    else if (name === "snapshots") await removeOwnFolder(path, (file) => snapshotFile.test(file));
+    else if (name === "thumbnails") await removeOwnFolder(path, isCid);
     else await removeIfThere(path, { recursive: true });
     await syncFolder(folder);
   } catch (cause) {
@@ -176,9 +183,30 @@ async function isElsewhere(path: string, parent: string): Promise<boolean> {
 }
 
 /** Removes what a node has put there. The rest of that disk is not its own. */
-async function empty(folder: string): Promise<void> {
-  for (const name of namesIn(folder).filter((one) => blockPart.test(one))) {
-    await removeIfThere(join(folder, name), { recursive: true });
+async function emptyBlocks(root: string): Promise<void> {
+  for (const name of namesIn(root).filter((one) => blockFolder.test(one))) {
+    const hasSegments = name === "segments" || name === "lists";
+    await removeOwnFolder(join(root, name), hasSegments ? (file) => segmentFile.test(file) : isCid);
+  }
+  await removeOwnFiles(root, (file) => blockMark.test(file));
+}
+
+/** Keeps a folder that has other content: a disk may have had its own `snapshots/` or `202401/`. */
+async function removeOwnFolder(folder: string, isOwn: (name: string) => boolean): Promise<void> {
+  if ((await statIfThere(folder))?.isDirectory !== true) return;
+  await removeOwnFiles(folder, isOwn);
+  if (namesIn(folder).length > 0 || await isElsewhere(folder, dirname(folder))) return;
+  await removeIfThere(folder);
+}
+
+async function removeOwnFiles(folder: string, isOwn: (name: string) => boolean): Promise<void> {
+  for (const { name, isDirectory } of await Array.fromAsync(Deno.readDir(folder))) {
+    if (isDirectory || !isOwn(name.replace(temporaryEnding, ""))) continue;
+    await removeIfThere(join(folder, name));
   }
   await syncFolder(folder);
+}
+
+function isCid(name: string): boolean {
+  return parseCid(name).ok;
 }
