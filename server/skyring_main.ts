@@ -51,19 +51,7 @@ async function run(): Promise<number | void> {
   }
   // `cluster` with a word after it is an order to a running cluster, so a verb of the client.
   const isOrder = name === "cluster" && /^\w/.test(args[0] ?? "");
-  if (isOrder || !isProgramName(name)) {
-    const client = partFile("server/apps/cli/main.ts");
-    // V8's flags nearly halve the memory of these commands, and only a new process accepts them.
-    const needsV8Flags = !isSingleFile && (name === "backup" || name === "rescue");
-    if (isDeno && !needsV8Flags) return await load(client);
-    const flags = ["--allow-all"];
-    if (needsV8Flags) {
-      const { v8Arguments } = await import("./apps/launch/permissions.ts");
-      flags.push(...v8Arguments());
-    }
-    const all = [...partArguments(client, flags), ...words];
-    return await startDeno(all, { isSupervised: false }).ended;
-  }
+  if (isOrder || !isProgramName(name)) return await runClient();
   // A client command starts sooner without these.
   const { readSettings, rightsOfGateway, rightsOfNode } = await import("./apps/launch/launch.ts");
   const { machineZone, machineZoneVariable } = await import("./apps/launch/machine.ts");
@@ -99,6 +87,20 @@ async function run(): Promise<number | void> {
   const rights = rightsOf[name](isHelp ? [] : args);
   const all = [...partArguments(file, rights), ...args];
   return await startDeno(all, { isSupervised: !needsAllRights }).ended;
+}
+
+async function runClient(): Promise<number | void> {
+  const client = partFile("server/apps/cli/main.ts");
+  // V8's flags nearly halve the memory of these commands, and only a new process accepts them.
+  const needsV8Flags = !isSingleFile && (name === "backup" || name === "rescue");
+  if (isDeno && !needsV8Flags) return await load(client);
+  const flags = ["--allow-all"];
+  if (needsV8Flags) {
+    const { v8Arguments } = await import("./apps/launch/permissions.ts");
+    flags.push(...v8Arguments());
+  }
+  const all = [...partArguments(client, flags), ...words];
+  return await startDeno(all, { isSupervised: false }).ended;
 }
 
 async function load(file: string): Promise<void> {
