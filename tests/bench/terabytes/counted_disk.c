@@ -31,6 +31,8 @@ typedef struct {
 static Disk *disk;
 static struct { Kind kind; uint64_t first_page; } files[files_max];
 static int lock;
+// Each byte of a segment counts as this many, so that tiny leaves can stand for large ones.
+static long segment_scale = 1;
 
 static uint64_t first_page_of(int fd) {
   struct stat info;
@@ -48,6 +50,8 @@ static Disk *map_disk(const char *path) {
 __attribute__((constructor)) static void attach(void) {
   const char *path = getenv("COUNTED_DISK");
   if (path) disk = map_disk(path);
+  const char *scale = getenv("COUNTED_DISK_SCALE");
+  if (scale) segment_scale = atol(scale);
 }
 
 // Makes a page the most recently used of its cache set. Returns whether it was cached.
@@ -92,9 +96,10 @@ static ssize_t count(int fd, off_t offset, ssize_t bytes, int is_write) {
   Kind kind = bytes > 0 ? kind_of(fd) : ignored;
   if (kind == ignored || (kind == segment && is_write)) return bytes;
   if (offset < 0) offset = lseek(fd, 0, SEEK_CUR) - bytes;
-  uint64_t first = files[fd].first_page + offset / page_bytes;
-  uint64_t last = files[fd].first_page + (offset + bytes - 1) / page_bytes;
-  int is_direct = kind == segment && bytes >= direct_bytes_min;
+  long scale = kind == segment ? segment_scale : 1;
+  uint64_t first = files[fd].first_page + offset * scale / page_bytes;
+  uint64_t last = files[fd].first_page + ((offset + bytes) * scale - 1) / page_bytes;
+  int is_direct = kind == segment && (scale > 1 || bytes >= direct_bytes_min);
   int misses = 0;
   while (__sync_lock_test_and_set(&lock, 1)) usleep(20);
   for (uint64_t page = first; page <= last; page++) misses += is_direct || !touch(disk, page);
@@ -102,7 +107,9 @@ static ssize_t count(int fd, off_t offset, ssize_t bytes, int is_write) {
   if (is_write) {
     disk->pages_written += last - first + 1;
   } else if (misses > 0) {
-    disk->seeks += first + near_pages_before < disk->head || first >= disk->head + near_pages_after;
+    // Direct I/O rounds a read to whole pages, so that consecutive reads overlap by up to two.
+    uint64_t before = near_pages_before + 2 * (scale - 1);
+    disk->seeks += first + before < disk->head || first >= disk->head + near_pages_after;
     disk->head = last;
     if (kind == database) disk->pages_read += misses;
   }

@@ -5,6 +5,8 @@ import type { ModelNode } from "./model_node.ts";
 /** One size of the model. */
 export interface Model {
   readonly gib: number;
+  /** The size of its page cache. */
+  readonly cacheBytes: number;
   /** A temporary folder. */
   readonly folder: string;
   /**
@@ -14,7 +16,7 @@ export interface Model {
   /** Reports what `work` costs the node. The counts and the CPU time are divided by `per`. */
   measure(name: string, work: () => Promise<unknown>, per?: number): Promise<void>;
   /** Reports any other figure. */
-  add(name: string, value: number, unit: string): void;
+  add(name: string, value: number, unit: string, note?: string): void;
 }
 
 /** Measurements by their names in `--rows`. Each runs once for each size. */

@@ -20,6 +20,7 @@ import { createCountedDisk } from "./counted_disk.ts";
 import { fillFolder, modelFiles } from "./model_folder.ts";
 import { ModelNode } from "./model_node.ts";
 import type { Model, ModelRows } from "./model_row.ts";
+import { moveRows } from "./move_rows.ts";
 import { segmentRows } from "./segment_rows.ts";
 import { storeRows } from "./store_rows.ts";
 import { fileRows } from "./file_rows.ts";
@@ -28,6 +29,7 @@ import { hugeFileRows } from "./huge_file_rows.ts";
 const allRows: ModelRows = {
   ...fileRows,
   ...storeRows,
+  ...moveRows,
   ...backupRows,
   ...segmentRows,
   ...hugeFileRows,
@@ -54,13 +56,15 @@ export async function terabyteCosts(bench: Bench, options: TerabyteOptions): Pro
   for (const gib of options.sizesGib) {
     bench.report.heading(`A model of ${gib} GiB, cached like ${options.asTib} TiB`);
     const folder = await Deno.makeTempDir({ dir: bench.folder });
-    const disk = await createCountedDisk(folder, cacheBytes * gib / (1_024 * options.asTib));
+    const modelCacheBytes = cacheBytes * gib / (1_024 * options.asTib);
+    const disk = await createCountedDisk(folder, modelCacheBytes);
     const node = new ModelNode(folder, disk);
     let building: Promise<void> | undefined;
     const model: Model = {
       gib,
+      cacheBytes: modelCacheBytes,
       folder,
-      add: (name, value, unit) => bench.report.add(`${gib} GiB: ${name}`, value, unit),
+      add: (name, ...figure) => bench.report.add(`${gib} GiB: ${name}`, ...figure),
       async node() {
         assert.ok(
           gib <= wholeGibMax || options.rows?.every((name) => outlineRows.includes(name)),
