@@ -66,6 +66,11 @@ const patienceMs = 900_000;
 /** While the pool has space, the first scan rests so many times as long as it works. */
 const restTimes = 200;
 const restMsMax = 5_000;
+/** A collection walks all files on every node, so the next one waits this many times as long. */
+const collectRestTimes = 4;
+const collectRestMsMax = 4 * 3_600_000;
+/** Above this share of the capacity, freeing space matters more than the speed of uploads. */
+const urgentShare = 0.95;
 
 /** Starts the loop. @throws never */
 export function startVersionLimit(options: VersionLimitOptions): void {
@@ -75,6 +80,7 @@ export function startVersionLimit(options: VersionLimitOptions): void {
   /** Since when this node waits for space; undefined while it is not on duty. */
   let waitsSince: number | undefined;
   let hasJustCollected = false;
+  let lastCollection = { endedAt: -Infinity, tookMs: 0 };
   /** The bytes of all versions are at most these: what the last scan found, and all new ones. */
   let bytesMax = Infinity;
   const progress = () =>
@@ -101,11 +107,23 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     return { more: false, progress: text, completedAt: clock.now() };
   }
 
+  function isCollectionDue(): boolean {
+    const { used, capacity } = space();
+    const restedMs = Math.abs(clock.now() - lastCollection.endedAt);
+    // A collection across a suspension or a clock change can seem to have taken days.
+    const restMs = Math.min(collectRestMsMax, collectRestTimes * lastCollection.tookMs);
+    return restedMs >= restMs || used >= urgentShare * capacity;
+  }
+
   async function collectUnused(signal: AbortSignal): Promise<StepReport> {
-    await collect(signal);
-    hasJustCollected = true;
-    scannedAt = -Infinity;
-    released.forgetUntil(clock.now() - patienceMs);
+    if (isCollectionDue()) {
+      const startedAt = clock.now();
+      await collect(signal);
+      lastCollection = { endedAt: clock.now(), tookMs: clock.now() - startedAt };
+      hasJustCollected = true;
+      scannedAt = -Infinity;
+      released.forgetUntil(clock.now() - patienceMs);
+    }
     return { more: false, progress: "waiting until unused blocks are deleted" };
   }
 

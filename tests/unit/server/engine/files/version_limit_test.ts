@@ -226,3 +226,32 @@ Deno.test("a pool that is full of ended versions collects them, and gives up no 
   for (let turn = 0; turn < 3; turn++) await limit.turn();
   assert.deepEqual(limit.gone, ["anna/1"], "it stayed full after their blocks had gone");
 });
+
+Deno.test("a nearly full pool rests between slow collections, until space is urgent", async () => {
+  const space = { capacity: 100, used: 92 };
+  let now = 0;
+  let collectingMinutes = 0;
+  let step;
+  startVersionLimit({
+    ...defaults,
+    isOnDuty: () => true,
+    space: () => space,
+    isConverting: () => true,
+    catalog: { onChange: () => undefined },
+    workers: { start: (options) => step = options.step },
+    clock: { now: () => now },
+    collect: () => {
+      now += 10 * minuteMs;
+      collectingMinutes += 10;
+      return Promise.resolve();
+    },
+  });
+  const collectingShare = async () => {
+    collectingMinutes = 0;
+    for (const end = now + 1_000 * minuteMs; now < end; now += minuteMs) await step();
+    return collectingMinutes / 1_000;
+  };
+  assert.equal(await collectingShare(), 0.2);
+  space.used = 96;
+  assert.ok(await collectingShare() > 0.9);
+});
