@@ -26,6 +26,9 @@ const paths = ["info&copies=0", "info&copies=estimate", "versions", "blocks"]
  */
 const onBlocks = /\b(FROM|INTO|UPDATE|JOIN) \w*(block|sums|uses|unused|segment|prefixes)/;
 
+/** Loads the Bloom filter in the background. Stores over 128 GiB have none, which bounds it. */
+const loadsFilter = /^SELECT cid FROM blocks WHERE cid > /;
+
 async function request(node: LocalNode, path: string, init?: RequestInit): Promise<string> {
   const response = await node.fetch(path, init);
   const text = await response.text();
@@ -78,7 +81,7 @@ function measureActions(leaves: number): Promise<Map<string, number>> {
       await waitFor(deferredMs);
       costs.set(`${label}: written`, writes.rows);
       for (const [query, rows] of reads.take()) {
-        if (onBlocks.test(query)) costs.set(`${label}: ${query}`, rows);
+        if (onBlocks.test(query) && !loadsFilter.test(query)) costs.set(`${label}: ${query}`, rows);
       }
     };
     const readLeaf = (index: number) => (one: LocalNode) =>
@@ -87,6 +90,9 @@ function measureActions(leaves: number): Promise<Map<string, number>> {
       });
     for (const path of paths) await measure(path, () => request(node, path));
     await measure("first bytes", () => readLeaf(0)(node));
+    await measure("restart", () => node.stop().then(() => node.start()), 20_000);
+    node.kill();
+    await measure("start after a kill", () => node.start(), 20_000);
     await measure(
       "PROPFIND",
       () => request(node, "/dav/images/", { method: "PROPFIND", headers: { depth: "1" } }),

@@ -68,6 +68,8 @@ const partOf = { calm: 20, short: 4 } as const;
 const aheadMs = 1_000;
 /** While blocks come or go, every count is old at once. So the next one may wait this long. */
 const movingMs = 10_000;
+/** A member that has just started usually knows its gaps by then, which saves a lookup per block. */
+const gapsWaitMs = 10_000;
 /**
  * While copies are missing, other members may get some without a change of the facts. So counts go
  * on. Their rest grows to a share of the time without a change, up to a multiple of their own time.
@@ -92,6 +94,8 @@ export class CopyCounter {
   #restMs = 0;
   /** The members that were repairing when the last count began, and that count's duration. */
   #previous = { repairing: "", tookMs: 0 };
+  /** Since when some online member has not reported its gaps. */
+  #gapsUnknownSince: number | undefined;
 
   constructor(options: CopyCounterOptions) {
     this.#options = options;
@@ -227,6 +231,7 @@ export class CopyCounter {
 
   /** Each block has a copy at each of its owners. */
   async #countCalm(basis: string): Promise<CopyCount> {
+    this.#gapsUnknownSince = undefined;
     const { ring } = this.#options;
     const placed = ring.placement();
     const members = placed.members.length;
@@ -257,6 +262,7 @@ export class CopyCounter {
       (slot) => placed.ownersOf(slot as Slot, 1)[0],
     );
     const isWhole = await this.#findGaps(signal);
+    if (isWhole === undefined) return undefined;
     const counted = (use: Use, slot: Slot): Counted => {
       const form = { cid: use.cid, use, need: needOf(use.cid), replicas: use.replicas };
       const owners = placed.ownersOf(slot, widthOf(form));
@@ -307,9 +313,12 @@ export class CopyCounter {
     return count.short > 0 && answering === members.length ? { ...count, zoneBacklog } : count;
   }
 
-  /** Returns a test of whether a member reports that it has all its blocks of a slot. */
-  async #findGaps(signal: AbortSignal): Promise<(id: NodeId, slot: Slot) => boolean> {
-    const { ring, store, talk, isOldRelease } = this.#options;
+  /**
+   * Returns a test of whether a member reports that it has all its blocks of a slot, or undefined
+   * if a missing report is still worth waiting for.
+   */
+  async #findGaps(signal: AbortSignal): Promise<((id: NodeId, slot: Slot) => boolean) | undefined> {
+    const { ring, store, talk, clock, isOldRelease } = this.#options;
     const roster = this.#options.roster();
     const gaps = new Map(this.#whole().map((id) => [id, new Set<number>()]));
     // With few blocks, a direct lookup is as fast as asking members for their gaps, and fresher.
@@ -320,6 +329,12 @@ export class CopyCounter {
         const reply = id === ring.self ? this.gaps(request) : await talk.ask(id, request, signal);
         if (reply?.kind === "gaps" && reply.slots !== null) gaps.set(id, new Set(reply.slots));
       }));
+      const isKnown = roster.members.every(({ id }) =>
+        gaps.has(id) || !this.#answers(id) || isOldRelease?.(id)
+      );
+      this.#gapsUnknownSince = isKnown ? undefined : this.#gapsUnknownSince ?? clock.now();
+      const waitedMs = Math.abs(clock.now() - (this.#gapsUnknownSince ?? -Infinity));
+      if (waitedMs < gapsWaitMs) return undefined;
     }
     return (id, slot) => gaps.get(id)?.has(slot) === false;
   }
