@@ -16,7 +16,7 @@ export interface PoolLook {
   /** Whether this node is a member and serves requests. */
   readonly isReady: boolean;
   readonly nodes: readonly Pick<NodeSnapshot, "id" | "name" | "state" | "phase">[];
-  readonly health: Pick<HealthReport, "summary" | "problems">;
+  readonly health: Pick<HealthReport, "summary" | "problems" | "advice">;
 }
 
 /** One message. The first one of a node lists the members that it has found. */

@@ -67,8 +67,9 @@ export function assertFits(plan: MovePlan, bytes: number): void {
   if (plan.keptBytes <= bytes) return;
   const text = `Cannot shrink to ${formatSize(bytes)}: the node would still have to store ` +
     formatSize(plan.keptBytes);
+  const { colocation: _, ...counts } = plan;
   throw new SkyringError("full", text, {
-    data: { ...plan, needed: plan.keptBytes, have: bytes },
+    data: { ...counts, needed: plan.keptBytes, have: bytes },
   });
 }
 
