@@ -119,7 +119,8 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
     async page({ after, limit, renamedSince }) {
       const { catalog } = ports;
       await ports.assertReadable();
-      if (after === null || catalog.rebuilding) await requireFresh(ports);
+      // Behind a gateway, another node may have served the earlier pages.
+      await requireFresh(ports);
       const page = catalog.page({ after: safeCursor(after), limit });
       const read = async (keys: readonly RecordKey[]) => {
         await requireFresh(ports);
