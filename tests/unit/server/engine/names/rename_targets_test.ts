@@ -46,8 +46,8 @@ for (const isReadable of [true, false]) {
     await world.run();
     world.now += 600_000;
     if (isReadable) world.onFetch = () => (write("new"), { stale: false });
+    world.onCatchUp = () => enter(world, "old", left("new"));
     const collected = world.collect();
-    enter(world, "old", left("new"));
     if (isReadable) assert.equal(await collected, 0);
     else await assert.rejects(collected, /new name of a renamed file/);
     assert.ok(versions.every(({ cid }) => world.store.has(cid)));

@@ -59,6 +59,8 @@ export class ReferenceWorld {
   onTurn: () => void = nothing;
   /** Runs when the node reads a record from a quorum. */
   onFetch: () => { stale: boolean } = () => ({ stale: true });
+  /** Runs when a collection begins to catch up with the other nodes. */
+  onCatchUp: () => void = nothing;
   /** After so many writes, the table's file takes no more, as if the process had died. */
   writesLeft = Infinity;
   hasInner = true;
@@ -230,7 +232,10 @@ export class ReferenceWorld {
       nameOf: String,
       talk: { ask: () => Promise.resolve(undefined) },
       activity: { oldestPushMs: () => 0 },
-      quietMs: () => 0,
+      quietMs: () => {
+        this.onCatchUp();
+        return 0;
+      },
       fetchRecord: () => Promise.resolve(this.onFetch()),
       compareWith: () => Promise.resolve(),
     };
