@@ -51,7 +51,8 @@ export function knownJobs(ports: KnownJobPorts): KnownJobs {
   return {
     jobs() {
       // A job that this node has taken over is still known under its former node.
-      const others = control.told().filter(({ node }) => node !== self);
+      const others = control.told().filter(({ node }) => node !== self)
+        .map((job) => markIfOffline(ports, job));
       const all = new Map([...others, ...jobs.list()].map((job) => [job.id, job]));
       for (const job of poolJobs()) all.set(job.id, shown(job));
       return [...all.values()].sort((one, other) => one.startedAt - other.startedAt);
@@ -65,6 +66,12 @@ export function knownJobs(ports: KnownJobPorts): KnownJobs {
       return shown(recorded, jobs.get(id) ?? await askFor(ports, id).catch(() => undefined));
     },
   };
+}
+
+/** The last report of an offline node would promise progress that it cannot make. */
+function markIfOffline({ nodes }: KnownJobPorts, job: JobSnapshot): JobSnapshot {
+  if (jobEnded(job) || !isGone(nodes().find(({ id }) => id === job.node)?.state)) return job;
+  return { ...job, note: `waiting for ${job.name}, which is offline`, timeLeftMs: null };
 }
 
 async function askFor(ports: KnownJobPorts, id: string): Promise<JobSnapshot> {
@@ -82,7 +89,7 @@ async function askFor(ports: KnownJobPorts, id: string): Promise<JobSnapshot> {
     control.note(job);
     return job;
   }
-  if (told !== undefined) return told;
+  if (told !== undefined) return markIfOffline(ports, told);
   const silent = asked.filter((peer, at) =>
     answers[at]?.status === "rejected" &&
     nodes().some((one) => one.id === peer && !isGone(one.state))
