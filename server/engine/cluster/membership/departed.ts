@@ -158,8 +158,8 @@ function describeKept(folder: string): string {
   const advice = "Remove its service, container or settings, which may contain the pool secret";
   const kept = namesIn(folder).filter((name) => keptFolder.test(name)).sort();
   if (kept.length === 0) return advice;
-  return `It keeps ${listed(kept.map((name) => `${name}/`))}, which may contain keys and file ` +
-    `names: save what you need, and delete the rest. ${advice}`;
+  return `It keeps ${listed(kept.map((name) => `${name}/`))}, which may contain file names ` +
+    `and a backup's only key: save what you need, and delete the rest. ${advice}`;
 }
 
 async function removeDurably(folder: string, name: string): Promise<void> {
