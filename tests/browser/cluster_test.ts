@@ -82,7 +82,7 @@ async function journey(
 
     await page.goto(`${node}/ui/nodes`);
     const links = page.getByRole("link", { name: /^(Pause|Remove|Add)…?/ });
-    assert.deepEqual(await links.allInnerTexts(), ["Add a machine…"]);
+    assert.deepEqual(await links.allInnerTexts(), ["Add a machine…", "Add a disk…"]);
     assert.deepEqual(errors, []);
   });
 }
