@@ -9,15 +9,20 @@ import { tombstoneAgeMs, tombstoneRestMs } from "../../../../shared/base/limits.
 import { dailyMaintenanceBefore } from "../../../../shared/base/maintenance_window.ts";
 import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
 import { listed } from "../../../../shared/base/words.ts";
+import type { NodeId } from "../../../../shared/base/ids.ts";
+import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import type { TaskState, WorkerOptions, Workers } from "../../../platform/work/workers.ts";
-import type { Netmap } from "../membership/netmap.ts";
 import { emptyRowMark } from "./register_rows.ts";
 
 interface TombstoneTaskOptions {
   readonly database: Database;
   readonly workers: Pick<Workers, "start">;
-  readonly netmap: Pick<Netmap, "roster" | "isUsable" | "nameOf">;
+  readonly netmap: {
+    roster(): Roster | undefined;
+    isUsable(id: NodeId): boolean;
+    nameOf(id: NodeId): string;
+  };
   /** Monotonic time in milliseconds. */
   readonly now: () => number;
 }
