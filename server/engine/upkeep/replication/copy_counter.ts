@@ -68,7 +68,7 @@ const partOf = { calm: 20, short: 4 } as const;
 const aheadMs = 1_000;
 /** While blocks come or go, every count is old at once. So the next one may wait this long. */
 const movingMs = 10_000;
-/** A member that has just started usually knows its gaps by then, which saves a lookup per block. */
+/** A member that has just started usually knows its gaps by then, saving a lookup per block. */
 const gapsWaitMs = 10_000;
 /**
  * While copies are missing, other members may get some without a change of the facts. So counts go
