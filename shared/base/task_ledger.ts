@@ -27,7 +27,7 @@ const taskShape = v.object({
 /** The stored form of a ledger. */
 export const ledgerShape = v.object({
   tasks: v.record(v.string(), taskShape),
-  /** Until the time `at`, the node ran for `ranMs` out of `spanMs`. Both sums decay with age. */
+  /** The share of time that the node was on, as of `at`. Recent weeks count more than old ones. */
   uptime: v.object({ at: v.number(), ranMs: v.number(), spanMs: v.number() }),
 });
 

@@ -430,7 +430,7 @@ export function sumWaste(database: Database, bytesMin: number): number {
   return database.readOne<{ waste: number }>(wasteSql, bytesMin)?.waste ?? 0;
 }
 
-/** As sumWaste(), on another thread. */
+/** Sums the unused bytes of closed segments like sumWaste(), without blocking the main thread. */
 export async function loadWaste(database: Database, bytesMin: number): Promise<number> {
   return (await database.readAsync<{ waste: number }>(wasteSql, bytesMin))[0]?.waste ?? 0;
 }
