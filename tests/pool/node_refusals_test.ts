@@ -52,7 +52,8 @@ simulatedTest("a backup and a restore fail if they lose the quorum midway", asyn
   const { next } = await (await node.fetch("/api/backup/records?limit=1")).json();
   for (const other of pool.nodes.slice(1)) other.kill();
   const page = await node.fetch(`/api/backup/records?cursor=${next}`);
-  assert.match(await page.text(), /no_quorum/);
+  assert.match(await page.text(), /Cannot list all files for the backup/);
+  assert.equal(page.status, 504);
   const restored = await node.fetch("/api/backup/records", {
     method: "POST",
     headers: { "content-type": "application/json" },
