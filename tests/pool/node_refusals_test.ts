@@ -54,12 +54,16 @@ simulatedTest("a backup and a restore fail if they lose the quorum midway", asyn
   const page = await node.fetch(`/api/backup/records?cursor=${next}`);
   assert.match(await page.text(), /Cannot list all files for the backup/);
   assert.equal(page.status, 504);
-  const restored = await node.fetch("/api/backup/records", {
-    method: "POST",
-    headers: { "content-type": "application/json" },
-    body: JSON.stringify({ items }),
-  });
-  assert.match(await restored.text(), /read_only|no_quorum/);
+  const restore = () =>
+    node.fetch("/api/backup/records", {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ items }),
+    });
+  // Until the node notices that it is alone, it attempts each record.
+  const attempted = await (await restore()).json();
+  assert.deepEqual(attempted.items.map(({ outcome }) => outcome), ["failed", "failed"]);
+  assert.match(await (await restore()).text(), /read_only|no_quorum/);
 });
 
 simulatedTest("a restarted node collects nothing while earlier holds may apply", async () => {
