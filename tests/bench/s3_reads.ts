@@ -69,6 +69,11 @@ export async function fill(
   });
 }
 
+/** Alternates the order, because a store's background work slows down the one measured after it. */
+export function orderOf<Store>(stores: readonly Store[], round: number): readonly Store[] {
+  return round % 2 === 0 ? stores : stores.toReversed();
+}
+
 /** Measures all stores. `first` has their first round, in which caches fill and V8 compiles. */
 export async function inTurns(
   stores: readonly Way[],
@@ -77,8 +82,7 @@ export async function inTurns(
   const done = stores.map((store) => ({ store, rounds: [] as Round[] }));
   for (let round = 0; round <= rounds; round++) {
     const ms = round === 0 ? 2 * roundMs : roundMs;
-    // Alternate the order, because a store's background work slows down the one measured after it.
-    for (const { store, rounds } of round % 2 === 0 ? done : done.toReversed()) {
+    for (const { store, rounds } of orderOf(done, round)) {
       rounds.push(await roundOf(store, { read, ms }));
     }
   }
@@ -93,7 +97,7 @@ export async function firstReads(stores: readonly Way[], read: Read): Promise<Ta
   const done = stores.map((store) => ({ store, rounds: [] as Round[] }));
   for (let round = 0; round <= rounds; round++) {
     const fresh = { ...read, folder: `fresh-${round}` };
-    for (const { store, rounds } of done) {
+    for (const { store, rounds } of orderOf(done, round)) {
       await fill(store, fresh);
       rounds.push(await roundOf(store, { read: fresh, ms: Infinity, countMax: read.objects }));
     }

@@ -11,7 +11,7 @@ import { folderPushes } from "./folder_push.ts";
 import { type Figure, quantile, type Report } from "./report.ts";
 import { areInstalled } from "./rival_process.ts";
 import { region } from "./s3_client.ts";
-import { fill, firstReads, inTurns, type Read, readsOf, type Tally } from "./s3_reads.ts";
+import { fill, firstReads, inTurns, orderOf, type Read, readsOf, type Tally } from "./s3_reads.ts";
 import { isInstalled, type S3Store, startStore, type StoreName } from "./s3_stores.ts";
 import type { Bench } from "./scenarios.ts";
 
@@ -184,7 +184,7 @@ async function puts({ report, folder, bytes }: Bench, stores: readonly S3Store[]
   const runs = stores.map((store) => ({ store, rates: [] as number[], costs: [] as number[] }));
   for (let run = 0; run < putRuns; run++) {
     writeNewContent(path, bytes);
-    for (const { store: { door, cpuSeconds }, rates, costs } of runs) {
+    for (const { store: { door, cpuSeconds }, rates, costs } of orderOf(runs, run)) {
       const [cpu, startMs] = [cpuSeconds(), performance.now()];
       const endpoint = door.certificate === undefined
         ? ["--endpoint-url", `http://127.0.0.1:${door.port}`]
