@@ -93,9 +93,9 @@ export async function awaitJob(
   id: string,
 ): Promise<{ readonly job: Job; readonly answer: Record<string, unknown> }> {
   const { client, terminal, now, signal } = command;
-  const progress = startProgress({ label: "waits", total: undefined, terminal, now });
-  let bar: ReturnType<typeof startProgress> | undefined;
-  let [shown, total] = [0, 0];
+  let progress = startProgress({ label: "waiting", total: undefined, terminal, now });
+  let shown = 0;
+  let total = 0;
   let misses = 0;
   try {
     for (;;) {
@@ -112,23 +112,26 @@ export async function awaitJob(
       }
       if (job.state !== "waiting" && job.state !== "running") return { job, answer };
       const hasSteps = kindsWithSteps.has(job.kind);
-      const isNewStep = hasSteps && (job.bytes.done < shown || job.bytes.total < 0.98 * total);
+      // The steps after a pass over the blocks still report its figures, and must not show them.
+      const isBetweenPasses = hasSteps && job.bytes.done >= job.bytes.total;
+      const bytes = isBetweenPasses ? { done: 0, total: 0 } : job.bytes;
+      const isNewStep = hasSteps && (bytes.done < shown || bytes.total < 0.98 * total);
       // A job of several nodes learns its size from one after the other.
-      if (isNewStep || job.bytes.total > 1.02 * total) {
-        (bar ?? progress).end();
-        total = job.bytes.total;
-        shown = job.bytes.done;
-        bar = startProgress({ label: job.what, total, terminal, now });
-        bar.skip(shown);
+      if (isNewStep || bytes.total > 1.02 * total) {
+        progress.end();
+        total = bytes.total;
+        shown = bytes.done;
+        progress = startProgress({ label: job.what, total: total || undefined, terminal, now });
+        progress.skip(shown);
       }
-      bar?.add(Math.max(0, job.bytes.done - shown));
-      if (bar === undefined) progress.label(printable(noteOf(job)));
-      else bar.label(printable(hasSteps || job.state === "waiting" ? job.note : job.what));
-      shown = Math.max(shown, job.bytes.done);
+      if (total > 0) progress.add(Math.max(0, bytes.done - shown));
+      const step = hasSteps || job.state === "waiting" ? job.note : job.what;
+      progress.label(printable(total === 0 ? noteOf(job) : step));
+      shown = Math.max(shown, bytes.done);
       await waitFor(pollMs, signal);
     }
   } finally {
-    (bar ?? progress).end();
+    progress.end();
   }
 }
 

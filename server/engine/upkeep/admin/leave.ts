@@ -212,7 +212,7 @@ async function awaitSettled(
     if (mayExit) return;
     const note = unsettled === 0
       ? "waiting until enough nodes have recorded that this node left"
-      : `transferring the metadata of ${counted(unsettled, "ring slot")} to other nodes`;
+      : `sending file metadata to other nodes (${counted(unsettled, "part")} left)`;
     report({ note });
     await clock.sleep(pollMs, signal);
     signal.throwIfAborted();
