@@ -148,7 +148,8 @@ export function progressLine(
   terminal: { readonly errorIsTerminal: boolean; readonly columns: number },
 ): string {
   const { done, total, bytesPerSecond, donePerSecond = bytesPerSecond, label } = state;
-  const rate = formatRate(bytesPerSecond);
+  const isComparing = bytesPerSecond < 1 && donePerSecond >= 1;
+  const rate = isComparing ? "unchanged" : formatRate(bytesPerSecond);
   const width = Math.max(10, terminal.columns - 1);
   if (total === undefined) {
     const line = done === 0 ? label : `${label}  ${formatSize(done)}  ${rate}`;

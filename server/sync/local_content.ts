@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import type { Step } from "../../shared/sync/sides.ts";
+import type { Command } from "../command/command.ts";
 import { infoAt, type LocalEntry } from "../transfer/local/local_entry.ts";
 import { type Hashes, hashOf } from "../transfer/same_content.ts";
 import { isEvicted } from "./evicted_files.ts";
@@ -74,15 +75,17 @@ export class DownloadSources implements Disposable {
 
 /** Returns the CID of a local file if a synced file has the same content. */
 export async function syncedCidOf(
+  command: Command,
   local: LocalEntry,
-  { database: { synced }, hashes = new Map() }: {
+  { database: { synced }, hashes }: {
     readonly database: StateDatabase;
-    readonly hashes: Hashes | undefined;
+    readonly hashes: Hashes;
   },
 ): Promise<string | undefined> {
   const [[, sample] = []] = synced.where("size = ? LIMIT 1", local.size);
   if (sample === undefined || local.size === 0 || kindOf(local) !== "file") return undefined;
   // Ignore a read error here, since the attempt to upload the file will report it.
-  const cid = await hashOf(local, { chunkBytes: sample.chunkBytes, hashes }).catch(() => "");
+  const cid = await hashOf(command, local, { chunkBytes: sample.chunkBytes, hashes })
+    .catch(() => "");
   return synced.names("size = ? AND cid = ? LIMIT 1", local.size, cid).length > 0 ? cid : undefined;
 }

@@ -244,10 +244,8 @@ async function push(round: Round, name: string): Promise<string> {
   if (!found.isRecent) requireAsFound(found.path, found);
   const local = { ...found, mode: modeToSend(round, { name, from: name }) };
   const source = { name: await composedName(round, name), local };
-  const cid = await syncedCidOf(found, {
-    database: round.state.database,
-    hashes: survey.hashes.get(name),
-  });
+  const hashes = survey.hashes.get(name) ?? new Map();
+  const cid = await syncedCidOf(command, found, { database: round.state.database, hashes });
   const onRetry = () => {
     requireSameFolders(round, name);
     // The planned file may have been renamed, and its successor must not get its ID.
@@ -261,7 +259,7 @@ async function push(round: Round, name: string): Promise<string> {
   let keptBytes = 0;
   const onKept = (bytes: number) => void (keptBytes = bytes);
   const counting = { progress, onKept, onUnsent: () => onKept(local.size) };
-  const upload = { task, encrypt: undefined, onlyIf, onRetry, isBatched: true };
+  const upload = { task, encrypt: undefined, onlyIf, onRetry, hashes, isBatched: true };
   const file = await send(command, { ...upload, ...counting, ...round.remote.condition }).catch(
     (error) => {
       throw infoAt(found.path) === undefined ? changedMeanwhile(found.path) : error;

@@ -256,7 +256,7 @@ export async function checkContents(command: Command, listing: Listing): Promise
       for (const content of contents) {
         if (await hasContent(command, { local, content, hashes })) found.push(content.cid);
       }
-      for (const chunkBytes of chunkSizes) await hashOf(local, { chunkBytes, hashes });
+      for (const chunkBytes of chunkSizes) await hashOf(command, local, { chunkBytes, hashes });
       if (local.born && local.inode && !isSameIdentity(local, entryAt(local.path))) {
         throw new Deno.errors.NotFound();
       }

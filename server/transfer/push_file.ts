@@ -16,7 +16,6 @@ import { formOfFlags } from "../command/file_form.ts";
 import type { Command } from "../command/command.ts";
 import {
   ChangedMeanwhile,
-  cidOfLocal,
   entryOf,
   firstCidOfLocal,
   type LocalEntry,
@@ -25,6 +24,7 @@ import {
 } from "./local/local_entry.ts";
 import type { Progress } from "../command/progress.ts";
 import type { Source, Task } from "./push_plan.ts";
+import { type Hashes, hashOf } from "./same_content.ts";
 import { type Growth, readSteady, rereadBytesMax } from "./local/steady_read.ts";
 
 /** Bytes per read from standard input. */
@@ -48,6 +48,8 @@ export interface PushOptions extends Pick<WriteOptions, "unlessRenamed"> {
   readonly encrypt: EncryptFor | undefined;
   readonly progress: Progress;
   readonly onlyIf?: WriteOptions["onlyIf"];
+  /** The hashes of the file as it was found, which save reading it again. */
+  readonly hashes?: Hashes;
   /** Called if the pool had the content, so that the file only got its name. */
   readonly onUnsent?: () => void;
   /** Called with the bytes that were not sent, because the replaced version has them. */
@@ -106,7 +108,7 @@ export async function pushFile(
     ? task.cid
     : isOwn
     ? undefined
-    : await knownCid(command, source);
+    : await knownCid(command, source, given.isAgain ? undefined : given.hashes);
   if (known !== undefined) {
     const file = await client.files.link(name, known, options).catch(sendInstead);
     if (file !== undefined) {
@@ -160,6 +162,7 @@ export function partBytesIn(flags: Command["args"]["flags"]): number | undefined
 async function knownCid(
   command: Command,
   { local }: Source,
+  hashes: Hashes | undefined,
 ): Promise<string | undefined> {
   if (local === undefined || local.size < chunkBytesLarge) return undefined;
   const left = unaskedLeft.get(command) ?? 0;
@@ -168,7 +171,7 @@ async function knownCid(
     const first = firstCidOfLocal(local.path, chunkBytesLarge);
     await command.client.request("HEAD", `/api/blocks/${first}?quick=1`);
     unaskedLeft.delete(command);
-    return await cidOfLocal(local, chunkBytesLarge);
+    return await hashOf(command, local, { chunkBytes: chunkBytesLarge, hashes });
   } catch {
     unaskedLeft.set(command, unaskedFiles);
     return undefined; // the pool does not have it, or else sending tells what is wrong

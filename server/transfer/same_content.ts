@@ -2,14 +2,17 @@
 // it has, only its bytes show for sure, because programs change files and put their dates back.
 
 import { Buffer } from "node:buffer";
+import { basename } from "node:path";
 import { hasCode } from "../../shared/base/errors.ts";
-import { chunkBytesDefault } from "../../shared/base/limits.ts";
+import { chunkBytesDefault, MiB } from "../../shared/base/limits.ts";
+import { printable } from "../../shared/base/visible.ts";
 import { chunkBytesOf } from "../../shared/blocks/file_layout.ts";
 import { dateOf, kindOf } from "../../shared/files/file_attributes.ts";
 import { type Content, isSameStamp } from "../../shared/sync/sides.ts";
 import { type OldCopy, PoolVersion, readerOf } from "../../web/client/changed_leaves.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import type { Command } from "../command/command.ts";
+import { startProgress } from "../command/progress.ts";
 import {
   changedMeanwhile,
   cidOfLocal,
@@ -28,13 +31,16 @@ export type Hashes = Map<number, string>;
 /** How far the clocks of this machine and of a node may differ. */
 export const clockSlackMs = 60_000;
 
+/** A smaller file is read in about a second, so a progress bar would only flicker. */
+const progressBytesMin = 128 * MiB;
+
 /**
  * Compares both files. `trustsDate`: the same size and date count as the same content. Encrypted
  * content cannot be hashed here, so without that trust it counts as other content.
  * @throws the system's error
  */
 export async function compare(
-  command: Pick<Command, "client">,
+  command: Command,
   { local, known, isEncrypted, trustsDate }: {
     readonly local: LocalEntry;
     readonly known: KnownFile;
@@ -61,12 +67,26 @@ function hasOtherMode(local: LocalEntry, known: KnownFile): boolean {
 
 /** The CID of a local file in blocks of this size. @throws the system's error */
 export async function hashOf(
+  { terminal, now, signal }: Command,
   local: LocalEntry,
-  { chunkBytes, hashes }: { readonly chunkBytes: number; readonly hashes: Hashes },
+  { chunkBytes, hashes }: { readonly chunkBytes: number; readonly hashes?: Hashes | undefined },
 ): Promise<string> {
-  const hash = hashes.get(chunkBytes) ?? await cidOfLocal(local, chunkBytes);
-  hashes.set(chunkBytes, hash);
-  return hash;
+  const known = hashes?.get(chunkBytes);
+  if (known !== undefined) return known;
+  const label = printable(`comparing ${basename(local.path)}`);
+  const progress = local.size < progressBytesMin
+    ? undefined
+    : startProgress({ label, total: local.size, terminal, now });
+  try {
+    const hash = await cidOfLocal(local, chunkBytes, (bytes) => {
+      signal.throwIfAborted();
+      progress?.add(bytes);
+    });
+    hashes?.set(chunkBytes, hash);
+    return hash;
+  } finally {
+    progress?.end();
+  }
 }
 
 /**
@@ -75,7 +95,7 @@ export async function hashOf(
  * @throws the system's error, SkyringError
  */
 export async function hasContent(
-  { client }: Pick<Command, "client">,
+  command: Command,
   { local, content, isLikely = true, hashes = new Map() }: {
     readonly local: LocalEntry;
     readonly content: Content;
@@ -83,9 +103,10 @@ export async function hasContent(
     readonly hashes?: Hashes;
   },
 ): Promise<boolean> {
+  const { client } = command;
   const { cid, size } = content;
   if (local.size !== size || kindOf(local) !== kindOf(content)) return false;
-  const hash = await hashOf(local, {
+  const hash = await hashOf(command, local, {
     chunkBytes: content.chunkBytes || chunkBytesOf(size),
     hashes,
   });
@@ -143,7 +164,7 @@ async function hasBytes(local: LocalEntry, body: ReadableStream<Uint8Array>): Pr
  * @throws {ChangedMeanwhile}; the system's error, SkyringError
  */
 export async function requireContent(
-  command: Pick<Command, "client">,
+  command: Command,
   { path, content }: { readonly path: string; readonly content: Content },
 ): Promise<void> {
   const local = entryAt(path);

@@ -162,6 +162,7 @@ export function targetOf(path: string): Uint8Array {
 export async function cidOfLocal(
   { path, ...entry }: Pick<LocalEntry, "path" | "mode">,
   chunkBytes: number,
+  onRead?: (bytes: number) => void,
 ): Promise<Cid> {
   const dag = createDagBuilder({ linksMax: linksMaxOf(chunkBytes), hash: hashBlock });
   const kind = kindOf(entry);
@@ -169,6 +170,7 @@ export async function cidOfLocal(
   for await (const { digest, size } of kind === "file" ? leavesOf(path, chunkBytes) : []) {
     dag.add({ cid: cidOfDigest(digest, "raw"), size });
     isEmpty = false;
+    onRead?.(size);
   }
   if (!isEmpty) return dag.finish().root;
   return cidOfDigest(hashBlock(kind === "link" ? targetOf(path) : new Uint8Array(0)), "raw");

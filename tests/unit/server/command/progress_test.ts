@@ -138,5 +138,5 @@ Deno.test("startProgress() counts unchanged blocks for the time left, but not fo
     now += 1_000;
     progress.keep(10_000_000);
   }
-  assert.match(written.at(-1) ?? "", /50.0 MB of 100 MB +0 B\/s +5 s left$/);
+  assert.match(written.at(-1) ?? "", /50.0 MB of 100 MB +unchanged +5 s left$/);
 });
