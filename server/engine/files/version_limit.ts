@@ -22,8 +22,9 @@ import { formatSize } from "../../../shared/base/units.ts";
 import { nodesOfForm } from "../../../shared/upkeep/policies/form.ts";
 import type { Catalog, CatalogChange } from "../names/catalog.ts";
 import type { Clock } from "../../platform/work/clock.ts";
-import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import type { StepReport, TaskState, Workers } from "../../platform/work/workers.ts";
 import { tallyContents, trimFolder } from "./spare_versions.ts";
+import { estimateVersions } from "./version_estimate.ts";
 import type { Pool } from "./pool.ts";
 import type { HoldRules } from "./pool_ports.ts";
 import {
@@ -127,7 +128,31 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     return { more: false, progress: "waiting until unused blocks are deleted" };
   }
 
-  async function step(signal: AbortSignal, isDiskResting = false): Promise<StepReport> {
+  function discardBound(error: unknown): never {
+    bytesMax = Infinity;
+    throw error;
+  }
+
+  /** Most first scans find little, so they run slowly while the pool has space. */
+  async function scanSlowly(scan: Parameters<typeof estimateVersions>[1]): Promise<StepReport> {
+    const pace = (workedMs: number): number =>
+      isFullAt(space()) ? 0 : Math.min(restMsMax, restTimes * workedMs);
+    const estimate = await estimateVersions(options, { ...scan, pace }).catch(discardBound);
+    bytesMax += estimate.bytes;
+    waitsSince = clock.now(); // a whole conversion may have passed meanwhile
+    if (estimate.isResumed && bytesMax <= share() * space().capacity) {
+      // A resumed estimate is no upper bound, so another scan follows at the usual interval.
+      bytesMax = Infinity;
+      scannedAt = clock.now();
+    }
+    return { more: true, progress: progress() };
+  }
+
+  async function step(
+    signal: AbortSignal,
+    isDiskResting?: boolean,
+    task?: TaskState,
+  ): Promise<StepReport> {
     const isCollected = hasJustCollected;
     hasJustCollected = false;
     if (!isOnDuty()) {
@@ -155,23 +180,14 @@ export function startVersionLimit(options: VersionLimitOptions): void {
       return { more: false, progress: progress(), obstacle: "unused blocks must be deleted first" };
     }
     if (isFull && !isCollected) return await collectUnused(signal);
-    // Most first scans find little, so they go slowly. Nothing is given up on their old figures.
-    const isPaced = !isFull && bytesMax === Infinity;
-    const pace = (workedMs: number) =>
-      isPaced && !isFullAt(space()) ? Math.min(restMsMax, restTimes * workedMs) : 0;
+    const isFirstScan = bytesMax === Infinity;
     bytesMax = 0;
     scannedNodeCount = nodeCount;
-    const tally = await tallyContents(options, { measure, signal, pace }).catch((error) => {
-      bytesMax = Infinity;
-      throw error;
-    });
+    if (isFirstScan && !isFull) return await scanSlowly({ measure, signal, task });
+    const tally = await tallyContents(options, { measure, signal }).catch(discardBound);
     const { spareBytes, permanentBytes } = tally.totals();
     const past = spareBytes.values().reduce((sum, bytes) => sum + bytes, 0);
     bytesMax += past;
-    if (isPaced) {
-      waitsSince = clock.now(); // a whole conversion may have passed meanwhile
-      return { more: true, progress: progress() };
-    }
     scannedAt = clock.now();
     const storedMax = now.used - permanentBytes;
     const allowed = allowedBytes({ ...now, used }, { past, storedMax, share: share() });

@@ -13,8 +13,9 @@
 import { join } from "node:path";
 import { crc32 } from "node:zlib";
 import * as v from "valibot";
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { recordJsonSchema } from "../../../../shared/names/record_json.ts";
+import { isMissingFile } from "../../../platform/disk/disk_errors.ts";
 import { namesIn, readAt, removeIfThere, writeAll } from "../../../platform/disk/durable_file.ts";
 import { syncFile, syncFolder } from "../../../platform/work/system.ts";
 import { jsonOfRecord, recordOfJson, type SavedRecord } from "./saved_record.ts";
@@ -32,6 +33,10 @@ const firstSchema = v.object({
 });
 const lastSchema = v.object({ records: v.number() });
 
+/** The part of an unfinished file that has been written, with the CRC-32 of its bytes. */
+export const writtenShape = v.object({ bytes: v.number(), records: v.number(), crc: v.number() });
+export type WrittenPart = v.InferOutput<typeof writtenShape>;
+
 /** What a node knew of its pool. */
 export type KnownPool = v.InferOutput<typeof poolSchema>;
 
@@ -46,6 +51,16 @@ export interface Findings {
 export interface RecordFile {
   readonly path: string;
   readonly at: number;
+}
+
+interface RecordContent {
+  readonly pool: KnownPool;
+  readonly state?: string | undefined;
+  readonly pages: AsyncIterable<readonly SavedRecord[]>;
+  /** Continues the unfinished file after this part, which canResume() must have accepted. */
+  readonly resumeAfter?: WrittenPart | undefined;
+  /** Called after each page has been written. */
+  readonly onWritten?: (part: WrittenPart) => Promise<void>;
 }
 
 const namePattern = /^(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d\.\d{3}Z)\.records$/;
@@ -82,13 +97,12 @@ export function recordFilesIn(folder: string): RecordFile[] {
  */
 export async function writeRecordFile(
   folder: string,
-  { now, isExact, beforeNaming, ...content }: {
+  { now, isExact, beforeNaming, keepsUnfinished, ...content }: RecordContent & {
     readonly now: number;
     /** Names the file after `now` even if another one has a later time. */
     readonly isExact?: boolean;
-    readonly pool: KnownPool;
-    readonly state?: string | undefined;
-    readonly pages: AsyncIterable<readonly SavedRecord[]>;
+    /** Whether the file is kept after a failure, so that a later call can resume it. */
+    readonly keepsUnfinished?: () => boolean;
     /** Writes what must be on disk before the file counts. It gets the file's path. */
     readonly beforeNaming?: (path: string) => Promise<void>;
   },
@@ -109,8 +123,36 @@ export async function writeRecordFile(
     await syncFolder(place);
     return { path, records };
   } finally {
-    await removeIfThere(temporary);
+    if (!keepsUnfinished?.()) await removeIfThere(temporary);
   }
+}
+
+/**
+ * Whether the unfinished file describes this pool and still begins with the `written` part. That
+ * part was not synced, so a power failure may have damaged it. @throws system errors
+ */
+export async function canResume(
+  folder: string,
+  { written, pool }: { readonly written: WrittenPart; readonly pool: KnownPool },
+): Promise<boolean> {
+  const path = join(snapshotsFolder(folder), unfinished);
+  using file = await undefinedIf(isMissingFile, Deno.open(path));
+  if (file === undefined) return false;
+  const buffer = new Uint8Array(readBytes);
+  let crc = 0;
+  for (let left = written.bytes; left > 0;) {
+    const count = await file.read(buffer.subarray(0, left));
+    if (count === null) return false;
+    crc = crc32(buffer.subarray(0, count), crc);
+    left -= count;
+  }
+  return crc === written.crc &&
+    JSON.stringify(headOfRecordFile(path).pool) === JSON.stringify(pool);
+}
+
+/** Frees the space of an unfinished file. @throws system errors */
+export async function discardUnfinished(folder: string): Promise<void> {
+  await removeIfThere(join(snapshotsFolder(folder), unfinished));
 }
 
 /** The records of a file, without the damaged ones. @throws system errors */
@@ -141,16 +183,28 @@ export function headOfRecordFile(
 
 async function writeLines(
   path: string,
-  { pool, state, pages }: Pick<Parameters<typeof writeRecordFile>[1], "pool" | "state" | "pages">,
+  { pool, state, pages, resumeAfter, onWritten }: RecordContent,
 ): Promise<number> {
-  using file = await Deno.open(path, { write: true, create: true, truncate: true, mode: 0o600 });
-  const write = (values: readonly unknown[]) =>
-    writeAll(file, new TextEncoder().encode(values.map(lineOf).join("")));
-  let records = 0;
-  await write([{ format: 1, pool, state }]);
+  const isNew = resumeAfter === undefined;
+  using file = await Deno.open(path, { write: true, create: true, truncate: isNew, mode: 0o600 });
+  let { bytes, records, crc } = resumeAfter ?? { bytes: 0, records: 0, crc: 0 };
+  const write = async (values: readonly unknown[]): Promise<void> => {
+    if (values.length === 0) return;
+    const lines = new TextEncoder().encode(values.map(lineOf).join(""));
+    bytes += lines.length;
+    crc = crc32(lines, crc);
+    await writeAll(file, lines);
+  };
+  if (isNew) {
+    await write([{ format: 1, pool, state }]);
+  } else {
+    await file.truncate(bytes);
+    await file.seek(bytes, Deno.SeekMode.Start);
+  }
   for await (const page of pages) {
     await write(page.map(jsonOfRecord));
     records += page.length;
+    await onWritten?.({ bytes, records, crc });
   }
   await write([{ records }]);
   await syncFile(file);

@@ -2,34 +2,41 @@
 // addresses of its pool (record_file.ts). The index of blocks is left out, because the segments
 // rebuild it. Votes are left out, so no snapshot can bring them back.
 //
-// A snapshot is read page by page while the node works. It follows renames instead of reading at
-// a single moment, so no long transaction holds up the database's checkpoints.
+// An interrupted snapshot resumes if no record has changed since its last checkpoint. Otherwise it
+// starts again, because related records from before and after a long gap may not fit together.
 //
 // Invariant: the loop takes none while the catalog may lack names. So it never replaces a good
 // snapshot by an empty one.
 
+import * as v from "valibot";
 import { messageOf, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { sha256, toHex } from "../../../../shared/base/hash.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
 import { marginFor } from "../../../../shared/blocks/metadata_limit.ts";
-import { waitFor } from "../../../../shared/peer/wait.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import { freeBytes } from "../../../platform/disk/disk_space.ts";
 import { removeIfThere } from "../../../platform/disk/durable_file.ts";
 import { endRenewal } from "../../../platform/disk/renewal.ts";
 import type { Log } from "../../../platform/work/log.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, TaskState, Workers } from "../../../platform/work/workers.ts";
 import { readLastRegisterNumber } from "../../cluster/consensus/committed_rows.ts";
 import { loadChain } from "../../cluster/consensus/roster_table.ts";
 import { readAddresses } from "../../cluster/membership/mesh.ts";
 import type { Catalog } from "../../names/catalog.ts";
-import { readAfter, readEntry } from "../../names/catalog_table.ts";
-import { headOfRecordFile, type KnownPool, recordFilesIn, writeRecordFile } from "./record_file.ts";
-import { recordOfRegister, sizeOfPool } from "./salvage.ts";
-import { lacksContent, type SavedRecord } from "./saved_record.ts";
-import { withRenameTargets } from "./renamed_records.ts";
-import type { RecordKey } from "../../../../shared/cluster/consensus/value.ts";
+import {
+  canResume,
+  discardUnfinished,
+  headOfRecordFile,
+  type KnownPool,
+  recordFilesIn,
+  writeRecordFile,
+  type WrittenPart,
+  writtenShape,
+} from "./record_file.ts";
+import { sizeOfPool } from "./salvage.ts";
+import type { SavedRecord } from "./saved_record.ts";
+import { cursorShape, readSnapshotPages } from "./snapshot_pages.ts";
 import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
 
 /** Where a snapshot comes from, and where it goes. */
@@ -49,6 +56,22 @@ export interface SnapshotOptions extends SnapshotSource {
   readonly log: Pick<Log, "warn">;
 }
 
+/** What the loop adds to a snapshot, so that it can stop and resume. */
+interface SnapshotRun {
+  readonly signal?: AbortSignal;
+  readonly task?: TaskState | undefined;
+  /** Returns a hash that changes whenever the database needs a new snapshot. */
+  readonly readState?: () => string | Promise<string>;
+}
+
+/** How far an unfinished snapshot has come, and the state of the database at that point. */
+const checkpointShape = v.object({
+  startedAt: v.number(),
+  after: cursorShape,
+  written: writtenShape,
+  state: v.string(),
+});
+
 const snapshotsKept = 3;
 const everyMs = 2_000;
 const [pauseMsMin, pauseMsMax] = [60_000, 24 * 3_600_000];
@@ -66,7 +89,8 @@ const atStopBytesMax = 8 * 2 ** 20;
 const spareBytes = 64 * 2 ** 20;
 /** A snapshot of ordinary files takes this share of the database. With less room, none is begun. */
 const usualShare = 1 / 4;
-const pageRows = 250;
+/** A snapshot that finishes within this time saves no checkpoint, unless its node stops. */
+const checkpointMs = 10_000;
 const noRoom = "the disk has too little free space for a snapshot";
 
 /** Starts the loop. @returns what to call when the loops have stopped; it throws as a snapshot */
@@ -87,14 +111,14 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
   const isSmall = () => database.sizeBytes().database <= atStopBytesMax;
   options.catalog.onChange(() => hasChanged = true);
 
-  async function take(signal?: AbortSignal): Promise<void> {
+  async function take(run: SnapshotRun = {}): Promise<void> {
     const before = takenAt;
-    [hasChanged, takenAt] = [false, now()];
+    takenAt = now();
+    // A resumed snapshot may lack changes that were made during its first part.
+    hasChanged = run.task?.position !== undefined;
     try {
-      const saved = await takeSnapshot({
-        ...options,
-        state: await database.whenCached(() => stateOf(options)),
-      }, signal);
+      const readState = () => database.whenCached(() => stateOf(options));
+      const saved = await takeSnapshot(options, { ...run, readState });
       if (saved === undefined) lacked = { at: now(), bytes: free() + spareBytes };
       if (saved === undefined && progress !== noRoom) {
         options.log.warn("snapshot_failed", { why: noRoom });
@@ -106,10 +130,16 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
       obstacle = messageOf(error);
       hasChanged = true;
       throw error;
+    } finally {
+      if (!run.signal?.aborted) run.task?.savePosition(undefined);
     }
   }
 
-  async function step(signal: AbortSignal, isDiskResting = false): Promise<StepReport> {
+  async function step(
+    signal: AbortSignal,
+    isDiskResting?: boolean,
+    task?: TaskState,
+  ): Promise<StepReport> {
     if (members() === undefined) return { more: false, progress: "waiting for a complete catalog" };
     // Whether a renewed node may found a pool follows from this, so it is saved at once.
     const isAlone = members() === 1 || readAddresses(database).size === 0;
@@ -130,7 +160,7 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
     const isEarly = isDiskResting && pauseMs <= earlyPauseMsMax;
     const isDue = hasChanged && (now() - takenAt >= (isEarly ? pauseMsMin : pauseMs));
     if (isDue || isAlone !== wasAlone) {
-      await take(signal);
+      await take({ signal, task });
       if (progress !== noRoom) wasAlone = isAlone;
     }
     return {
@@ -164,24 +194,45 @@ function stateOf({ catalog, database }: SnapshotOptions): string {
  * @throws as writeRecordFile() and Database.read()
  */
 export async function takeSnapshot(
-  source: SnapshotSource & { readonly state?: string },
-  signal?: AbortSignal,
+  source: SnapshotSource,
+  { signal, task, readState }: SnapshotRun = {},
 ): Promise<string | undefined> {
-  const { folder, database, now, state } = source;
+  const { folder, database, now } = source;
+  const state = await readState?.();
+  const pool = await database.whenCached(() => poolIn(database));
+  const saved = task?.position;
+  const isResumable = v.is(checkpointShape, saved) && saved.state === state &&
+    await canResume(folder, { written: saved.written, pool });
+  const resumed = isResumable ? saved : undefined;
+  if (saved !== undefined && !isResumable) await discardUnfinished(folder);
+
   const bytes = database.sizeBytes().database;
   const roomBytes = () => (source.freeBytes ?? freeBytes)(folder) - spareBytes - marginFor(bytes);
-  if (roomBytes() < usualShare * bytes) return undefined;
+  if (!isResumable && roomBytes() < usualShare * bytes) return undefined;
+  const startedAt = resumed?.startedAt ?? now();
+  let after = resumed?.after ?? null;
   async function* pages(): AsyncGenerator<readonly SavedRecord[]> {
-    for await (const page of pagesOf(source, signal)) {
+    for await (const { records, cursor } of readSnapshotPages(database, { after, startedAt })) {
       if (roomBytes() < 0) throw new SkyringError("full", `Cannot continue: ${noRoom}`);
-      yield page;
+      after = cursor;
+      yield records;
     }
   }
+  let savedAt = now();
+  async function saveCheckpoint(written: WrittenPart): Promise<void> {
+    if (!signal?.aborted && Math.abs(now() - savedAt) < checkpointMs) return;
+    savedAt = now();
+    task?.savePosition({ startedAt, after, written, state: await readState?.() });
+    signal?.throwIfAborted();
+  }
   const content = {
-    now: now(),
-    pool: await database.whenCached(() => poolIn(database)),
+    now: startedAt,
+    pool,
     state,
     pages: pages(),
+    resumeAfter: resumed?.written,
+    onWritten: saveCheckpoint,
+    keepsUnfinished: () => signal?.aborted === true,
   };
   const { records } = await undefinedIf("full", writeRecordFile(folder, content)) ?? {};
   if (records === undefined) return undefined;
@@ -199,35 +250,4 @@ export function poolIn(database: Database, self?: NodeId): KnownPool {
   const members = sizeOfPool(loadChain(database).rosters.at(-1), isOther);
   const known = members === 1 ? [] : [...addresses];
   return { members, addresses: Object.fromEntries(known.map(([id, all]) => [id, [...all]])) };
-}
-
-async function* pagesOf(
-  { database, now }: SnapshotSource,
-  signal: AbortSignal | undefined,
-): AsyncGenerator<readonly SavedRecord[]> {
-  const startedAt = now();
-  const read = async (keys: readonly RecordKey[]) => {
-    await database.preload(keys, (key) => readEntry(database, key));
-    return keys.flatMap((key) => readEntry(database, key) ?? []);
-  };
-  let page = await database.whenCached(() => readAfter(database, { after: null, limit: pageRows }));
-  for (let last = page.at(-1); last !== undefined; last = page.at(-1)) {
-    const entries = await withRenameTargets(page, { startedAt, read });
-    // The second member of a pool of two has the values of small keys in its catalog.
-    yield entries.map((entry) => lacksContent(entry) && readEntry(database, entry.key) || entry);
-    await waitFor(0);
-    signal?.throwIfAborted();
-    page = await database.whenCached(() =>
-      readAfter(database, { after: last.key, limit: pageRows })
-    );
-  }
-  const registers = database.scan<{ id: number; key: Uint8Array; value: Uint8Array | null }>(
-    "SELECT rowid AS id, key, value FROM register_row WHERE rowid > ? ORDER BY rowid LIMIT ?",
-    { after: [0], keyOf: ({ id }) => [id], pageRows },
-  );
-  for await (const rows of registers) {
-    signal?.throwIfAborted();
-    yield rows.flatMap(({ key, value }) => value && recordOfRegister(key, value) || [])
-      .filter(({ value }) => value.content !== undefined);
-  }
 }

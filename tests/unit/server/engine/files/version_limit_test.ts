@@ -255,3 +255,60 @@ Deno.test("a nearly full pool rests between slow collections, until space is urg
   space.used = 96;
   assert.ok(await collectingShare() > 0.9);
 });
+
+/** 2,000 deleted files of 10 bytes, and a node that stops after a given number of pages. */
+function restartingLimit(share: number) {
+  const entries = Array.from({ length: 2_000 }, (_, at) => entryOf(`f${1_000 + at}`, at));
+  const task = { position: undefined, savePosition: (next) => task.position = next };
+  const state = { now: 0, entries, task, pagesAfter: [], purged: 0 };
+  function boot(pagesMax = Infinity) {
+    const stop = new AbortController();
+    let step;
+    const page = ({ after, limit }) => {
+      state.now += minuteMs;
+      state.pagesAfter.push(after.name);
+      if (--pagesMax === 0) stop.abort();
+      return entries.filter(({ key }) => key.name > after.name).slice(0, limit);
+    };
+    startVersionLimit({
+      ...defaults,
+      share: () => share,
+      isOnDuty: () => true,
+      space: () => ({ capacity: 100_000, used: 70_000 }),
+      isConverting: () => false,
+      catalog: { onChange: () => undefined, whenCached: (reads) => reads(), page },
+      pool: { giveUp: () => Promise.resolve(state.purged++) },
+      workers: { start: (options) => step = options.step },
+      clock: { now: () => state.now, sleep: () => Promise.resolve() },
+      collect: () => Promise.resolve(),
+    });
+    return async () => {
+      while ((await step(stop.signal, false, task)).completedAt === undefined);
+    };
+  }
+  return Object.assign(state, { boot });
+}
+
+Deno.test("the slow scan resumes after restarts, and a later one finds what it missed", async () => {
+  const limit = restartingLimit(0.2);
+  await assert.rejects(limit.boot(2), { name: "AbortError" });
+  await assert.rejects(limit.boot(2), { name: "AbortError" });
+  limit.entries.unshift(entryOf("deleted overnight", 0));
+  const runToCompletion = limit.boot();
+  await runToCompletion();
+  assert.deepEqual(limit.pagesAfter, ["", "f1499", "f1999", "f2499", "f2999"]);
+  assert.deepEqual([limit.purged, limit.task.position], [0, undefined]);
+  limit.now += 60 * minuteMs;
+  await runToCompletion();
+  assert.equal(limit.purged, 1);
+});
+
+Deno.test("a resumed scan counts its first part, but purges only on current figures", async () => {
+  for (const [goneOvernight, purged] of [[0, 500], [500, 0]]) {
+    const limit = restartingLimit(0.15);
+    await assert.rejects(limit.boot(2), { name: "AbortError" });
+    limit.entries.splice(0, goneOvernight);
+    await limit.boot()();
+    assert.equal(limit.purged, purged);
+  }
+});
