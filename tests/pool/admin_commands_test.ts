@@ -169,6 +169,10 @@ simulatedTest("settings are validated and audited, and defeat no hold or lock", 
   await run(node, "settings set keep-versions 10d");
   await run(node, "bucket docs --lock on");
   await run(node, "settings set replicas 1 --force", /object lock/);
+  await run(node, "settings set grace 4d");
+  for (const change of ["set grace 1s", "set grace 8d", "unset grace", "set away 4d"]) {
+    await run(node, `settings ${change}`, /object lock/);
+  }
   await run(node, "kill n0 --force", /object lock/);
 });
 
@@ -203,7 +207,7 @@ simulatedTest(
       assert.match(await submit(path, { value: long }), /longer than 128 characters/);
     }
     await submit("settings/storage", { value: "6", unit: "months" });
-    assert.match(await run(node, "settings"), /keep-versions +180d.*at most 30 days/s);
+    assert.match(await run(node, "settings"), /keep-versions +180d \(180 days\).*at most 30 days/s);
     assert.deepEqual(await readVersions(node, "edited"), ["three", "two", "one"]);
     await run(node, "settings set grace 1h");
     assert.match(await run(node, "settings set grace automatic"), /grace +automatic/);

@@ -1,7 +1,11 @@
 // Connects the pool-wide settings with a node's configuration and engines.
 
 import { poolSettingsFeature } from "../../../shared/base/version.ts";
-import { automatic, lockSensitiveFlags } from "../../../shared/upkeep/admin/pool_settings.ts";
+import {
+  automatic,
+  isSleepGrace,
+  lockSensitiveFlags,
+} from "../../../shared/upkeep/admin/pool_settings.ts";
 import { assertNoLock } from "../../engine/files/buckets/lock_guard.ts";
 import { LiveSettings } from "../../engine/upkeep/admin/live_settings.ts";
 import {
@@ -47,9 +51,9 @@ export function makePoolSettings(parts: SettingParts, callNode: CallNode): PoolS
     lineage: () => network.consensus.roster()?.lineage,
     parse: (flag, text) =>
       readValue(configKeys[flag], { text, origin: "this request" }, pathPlaces()) ?? automatic,
-    async assertAllowed(flag) {
+    async assertAllowed(flag, value) {
       network.features.assertKnown(poolSettingsFeature);
-      await assertLocksAllow(parts, flag);
+      if (!isSleepGrace(flag, value)) await assertLocksAllow(parts, flag);
     },
     async heldFolders() {
       await holds.look(new AbortController().signal);

@@ -20,6 +20,18 @@ export const automatic = Number.MAX_SAFE_INTEGER;
 /** Changing these could make a pool drop copies of versions that have an object lock. */
 export const lockSensitiveFlags: readonly string[] = ["replicas", "grace", "away", "keep"];
 
+/** The grace periods that health suggests for machines that sleep: a long weekend, up to a week. */
+export const sleepGraceDays = { min: 4, max: 7 } as const;
+
+/**
+ * Whether a change sets one of those periods. Object lock allows that: it cannot remove a node
+ * quickly, and delays repair no longer than stopping a node does by default.
+ */
+export function isSleepGrace(flag: PoolFlag, value: number | undefined): boolean {
+  const days = (value ?? automatic) / 86_400_000;
+  return flag === "grace" && days >= sleepGraceDays.min && days <= sleepGraceDays.max;
+}
+
 const purged = "earlier versions and files in the trash are permanently deleted";
 /** What lowering a setting costs, for those that need a confirmation. */
 export const lossOf: Readonly<Partial<Record<PoolFlag, string>>> = {

@@ -3,12 +3,10 @@
 
 import { capital, counted, listed, sinceText } from "../../base/words.ts";
 import type { OverdueTask } from "../../cluster/membership/node_report.ts";
+import { sleepGraceDays } from "../admin/pool_settings.ts";
 import type { MemberFacts } from "./facts.ts";
 import { type Advice, type Problem, problem, type ScrubPeriod } from "./problem.ts";
 import { namesOf, type Survey, verbFor } from "./survey.ts";
-
-/** The shortest grace period that is suggested. It covers a long weekend. */
-const graceDaysMin = 4;
 
 /** What each periodic worker does. The phrase follows "has not finished". */
 const activities: Readonly<Record<string, string>> = {
@@ -87,7 +85,7 @@ export function sleepAdvice({ present, members, expelled }: Survey): Advice[] {
     .filter(({ id }) => sleepers.some(({ node }) => id.endsWith(node)));
   if (nodes.length === 0) return [];
   const hours = Math.max(...sleepers.map((sleeper) => sleeper.hours));
-  const graceDays = Math.max(graceDaysMin, Math.ceil(hours / 24) + 1);
+  const graceDays = Math.max(sleepGraceDays.min, Math.ceil(hours / 24) + 1);
   return [{
     code: "node_sleeps",
     message: `${namesOf(nodes)} ${verbFor(nodes, ["keeps", "keep"])} going offline for up to ` +

@@ -1,10 +1,11 @@
 // `settings`: shows and changes the settings that apply to all nodes.
 
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
-import { settingsAnswer } from "../../../../shared/api/setting_answers.ts";
+import { type PoolSetting, settingsAnswer } from "../../../../shared/api/setting_answers.ts";
 import {
   describeSource,
   minutesWarning,
+  spellSettingText,
   trashLimitWords,
 } from "../../../../shared/words/setting_words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
@@ -48,7 +49,13 @@ async function change(command: Command, [flag = "", value]: readonly string[]): 
 
 function show({ terminal }: Command, answer: Readonly<Record<string, unknown>>): void {
   const { items } = readShape(allFieldsOf(settingsAnswer), answer);
-  terminal.table(items.map((one) => [one.name, one.value, describeSource(one)]), answer);
+  terminal.table(items.map((one) => [one.name, describeValue(one), describeSource(one)]), answer);
   const retention = items.find(({ name }) => name === "keep-versions")?.value ?? "";
   if ((parseDuration(retention) ?? 0) > tombstoneAgeMs) terminal.remark(`${trashLimitWords}.`);
+}
+
+/** Spells out a duration, because `6m` is easily read as months: `6m (6 minutes)`. */
+function describeValue({ name, value }: PoolSetting): string {
+  const spelled = spellSettingText(name, value);
+  return spelled === value ? value : `${value} (${spelled})`;
 }

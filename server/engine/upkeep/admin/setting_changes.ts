@@ -45,7 +45,7 @@ interface SettingPorts extends LossPorts {
   /** @throws {SkyringError} bad_setting */
   readonly parse: (flag: PoolFlag, text: string) => number;
   /** Throws if an old node or an object lock forbids the change. */
-  readonly assertAllowed: (flag: PoolFlag) => Promise<void>;
+  readonly assertAllowed: (flag: PoolFlag, value: number | undefined) => Promise<void>;
   readonly heldFolders: () => Promise<readonly string[]>;
 }
 
@@ -104,7 +104,7 @@ async function change(ports: SettingPorts, wanted: SettingChange): Promise<void>
     ? undefined
     : ports.parse(flag, wanted.value);
   await own.index(settingRecords, { fresh: true });
-  await ports.assertAllowed(flag);
+  await ports.assertAllowed(flag, value);
   const [survey, stored] = [(await askNodes(ports))(flag), live.stored()];
   const id = stored.ours?.id ?? ports.lineage();
   if (id === undefined || survey.known.length === 0) {
