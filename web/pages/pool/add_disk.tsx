@@ -48,7 +48,7 @@ export function AddDiskPage({ view, frame }: PageProps<AddDiskView>) {
         <Refusal text={refusal} />
         <div class="fields">
           <SelectField
-            label="Machine of node"
+            label="On the same machine as"
             name="node"
             value={form.node}
             options={nodes.map(({ id, name }) => [id, name] as const)}

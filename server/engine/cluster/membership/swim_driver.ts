@@ -266,7 +266,7 @@ export class SwimDriver {
         return;
       case "paused":
       case "resumed":
-        this.#options.log.warn("node_" + output.kind);
+        this.#options.log[output.kind === "paused" ? "warn" : "info"](`node_${output.kind}`);
         this.#emit({ kind: output.kind });
         return;
       default:
