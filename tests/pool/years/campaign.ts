@@ -3,6 +3,7 @@
 // catalogs are rebuilt, which would hide their leaks; only the holiday is longer.
 
 import assert from "node:assert/strict";
+import { trimHoldMs } from "../../../shared/base/limits.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Judgments } from "../../judgments.ts";
 import { simulate } from "../../sim/world/simulate.ts";
@@ -99,9 +100,7 @@ async function audit(checks: Checks): Promise<void> {
   const { periodDays } = node.look().health.scrubs.find(({ name }) => name === node.name);
   await office.skipTo(office.today + periodDays, ["scrubber"]);
   await checks.repaired(node, countDamaged);
-  await office.skipTo(today + 16, ["collector"]);
-  await checks.tidy();
-  await checks.names(office.nodes);
+  await endQuarter(checks, today + 16);
 }
 
 /** Blocks the scrub and the collection. Health must say why, and both must then catch up. */
@@ -126,7 +125,15 @@ async function neglect(checks: Checks): Promise<void> {
   await checks.collects(server);
   await server.json("/api/workers/scrubber/resume", { method: "POST" });
   await checks.repaired(server, countDamaged);
-  await office.skipTo(today + 16, ["collector"]);
+  await endQuarter(checks, today + 16);
+}
+
+async function endQuarter(checks: Checks, day: number): Promise<void> {
+  const { office } = checks;
+  // A node keeps blocks for this long after it starts, or vouches for them. That wait counts only
+  // running time, so the skipped days do not end it.
+  await waitFor(trimHoldMs);
+  await office.skipTo(day, ["collector"]);
   await checks.tidy();
   await checks.names(office.nodes);
 }

@@ -105,11 +105,6 @@ export class Checks {
 
   /** Expired blocks and names are gone from every disk, and health has nothing to report. */
   async tidy(): Promise<void> {
-    if (await poll(() => this.excessBlocks(), { expected: 0, withinMs: catchUpMs / 2 }) > 0) {
-      // A collection spares blocks that were promised to another node in the last minute of running
-      // time, which spans weeks here. The next collection follows an hour later.
-      await this.office.skipTo(this.office.today + 1 / 24, ["collector"]);
-    }
     await this.#eventually("blocks", () => this.excessBlocks(), 0);
     await this.#eventually("tombstones", () => this.#expiredRows(), []);
     const problems = () => this.office.nodes.flatMap((node) => node.look().health.problems);
@@ -143,7 +138,14 @@ export class Checks {
   }
 
   async #eventually(check: CheckName, read: () => unknown, expected: unknown): Promise<void> {
-    this.#equal(check, await poll(read, { expected, withinMs: catchUpMs }), expected);
+    const deadline = performance.now() + catchUpMs;
+    let found = read();
+    let pauseMs = 0;
+    while (JSON.stringify(found) !== JSON.stringify(expected) && performance.now() < deadline) {
+      await waitFor(pauseMs += 2_000);
+      found = read();
+    }
+    this.#equal(check, found, expected);
   }
 
   #equal(check: CheckName, found: unknown, expected: unknown): void {
@@ -160,16 +162,4 @@ export class Checks {
 function countBlocks(node: LocalNode): number {
   const sql = `SELECT count(*) AS count FROM blocks WHERE bytes = ${fileBytes}`;
   return inspect(node, "skyring.db", (all) => all(sql)[0].count);
-}
-
-/** Returns the expected value as soon as `read` does, or else its last value. */
-async function poll(read: () => unknown, { expected, withinMs }) {
-  const deadline = performance.now() + withinMs;
-  for (let pauseMs = 2_000;; pauseMs += 2_000) {
-    const found = read();
-    if (JSON.stringify(found) === JSON.stringify(expected) || performance.now() >= deadline) {
-      return found;
-    }
-    await waitFor(pauseMs);
-  }
 }
