@@ -1,7 +1,11 @@
 // The settings of a bucket in words, for the dashboard and the command line.
 
 import type { BucketView } from "../api/bucket_answers.ts";
+import { tombstoneAgeMs } from "../base/limits.ts";
 import { formatCount, formatSize } from "../base/units.ts";
+
+/** No bucket can keep deleted files for longer, because their records expire. */
+export const trashDaysMax: number = tombstoneAgeMs / 86_400_000;
 
 /** What each level of public access allows. */
 export const publicWords: Readonly<Record<BucketView["public"], string>> = {
@@ -28,7 +32,7 @@ export function settingRows(
     ["files expire", expireDays !== null && `after ${days(expireDays)}`],
     ["old versions expire", expireVersionDays !== null && `after ${days(expireVersionDays)}`],
     ["lifecycle", bucket.otherRules > 0 && formatCount(bucket.otherRules, "rule")],
-    ["trash", trashDays !== null && days(trashDays)],
+    ["trash", trashDays !== null && describeTrash(trashDays)],
     ["hold", bucket.hold === false && "off"],
     ["CORS", bucket.corsRules > 0 && formatCount(bucket.corsRules, "rule")],
     [
@@ -42,4 +46,9 @@ export function settingRows(
 /** The settings of a bucket but for its access, in one line. */
 export function settingsLine(bucket: BucketView): string {
   return settingRows(bucket).slice(1).map((row) => row.join(" ")).join(", ");
+}
+
+function describeTrash(days: number): string {
+  const limit = days > trashDaysMax ? ` (deleted files stay at most ${trashDaysMax} days)` : "";
+  return formatCount(days, "day") + limit;
 }

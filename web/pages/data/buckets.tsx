@@ -3,7 +3,7 @@
 import type { BucketView } from "../../../shared/api/bucket_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { publicLevels } from "../../../shared/files/buckets/policy.ts";
-import { publicWords, settingsLine } from "../../../shared/words/bucket_words.ts";
+import { publicWords, settingsLine, trashDaysMax } from "../../../shared/words/bucket_words.ts";
 import { Checkbox, InputField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { versionsHref } from "../files/kept_versions.tsx";
@@ -157,7 +157,11 @@ function BucketFields({ view }: { readonly view: BucketView }) {
         field="expireVersionDays"
         value={view.expireVersionDays}
       />
-      <Days label="Days in the trash" field="trashDays" value={view.trashDays} />
+      <Days
+        label={`Days in the trash (at most ${trashDaysMax})`}
+        field="trashDays"
+        value={view.trashDays}
+      />
       <Text label="Website: index page" field="index" value={website?.index ?? ""} />
       <Text label="Website: error page" field="error" value={website?.error ?? ""} />
     </>
