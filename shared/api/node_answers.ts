@@ -73,6 +73,12 @@ export const workerAnswer = answer(
     progress: text,
     lastError: v.nullable(text),
     lastErrorAt: v.nullable(time),
+    completedAt: v.optional(
+      v.pipe(
+        time,
+        v.description("In the list of workers: when a periodic task was last up to date"),
+      ),
+    ),
   }),
 );
 

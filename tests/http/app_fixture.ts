@@ -315,6 +315,7 @@ function fakeWorkers(): Services["workers"] {
   return {
     snapshot: () =>
       status.workers.map((each) => paused.has(each.name) ? { ...each, state: "paused" } : each),
+    completedAt: () => 1_000,
     setPaused(name, isPaused) {
       paused[isPaused ? "add" : "delete"](name);
       return name === "scrub";

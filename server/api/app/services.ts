@@ -153,7 +153,7 @@ export interface Services {
   readonly relayedBytes: () => number;
   /** What pages that seed need. */
   readonly tabs: TabService;
-  readonly workers: Pick<Workers, "snapshot" | "setPaused">;
+  readonly workers: Pick<Workers, "snapshot" | "setPaused" | "completedAt">;
   /** A token with addresses and secret; null when the node has no secret to share. */
   readonly invite: () => Promise<string>;
   /** Names in the catalog, without walking it. */

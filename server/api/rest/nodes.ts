@@ -114,8 +114,11 @@ function routeWorkers(app: App, workers: Services["workers"]): void {
     summary: "Background workers",
     query: pageQuery,
     gives: workerListAnswer,
-    handle: (context) =>
-      listOf(workers.snapshot(), { url: context.req.url, keyOf: (worker) => worker.name }),
+    handle: (context) => {
+      const items = workers.snapshot()
+        .map((worker) => ({ ...worker, completedAt: workers.completedAt(worker.name) }));
+      return listOf(items, { url: context.req.url, keyOf: (worker) => worker.name });
+    },
   });
   route(app, "POST /api/workers/:name/:verb{pause|resume}", {
     summary: "Pauses or resumes a background worker",

@@ -190,6 +190,11 @@ export class Workers {
     });
   }
 
+  /** When a periodic task last had no due work left; undefined for other loops. */
+  completedAt(name: string): number | undefined {
+    return this.#ledger.get(name)?.completedAt;
+  }
+
   /** Lets maintenance run for a while, because the disk is in use anyway. */
   noteDiskUse(): void {
     this.#maintenance.open(performance.now());

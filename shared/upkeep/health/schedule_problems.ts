@@ -53,7 +53,8 @@ function overdueTasks(node: MemberFacts, now: number): Problem[] {
   return [problem("task_overdue", {
     nodes: [node],
     message: sentences.join(" "),
-    action: "Keep all nodes online until it has caught up. `skyring workers` on that node shows " +
+    action: `Keep all nodes online until ${node.name} has caught up. ` +
+      "`skyring workers` on that node shows " +
       `the state of ${listed(tasks.map(({ name }) => `"${name}"`))}.`,
   })];
 }

@@ -37,6 +37,7 @@ simulatedTest(
       const health = await run("health");
       assert.match(health, /n3 keeps going offline for up to 14 hours[^]*set grace 4d/);
       assert.match(health, /scrub +blocks are verified every 7 days on n0, n1, n2 and n3/);
+      assert.match(await run("workers"), /^snapshots .* \d+ \w+ ago$[^]*workers run on n0/m);
       const page = await (await desktop.fetch("/")).text();
       const [form, action] = /action="(\/ui\/settings\/storage)".*?Wait 4 days/s.exec(page);
       const fields = form.matchAll(/name="(\w+)" value="(\w+)"/g).map((match) => match.slice(1));

@@ -83,7 +83,7 @@ export function Recommendation({ code, message, action, graceDays }: HealthAdvic
     );
   }
   return (
-    <div class="block-end">
+    <div class="problems">
       <Notice sign="stopped">
         <div>
           <p>

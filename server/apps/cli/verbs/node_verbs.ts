@@ -5,7 +5,7 @@ import { resolve } from "node:path";
 import * as v from "valibot";
 import { formatDuration, formatSize } from "../../../../shared/base/units.ts";
 import { idEnding } from "../../../../shared/base/ids.ts";
-import { counted, listed } from "../../../../shared/base/words.ts";
+import { counted, listed, sinceText } from "../../../../shared/base/words.ts";
 import { stateWord } from "../../../../shared/cluster/membership/state_word.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { ringAnswer, walkShape } from "../../../../shared/api/ring_answers.ts";
@@ -275,11 +275,18 @@ async function workers({ args, client, terminal }: Command): Promise<void> {
   if (action === undefined) {
     const answer = await client.json("GET", "/api/workers");
     const { items } = readShape(fieldsOf(workerListAnswer, ["items"]), answer);
-    const rows = [["name", "state", "progress", "last error"]];
-    for (const { name, state, progress, lastError } of items) {
-      rows.push([name, state, progress, lastError ?? "-"]);
+    const rows = [["name", "state", "progress", "last error", "up to date"]];
+    for (const { name, state, progress, lastError, completedAt } of items) {
+      const age = completedAt === undefined ? "-" : `${sinceText(Date.now() - completedAt)} ago`;
+      rows.push([name, state, progress, lastError ?? "-", age]);
     }
-    return terminal.table(rows, answer);
+    terminal.table(rows, answer);
+    if (terminal.json) return;
+    const node = readShape(
+      fieldsOf(statusAnswer, ["name"]),
+      await client.json("GET", "/api/status"),
+    );
+    return terminal.remark(`These workers run on ${node.name}. Choose another node with --node.`);
   }
   if (!["pause", "resume"].includes(action) || name === undefined) {
     throw misuse(`Cannot run workers: usage is ${workersVerb.usage}`);
