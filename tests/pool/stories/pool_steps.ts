@@ -8,6 +8,7 @@ import { backupSteps } from "./backup_steps.ts";
 import { dayMs, isLive, type Model, token } from "./model.ts";
 import { filesBelow, keepMs } from "./model_files.ts";
 import { checkReadable, readAs } from "./reads.ts";
+import { closeOffice, sleepWithLongerWait } from "./sleep_steps.ts";
 import { type Act, allOf, pickAdmin, type Step, Violation } from "./step.ts";
 import { Visitor } from "./visitor.ts";
 
@@ -24,6 +25,9 @@ const stopNode: Step = {
     const index = dice.oneOf("node", [0, 1, 2]);
     if (dice.explores("interrupted jobs", 0.5) && dice.chance("during a job", 0.5)) {
       return restartDuringJob(model, { index, job: dice.oneOf("job", ["resize", "heal --read"]) });
+    }
+    if (dice.explores("machines that sleep", 0.5) && dice.chance("sleeps", 0.5)) {
+      return sleepWithLongerWait(model, index);
     }
     // Other steps could not use a content that needs this node, so it comes back at once.
     const returns = model.needsAllNodes;
@@ -108,12 +112,14 @@ const wait: Step = {
     if (model.stoppedNode !== undefined || model.now % times["31 days"] > shortJumpsMsMax) return;
     // Nodes that have not compared their catalogs for a month rebuild them, at no fixed moment.
     if (model.nodes > 1 && time === "31 days") return;
+    const isClosed = dice.explores("machines that sleep", 0.5) && dice.chance("closed", 0.7);
     return {
       ...byOperator,
-      says: `waits ${time}`,
+      says: isClosed ? `switches all nodes off for ${time}` : `waits ${time}`,
       async perform({ stage }) {
         stage.script.push(`# Set the clock ahead by ${time}.`);
-        stage.world.epochMs += times[time];
+        if (isClosed) await closeOffice(stage, { ms: times[time], dice });
+        else stage.world.epochMs += times[time];
         await stage.settled();
         return { ok: true };
       },
