@@ -42,7 +42,11 @@ export const backupRows: ModelRows = {
   },
   async "backup-thin"(model) {
     await using scene = await buildScene(model, "thin bucket");
-    await scene.measure("restore a photo", "backup --restore TARGET photos/0/0");
+    await scene.measure("one new file", scene.withNewFile("backup TARGET"));
+    await scene.measure("rescue a photo", "rescue TARGET --folder photos/0/0 --to out");
+    await Deno.remove(join(scene.folder, "backup-cache"), { recursive: true });
+    await scene.measure("restore a photo, no cache", "backup --restore TARGET photos/0/0");
+    await scene.measure("check", "backup --check TARGET");
   },
   async "backup-read-all"(model) {
     await using scene = await buildScene(model, "folder");

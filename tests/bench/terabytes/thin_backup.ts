@@ -5,10 +5,16 @@ import { Buffer } from "node:buffer";
 import { gzipSync } from "node:zlib";
 import { type BackupKey, seal } from "../../../server/backup/packs/backup_key.ts";
 import { PackBackup } from "../../../server/backup/packs/pack_backup.ts";
-import { MemoryStore, modelFile, ModelPool } from "../../unit/server/backup/backup_model.ts";
+import {
+  MemoryStore,
+  modelFile,
+  modelLeaf,
+  ModelPool,
+} from "../../unit/server/backup/backup_model.ts";
 
 const packsPerGib = 64;
 const photosPerGib = 8;
+const filmLeaves = packsPerGib - photosPerGib;
 const packsPerMergedIndex = 8_192;
 const sealedLeafBytes = 60;
 const writtenAt = Date.UTC(2026, 0);
@@ -64,9 +70,7 @@ class ThinStore extends MemoryStore {
   override get(name: string) {
     const [, kind, digits] = computedName.exec(name) ?? [];
     if (kind === undefined) return super.get(name);
-    const number = parseInt(digits, 16);
-    const leaves = filesOfGib(Math.floor(number / packsPerGib)).flatMap((file) => file.leaves);
-    const { cid, bytes } = leaves[number % packsPerGib];
+    const { cid, bytes } = leafOfPack(parseInt(digits, 16));
     const key = this.key.keyFor(name);
     // Without compression, all indexes have the same size.
     const pieces = kind === "packs"
@@ -78,9 +82,17 @@ class ThinStore extends MemoryStore {
 
 function filesOfGib(at: number) {
   return [
-    modelFile(`films/${at}`, packsPerGib - photosPerGib),
+    modelFile(`films/${at}`, filmLeaves),
     ...Array.from({ length: photosPerGib }, (_, one) => modelFile(`photos/${at}/${one}`, 1)),
   ];
+}
+
+function leafOfPack(number: number) {
+  const gib = Math.floor(number / packsPerGib);
+  const at = number % packsPerGib;
+  return at < filmLeaves
+    ? modelLeaf(`films/${gib}`, at)
+    : modelLeaf(`photos/${gib}/${at - filmLeaves}`, 0);
 }
 
 function indexOf(cid: string) {

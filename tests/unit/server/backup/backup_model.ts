@@ -18,14 +18,16 @@ export type ModelFile = ReturnType<typeof modelFile>;
 
 const hash = (bytes: Uint8Array) => createHash("sha256").update(bytes).digest();
 
+export function modelLeaf(name: string, at: number, leafBytes = 32) {
+  const bytes = Buffer.alloc(leafBytes);
+  bytes.write(`${name} ${at}`.padEnd(32));
+  return { cid: cidOfDigest(hash(bytes), "raw"), bytes };
+}
+
 /** A file whose content follows from its name, which has at most 24 characters. */
 export function modelFile(name: string, leafCount: number, leafBytes = 32) {
   const builder = createDagBuilder({ linksMax: 1_024, hash });
-  const leaves = Array.from({ length: leafCount }, (_, at) => {
-    const bytes = Buffer.alloc(leafBytes);
-    bytes.write(`${name} ${at}`.padEnd(32));
-    return { cid: cidOfDigest(hash(bytes), "raw"), bytes };
-  });
+  const leaves = Array.from({ length: leafCount }, (_, at) => modelLeaf(name, at, leafBytes));
   const inner = leaves.flatMap(({ cid }) => builder.add({ cid, size: leafBytes }));
   const { root: cid, size, inner: top } = builder.finish();
   const body = recordBody({
