@@ -97,6 +97,9 @@ const tokens = [
     .raw`<(\/?)(${tagName})((?:\s+${tagName}\s*=\s*(?:${quoted})){0,${xmlAttributesMax}})\s*(\/?)>`,
   "[^<]+",
 ].join("|");
+/** An element that has only text. A listing of a large bucket consists of millions of these. */
+const leafToken = /<([A-Za-z]+)>([^<]+)<\/\1>/y;
+const none: readonly never[] = [];
 const invalidEntity = /&(?!(?:amp|lt|gt|quot|apos|#\d{1,7}|#[xX][\da-fA-F]{1,6});)/;
 const quotedText = /^&(?:quot|#34);([^&]*)&(?:quot|#34);$/;
 const attributeToken = new RegExp(String.raw`(${tagName})\s*=\s*(${quoted})`, "gu");
@@ -107,11 +110,28 @@ export function parseXml(source: string): Element | undefined {
   const top = emptyElement({ tag: "", spaces: { own, outer: undefined, size: own.size } });
   const open = [top];
   const token = new RegExp(tokens, "gyu");
-  let [read, count] = [0, 0];
-  for (let match = token.exec(source); match !== null; match = token.exec(source)) {
+  let read = 0;
+  let count = 0;
+  const append = (inside: OpenElement, child: Element): boolean => {
+    inside.children.push(child);
+    inside.nodes.push(child);
+    return ++count <= xmlElementsMax && open.length <= xmlDepthMax;
+  };
+  while (read < source.length) {
+    const inside = open.at(-1) ?? top;
+    leafToken.lastIndex = read;
+    const leafMatch = leafToken.exec(source);
+    if (leafMatch !== null) {
+      read = leafToken.lastIndex;
+      const leaf = leafOf(leafMatch, inside.spaces);
+      if (leaf === undefined || !append(inside, leaf)) return undefined;
+      continue;
+    }
+    token.lastIndex = read;
+    const match = token.exec(source);
+    if (match === null) return undefined;
     read = token.lastIndex;
     const [whole, section, closing, tag, attributes = "", empty] = match;
-    const inside = open.at(-1) ?? top;
     if (tag === undefined) {
       const piece = section ?? (whole.startsWith("<") ? "" : unescaped(whole));
       if (piece === undefined) return undefined;
@@ -125,19 +145,23 @@ export function parseXml(source: string): Element | undefined {
       continue;
     }
     const made = openTag(tag, attributes, inside.spaces);
-    if (made === undefined || ++count > xmlElementsMax || open.length > xmlDepthMax) {
-      return undefined;
-    }
-    inside.children.push(made);
-    inside.nodes.push(made);
+    if (made === undefined || !append(inside, made)) return undefined;
     if (empty !== "/") open.push(made);
   }
-  const isWhole = read === source.length && open.length === 1 && top.children.length === 1;
+  const isWhole = open.length === 1 && top.children.length === 1;
   return isWhole && top.text.replace("\ufeff", "").trim() === "" ? top.children[0] : undefined;
 }
 
+/** The element that `leafToken` has matched; undefined if its text has an invalid entity. */
+function leafOf(match: RegExpExecArray, spaces: Spaces): Element | undefined {
+  const text = unescaped(match[2] ?? "");
+  if (text === undefined) return undefined;
+  const space = spaceOf("", spaces) ?? "";
+  return { space, name: match[1] ?? "", attributes: none, nodes: [text], children: none, text };
+}
+
 function emptyElement(of: Pick<OpenElement, "tag" | "spaces"> & Partial<Element>): OpenElement {
-  const { tag, spaces, space = "", name = "", attributes = [] } = of;
+  const { tag, spaces, space = "", name = "", attributes = none } = of;
   return { tag, spaces, space, name, attributes, nodes: [], children: [], text: "" };
 }
 

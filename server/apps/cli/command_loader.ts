@@ -1,5 +1,5 @@
-// Loads the code for a command line. Scripts call the file commands in loops, so these start
-// without the others, which include backup, sync and parts of the engine.
+// Loads the code for a command line. Commands that scripts call often start without the others,
+// which include sync and parts of the engine.
 
 import { type CliArguments, parseCliArguments } from "../../command/cli_arguments.ts";
 import type { Verb } from "../../command/command.ts";
@@ -15,6 +15,7 @@ export const quickVerbs: ReadonlyMap<string, () => Promise<Verb>> = new Map(Obje
   download: async () => (await import("./verbs/pull_verb.ts")).pullVerb,
   kv: async () => (await import("./verbs/kv_verb.ts")).kvVerb,
   status: async () => (await import("./verbs/node_verbs.ts")).statusVerb,
+  backup: async () => (await import("./verbs/backup_verb.ts")).backupVerb,
 }));
 
 /** Parses a command line, and loads its command. @throws as parseCliArguments() */

@@ -85,10 +85,11 @@ export class BucketStore implements ObjectStore {
         const listed = childrenOf(page, "Contents", "Version", "DeleteMarker").map(versionOf);
         const next = Map.groupBy(listed, ({ key }) => key.slice(top.length));
         if (next.size === 0) continue;
-        for (const [name, items] of next) {
-          next.set(name, held.get(name)?.concat(items) ?? items);
+        held.forEach((items, name) => {
+          if (!next.has(name)) return;
+          next.set(name, items.concat(next.get(name) ?? []));
           held.delete(name);
-        }
+        });
         yield objectsOf(held);
         held = next;
       }
@@ -287,7 +288,8 @@ function versionOf(item: Element): ListedVersion {
 }
 
 function objectsOf(itemsByName: ReadonlyMap<string, readonly ListedVersion[]>): StoredObject[] {
-  return [...itemsByName].flatMap(([name, items]) => objectOf(name, items) ?? []);
+  return Array.from(itemsByName, ([name, items]) => objectOf(name, items))
+    .filter((object) => object !== undefined);
 }
 
 /** An object from its items in a list; undefined if it has only delete markers. */
@@ -297,7 +299,7 @@ function objectOf(name: string, listed: readonly ListedVersion[]): StoredObject 
   const oldest = items.findLast(({ isMarker }) => !isMarker);
   if (oldest === undefined) return undefined;
   const object = { name, bytes: oldest.bytes, writtenAt: oldest.writtenAt, tag: oldest.tag };
-  const versions = items.flatMap(({ version }) => version ?? []);
+  const versions = items.map(({ version }) => version).filter((id) => id !== undefined);
   if (versions.length === 0) return object;
   // Naming a version takes a further permission, so a read does that only if it must.
   const isCurrent = items.length === 1 && oldest.isLatest;

@@ -10,13 +10,14 @@ import { allContentsOf } from "../../engine/upkeep/rescue/saved_record.ts";
 import { nextTurn } from "../../platform/work/clock.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import type { IndexDatabase } from "./index_database.ts";
-import { contentKey, inPack, ofBlock } from "./index_tables.ts";
+import { contentKey, ofBlock } from "./index_tables.ts";
 import type { PackBackup } from "./pack_backup.ts";
 import type { Copy, Pack } from "./pack_index.ts";
 
 const listsAtOnce = 8;
 /** Marking rarely waits for the store, but the timer that renews the lock must still run. */
 const blocksPerTurn = 4_096;
+const packsPerTurn = 4_096;
 
 /** The marks in a backup whose index is loaded. Methods throw as its store and its database. */
 export class NeededBlocks {
@@ -63,10 +64,17 @@ export class NeededBlocks {
     this.#database.run("DELETE FROM needed WHERE place = ? << 32 | ?", pack.number, offset);
   }
 
-  /** The size of the marked copies in a pack. Even an empty block has a size, once sealed. */
-  bytesIn({ number }: Pack): number {
-    const sql = `SELECT total(length) AS bytes FROM copy WHERE ${inPack} AND +place IN needed`;
-    return Number(this.#database.all<{ bytes: number }>(sql, number)[0]?.bytes);
+  /** Yields each pack with the size of its marked copies. A sealed block is never empty. */
+  async *packs(): AsyncGenerator<Pack & { readonly usedBytes: number }> {
+    const sql = `SELECT number, id, at, (
+        SELECT total(length) FROM copy
+        WHERE place >= number << 32 AND place < (number + 1) << 32 AND +place IN needed
+      ) AS usedBytes FROM pack WHERE true`;
+    let count = 0;
+    for (const pack of this.#database.scan<Pack & { usedBytes: number }>(sql)) {
+      yield pack;
+      if (++count % packsPerTurn === 0) await nextTurn();
+    }
   }
 
   /** Removes the files that no marked run contains from the cache. */

@@ -69,11 +69,12 @@ export async function prunePacks(backup: PackBackup, order: PruneOrder): Promise
   await backup.removeCheckpoints();
   await chooseCopies(prune);
   needed.forgetOtherContent();
-  for (const pack of backup.index.packs("all")) {
+  for await (const pack of needed.packs()) {
+    order.signal.throwIfAborted();
     // Without an index, nothing shows that a pack lacks the blocks which a damaged run is missing.
     if (hasDamage && pack.at === null && backup.index.object(`packs/${pack.id}`)) {
       done.unindexedPacks = (done.unindexedPacks ?? 0) + 1;
-    } else if (needed.bytesIn(pack) === 0 && !await isLocked(backup, pack)) {
+    } else if (pack.usedBytes === 0 && !await isLocked(backup, pack)) {
       await removePack(prune, pack);
     }
   }
@@ -128,9 +129,10 @@ async function rewriteSparsePacks(prune: Prune): Promise<void> {
     moved = [];
     bytes = 0;
   };
-  for (const pack of index.packs("readable")) {
+  for await (const pack of needed.packs()) {
+    prune.signal.throwIfAborted();
     // The packs that this loop writes have no marks, so it skips them.
-    const usedBytes = needed.bytesIn(pack);
+    const { usedBytes } = pack;
     const isSparse = 2 * usedBytes < (index.object(`packs/${pack.id}`)?.bytes ?? 0);
     if (usedBytes === 0 || !isSparse && !index.isSuspect(pack)) continue;
     if (await isLocked(backup, pack)) continue;

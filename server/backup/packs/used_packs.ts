@@ -33,14 +33,16 @@ export class UsedPacks implements ContentCache {
   }
 
   isWhole(content: Content): boolean {
-    const packs = this.#index.database.all<{ number: number | null }>(
-      `SELECT number FROM whole, json_each(packs)
-       LEFT JOIN pack ON number = value AND NOT is_suspect
-       WHERE content = ?`,
+    const { database } = this.#index;
+    const [whole] = database.all<{ packs: string }>(
+      `SELECT packs FROM whole WHERE content = ? AND packs != '[]' AND NOT EXISTS (
+         SELECT 1 FROM json_each(packs) LEFT JOIN pack ON number = value AND NOT is_suspect
+         WHERE number IS NULL
+       )`,
       contentKey(content),
     );
-    if (packs.length === 0 || packs.some(({ number }) => number === null)) return false;
-    for (const { number } of packs) this.usePack(Number(number));
+    if (whole === undefined) return false;
+    database.run("INSERT OR IGNORE INTO used SELECT value FROM json_each(?)", whole.packs);
     return true;
   }
 
