@@ -20,6 +20,7 @@ type Scene = Awaited<ReturnType<typeof buildScene>>;
 type TargetKind = "folder" | "bucket" | "versioned bucket" | "thin bucket";
 
 const leavesPerPack = 16;
+const comparisonRounds = 3;
 const pageObjects = 1_000;
 const onLoopback = { hostname: "127.0.0.1", port: 0, onListen() {} };
 
@@ -67,9 +68,11 @@ async function compareWithRelease(model: Model, { measure, run, withNewFile }: S
   const program = await programOf(lastRelease);
   // This fills Deno's code cache, as the first run has done for this checkout.
   await run("backup --list TARGET", program);
-  const current = await measure("one new file", withNewFile("backup TARGET"));
-  const previous = await measure(`the same by ${version}`, withNewFile("backup TARGET"), program);
-  model.add(`CPU time against ${version}`, current.cpuSeconds / previous.cpuSeconds, "x");
+  for (let round = 0; round < comparisonRounds; round++) {
+    const current = await measure("one new file", withNewFile("backup TARGET"));
+    const previous = await measure(`the same by ${version}`, withNewFile("backup TARGET"), program);
+    model.add(`CPU time against ${version}`, current.cpuSeconds / previous.cpuSeconds, "x");
+  }
 }
 
 /** Builds a backup with one run, and this computer's cache of it. */
