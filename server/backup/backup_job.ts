@@ -36,6 +36,7 @@ import { Reporter } from "./backup_reporter.ts";
 import { compareWithPool, runBackup, type RunResult } from "./backup_run.ts";
 import { lockBackup, readBackup, type Target, withCacheFallback } from "./backup_target.ts";
 import { futureRunsText } from "./chosen_run.ts";
+import { FullCheck } from "./packs/full_check.ts";
 import { CacheFailure } from "./packs/index_database.ts";
 import { NeededBlocks } from "./packs/needed_blocks.ts";
 import { repairLostIndexes } from "./packs/index_repair.ts";
@@ -72,6 +73,7 @@ interface Job extends BackupPorts, JobOrder, PoolFacts {
   readonly own: OwnSnapshot;
   /** The times of the runs that it has written: two if the cache failed after the first. */
   readonly addedRuns: number[];
+  readonly onCheckpointFailure: (error: unknown) => void;
 }
 
 /** A run that was written. */
@@ -99,9 +101,15 @@ export async function backUp(ports: BackupPorts, order: JobOrder): Promise<ExitC
   if (warning) output.warn(warning);
   using own = new OwnSnapshot({ ...ports, isEncrypted: target.encrypted !== undefined });
   let written: Written;
+  let checkpointFault: string | undefined;
+  const onCheckpointFailure = (error: unknown): void => {
+    checkpointFault = "Cannot write a final checkpoint, so the files copied last cannot be " +
+      `restored yet: ${messageOf(error)}`;
+  };
   try {
     // This also finds a pool that does not answer, before anything is made at the target.
-    const job = { ...ports, ...order, reporter, own, addedRuns: [], ...await readPoolFacts(ports) };
+    const facts = await readPoolFacts(ports);
+    const job = { ...ports, ...order, ...facts, reporter, own, addedRuns: [], onCheckpointFailure };
     if (everyMs !== undefined || target.encrypted && !order.createsKey) {
       await requireTarget(job);
     }
@@ -111,7 +119,9 @@ export async function backUp(ports: BackupPorts, order: JobOrder): Promise<ExitC
     const failure = failureAt(target, error);
     // The run that has the lock tells its own outcome.
     const isNews = !ports.signal.aborted && (reporter.hasBegun || !hasCode(error, "locked"));
-    if (isNews) await reporter.end({ state: "failed", error: failure.message });
+    if (checkpointFault !== undefined) output.warn(checkpointFault);
+    const text = [failure.message, checkpointFault].filter(Boolean).join(". ");
+    if (isNews) await reporter.end({ state: "failed", error: text });
     throw failure;
   }
   const { counts, totals: { bytes, failed }, fetched, badBlocks, faults, pruned } = written;
@@ -226,8 +236,14 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   for (const fault of backup.index.faults) output.warn(`in ${backup.name}, ${fault}`);
   const reopenStore = () =>
     encrypted.store({ signal: AbortSignal.timeout(lastCheckpointMsMax), pace: undefined });
-  const stop = { signal, reopenStore };
-  const writer = new PackRun(backup, { lock, stop, hasContent: await hadFiles(backup) });
+  const fullCheck = await openFullCheck(job, backup);
+  const writer = new PackRun(backup, {
+    lock,
+    stop: { signal, reopenStore },
+    hasContent: await hadFiles(backup),
+    fullCheck,
+    onCheckpointFailure: job.onCheckpointFailure,
+  });
   const isFaulty = backup.index.faults.length > 0;
   const written = await copyPool(job, writer, { isFaulty });
   if (writer.archived !== undefined) {
@@ -246,6 +262,7 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   await attempt(repairLostIndexes(backup));
   const hasDamage = isFaulty || writer.badCopies > 0;
   if (job.checkedShare > 0 || hasDamage) await attempt(requireWholeRuns(backup));
+  await fullCheck?.finish();
   await updateMergedIndexes(job, backup);
   if (keep === undefined) return written;
   if (written.totals.failed > 0) output.warn("skipped pruning because this run is incomplete");
@@ -260,6 +277,20 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
     );
   }
   return written;
+}
+
+/** Prepares a resumable check, if the job reads every pack and has a folder for its position. */
+async function openFullCheck(
+  { checkedShare, output, target: { cacheFolder } }: Job,
+  backup: PackBackup,
+): Promise<FullCheck | undefined> {
+  if (checkedShare < 1 || cacheFolder === undefined) return undefined;
+  const check = new FullCheck(backup, cacheFolder);
+  const startedAt = await check.resume();
+  if (startedAt !== undefined) {
+    output.warn(`resuming the check that began at ${timeText(startedAt)}`);
+  }
+  return check;
 }
 
 /**

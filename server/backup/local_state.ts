@@ -1,5 +1,6 @@
 // Stores a backup's local state between commands: one folder for each target, with the cache of its
-// index and a count of crashed runs. Losing the folder costs only time, so errors here are ignored.
+// index, the position of an interrupted check, and a count of crashed runs. Losing the folder costs
+// only time, so errors here are ignored.
 
 import { join } from "node:path";
 import * as v from "valibot";

@@ -17,10 +17,11 @@ import type { Copy, Pack, PackIndex } from "./pack_index.ts";
 import { PackWriter } from "./pack_writer.ts";
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { Checkpoints } from "./checkpoints.ts";
+import type { FullCheck } from "./full_check.ts";
 import { confirmIndex } from "./index_loader.ts";
 import { mergeIndexes } from "./merged_indexes.ts";
 import { UsedPacks } from "./used_packs.ts";
-import { undefinedIf } from "../../../shared/base/errors.ts";
+import { messageOf, undefinedIf } from "../../../shared/base/errors.ts";
 
 /** On average, a block of a list has so many records. */
 const recordsPerList = 512;
@@ -41,6 +42,10 @@ interface RunOptions {
   readonly hasContent: boolean;
   /** A stop aborts the backup's store, so the last checkpoint needs another connection to it. */
   readonly stop?: { readonly signal: AbortSignal; readonly reopenStore: () => ObjectStore };
+  /** Chooses the packs that check() reads, instead of a random share. */
+  readonly fullCheck?: FullCheck | undefined;
+  /** Called if a first run has failed or was stopped, and its last checkpoint fails too. */
+  readonly onCheckpointFailure?: (error: unknown) => void;
 }
 
 /** Receives the blocks of lists. */
@@ -59,6 +64,8 @@ export class PackRun implements BackupWriter {
   readonly #backup: PackBackup;
   readonly #lock: StoreLock;
   readonly #stop: RunOptions["stop"];
+  readonly #fullCheck: FullCheck | undefined;
+  readonly #onCheckpointFailure: RunOptions["onCheckpointFailure"];
   readonly #packs: PackWriter;
   readonly #listBlocks: ListBlocks = {
     has: (cid) => this.has(cid),
@@ -71,12 +78,17 @@ export class PackRun implements BackupWriter {
   #progressSaves = 0;
   #progressDueAt = performance.now() + progressIntervals.firstMs;
 
-  constructor(backup: PackBackup, { lock, hasContent, stop }: RunOptions) {
+  constructor(
+    backup: PackBackup,
+    { lock, hasContent, stop, fullCheck, onCheckpointFailure }: RunOptions,
+  ) {
     this.hasContent = hasContent;
     this.contents = new UsedPacks(backup.index);
     this.#backup = backup;
     this.#lock = lock;
     this.#stop = stop;
+    this.#fullCheck = fullCheck;
+    this.#onCheckpointFailure = onCheckpointFailure;
     this.#packs = new PackWriter(backup);
   }
 
@@ -113,7 +125,8 @@ export class PackRun implements BackupWriter {
       if (refusalCauseOf(error) !== "archived") throw error;
       this.archived = error;
     });
-    await readPacks(choosePacks(index, share));
+    const batches = this.#fullCheck?.batches() ?? [choosePacks(index, share)];
+    for await (const packs of batches) await readPacks(packs);
     // Damage seldom keeps to one block. And what a lost pack had may be bad in an older one, too.
     if (share < 1) await readPacks(index.packs("damaged"));
   }
@@ -154,7 +167,9 @@ export class PackRun implements BackupWriter {
       await backup.addRun(run.at, document);
     } catch (error) {
       // If the pool has failed, this may be the last chance to save its names.
-      await this.#writeLastCheckpoint(run).catch(() => undefined);
+      await this.#writeLastCheckpoint(run).catch((cause) => {
+        if (messageOf(cause) !== messageOf(error)) this.#onCheckpointFailure?.(cause);
+      });
       throw error;
     }
   }

@@ -198,12 +198,11 @@ export class NodeBackups {
     const { task } = plan;
     if (this.#running.has(id)) return;
     if (task !== undefined && task.kind !== "run") {
-      // A restore that resumes days later could overwrite newer files. A verification starts from
-      // the beginning, so with nightly restarts it could prevent all further runs.
+      // A restore that resumes days later could overwrite newer files. A verification can take
+      // weeks, during which no run is added, so the user decides when it continues.
       const error = task.kind === "restore"
         ? "The node stopped during the restore. Start it again to continue"
-        : "The node stopped before the verification finished. Start it again, or verify a part " +
-          "with skyring backup --check --sample 5%";
+        : "The node stopped before the verification finished. Start it again to continue";
       const now = Date.now();
       const result = { task, at: now, isOk: false, lines: [error] };
       await this.#amend(id, { task: undefined, result });

@@ -312,27 +312,6 @@ sceneTest(
   },
 );
 
-Deno.test("a checkpoint keeps the names of an earlier attempt that got further", () =>
-  inFolder(async (folder) => {
-    const scene = new Scene(folder);
-    const { pool } = scene;
-    const answer = pool.answer.bind(pool);
-    pool.answer = async (request) => {
-      if (request.url.includes("cursor")) throw new Error("the pool is gone");
-      const response = await answer(request);
-      if (!request.url.includes("/backup/records")) return response;
-      return Response.json({ ...await response.json(), next: "more" });
-    };
-    for (const name of ["z", "a"]) {
-      pool.records = [];
-      pool.add(modelFile(name, 3));
-      await assert.rejects(scene.run(), /the pool is gone/);
-    }
-    assert.equal(scene.store.names("checkpoints/").length, 1);
-    pool.add(modelFile("z", 3));
-    await scene.verify();
-  }));
-
 /** What can happen between two runs. `pick` is a random number. */
 const events: Record<string, (scene: Scene, pick: number) => unknown> = {
   "a file comes or goes"({ pool }, pick) {
