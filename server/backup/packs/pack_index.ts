@@ -191,8 +191,10 @@ export class PackIndex {
 
   /** Adds the blocks of an unread pack, and compares them with the pack's listed size. */
   fill(pack: Pack, { at, blocks }: IndexDocument): void {
-    // The pack may replace damaged copies that another computer has found.
-    this.#forgetWholeContent();
+    // A second copy of a block may replace a damaged one that another computer has found.
+    // A new cache has no whole content, and cannot look up blocks quickly yet.
+    const hasWhole = this.database.all("SELECT 1 FROM whole LIMIT 1").length > 0;
+    if (hasWhole && blocks.some(([cid]) => this.#hasCopy(cid))) this.#forgetWholeContent();
     this.database.run("UPDATE pack SET at = ?, is_suspect = 0 WHERE number = ?", at, pack.number);
     const data = this.object(`packs/${pack.id}`);
     let end = 0;
@@ -260,6 +262,10 @@ export class PackIndex {
   markBad({ pack, offset }: Pick<Copy, "pack" | "offset">): void {
     this.#forgetWholeContent();
     this.database.run("INSERT OR IGNORE INTO bad VALUES (? << 32 | ?)", pack.number, offset);
+  }
+
+  #hasCopy(cid: string): boolean {
+    return this.database.all(`SELECT 1 FROM copy WHERE ${ofBlock} LIMIT 1`, cid).length > 0;
   }
 
   /** Makes the next run look up every block of every file again. */

@@ -2,7 +2,7 @@
 // the packs of each saved file, so that later runs need not look up that file's blocks.
 //
 // Invariant: a cached file counts only while all its packs exist. PackIndex forgets all files when
-// it finds damage, or a change that another computer has made.
+// it finds damage, or a block that another computer has copied again.
 
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { Content } from "../../../shared/upkeep/replication/contents.ts";

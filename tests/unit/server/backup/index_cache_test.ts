@@ -23,10 +23,12 @@ const dayMs = 86_400_000;
 const { signal } = new AbortController();
 
 sceneTest("a run neither reads old indexes nor looks up unchanged blocks", async (scene) => {
+  scene.pool.add(modelFile("saved elsewhere", 1));
+  await scene.run({ computer: "b" });
   let lookups = 0;
   using _ = watch(PackIndex.prototype, "packOf", () => lookups++);
   scene.pool.add(modelFile("new", 1));
-  assert.ok(await scene.requestsOf(() => scene.run(), "read index/") <= 4);
+  assert.ok(await scene.requestsOf(() => scene.run(), "read index/") <= 4 + 1);
   assert.ok(lookups < 10, `${lookups} lookups`);
   assert.equal(await scene.requestsOf(() => scene.run(), "read merged/"), 0);
   await scene.verify();
@@ -281,6 +283,16 @@ sceneTest("the locks of cached files are extended from their real dates", async 
   assert.equal(await scene.run(), 0);
   for (const name of names) assert.ok(store.get(name).lockedUntil > Date.now() + 30 * dayMs, name);
   assert.equal(await scene.requestsOf(() => scene.run(), "retain"), 0);
+});
+
+sceneTest("a run locks the copy with which another computer repaired a file", async (scene) => {
+  const { store } = scene;
+  store.get(store.names("packs/")[0]).bytes[20] ^= 1;
+  await scene.run({ computer: "b", checkedShare: 1 });
+  const replacement = store.names("packs/").at(-1);
+  store.lockMs = 30 * dayMs;
+  assert.equal(await scene.run(), 0);
+  assert.ok(store.get(replacement).lockedUntil > Date.now() + 30 * dayMs);
 });
 
 sceneTest("a prune visits a file once, however many runs contain it", async (scene) => {
