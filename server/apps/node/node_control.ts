@@ -379,6 +379,7 @@ function portsOf(
     consensus,
     setHandingOff,
     replicasOf: (cid: Cid) => engines.repair.sureReplicasOf(cid),
+    preloadReplicas: engines.repair.preloadReplicas,
     presumeReplicas: engines.repair.presumeReplicas,
     askIfComplete: engines.repair.askIfComplete,
     tallyPages: engines.repair.tallyPages,
@@ -469,6 +470,7 @@ function lookupPorts(options: NodeControlOptions) {
     ...ports,
     replicas: live.get("replicas"),
     replicasOf: (cid: Cid) => repair.replicasOf(cid),
+    preloadReplicas: repair.preloadReplicas,
     hasRoster: () => netmap.roster() !== undefined,
     votersOf(slot: Slot) {
       const roster = netmap.roster();

@@ -161,6 +161,7 @@ function makeServices(
       exchange: engines.exchange,
       ring: network.netmap,
       replicasOf: (cid) => engines.repair.replicasOf(cid),
+      preloadReplicas: engines.repair.preloadReplicas,
     }),
     workers,
     invite: () => Promise.resolve(inviteOf(options)),

@@ -47,6 +47,8 @@ export interface LookupPorts extends HoldersPorts {
   /** The number of copies of a block that no file here references. */
   readonly replicas: number;
   readonly replicasOf: (cid: Cid) => number;
+  /** Caches the rows that `replicasOf` reads, so that it does not block on the disk. */
+  readonly preloadReplicas?: (cids: readonly Cid[]) => Promise<unknown> | undefined;
   /** Whether this node has a roster. Without one it knows only what the ring says. */
   readonly hasRoster: () => boolean;
   /** Undefined while the voters of a name are the first owners of its slot. */
@@ -60,6 +62,7 @@ export async function lookup(
   { key, cid }: { readonly key: string; readonly cid: Cid | undefined },
 ): Promise<Lookup> {
   if (cid !== undefined) {
+    await ports.preloadReplicas?.([cid, ...shardIdsOf(cid)]);
     const content = await contentPlace(ports, { cid, ...formOfBlock(ports, cid) });
     return { ...content, key, kind: "block", content };
   }

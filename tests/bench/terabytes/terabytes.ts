@@ -21,6 +21,7 @@ import { fillFolder, modelFiles } from "./model_folder.ts";
 import { ModelNode } from "./model_node.ts";
 import type { Model, ModelRows } from "./model_row.ts";
 import { moveRows } from "./move_rows.ts";
+import { referenceTableRows } from "./reference_table_rows.ts";
 import { segmentRows } from "./segment_rows.ts";
 import { storeRows } from "./store_rows.ts";
 import { fileRows } from "./file_rows.ts";
@@ -33,6 +34,7 @@ const allRows: ModelRows = {
   ...backupRows,
   ...segmentRows,
   ...hugeFileRows,
+  ...referenceTableRows,
 };
 
 const cacheBytes = 512e6;

@@ -29,6 +29,8 @@ import { shardHeaderBytes } from "../shards/shard_format.ts";
 export interface RarePorts extends HoldersPorts {
   /** Copies that files want of a block; 0 when no file uses it. */
   readonly replicasOf: (cid: Cid) => number;
+  /** Caches the rows that `replicasOf` reads, so that it does not block on the disk. */
+  readonly preloadReplicas?: (cids: readonly Cid[]) => Promise<unknown> | undefined;
   /** 32 random bytes: the place in the store where a count begins. */
   readonly randomDigest: () => Uint8Array;
 }
@@ -106,7 +108,9 @@ async function scan(ports: RarePorts): Promise<Candidate[]> {
   // Tabs ask every few seconds, so a larger sample would keep a hard disk seeking.
   const sampled = areLookupsCostly(ports) ? rareBlocksKept : rareScanBlocksMax;
   for (let seen = 0; seen < sampled;) {
+    await store.preload?.([after], (from) => store.list(from, collectPageBlocks));
     const page: ReturnType<BlockStore["list"]> = store.list(after, collectPageBlocks);
+    await ports.preloadReplicas?.(page.map(({ cid }) => cid));
     for (const { cid, bytes } of page) {
       if (turned && cid > start) return found;
       const candidate = judge(ports, { cid, size: bytes });

@@ -26,6 +26,8 @@ import type { RingView } from "../../blocks/place.ts";
 export interface HeldBlocksPorts extends HoldersPorts {
   /** The most copies that any file with this block wants; 0 when no file references it. */
   readonly replicasOf: (cid: Cid) => number;
+  /** Caches the rows that `replicasOf` reads, so that it does not block on the disk. */
+  readonly preloadReplicas?: (cids: readonly Cid[]) => Promise<unknown> | undefined;
 }
 
 /** One block that this node holds. */
@@ -98,10 +100,11 @@ export function createHolderLookup(
   let isPatient = true;
   return async (page, members) => {
     signal.throwIfAborted();
+    const cids = page.map(({ cid }) => cid);
+    await ports.preloadReplicas?.(cids);
     // A member that stalls for a moment must not make a plan unsafe. One that stays cut off is
     // waited for once.
     const waitsUntil = ports.clock.now() + (isPatient ? silenceMsMax : 0);
-    const cids = page.map(({ cid }) => cid);
     const found = await searchHolders(ports, cids, { lease: false, signal, waitsUntil });
     isPatient = found.silent.length === 0;
     signal.throwIfAborted();

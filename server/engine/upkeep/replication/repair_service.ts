@@ -100,6 +100,7 @@ export interface RepairService {
   replicasOf(cid: Cid): number;
   /** The same for a node that gives its blocks away. @throws as ReferenceSweep.sureReplicasOf() */
   sureReplicasOf(cid: Cid): number;
+  readonly preloadReplicas: References["preloadReplicas"];
   /** The number of referenced blocks in each slot of the whole pool, by form. */
   tallyPages(): AsyncIterable<readonly SlotTally[]>;
   readonly leaseContent: ContentLeases["acquire"];
@@ -203,6 +204,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     copies: () => copies.count && withUnreadable(copies.count, undecodable().length),
     replicasOf: (cid) => references.replicasOf(cid),
     sureReplicasOf: (cid) => sweep.sureReplicasOf(cid),
+    preloadReplicas: (cids) => references.preloadReplicas(cids),
     leaseContent: (content, signal) => leases.acquire(content, signal),
     askIfComplete: (peer, signal) => askIfComplete(upkeep, peer, signal),
     presumeReplicas: createReplicaPresumer(references.rows, options.clock),

@@ -15,6 +15,7 @@ import { slotOfCid } from "../../../../shared/cluster/ring/slot.ts";
 import { isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { storedIdOf } from "../../../../shared/blocks/shard_id.ts";
+import { addHash, checksumOf } from "../../../../shared/upkeep/replication/block_checksum.ts";
 import type { Content } from "../../../../shared/upkeep/replication/contents.ts";
 import { hashOfText } from "../../../../shared/upkeep/replication/suspects.ts";
 import { blocksOf } from "../../blocks/dag_blocks.ts";
@@ -40,8 +41,6 @@ interface Resumption {
 
 /** Limits memory. The trees of further contents are read again after a restart. */
 const safeContentsMax = 250_000;
-/** Two checksums add up without rounding. */
-const modulus = 2 ** 52;
 
 /** Passes every referenced block to `areSafe`. @throws as `areSafe` */
 export async function findSafeContents(
@@ -83,11 +82,7 @@ export async function findSafeContents(
     for await (const { cid } of blocksOf({ root, size }, loadInner)) {
       hashes.push(hashOfText(storedIdOf(cid, need)));
     }
-    // The reference table lists a repeated block once, so the checksum must skip duplicates too.
-    const distinct = Float64Array.from(hashes).sort().filter((hash, at, all) =>
-      hash !== all[at - 1]
-    );
-    if (!checksums.has(distinct.reduce(addHash, 0))) return undefined;
+    if (!checksums.has(checksumOf(hashes))) return undefined;
     // A single block has no tree to read, so repeating its check costs nothing.
     if (hashes.length > 1 && safe.size < safeContentsMax) {
       safe.set(key, hashes.length);
@@ -117,8 +112,4 @@ function unpack(text = ""): Map<number, number> {
     map.set(bytes.readDoubleLE(offset), bytes.readDoubleLE(offset + 8));
   }
   return map;
-}
-
-function addHash(checksum: number, hash: number): number {
-  return (checksum + hash % modulus) % modulus;
 }

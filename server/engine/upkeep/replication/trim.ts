@@ -101,6 +101,7 @@ export class Trim {
     // A single block may be one whose copy another node doubts, so it is always read.
     const isBatch = asked.blocks.length > 1;
     if (isBatch && !this.#options.writable()) return { kind: "vouched", mine };
+    await references.preloadFacts(asked.blocks.map(({ cid }) => cid));
     const blocks = asked.blocks.entries();
     await forEachConcurrent(blocks, verifyAtOnce, async ([index, { cid, replicas }]) => {
       const verified = await (isBatch ? this.#verifiedOnce(cid) : this.#verified(cid));
@@ -152,7 +153,7 @@ export class Trim {
     const { references, writable, known, monotonic, activity } = this.#options;
     if (!writable()) return { more: false, progress: "waiting until the node is writable" };
     if (!known()) return { more: false, progress: "waiting until all files are scanned" };
-    const batch = this.#candidates();
+    const batch = await this.#candidates();
     const before = this.#dropped;
     if (batch.length > 0) {
       const began = monotonic();
@@ -172,7 +173,7 @@ export class Trim {
   }
 
   /** The next surplus blocks whose owners are all usable. */
-  #candidates(): Candidate[] {
+  async #candidates(): Promise<Candidate[]> {
     const { references, ring, clock } = this.#options;
     const now = clock.now();
     for (const [cid, at] of this.#passedOver) {
@@ -180,11 +181,14 @@ export class Trim {
         this.#passedOver.delete(cid);
       }
     }
+    const cids = references.surplusBlocks(this.#batches * vouchBlocksMax, this.#passedOver);
+    await references.preloadFacts(cids);
+    if (!this.#options.known()) return [];
     // A leaving owner confirms nothing, so the other owners would read their copies in vain.
     const leaver = this.#options.roster()?.members.find(({ leaving }) => leaving)?.id;
     const mayVouch = (id: NodeId): boolean => ring.isUsable(id) && id !== leaver;
     const batch: Candidate[] = [];
-    for (const cid of references.surplusBlocks(this.#batches * vouchBlocksMax, this.#passedOver)) {
+    for (const cid of cids) {
       const facts = references.factsOf(cid);
       if (judgeBlock(facts) !== "surplus") {
         references.recheck(cid);

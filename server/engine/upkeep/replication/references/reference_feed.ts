@@ -8,6 +8,7 @@
 
 import { toHex } from "../../../../../shared/base/hash.ts";
 import type { Cid } from "../../../../../shared/base/ids.ts";
+import { MiB } from "../../../../../shared/base/limits.ts";
 import { registerKey } from "../../../../../shared/cluster/consensus/register_key.ts";
 import type { CatalogEntry, EntryMark } from "../../../../../shared/names/catalog_entry.ts";
 import {
@@ -33,9 +34,20 @@ import {
   recordsAtOnce,
   type WalkPorts,
 } from "./content_walk.ts";
-import { addUnused, addUse, dropRoot, dropUse, putRoot, type Root } from "./reference_rows.ts";
+import {
+  addUnused,
+  addUse,
+  dropRoot,
+  dropUse,
+  putRoot,
+  type Root,
+  saveSlot,
+  stageUse,
+  type Use,
+} from "./reference_rows.ts";
 import type { References } from "./references.ts";
-import { walkInBatches } from "./sorted_walk.ts";
+import { sumContent } from "./root_sums.ts";
+import { sortedBytesMin, walkInBatches, walkSorted } from "./sorted_walk.ts";
 import { reportedNameOf, type WantedBlocks } from "./wanted.ts";
 
 export interface FeedPorts extends WalkPorts {
@@ -60,11 +72,27 @@ interface BatchRecord extends MarkedEntry {
   readonly roots: Map<number, Root>;
 }
 
-/** The work of one call. */
-interface Work {
+interface EnterOptions {
   readonly signal: AbortSignal;
   /** Whether whole roots are walked again, to find uses that they lack. */
-  readonly checks: boolean;
+  readonly checks?: boolean;
+  /** Whether that check has the checksums of root_sums.ts. */
+  readonly hasSums?: boolean;
+  /** Whether uses may be staged instead of judged, because all slots will be surveyed. */
+  readonly mayStage?: boolean;
+}
+
+/** A content whose blocks are being entered. */
+interface Target {
+  readonly root: Root;
+  readonly needed: NeededContent;
+  readonly file: string | null;
+  readonly work: Work;
+}
+
+/** The work of one call. */
+interface Work extends EnterOptions {
+  readonly isStaged?: boolean;
   readonly statements: Statement[];
   /** Blocks that lose a use by these statements. */
   readonly dropped: Cid[];
@@ -114,12 +142,8 @@ export class ReferenceFeed {
   }
 
   /** Makes the roots of these records match them. Each key may come once. */
-  async enter(
-    records: readonly MarkedEntry[],
-    { signal, checks = false }: { readonly signal: AbortSignal; readonly checks?: boolean },
-  ): Promise<void> {
+  async enter(records: readonly MarkedEntry[], options: EnterOptions): Promise<void> {
     const { rows } = this.#ports.references;
-    const work = newWork({ signal, checks });
     // Only this class writes roots, so they cannot change during the wait.
     const roots = await rows.rootsAt(records.map(({ mark }) => mark.point));
     const { store } = this.#ports;
@@ -136,8 +160,12 @@ export class ReferenceFeed {
       };
     });
     handOverRoots(batch, this.#ports.references.wanted);
-    const blocks = batch.values().flatMap(({ contents }) => contents.values()).map(onlyBlockOf);
-    await store.preload?.(blocks, (block) => block && store.has(block.cid));
+    const isStaged = options.mayStage === true && await this.#beginStagingIfLarge(batch);
+    const work = newWork({ ...options, isStaged });
+    if (!isStaged && !options.hasSums) {
+      const blocks = batch.values().flatMap(({ contents }) => contents.values()).map(onlyBlockOf);
+      await store.preload?.(blocks, (block) => block && store.has(block.cid));
+    }
     const unneeded: Root[] = [];
     await forEachConcurrent(batch, recordsAtOnce, async (record) => {
       unneeded.push(...await this.#enterRecord(record, work));
@@ -160,7 +188,7 @@ export class ReferenceFeed {
   }
 
   /** Enters the records of a range that have no roots, and drops the roots of other versions. */
-  async compare(range: TreeRange, signal: AbortSignal): Promise<void> {
+  async compare(range: TreeRange, options: EnterOptions): Promise<void> {
     const { catalog, references: { rows } } = this.#ports;
     const roots = await rows.whenCached(() => rows.rootsIn(pointsOfRange(range)));
     const inRange = await catalog.whenCached(() => catalog.marksIn(range));
@@ -172,9 +200,9 @@ export class ReferenceFeed {
     const doubted = new Set(roots.filter((one) => !one.isWhole).map(({ point }) => point));
     for (const { point } of outdated) doubted.add(point);
     const lacking = [...marks].filter(([id, { point }]) => !entered.has(id) || doubted.has(point));
-    await this.enter(this.#recordsOf(lacking.map(([, mark]) => mark)), { signal });
+    await this.enter(this.#recordsOf(lacking.map(([, mark]) => mark)), options);
     const left = outdated.flatMap(({ root }) => rows.root(root) ?? []).filter(isOutdated);
-    await this.#dropAbsent(left, signal);
+    await this.#dropAbsent(left, options.signal);
   }
 
   /**
@@ -183,7 +211,7 @@ export class ReferenceFeed {
    */
   async compareFrom(
     leaf: number,
-    { covered, signal }: { readonly covered?: CoveredRanges; readonly signal: AbortSignal },
+    { covered, ...options }: EnterOptions & { readonly covered?: CoveredRanges | undefined },
   ): Promise<number> {
     const { catalog, references: { rows } } = this.#ports;
     // Checking a key range's subranges separately costs one database commit each. So split a small
@@ -208,8 +236,18 @@ export class ReferenceFeed {
       if (first === undefined || !await isLarge(range)) break;
       range = first;
     }
-    await this.compare(range, signal);
+    await this.compare(range, options);
     return leafAfter(range);
+  }
+
+  /** @returns whether the uses of this batch must be staged */
+  async #beginStagingIfLarge(batch: readonly BatchRecord[]): Promise<boolean> {
+    const { references, references: { rows } } = this.#ports;
+    if (rows.isStaging) return true;
+    const added = batch.values().flatMap(({ contents }) => contents.values())
+      .reduce((blocks, { size }) => blocks + Math.ceil(size / MiB), 0);
+    if (added > 0 && references.shouldSort(rows.estimateUses() + added)) await rows.beginStaging();
+    return rows.isStaging;
   }
 
   #recordsOf(marks: readonly EntryMark[]): MarkedEntry[] {
@@ -235,25 +273,72 @@ export class ReferenceFeed {
       const root = { root: number, point, id, record, content, replacedAt, isWhole } as const;
       if (old === undefined || !isSame(old, root)) this.#putRoot(root, work);
       if (old?.isWhole === 1 && !work.checks) continue;
-      if (only === undefined) walks.push({ root, needed });
+      if (only === undefined || old?.isWhole && work.hasSums) walks.push({ root, needed });
       else this.#use(only, { root: old ?? { ...root, isWhole: 0 }, needed, file, work });
     }
     await this.#commitWhenFull(work);
     for (const { root, needed } of walks) {
-      const isWhole = await walkInBatches(needed, {
-        ports: this.#ports,
-        signal: work.signal,
-        mustFetch: ({ cid }) => this.#ports.references.mustFetch(cid, needed.replicas),
-        visit: async (blocks) => {
-          await this.#preload(blocks, root);
-          for (const block of blocks) this.#use(block, { root, needed, file, work });
-          await this.#commitWhenFull(work);
-        },
-      });
-      if (isWhole && !root.isWhole) this.#putRoot({ ...root, isWhole: 1 }, work);
+      const isWhole = await this.#walk({ root, needed, file, work });
+      if (isWhole && !root.isWhole) {
+        if (needed.size >= sortedBytesMin) work.statements.push(resetWalk(root));
+        this.#putRoot({ ...root, isWhole: 1 }, work);
+      }
       await this.#commitWhenFull(work);
     }
     return left.values();
+  }
+
+  /** Enters all blocks of a content. @returns false if an inner block is unavailable */
+  async #walk(target: Target): Promise<boolean> {
+    const { root, needed, work } = target;
+    const { rows } = this.#ports.references;
+    const walk = { ports: this.#ports, signal: work.signal };
+    if (root.isWhole && work.hasSums) {
+      const sum = await rows.whenCached(() => rows.sumOf(root.root));
+      if (sum !== undefined && sum === await sumContent(needed, walk)) return true;
+    }
+    if (needed.size >= sortedBytesMin && !work.isStaged) return await this.#walkHuge(target);
+    return await walkInBatches(needed, {
+      ...walk,
+      visit: async (blocks) => {
+        if (!work.isStaged) await this.#preload(blocks, root);
+        for (const block of blocks) this.#use(block, target);
+        await this.#commitWhenFull(work);
+      },
+    });
+  }
+
+  /** Enters a content in slot order. Its first walk can take hours, so that one is resumable. */
+  async #walkHuge(target: Target): Promise<boolean> {
+    const { root, needed, file, work } = target;
+    const { references, references: { rows } } = this.#ports;
+    // 0.8.0 could drop the root's uses and leave the saved position behind.
+    const isResumable = !root.isWhole && rows.isMigrated;
+    const pass = `walk ${root.root}` as const;
+    return await walkSorted(needed, {
+      ports: this.#ports,
+      signal: work.signal,
+      firstSlot: isResumable ? await rows.savedSlot(pass) : 0,
+      mustFetch: ({ cid }) => !root.isWhole && references.mustFetch(cid, needed.replicas),
+      visit: async ({ missing, others, resumeSlot }) => {
+        await this.#preload(others, root);
+        for (const block of others) this.#use(block, target);
+        for (const use of missing.map((block) => useOf(block, target))) {
+          references.noteLater(use);
+          work.statements.push(...references.takeStatements(), addUse(use));
+        }
+        if (isResumable) work.statements.push(saveSlot(pass, resumeSlot));
+        await this.#commitWhenFull(work);
+      },
+      visitMissing: async (blocks) => {
+        await this.#preload(blocks, root);
+        for (const block of blocks) references.note(useOf(block, target), file);
+      },
+    }).catch((error) => {
+      // A resumed walk skips the missing blocks that this one has entered but not yet listed.
+      references.doubtOpenSlots();
+      throw error;
+    });
   }
 
   /** Loads the rows that #use() reads. On a hard disk, they would stall this thread for seconds. */
@@ -268,17 +353,14 @@ export class ReferenceFeed {
     work.statements.push(putRoot(root));
   }
 
-  #use(
-    { cid, size: bytes }: DagBlock,
-    { root, needed: { replicas }, file, work }: {
-      readonly root: Root;
-      readonly needed: NeededContent;
-      readonly file: string | null;
-      readonly work: Work;
-    },
-  ): void {
+  #use(block: DagBlock, target: Target): void {
+    const { root, file, work } = target;
     const { references } = this.#ports;
-    const use = { cid, bytes, replicas, root: root.root };
+    const use = useOf(block, target);
+    if (work.isStaged) {
+      work.statements.push(stageUse(use));
+      return;
+    }
     if (root.isWhole) {
       if (references.rows.hasUse(use)) return;
       this.#corrected++;
@@ -290,7 +372,7 @@ export class ReferenceFeed {
 
   async #dropAbsent(roots: readonly Root[], signal: AbortSignal): Promise<void> {
     if (roots.length === 0 || this.#ports.catalog.rebuilding) return;
-    await this.#finish(roots, newWork({ signal, checks: false }));
+    await this.#finish(roots, newWork({ signal }));
   }
 
   /** Drops roots with their uses, and commits the rest of the work. */
@@ -302,6 +384,8 @@ export class ReferenceFeed {
       const pageAfter = (cid: Cid | undefined) =>
         rows.whenCached(() => rows.blocksOfRoot(root.root, cid, statementsAtOnce));
       let page = await pageAfter(undefined);
+      // Without its uses, a root must not resume a walk. Nor may a later root with its number.
+      if (!root.isWhole) work.statements.push(resetWalk(root));
       if (page.length === statementsAtOnce) this.#putRoot({ ...root, isWhole: 0 }, work);
       for (;;) {
         await store.preload?.(page, ({ cid }) => store.sizeOf(cid));
@@ -361,7 +445,16 @@ function handOverRoots(batch: readonly BatchRecord[], wanted: WantedBlocks): voi
   if (newNames.size > 0) wanted.renameFiles(newNames);
 }
 
-function newWork(how: Pick<Work, "signal" | "checks">): Work {
+/** Deletes the position at which the walk of a huge content would resume. */
+function resetWalk({ root }: Root): Statement {
+  return saveSlot(`walk ${root}`, undefined);
+}
+
+function useOf({ cid, size }: DagBlock, { root, needed }: Target): Use {
+  return { cid, bytes: size, replicas: needed.replicas, root: root.root };
+}
+
+function newWork(how: EnterOptions & Pick<Work, "isStaged">): Work {
   return { ...how, statements: [], dropped: [], written: Promise.resolve() };
 }
 

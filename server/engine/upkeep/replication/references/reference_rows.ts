@@ -5,10 +5,11 @@
 //   tally       how many different blocks of a slot want each number of copies
 //   unused      held blocks that no root has, and since when
 //   open_slots  slots in which blocks became missing or surplus since the last checkpoint
-//   saved       the last checkpoint (reference_sweep.ts)
+//   saved       the last checkpoint (reference_sweep.ts), and the positions of long passes
 //
 // Invariants: triggers keep `tally` exact, and keep used blocks out of `unused`. A root `is_whole`
-// only while it has all its uses. Commits are not synced: a crash may take the last ones back.
+// only while it has all its uses, which may be staged (staged_uses.ts). Commits are not synced: a
+// crash may take the last ones back.
 
 import { deflateSync, inflateSync } from "node:zlib";
 import { hasCode, messageOf, SkyringError } from "../../../../../shared/base/errors.ts";
@@ -25,6 +26,13 @@ import type { Tables } from "../../../../platform/disk/memory_tables.ts";
 import type { ReferenceFile } from "./reference_file.ts";
 import { haveCidsMax } from "../../../../../shared/base/limits.ts";
 import { blocksByPrefixSql, hasPrefixes, migrateToPrefixes } from "./root_prefixes.ts";
+import {
+  createStagingTables,
+  hasStagingTables,
+  lastStagedRootSql,
+  mergeStagedUses,
+  stageUseSql,
+} from "./staged_uses.ts";
 
 const usesOf = (row: string) => `FROM uses WHERE slot = ${row}.slot AND block = ${row}.block`;
 const oneMore = "ON CONFLICT DO UPDATE SET blocks = blocks + 1";
@@ -110,14 +118,18 @@ export interface UnusedBlock {
   readonly since: number;
 }
 
-/** The parts of a checkpoint. */
-export type SavedName = "state" | "ranges" | "duties";
+/** A resumable pass in slot order: that of root_sums.ts, or the walk of a huge content's root. */
+type SlotPass = "sums" | `walk ${number}`;
+
+/** The parts of a checkpoint, and the positions of passes. */
+export type SavedName = "state" | "ranges" | "duties" | SlotPass;
 
 type Stored<Row> = Omit<Row, "cid"> & { readonly block: Uint8Array };
 
 const rootColumns =
   "root, point, id, record, content, replaced_at AS replacedAt, is_whole AS isWhole FROM roots";
 const talliesAtOnce = 1_024;
+const usesPerPage = 50;
 const noBlock = new Uint8Array(0);
 
 /**
@@ -128,6 +140,7 @@ export class ReferenceRows {
   readonly #file: ReferenceFile;
   #tables: Tables | undefined;
   #isMigrated = false;
+  #isStaging = false;
   #fault: { readonly why: "damaged" | "full"; readonly cause: unknown } | undefined;
 
   constructor(file: ReferenceFile) {
@@ -148,6 +161,7 @@ export class ReferenceRows {
     try {
       this.#tables = await this.#file.open(migrations);
       this.#isMigrated = hasPrefixes(this.#tables);
+      this.#isStaging = hasStagingTables(this.#tables);
     } catch (cause) {
       throw this.#failed(cause);
     }
@@ -175,6 +189,29 @@ export class ReferenceRows {
     const reached = await this.#run(migrateToPrefixes);
     this.#isMigrated = reached === undefined;
     return reached === undefined ? 1 : reached / (this.lastRoot() + 1);
+  }
+
+  /** Whether there may be staged uses, which no query finds yet. */
+  get isStaging(): boolean {
+    return this.#isStaging;
+  }
+
+  /** Allows stageUse(). The tables must have been migrated. */
+  async beginStaging(): Promise<void> {
+    await this.#run(createStagingTables);
+    this.#isStaging = true;
+  }
+
+  /** Merges some staged uses. No other write may run meanwhile. @returns the share that is done */
+  async mergeStaged(): Promise<number> {
+    const share = await this.#run(mergeStagedUses);
+    this.#isStaging = share !== undefined;
+    return share ?? 1;
+  }
+
+  /** Estimates the number of uses from the size of the file. */
+  estimateUses(): number {
+    return usesPerPage * (this.#number("SELECT page_count AS value FROM pragma_page_count") ?? 0);
   }
 
   /** One transaction. */
@@ -227,7 +264,13 @@ export class ReferenceRows {
   }
 
   lastRoot(): number {
-    return this.#number("SELECT max(root) AS value FROM roots") ?? 0;
+    const staged = this.#isStaging ? this.#number(lastStagedRootSql) ?? 0 : 0;
+    return Math.max(staged, this.#number("SELECT max(root) AS value FROM roots") ?? 0);
+  }
+
+  /** The checksum of a root's uses. Call it only in a check that has made them (root_sums.ts). */
+  sumOf(root: number): number | undefined {
+    return this.#number("SELECT sum AS value FROM root_sums WHERE root = ?", root);
   }
 
   /** Earlier versions that were replaced at or before a time. */
@@ -365,6 +408,12 @@ export class ReferenceRows {
     }
   }
 
+  /** The slot at which a pass resumes. */
+  async savedSlot(pass: SlotPass): Promise<number> {
+    const saved = await this.whenCached(() => this.saved(pass));
+    return saved === undefined ? 0 : Number(new TextDecoder().decode(saved));
+  }
+
   #number(sql: string, ...params: SqlValue[]): number | undefined {
     return this.#read<{ value: number | null }>(sql, ...params)[0]?.value ?? undefined;
   }
@@ -428,6 +477,11 @@ export function addUse({ cid, replicas, root, bytes }: Use): Statement {
   };
 }
 
+/** Adds a use when the staged uses are merged. */
+export function stageUse(use: Use): Statement {
+  return { ...addUse(use), sql: stageUseSql };
+}
+
 /** Removes one use. */
 export function dropUse({ cid, replicas, root }: Omit<Use, "bytes">): Statement {
   return {
@@ -466,6 +520,11 @@ export const closeSlots: Statement = { sql: "DELETE FROM open_slots", params: []
 /** The parts of a small pool are nearly empty. The format also has a checksum. */
 function packed(value: Uint8Array): Uint8Array {
   return new Uint8Array(deflateSync(value, { level: 1 }));
+}
+
+/** Saves the slot at which a pass resumes; without one, it starts over. */
+export function saveSlot(pass: SlotPass, slot: number | undefined): Statement {
+  return save(pass, slot === undefined ? undefined : new TextEncoder().encode(String(slot)));
 }
 
 /** Saves a part of a checkpoint; without a value, removes it. */

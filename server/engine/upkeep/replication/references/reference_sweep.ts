@@ -12,7 +12,8 @@
 import * as v from "valibot";
 import { SkyringError, undefinedIf } from "../../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../../shared/base/ids.ts";
-import { changedFilesMax, sweepEveryMs } from "../../../../../shared/base/limits.ts";
+import { changedFilesMax, slotCount, sweepEveryMs } from "../../../../../shared/base/limits.ts";
+import { ProgressMeter } from "../../../../../shared/base/progress_meter.ts";
 import { counted } from "../../../../../shared/base/words.ts";
 import type { VerifiableStore } from "../../../../../shared/blocks/block_store.ts";
 import { registerKey } from "../../../../../shared/cluster/consensus/register_key.ts";
@@ -28,7 +29,13 @@ import type { Log } from "../../../../platform/work/log.ts";
 import type { StepReport, Workers } from "../../../../platform/work/workers.ts";
 import type { Catalog } from "../../../names/catalog.ts";
 import { concernsBlocks } from "./content_walk.ts";
-import { checkPositionSchema, checkStart, checkStep, judgeHeld } from "./reference_check.ts";
+import {
+  arrivalsSchema,
+  checkPositionSchema,
+  checkStart,
+  checkStep,
+  judgeArrivals,
+} from "./reference_check.ts";
 import { type FeedPorts, type MarkedEntry, ReferenceFeed } from "./reference_feed.ts";
 import { save, unusedNoLaterThan } from "./reference_rows.ts";
 import type { References } from "./references.ts";
@@ -59,8 +66,7 @@ const stateSchema = v.object({
   node: v.string(),
   boot: v.number(),
   keepVersionsMs: v.number(),
-  /** Held blocks up to this place on the disk were judged. */
-  judgedTo: v.nullable(v.string()),
+  ...arrivalsSchema.entries,
   /** Nobody knows which blocks were in use before this time. */
   watchedSince: v.number(),
   /** The slow check, and when its last round began. */
@@ -123,6 +129,9 @@ export class ReferenceSweep implements WantedView {
   #lastBatch = 0;
   /** The progress of a migration that has not finished. */
   #migration = "";
+  /** The progress of the current pass in slot order. */
+  #pass: { readonly name: string; readonly meter: ProgressMeter } | undefined;
+  #mergedShare = 0;
   /** When each kind of work was last done. */
   readonly #at = { feed: -Infinity, save: -Infinity, arrivals: -Infinity, retry: -Infinity };
   #checkRests = { from: 0, ms: 0 };
@@ -164,7 +173,7 @@ export class ReferenceSweep implements WantedView {
   get isFilled(): boolean {
     const { references, catalog } = this.#options;
     return references.rows.isOpen && this.#comparedTo === leafCount && !this.#isPartial &&
-      this.#cleared === catalog.cleared;
+      this.#cleared === catalog.cleared && !references.rows.isStaging;
   }
 
   get missing(): number {
@@ -239,6 +248,11 @@ export class ReferenceSweep implements WantedView {
     return await promise.finally(() => signal?.removeEventListener("abort", left));
   }
 
+  /** Whether the whole catalog is being compared, after which all slots are surveyed. */
+  get #isComparingAll(): boolean {
+    return this.#covered === undefined && this.#comparedTo < leafCount;
+  }
+
   #note(record: ChangedRecord): void {
     const key = registerKey(record.entry.key);
     if (this.#changed.size < changedFilesMax || this.#changed.has(key)) {
@@ -255,7 +269,7 @@ export class ReferenceSweep implements WantedView {
     const waiting = this.#waiting.length;
     this.#isDiskResting = isDiskResting && waiting === 0;
     try {
-      if (!references.rows.isOpen) await this.#open();
+      if (!references.rows.isOpen) await this.#open(signal);
       // The old duties must not outlive changes that are judged under the new ones.
       if (this.#hasMoved) await this.#save();
       const isBusy = await this.#follow(signal, { isAwaited: waiting > 0 });
@@ -284,12 +298,16 @@ export class ReferenceSweep implements WantedView {
     for (const resolve of this.#waiting.splice(0, count)) resolve(isCurrent);
   }
 
-  async #open(): Promise<void> {
+  async #open(signal: AbortSignal): Promise<void> {
     const { references, identity, log, missingAtStart = 0 } = this.#options;
     this.#known = false;
     this.#comparedTo = 0;
     const fault = await references.rows.open();
     if (fault !== undefined) log.warn("references_rebuilt", { error: fault });
+    // An empty table migrates in one step, and only a migrated one can be filled by slot.
+    if (!references.rows.isMigrated && references.rows.lastRoot() === 0) {
+      await this.#migrate(signal);
+    }
     const saved = parseJsonAs(stateSchema, references.rows.saved("state"));
     const isOurs = saved?.node === identity.id &&
       [identity.boot - 1, identity.boot].includes(saved.boot);
@@ -334,9 +352,13 @@ export class ReferenceSweep implements WantedView {
     if (this.#comparedTo === 0) this.#missed.clear();
     if (await this.#compareMissed(signal)) return true;
     if (this.#comparedTo < leafCount) {
-      const how = { signal, ...this.#covered && { covered: this.#covered } };
+      const how = { signal, covered: this.#covered, mayStage: this.#isComparingAll };
       this.#comparedTo = await this.#feed.compareFrom(this.#comparedTo, how);
       this.#unsaved++;
+      return true;
+    }
+    if (references.rows.isStaging) {
+      await this.#mergeStaged();
       return true;
     }
     if (references.staleSlots > 0) {
@@ -356,12 +378,21 @@ export class ReferenceSweep implements WantedView {
       await this.#save();
     }
     if (isAwaited || this.#since("arrivals") >= Math.min(arrivalsMs, keepMs / 4)) {
-      const { after, isEnd } = await judgeHeld(this.#options, this.#state.judgedTo);
-      this.#state.judgedTo = after;
-      if (!isEnd) return true;
+      if (this.#state.backlog) this.#unsaved ||= 1;
+      if (await judgeArrivals(this.#options, this.#state)) return true;
       this.#at.arrivals = clock.now();
     }
     return isBehind || expired.length > 0;
+  }
+
+  async #mergeStaged(): Promise<void> {
+    const { references } = this.#options;
+    // Only a survey judges the staged blocks, so it must follow even after a crash.
+    if (references.staleSlots < slotCount) {
+      references.doubtAll();
+      await this.#save();
+    }
+    this.#mergedShare = await references.mergeStaged();
   }
 
   /** @returns whether changes had to wait because there were too many */
@@ -377,7 +408,10 @@ export class ReferenceSweep implements WantedView {
     const batch = [...ready.take(recordsAtOnce)];
     this.#at.feed = now;
     this.#lastBatch = batch.length;
-    await this.#feed.enter(batch.map(([, record]) => record), { signal });
+    await this.#feed.enter(batch.map(([, record]) => record), {
+      signal,
+      mayStage: this.#isComparingAll,
+    });
     for (const [key, record] of batch) {
       if (this.#changed.get(key) === record) this.#changed.delete(key);
     }
@@ -388,7 +422,7 @@ export class ReferenceSweep implements WantedView {
     const leaves = [...this.#missed.values().take(rootsAtOnce)];
     for (const index of leaves) {
       this.#missed.delete(index);
-      await this.#feed.compare({ depth: treeDepth, index }, signal).catch((error) => {
+      await this.#feed.compare({ depth: treeDepth, index }, { signal }).catch((error) => {
         this.#missed.add(index);
         throw error;
       });
@@ -399,7 +433,7 @@ export class ReferenceSweep implements WantedView {
   /** One step of the work that no change has caused. @returns whether more of it is due */
   async #tend(signal: AbortSignal, { isBusy }: { isBusy: boolean }): Promise<boolean> {
     const { references, clock } = this.#options;
-    if (await references.refill(signal)) return true;
+    if (!references.rows.isStaging && await references.refill(signal)) return true;
     if (this.#feed.unknownFiles > 0 && this.#since("retry") >= everyMs) {
       const { rows } = references;
       const roots = await rows.whenCached(() => rows.partialRoots(this.#retriedTo, rootsAtOnce));
@@ -495,6 +529,23 @@ export class ReferenceSweep implements WantedView {
     ], { synced: true });
   }
 
+  #describePass(name: string, share: number): string {
+    if (this.#pass?.name !== name) {
+      this.#pass = { name, meter: new ProgressMeter(() => this.#options.clock.now()) };
+    }
+    return `${name} (${this.#pass.meter.describe(share)})`;
+  }
+
+  #describeCheck(): string {
+    const { check, backlog } = this.#state;
+    if (check?.phase === "checksums" || check?.phase === "slots") {
+      return `, ${this.#describePass(`checking ${check.phase}`, check.from / slotCount)}`;
+    }
+    this.#pass = undefined;
+    if (check !== null) return `, checking ${check.phase}`;
+    return backlog ? ", checking for unused blocks" : "";
+  }
+
   #progress(): string {
     const { references, catalog } = this.#options;
     const { unknownFiles, corrected } = this.#feed;
@@ -503,9 +554,11 @@ export class ReferenceSweep implements WantedView {
       ? "waiting until the file catalog is rebuilt"
       : percent < 100
       ? `${percent} % of the records compared`
+      : references.rows.isStaging
+      ? this.#describePass("sorting the references", this.#mergedShare)
       : references.staleSlots > 0
       ? `${counted(references.staleSlots, "ring slot")} to read`
-      : `up to date${this.#state.check === null ? "" : `, checking ${this.#state.check.phase}`}`;
+      : `up to date${this.#describeCheck()}`;
     return state + (references.rows.isMigrated ? "" : this.#migration) +
       (unknownFiles === 0 ? "" : `, ${counted(unknownFiles, "file")} unknown`) +
       (corrected === 0 ? "" : `, ${counted(corrected, "reference")} corrected`);

@@ -43,8 +43,12 @@ export interface ReferencesPorts {
   readonly referenceFile: ReferenceFile;
   /** The length of each list in memory, where a test needs short ones. */
   readonly listedMax?: number;
+  /** Overrides the threshold of shouldSort(), for tests. */
+  readonly sortedBlocksMin?: number;
 }
 
+/** The tables of fewer blocks fit in any page cache, so their lookups need no seeks. */
+const sortedBlocksMin = 100_000;
 const surveyedAtOnce = 500;
 const statementsAtOnce = 3_000;
 /** Leaves room above a full wanted list for one repair window in file order. */
@@ -122,6 +126,23 @@ export class References {
     return this.rows.isOpen ? this.rows.useOf(cid)?.replicas ?? 0 : 0;
   }
 
+  /** Caches the rows that replicasOf() reads, so that it does not block on the disk. */
+  preloadReplicas(cids: readonly Cid[]): Promise<unknown> | undefined {
+    return this.rows.isOpen ? this.rows.preload(cids, (cid) => this.rows.useOf(cid)) : undefined;
+  }
+
+  /** Caches the rows that factsOf() reads. */
+  async preloadFacts(cids: readonly Cid[]): Promise<void> {
+    const { store } = this.#ports;
+    await this.preloadReplicas(cids);
+    await store.preload?.(cids, (cid) => store.has(cid));
+  }
+
+  /** Whether a pass over so many blocks should go by slot. 0.8.0 could not resume such a pass. */
+  shouldSort(blocks: number): boolean {
+    return this.rows.isMigrated && blocks >= (this.#ports.sortedBlocksMin ?? sortedBlocksMin);
+  }
+
   /** The present facts of a block. `owned` depends on the copies that its files want. */
   factsOf(cid: Cid): BlockFacts {
     return this.#factsAt(cid, this.replicasOf(cid));
@@ -160,6 +181,22 @@ export class References {
     this.#enter(most === replicas ? facts : this.#factsAt(cid, most), use, () => ({ file }));
   }
 
+  /** Opens the slot of a block whose use is written before note(), in case of a crash between. */
+  noteLater({ cid, replicas }: Use): void {
+    this.#duties?.noteForm({ need: needOf(cid), replicas });
+    this.#open(cid);
+  }
+
+  /** Runs one step of merging staged uses. Their slots must be stale. @returns the share done */
+  async mergeStaged(): Promise<number> {
+    const { rows } = this;
+    const share = await rows.mergeStaged();
+    this.#commits++;
+    if (rows.isStaging) return share;
+    for (const form of await rows.whenCached(() => rows.forms())) this.#duties?.noteForm(form);
+    return share;
+  }
+
   /** All noted uses are in the table now, so verdicts that came before them are made again. */
   entered(): void {
     if (this.#judgedEarly?.size) this.rejudge([...this.#judgedEarly]);
@@ -180,7 +217,7 @@ export class References {
       return replicas === undefined || !this.#owns(cid, replicas) || this.wanted.has(cid);
     });
     if (open.length === 0) return;
-    await this.rows.preload(open, (cid) => this.rows.useOf(cid));
+    await this.preloadReplicas(open);
     this.rejudge(open);
   }
 
@@ -245,6 +282,11 @@ export class References {
     this.#duties?.reconsider();
   }
 
+  /** Makes the slots stale that a restart after a crash would survey. */
+  doubtOpenSlots(): void {
+    for (const slot of this.#openOnDisk) this.#duties?.stale.add(slot);
+  }
+
   /** Makes every slot stale. */
   doubtAll(): void {
     for (let slot = 0; slot < slotCount; slot++) this.#duties?.stale.add(slot as Slot);
@@ -270,12 +312,17 @@ export class References {
 
   /** Finds the next ring slot that has blocks, and preloads the database rows of those blocks. */
   async loadUsedSlotFrom(from: number): Promise<Slot | undefined> {
-    const [{ rows }, { store }] = [this, this.#ports];
+    const { rows } = this;
     const slot = await rows.whenCached(() => rows.usedSlotFrom(from));
-    if (slot === undefined) return undefined;
-    const uses = await rows.whenCached(() => rows.usesIn(slot, undefined, surveyedAtOnce));
-    await store.preload?.(uses, ({ cid }) => store.has(cid));
+    if (slot !== undefined) await this.#preloadPage(slot, undefined);
     return slot;
+  }
+
+  async #preloadPage(slot: Slot, after: Cid | undefined): Promise<void> {
+    const { rows } = this;
+    const { store } = this.#ports;
+    const uses = await rows.whenCached(() => rows.usesIn(slot, after, surveyedAtOnce));
+    await store.preload?.(uses, ({ cid }) => store.has(cid));
   }
 
   /** Surveys a slot whose blocks did not fit a list, if there is room. @returns whether it did */
@@ -292,8 +339,10 @@ export class References {
     }
     const slot = wanted.next(this.wanted) ?? stoodFor.next(this.stoodFor) ??
       surplus.next({ size: this.#surplus.size, max: this.#surplusMax });
-    if (slot !== undefined) await this.survey(slot, signal);
-    return slot !== undefined;
+    if (slot === undefined) return false;
+    await this.#preloadPage(slot, undefined);
+    await this.survey(slot, signal);
+    return true;
   }
 
   /** Judges all referenced blocks of a slot. @returns how many it has */
@@ -309,6 +358,7 @@ export class References {
         blocks += page.length;
         if (page.length < surveyedAtOnce) break;
         await this.#ports.clock.sleep(0, signal);
+        await this.#preloadPage(slot, page.at(-1)?.cid);
         signal.throwIfAborted();
         page = this.rows.usesIn(slot, page.at(-1)?.cid, surveyedAtOnce);
       }

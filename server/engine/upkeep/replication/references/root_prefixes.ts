@@ -37,14 +37,19 @@ export const blocksByPrefixSql = `SELECT block, uses.replicas, uses.root
     )
   ORDER BY prefix, block LIMIT ?3`;
 
+/** Adds the prefix of the use that has fired a trigger. */
+export const addPrefixSql = `INSERT INTO root_prefixes
+  VALUES (new.root, ${prefixOf("new.block")}, new.replicas) ON CONFLICT DO NOTHING`;
+
+/** Creates the trigger that gives each new use its prefix. */
+export const prefixTriggerSql =
+  `CREATE TRIGGER prefix_added AFTER INSERT ON uses BEGIN ${addPrefixSql}; END`;
+
 const creation = [
   `CREATE TABLE root_prefixes (
      root INTEGER, prefix BLOB, replicas INTEGER, PRIMARY KEY (root, prefix, replicas)
    ) WITHOUT ROWID`,
-  `CREATE TRIGGER prefix_added AFTER INSERT ON uses BEGIN
-     INSERT INTO root_prefixes VALUES (new.root, ${prefixOf("new.block")}, new.replicas)
-       ON CONFLICT DO NOTHING;
-   END`,
+  prefixTriggerSql,
   `CREATE TRIGGER root_removed AFTER DELETE ON roots BEGIN
      DELETE FROM root_prefixes WHERE root = old.root;
    END`,
@@ -75,6 +80,7 @@ export async function migrateToPrefixes(tables: Tables): Promise<number | undefi
   return next?.root;
 }
 
-function exists(tables: Tables, name: string): boolean {
+/** Whether a table or an index exists. */
+export function exists(tables: Tables, name: string): boolean {
   return tables.readOne("SELECT 1 FROM sqlite_schema WHERE name = ?", name) !== undefined;
 }

@@ -3,6 +3,7 @@
 
 import { GiB } from "../../../../../shared/base/limits.ts";
 import { codecOf } from "../../../../../shared/blocks/cid.ts";
+import { slotOfCid } from "../../../../../shared/cluster/ring/slot.ts";
 import type { Content } from "../../../../../shared/upkeep/replication/contents.ts";
 import { CopyLedger } from "../../../blocks/copies.ts";
 import type { DagBlock } from "../../../blocks/dag_blocks.ts";
@@ -11,18 +12,31 @@ import { walkContent, type WalkPorts } from "./content_walk.ts";
 interface BatchWalk {
   readonly ports: WalkPorts;
   readonly signal: AbortSignal;
-  /** Blocks that this node must fetch stay in file order, which repair then follows. */
-  readonly mustFetch: (block: DagBlock) => boolean;
   readonly visit: (blocks: readonly DagBlock[]) => Promise<void>;
+}
+
+interface SortedWalk extends Omit<BatchWalk, "visit"> {
+  /** The blocks of earlier slots were visited before a restart. */
+  readonly firstSlot: number;
+  readonly mustFetch: (block: DagBlock) => boolean;
+  readonly visit: (batch: SortedBatch) => Promise<void>;
+  /** Finally gets the missing blocks again, in file order, which repair then follows. */
+  readonly visitMissing: BatchWalk["visit"];
+}
+
+interface SortedBatch {
+  readonly missing: readonly DagBlock[];
+  readonly others: readonly DagBlock[];
+  /** The `firstSlot` of a walk that resumes after this batch. */
+  readonly resumeSlot: number;
 }
 
 /** The blocks of a smaller content rarely share a page of a table that has outgrown the cache. */
 export const sortedBytesMin = 16 * GiB;
 const fetchedPerBatch = 256;
 
-/** Visits all blocks of a content. It returns and throws as walkContent(). */
+/** Visits all blocks of a content in file order. It returns and throws as walkContent(). */
 export async function walkInBatches(content: Content, walk: BatchWalk): Promise<boolean> {
-  if (content.size >= sortedBytesMin) return await walkSorted(content, walk);
   const batch: DagBlock[] = [];
   const onTurn = (): Promise<void> => walk.visit(batch.splice(0));
   const isWhole = await walkContent(content, { ...walk, visit: (one) => batch.push(one), onTurn });
@@ -30,13 +44,16 @@ export async function walkInBatches(content: Content, walk: BatchWalk): Promise<
   return isWhole;
 }
 
-async function walkSorted(content: Content, walk: BatchWalk): Promise<boolean> {
-  const { ports: { store, clock }, signal, mustFetch } = walk;
+/** Visits the blocks of a content in hash order. It returns and throws as walkContent(). */
+export async function walkSorted(content: Content, walk: SortedWalk): Promise<boolean> {
+  const { ports: { store, clock }, signal, mustFetch, firstSlot } = walk;
   const ids = new CopyLedger(1);
   const sizes: number[] = [];
   const isWhole = await walkContent(content, {
     ...walk,
-    visit: ({ cid, size }) => sizes[ids.add(cid)] = size,
+    visit: ({ cid, size }) => {
+      if (slotOfCid(cid) >= firstSlot) sizes[ids.add(cid)] = size;
+    },
   });
   const blockAt = (row: number): DagBlock & { readonly row: number } => {
     const cid = ids.cidAt(row);
@@ -47,8 +64,7 @@ async function walkSorted(content: Content, walk: BatchWalk): Promise<boolean> {
       kind: codecOf(cid) === "raw" ? "leaf" : "inner",
     };
   };
-  const visit = async (blocks: readonly DagBlock[]): Promise<void> => {
-    await walk.visit(blocks);
+  const pause = async (): Promise<void> => {
     await clock.sleep(0, signal);
     signal.throwIfAborted();
   };
@@ -57,12 +73,17 @@ async function walkSorted(content: Content, walk: BatchWalk): Promise<boolean> {
     const blocks = rows.map(blockAt);
     await store.preload?.(blocks, ({ cid }) => store.has(cid));
     const groups = Map.groupBy(blocks, mustFetch);
-    for (const { row } of groups.get(true) ?? []) missingRows.push(row);
-    await visit(groups.get(false) ?? []);
+    const missing = groups.get(true) ?? [];
+    for (const { row } of missing) missingRows.push(row);
+    // The blocks below an unavailable inner block may be in any slot.
+    const resumeSlot = isWhole ? slotOfCid((blocks.at(-1) as DagBlock).cid) : firstSlot;
+    await walk.visit({ missing, others: groups.get(false) ?? [], resumeSlot });
+    await pause();
   }
   const inFileOrder = Uint32Array.from(missingRows).sort();
   for (let at = 0; at < inFileOrder.length; at += fetchedPerBatch) {
-    await visit(Array.from(inFileOrder.subarray(at, at + fetchedPerBatch), blockAt));
+    await walk.visitMissing(Array.from(inFileOrder.subarray(at, at + fetchedPerBatch), blockAt));
+    await pause();
   }
   return isWhole;
 }

@@ -108,7 +108,10 @@ async function repairAndTrim(world: ReferenceWorld): Promise<void> {
 Deno.test("References match the truth through changes, crashes and restarts", async () => {
   for (let seed = 1; seed <= seeds; seed++) {
     const prng = createPrng(seed);
-    const world = new ReferenceWorld({ listedMax: seed % 2 === 0 ? 16 : 1_000 });
+    const world = new ReferenceWorld({
+      listedMax: seed % 2 === 0 ? 16 : 1_000,
+      sortedBlocksMin: seed % 3 === 1 ? Infinity : 1,
+    });
     world.start();
     for (let round = 0; round < 8; round++) {
       world.mayMigrate = round >= 3;

@@ -79,13 +79,17 @@ export class ReferenceWorld {
   node!: { references: References; sweep: ReferenceSweep; collector: Collector; order: FileOrder };
   readonly #file: ReferenceFile;
   readonly #listedMax: number;
+  readonly #sortedBlocksMin: number;
   readonly #leaves = new Map<Cid, readonly Cid[]>();
   readonly #steps = new Map<string, WorkerOptions["step"]>();
   #versions = 0;
 
-  constructor({ file = referenceFileInMemory(), listedMax = 1_000 } = {}) {
+  constructor(
+    { file = referenceFileInMemory(), listedMax = 1_000, sortedBlocksMin = Infinity } = {},
+  ) {
     this.#file = file;
     this.#listedMax = listedMax;
+    this.#sortedBlocksMin = sortedBlocksMin;
   }
 
   /** A content of the leaves with these numbers. */
@@ -210,6 +214,7 @@ export class ReferenceWorld {
       monotonic: () => this.now,
       referenceFile: this.#mortalFile(),
       listedMax: this.#listedMax,
+      sortedBlocksMin: this.#sortedBlocksMin,
       identity: { id: self, boot: ++this.boot },
       log: { warn: nothing },
       keepMs: hour,
