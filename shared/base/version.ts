@@ -29,6 +29,9 @@ export const liveLinksFeature = "live-links";
 /** The feature of settings that apply to all nodes. An older node would ignore them. */
 export const poolSettingsFeature = "pool-settings";
 
+/** The feature of a roster that carries a new pool secret (`skyring revoke`). */
+export const revocationFeature = "revocation";
+
 /**
  * Abilities that a node without them would damage or ignore, such as rights that it does not check.
  * A pool switches one on when a user first needs it (server/engine/cluster/membership/features.ts).
@@ -48,6 +51,7 @@ export const knownFeatures: readonly string[] = [
   liveLinksFeature,
   "login-rules",
   poolSettingsFeature,
+  revocationFeature,
 ];
 
 /** Compares major and minor numbers. False if either text is not a version. */

@@ -73,6 +73,12 @@ const rosterBodies = [
   { kind: "r-force", ask: 1 },
   { kind: "meet", roster, bare: true },
 ];
+const revocation = {
+  generation: 1,
+  publicKey: "ab".repeat(32),
+  survivors: [{ id: b, sealedKey: "a2V5" }],
+  contents: "c2VjcmV0",
+};
 const rosterChanges = [
   { kind: "join", id: b, at: 4, capacity: 9, zone: "desk", offers: true, point: 3 },
   ...["leave", "expel", "offered"].map((kind) => ({ kind, id: b, since: 2 })),
@@ -80,6 +86,7 @@ const rosterChanges = [
   { kind: "resize", id: b, since: 2, capacity: 8 },
   { kind: "lost", id: b },
   { kind: "feature", name: "erasure", at: 4 },
+  { kind: "revoke", lost: [b], revocation },
 ];
 
 const name = { kind: "file", name: "a/ä.txt" };
@@ -265,6 +272,7 @@ export const samples = {
   "stored value": { live: value, tombstone: { ...head, deleted: true } },
   "roster": {
     plain: roster,
+    revoked: { ...roster, revocation: { ...revocation, since: 3 } },
     forced: { ...roster, into: place.lineage, parent: place, older: [place] },
     coded: {
       ...roster,

@@ -406,6 +406,36 @@ const patches = {
     from: "const missing = living.filter((id) => id !== core.self && !consents.has(id));",
     to: "const missing = living.slice(living.length);",
   }],
+  // V2: a node that joined after the plan stays in the roster, without the new secret.
+  "revocation-overlooks-member": [{
+    file: "roster_change.ts",
+    from: " && remaining.every(({ id }) => survivors.has(id))",
+    to: "",
+  }],
+  // V2: a delayed request brings back an earlier secret.
+  "revocation-out-of-order": [{
+    file: "roster_change.ts",
+    from: "revocation.generation !== generationOf(roster) + 1",
+    to: "revocation.generation === generationOf(roster)",
+  }],
+  // V5
+  "join-before-revocation": [{
+    file: "roster_change.ts",
+    from: "at < revocation.since",
+    to: "false",
+  }],
+  // V6
+  "force-forgets-revocation": [{
+    file: "roster_change.ts",
+    from: "...(roster.revocation === undefined",
+    to: "...(true",
+  }],
+  // V6
+  "merge-undoes-revocation": [{
+    file: "roster_change.ts",
+    from: "generationOf(left) !== generationOf(right)",
+    to: "false",
+  }],
 } satisfies Record<string, readonly Patch[]>;
 
 /** The name of a rule that can be broken. */

@@ -6,6 +6,7 @@ import type { Mutant } from "./mutants.ts";
 import { feed } from "./sim_node.ts";
 import { type Stage, stageKey } from "./stage.ts";
 import { crash, type Letter } from "./world.ts";
+import { revocationSchedules } from "./revocation_schedules.ts";
 
 /** A story that catches one mutant. */
 export interface Schedule {
@@ -391,4 +392,5 @@ export const schedules: readonly Schedule[] = [
     tombstoneAgeMs: 1_000,
     play: revivesOverriddenValue,
   },
+  ...revocationSchedules,
 ];

@@ -295,7 +295,9 @@ function checkRoster(world: World, roster: Roster): void {
 function checkEnd(world: World, roster: Roster): void {
   const { lineage, into, members } = roster;
   if (into === undefined) {
-    if (!world.lineages.has(lineage)) world.lineages.set(lineage, roster);
+    // A revocation raises the rank of a pool (V6).
+    const known = world.lineages.get(lineage);
+    if (known === undefined || isElder(roster, known)) world.lineages.set(lineage, roster);
     return;
   }
   const other = world.lineages.get(into);

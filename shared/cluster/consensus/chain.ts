@@ -9,6 +9,9 @@ import { type Core, rosterOf } from "./consensus_core.ts";
 import { has, majority } from "./roster_change.ts";
 import { clearSlots, everySlot, sameDeciders, stateOf } from "./slot_table.ts";
 
+/** In a message, the contents of a revocation take at most the space of this many members. */
+const revocationWeight = 20;
+
 /**
  * Whether a roster may follow the present one: the next, a jump over trimmed ones, or a forced one.
  * A node that a force declared lost stays with the old lineage, whose council may still live (F3).
@@ -132,6 +135,7 @@ export function sendRosters(
   for (const roster of history) {
     if (roster.epoch <= after) continue;
     members += roster.members.length;
+    if (roster.revocation) members += roster.revocation.survivors.length + revocationWeight;
     if (rosters.length > 0 && members > rostersPerMessageMax) break;
     rosters.push(roster);
   }

@@ -11,7 +11,7 @@
 import type { Lineage, NodeId, Slot } from "../../base/ids.ts";
 import type { Prng } from "../../base/prng.ts";
 import type { Roster, VoterCount } from "../ring/roster.ts";
-import type { CouncilState, RosterBody } from "./roster_message.ts";
+import type { CouncilState, RevokeChange, RosterBody } from "./roster_message.ts";
 import type { AcceptedRow, RecordBody, SlotAnswer, SlotQuestion } from "./register_message.ts";
 import type { Ballot, Stamp, Value, Written } from "./value.ts";
 
@@ -277,6 +277,7 @@ export type Proposal =
   | { readonly kind: "feature"; readonly name: string; readonly at: number }
   /** R11: so many members should vote on a name. It is asked under roster `at`. */
   | { readonly kind: "voters"; readonly count: VoterCount; readonly at: number }
+  | RevokeChange
   /** F3: the operator declares these disks lost, and a majority of the council with them. */
   | {
     readonly kind: "force";

@@ -136,7 +136,7 @@ export function createMeeting(core: Core, options: MeetingOptions): Meeting {
     }
   }
 
-  /** Pools that ours would join. The order of two pools never changes, except for a bare one. */
+  /** Pools that ours would join. Only a revocation or a bare pool overrides the order by age. */
   function betterPools(ours: Roster): Pool[] {
     if (pools.size === 0 || !isMember(core)) return [];
     const weAreBare = isBare();

@@ -125,6 +125,7 @@ export function createMembership(
         return proposer.want({ kind: "lost", id: proposal.id }, { own: true, now });
       case "feature":
       case "voters":
+      case "revoke":
         return proposer.want(proposal, { own: true, now });
       case "force":
         return forcing.begin(proposal);

@@ -8,12 +8,18 @@ import { featuresMax } from "../../base/feature_name.ts";
 import { sha256Text, toHex } from "../../base/hash.ts";
 import { asLineage, type Lineage, type NodeId } from "../../base/ids.ts";
 import { councilMax, forcesKept, rosterMembersMax } from "../../base/limits.ts";
-import { votersFeature } from "../../base/version.ts";
+import { revocationFeature, votersFeature } from "../../base/version.ts";
 import { placementVersion } from "../ring/placement.ts";
 import { hasPoints, withPoints } from "../ring/points.ts";
-import type { Feature, Member, Roster, VoterRule } from "../ring/roster.ts";
+import {
+  type Feature,
+  generationOf,
+  type Member,
+  type Roster,
+  type VoterRule,
+} from "../ring/roster.ts";
 import { spreadCouncil, zoneWithMajority } from "./council_zones.ts";
-import type { RosterChange } from "./roster_message.ts";
+import type { RevokeChange, RosterChange } from "./roster_message.ts";
 
 /** What a change is checked against. `history` ends with the present roster. */
 export interface ChangeContext {
@@ -29,6 +35,7 @@ interface Draft {
   lost: NodeId[];
   features: Feature[];
   voters?: VoterRule;
+  revocation?: NonNullable<Roster["revocation"]>;
 }
 
 /** Half of `count`, rounded down, plus one. @throws never */
@@ -95,6 +102,7 @@ export function forcedRoster(
     ...(before.length === 0 ? {} : { older: before.slice(0, forcesKept) }),
     ...(roster.features === undefined ? {} : { features: roster.features }),
     ...(roster.voters === undefined ? {} : { voters: roster.voters }),
+    ...(roster.revocation === undefined ? {} : { revocation: roster.revocation }),
   };
 }
 
@@ -126,6 +134,7 @@ export function isVoid(change: RosterChange, history: readonly Roster[]): boolea
   if (change.kind === "lost") return roster.lost.includes(change.id) && !has(roster, change.id);
   if (change.kind === "feature") return change.at > roster.epoch || !maySwitchOn(roster, change);
   if (change.kind === "voters") return change.at > roster.epoch || !maySetVoters(roster, change);
+  if (change.kind === "revoke") return !mayRevoke(roster, change);
   if (change.kind === "join") return joinIsVoid(change, history);
   const member = roster.members.find(({ id, since }) => id === change.id && since === change.since);
   if (member === undefined) return true;
@@ -152,6 +161,7 @@ export function nextRoster(
     lost: [...roster.lost],
     features: [...roster.features ?? []],
     ...(roster.voters === undefined ? {} : { voters: roster.voters }),
+    ...roster.revocation && { revocation: roster.revocation },
   };
   let applied = 0;
   for (const change of effective) applied += applyChange(draft, { change, epoch }) ? 1 : 0;
@@ -161,13 +171,19 @@ export function nextRoster(
   const seated = members.filter(({ id }) => roster.council.includes(id) || followers.has(id));
   const council = councilOf(seated.length === 0 ? members : seated, alive);
   if (applied === 0 && !isBetterCouncil(council, roster)) return undefined;
-  const { lost, features, voters } = draft;
+  const { lost, features, voters, revocation } = draft;
   const next = { ...roster, epoch, placement: placementVersion, members, council, lost };
-  return { ...next, ...features.length > 0 && { features }, ...voters && { voters } };
+  return {
+    ...next,
+    ...features.length > 0 && { features },
+    ...voters && { voters },
+    ...revocation && { revocation },
+  };
 }
 
-/** Whether a pool was founded before another one. This order never changes (F2). */
+/** Whether a pool absorbs another: it has had more revocations (V6), or else is older (F2). */
 export function isElder(left: Roster, right: Roster): boolean {
+  if (generationOf(left) !== generationOf(right)) return generationOf(left) > generationOf(right);
   const order = left.foundedAt - right.foundedAt || compareText(left.founder, right.founder) ||
     compareText(left.lineage, right.lineage);
   return order < 0;
@@ -203,7 +219,7 @@ function joinIsVoid(
   const roster = history[history.length - 1];
   if (oldest === undefined || roster === undefined || change.at < oldest.epoch - 1) return true;
   if (change.at > roster.epoch || roster.lost.includes(change.id)) return true;
-  if (!hasSeenFeatures(roster, change)) return true;
+  if (!isCurrentJoin(roster, change)) return true;
   return history.some((past) => past.epoch > change.at && has(past, change.id)) ||
     has(roster, change.id);
 }
@@ -226,11 +242,34 @@ function maySetVoters(
   return voters === undefined || (voters.count !== count && voters.since <= at);
 }
 
-/** R9: the node asked under a roster with all present features, so it was admitted with them. */
-function hasSeenFeatures(
-  { features = [] }: Pick<Roster, "features">,
+/** V2: it is the next revocation, and its author has decided about every member. */
+function mayRevoke(
+  roster: Pick<Roster, "members" | "revocation">,
+  { lost, revocation }: RevokeChange,
+): boolean {
+  if (revocation.generation !== generationOf(roster) + 1) return false;
+  const survivors = new Set(revocation.survivors.map(({ id }) => id));
+  const remaining = roster.members.filter(({ id }) => !lost.includes(id));
+  return remaining.length > 0 && remaining.every(({ id }) => survivors.has(id));
+}
+
+function applyRevocation(draft: Draft, change: RevokeChange, epoch: number): boolean {
+  if (!mayRevoke(draft, change)) return false;
+  draft.members = draft.members.filter(({ id }) => !change.lost.includes(id));
+  draft.lost = [...new Set([...draft.lost, ...change.lost])];
+  draft.revocation = { ...change.revocation, since: epoch };
+  if (draft.features.every(({ name }) => name !== revocationFeature)) {
+    draft.features.push({ name: revocationFeature, since: epoch });
+  }
+  return true;
+}
+
+/** R9, V5: the node was admitted under a roster with the current features and secret. */
+function isCurrentJoin(
+  { features = [], revocation }: Pick<Roster, "features" | "revocation">,
   { at }: Extract<RosterChange, { kind: "join" }>,
 ): boolean {
+  if (revocation !== undefined && at < revocation.since) return false;
   return features.every(({ since }) => since <= at);
 }
 
@@ -243,7 +282,7 @@ function applyChange(
       const { kind: _, at: __, point, ...entry } = change;
       const { id } = entry;
       if (draft.members.some((member) => member.id === id)) return false;
-      if (draft.members.length >= rosterMembersMax || !hasSeenFeatures(draft, change)) return false;
+      if (draft.members.length >= rosterMembersMax || !isCurrentJoin(draft, change)) return false;
       const getsPoint = point !== undefined && hasPoints(draft) &&
         draft.members.every((member) => member.point !== point);
       draft.members.push({ ...entry, since: epoch, ...(getsPoint ? { point } : {}) });
@@ -289,6 +328,8 @@ function applyChange(
       if (!maySetVoters(draft, change)) return false;
       draft.voters = { count: change.count, since: epoch };
       return true;
+    case "revoke":
+      return applyRevocation(draft, change, epoch);
     default:
       return change satisfies never;
   }

@@ -37,6 +37,18 @@ const feature = v.strictObject({ name: featureName, since: whole });
 
 const voterCount = v.picklist([3, 5]);
 
+const revocation = v.strictObject({
+  generation: v.pipe(whole, v.minValue(1)),
+  publicKey: v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/)),
+  survivors: v.pipe(
+    v.array(v.strictObject({ id: nodeIdText, sealedKey: v.pipe(v.string(), v.maxLength(64)) })),
+    v.maxLength(rosterMembersMax),
+  ),
+  contents: v.pipe(v.string(), v.maxLength(4_096)),
+});
+
+const lostNodes = v.pipe(v.array(nodeIdText), v.maxLength(rosterLostMax));
+
 const rosterObject = v.pipe(
   v.strictObject({
     lineage: lineageText,
@@ -45,7 +57,7 @@ const rosterObject = v.pipe(
     placement: v.optional(v.pipe(whole, v.minValue(1), v.maxValue(placementVersion)), 1),
     members: v.pipe(v.array(member), v.minLength(1), v.maxLength(rosterMembersMax)),
     council: v.pipe(v.array(nodeIdText), v.minLength(1), v.maxLength(councilMax)),
-    lost: v.pipe(v.array(nodeIdText), v.maxLength(rosterLostMax)),
+    lost: lostNodes,
     foundedAt: whole,
     founder: nodeIdText,
     salt: v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/)),
@@ -54,6 +66,7 @@ const rosterObject = v.pipe(
     older: v.exactOptional(v.pipe(v.array(place), v.maxLength(forcesKept))),
     features: v.exactOptional(v.pipe(v.array(feature), v.maxLength(featuresMax))),
     voters: v.exactOptional(v.strictObject({ count: voterCount, since: whole })),
+    revocation: v.exactOptional(v.strictObject({ ...revocation.entries, since: whole })),
   }),
   v.transform((roster): Roster => roster),
   v.check(isSound, "the roster's list of nodes is inconsistent"),
@@ -87,6 +100,7 @@ const change = v.variant("kind", [
   v.strictObject({ kind: v.literal("lost"), id: nodeIdText }),
   v.strictObject({ kind: v.literal("feature"), name: featureName, at: whole }),
   v.strictObject({ kind: v.literal("voters"), count: voterCount, at: whole }),
+  v.strictObject({ kind: v.literal("revoke"), lost: lostNodes, revocation }),
 ]);
 
 const rosterBody = v.pipe(

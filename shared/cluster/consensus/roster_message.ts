@@ -2,7 +2,7 @@
 // and epoch. roster_codec.ts encodes them.
 
 import type { Lineage, NodeId } from "../../base/ids.ts";
-import type { Roster, VoterCount } from "../ring/roster.ts";
+import type { Revocation, Roster, VoterCount } from "../ring/roster.ts";
 
 /** Council ballot, compared left to right. Rounds restart at 0 with each boot. */
 export type CouncilBallot = readonly [round: number, node: NodeId, boot: number];
@@ -40,7 +40,15 @@ export type RosterChange =
   /** All members of roster `at` know this feature. Void if a member has entered since (R9). */
   | { readonly kind: "feature"; readonly name: string; readonly at: number }
   /** Asked under roster `at`. Void if the voters were set since (R11). */
-  | { readonly kind: "voters"; readonly count: VoterCount; readonly at: number };
+  | { readonly kind: "voters"; readonly count: VoterCount; readonly at: number }
+  | RevokeChange;
+
+/** Declares nodes lost, and replaces the pool secret. Void unless it names every member (V2). */
+export interface RevokeChange {
+  readonly kind: "revoke";
+  readonly lost: readonly NodeId[];
+  readonly revocation: Revocation;
+}
 
 export type RosterBody =
   /**

@@ -48,6 +48,20 @@ export interface Roster {
   readonly features?: readonly Feature[];
   /** Absent until it is first set: the first three owners of a slot then vote on its names. */
   readonly voters?: VoterRule;
+  /** The latest revocation, and the epoch in which it took effect. */
+  readonly revocation?: Revocation & { readonly since: number };
+}
+
+/** A new pool secret that only the listed nodes can decrypt (CONSENSUS.md V1). */
+export interface Revocation {
+  /** 1 for a pool's first revocation. */
+  readonly generation: number;
+  /** A one-time X25519 key, in hex. It also identifies the revocation. */
+  readonly publicKey: string;
+  /** The nodes that keep access, each with the new pool key encrypted to its identity. */
+  readonly survivors: readonly { readonly id: NodeId; readonly sealedKey: string }[];
+  /** The new secret and admin token, and the retired keys, encrypted with the new pool key. */
+  readonly contents: string;
 }
 
 /** An ability that every member must know, and the epoch in which it was switched on. */
@@ -98,6 +112,7 @@ export function rosterName(roster: Roster): string {
     ]),
     ...(roster.features ?? []).map(({ name, since }) => [name, since]),
     ...(roster.voters === undefined ? [] : [[roster.voters.count, roster.voters.since]]),
+    ...(roster.revocation === undefined ? [] : [roster.revocation.publicKey]),
   ];
   const name = toHex(sha256Text(JSON.stringify(content)));
   names.set(roster, name);
@@ -107,4 +122,9 @@ export function rosterName(roster: Roster): string {
 /** Whether a node is its pool's only member. A joining node has the roster, but is not in it. */
 export function isOnlyMember(roster: Roster | undefined, id: NodeId): boolean {
   return roster?.members.length === 1 && roster.members[0]?.id === id;
+}
+
+/** The number of revocations in a pool's history. */
+export function generationOf(roster: Pick<Roster, "revocation"> | undefined): number {
+  return roster?.revocation?.generation ?? 0;
 }
