@@ -208,6 +208,9 @@ const key = {
   expires: v.nullable(time),
   madeAt: time,
   usedAt: v.pipe(v.nullable(time), v.description("Accurate to within 10 minutes")),
+  state: v.optional(
+    v.pipe(v.picklist(["paused", "disabled"]), v.description("Set by a revocation")),
+  ),
   grants: v.optional(keyGrantsField),
   ...madeByFields,
 };

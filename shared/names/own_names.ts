@@ -74,6 +74,9 @@ export const deviceLoginFolder = `${ownFolders.secret}device-logins/` as const;
 /** The sessions and tokens with which browser peers requested their tickets. */
 export const tabLoginFolder = `${ownFolders.secret}tab-logins/` as const;
 
+/** The progress and checklist of each revocation. */
+export const revocationFolder = `${ownFolders.secret}revocations/` as const;
+
 /** The header in which a record has its value, as JSON. */
 export const valueHeader = "skyring-value";
 

@@ -7,6 +7,7 @@ import {
   nonceBytes,
   proofOf,
   type RefusalReason,
+  secretsMax,
   type Ticket,
   type Transcript,
 } from "./admission.ts";
@@ -92,11 +93,14 @@ export async function dialExchange(
     diallerBoot: context.bootId,
     acceptorBoot: challenge.message.boot,
   };
-  const macs = proofs.map((key) => proofOf(transcript, { key, side: "dialler" }));
+  const macs = proofs.slice(0, secretsMax).map((key) =>
+    proofOf(transcript, { key, side: "dialler" })
+  );
   mail.send(encodeAdmission({ t: "proof", macs }));
   const welcome = await hear(mail, "welcome");
   if (!welcome.ok) return welcome;
   const beginning = beginningOf(challenge.message, "member");
+  let key: Uint8Array | undefined;
   if (role === "member") {
     const judged = judgeProofs(transcript, {
       ...context,
@@ -104,6 +108,7 @@ export async function dialExchange(
       side: "acceptor",
     });
     if (!judged.ok) return refuse(mail, judged.reason);
+    key = judged.key;
     const objection = await context.objectionTo?.(beginning);
     if (objection !== undefined) return refuse(mail, objection.reason, objection.proof);
   }
@@ -114,6 +119,7 @@ export async function dialExchange(
     bootId: beginning.boot,
     start: beginning.start,
     speaks: other,
+    key,
   };
 }
 

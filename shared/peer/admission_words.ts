@@ -24,6 +24,8 @@ export type ExchangeOutcome =
     /** The member's signed start, if it sent one. */
     readonly start?: SignedStart | undefined;
     readonly speaks: Speaks | undefined;
+    /** The pool key that the peer proved, if any. */
+    readonly key?: Uint8Array | undefined;
   }
   | {
     readonly ok: false;

@@ -29,6 +29,8 @@ export const speaksShape = v.object({
   admits: v.exactOptional(versionText),
   knows: v.exactOptional(featureNames),
   needs: v.exactOptional(featureNames),
+  /** Sent only to a survivor of the latest revocation, which may have missed it. */
+  generation: v.exactOptional(v.pipe(v.number(), v.safeInteger())),
 });
 
 /** What a program says about itself. */

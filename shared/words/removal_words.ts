@@ -3,5 +3,5 @@
 /** Says that `forget` does not shut a node out. */
 export function forgottenAccessWarning(name: string): string {
   return `The disk of ${name} still has access: whoever has it can read its files, act as an ` +
-    "admin and rejoin the pool. Wipe it, or change the pool secret and the admin token.";
+    "admin and rejoin the pool. Wipe it, or shut it out with skyring revoke.";
 }

@@ -252,6 +252,7 @@ export const unmeasured: Readonly<Record<string, RegExp>> = {
   "the fixture fakes the management of nodes":
     /\/(nodes?|voters|workers|heal|collect|maintenance|cluster|tab|token|invites?|health|jobs?)\b/,
   "the fixture fakes the pool's settings": /\/api\/settings\b|\/settings\/storage$/,
+  "the fixture fakes revocations": /\/revocation\b|\/ui\/revoke$/,
   "the fixture fakes this store": /\/(policies|sets?|kv|backup)\b|\/ui\/key\b/,
   "it changes every user, and would revoke the sessions of this test": /^DELETE \/api\/logins$/,
   "it is a measured key creation, with one short-lived record": /^POST \/ui\/connect$/,

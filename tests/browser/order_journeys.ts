@@ -97,7 +97,7 @@ export async function stopAndForget(browser: Browser, base: string): Promise<voi
     await seen(page, "how to start it", ".starts", /deno task node/);
     assert.deepEqual(await faults(page), [], "the page of a silent node");
     await page.getByRole("link", { name: "Stop or remove… n2" }).click();
-    await page.getByRole("link", { name: "It is broken or lost" }).click();
+    await page.getByRole("link", { name: "It is broken" }).click();
     await seen(page, "what it would cost", "main .notice", /No block is lost/);
     assert.equal(await page.locator(".order .cmd").count(), 0, "the page has the button");
     await shoot(page, "journey-forget");

@@ -340,6 +340,7 @@ const orders: Record<string, [request: string, body: object]> = {
   "certificate.change": ["POST /api/certificates/actions", { action: "replace-ca" }],
   "node.invite": ["POST /api/invites", {}],
   "policy.set": ["PUT /api/policies/team", { replicas: 2 }],
+  "node.revoke": ["POST /api/revocation", { token: "another-token-0123456789abcdef" }],
   "token.change": ["PUT /api/token", { token: "another-token-0123456789abcdef" }],
   "file.copies": ["PATCH /api/files/team/offers/a.txt", { replicas: 2 }],
 };

@@ -325,13 +325,33 @@ function fakeWorkers(): Services["workers"] {
 
 function tokenServices(
   { token }: Partial<HttpConfig>,
-): Pick<Services, "prove" | "changeToken" | "addressKeys" | "isPoolToken"> {
+): Pick<
+  Services,
+  "prove" | "changeToken" | "addressKeys" | "isPoolToken" | "retiredKeys" | "revocations"
+> {
   const prove = token === undefined ? fixtureProve : createProver(() => [token]);
   return {
     prove,
     addressKeys: () => [],
     isPoolToken: () => true,
     changeToken: () => Promise.resolve([]),
+    retiredKeys: () => [],
+    revocations: {
+      revoke: ({ dryRun }) =>
+        Promise.resolve({
+          state: dryRun ? "planned" : "finished",
+          revoked: [],
+          survivors: [{ id: "node-1", name: "node-1", isOnline: true }],
+          expelled: [],
+          risks: [],
+          paused: [],
+          kept: [],
+          checklist: [],
+          unconfirmed: [],
+        }),
+      status: () => ({ state: "none", paused: [], checklist: [] }),
+      decide: () => Promise.resolve(),
+    },
   };
 }
 

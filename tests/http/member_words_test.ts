@@ -110,6 +110,7 @@ Deno.test("a member meets no CID, key ID or grant syntax outside Details", () =>
     const pages = await walk(dora, [
       "/ui/files",
       "/ui/versions",
+      "/ui/revocation",
       (await key("POST /api/device-logins", { body: { computer: "desk" } })).json.url,
       restorePage,
       restorePage.replace("undo-job", "job"),

@@ -36,6 +36,8 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["GET /api/policies", "/api/policies"],
   ["DELETE /api/policies/{folder}", "/api/policies/media"],
   ["DELETE /api/policies", "/api/policies"],
+  ["POST /api/revocation", "/api/revocation", { dryRun: true }],
+  ["GET /api/revocation", "/api/revocation"],
   ["PUT /api/token", "/api/token", { token: "a-new-token-of-the-pool" }],
   ["POST /api/users", "/api/users", { name: "anna" }],
   ["PATCH /api/users/{name}", "/api/users/anna", { maySeed: true }],

@@ -3,7 +3,7 @@
 import * as sdk from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
 import { auditRoster } from "../../server/apps/node/node_accounts.ts";
-import { resealUserKeys } from "../../server/engine/access/people/user_keys.ts";
+import { resealSecrets } from "../../server/engine/access/revocation/resealing.ts";
 import { createFixture } from "./app_fixture.ts";
 import { withRealFixture } from "./real_fixture.ts";
 import { codeOf } from "./s3_server.ts";
@@ -185,7 +185,7 @@ Deno.test("a user's key goes on signing after a change of the group's secret", (
     state.poolKeys = next;
     assert.equal(await signs(), "InvalidAccessKeyId");
     for (const keys of [[...old, ...next], [...next, ...old], next]) {
-      await resealUserKeys(accounts, state.poolKeys = keys);
+      await resealSecrets(accounts.options.own, state.poolKeys = keys);
       assert.equal(await signs(), "none");
     }
     state.poolKeys = old;

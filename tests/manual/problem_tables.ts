@@ -56,6 +56,8 @@ const problemMeanings: Readonly<Record<ProblemCode, string>> = {
   scrub_overdue: "a node is overdue in verifying all its blocks",
   task_overdue: "a [periodic task](operating.md#periodic-tasks) is overdue; the message says why",
   worker_stopped: "a background task is paused or failing, and no missing node explains it",
+  revocation_open:
+    "a [revocation](lost-machine.md#afterwards) has left steps to do, or paused links and keys",
   keys_old_secret: "some access keys are still encrypted with a previous pool secret",
   certificate_expired: "an HTTPS certificate has expired",
   certificate_ends: "a node's [certificate](network.md#https) expires soon, or has expired",
@@ -83,8 +85,8 @@ const problemMeanings: Readonly<Record<ProblemCode, string>> = {
 
 const workerTasks: Readonly<Record<string, string>> = {
   "old records": "deletes expired links, audit entries, and records of renames and restores",
-  "access keys": "re-encrypts access keys after the pool secret changes",
-  "accounts": "re-encrypts users' secrets after the pool secret changes",
+  "access keys": "updates keys, links and sessions after the pool secret changes",
+  "accounts": "disconnects browser peers whose tickets were revoked",
   "buckets": "creates the buckets listed in the settings",
   "capacity": "monitors free disk space",
   "catalog recovery": "restores file names that a crash removed from the catalog",

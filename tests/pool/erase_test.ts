@@ -49,6 +49,8 @@ simulatedTest("leave --erase hands over, erases, and prevents rejoining", async 
   const { code, text } = await run("leave --erase n2");
   assert.equal(code, 0, text);
   assert.match(text, /keeps backups\/ and damaged-2\//);
+  assert.match(text, /erase n2: its data and credentials are deleted/);
+  assert.ok(!namesIn(erased.folder).includes("blocks"), "the command waits for the erasure");
   assert.equal(await erased.running.exited, 0);
   await erased.stop();
   const kept = ["backups", "damaged-2", "left", "lock", "token.txt"];

@@ -28,7 +28,7 @@ export const inProcess = { sanitizeOps: false, sanitizeResources: false } as con
 
 const logLinesMax = 500;
 const simulatedTransports = {
-  createHost: (options: never) => Promise.resolve(new SimulatedHost(options)),
+  createHost: (options: never) => SimulatedHost.create(options),
   createHttpServer: (handler: never, options: never) => new SimulatedServer(handler, options),
 } as never;
 /** Simulated ports are not shared with other programs, so they need no claim. */

@@ -70,6 +70,10 @@ export function servicesOf(node: Services, caller: Caller): Services {
       set: () => Promise.reject(forAdmins("set the pool's address")),
     },
     callNode: () => Promise.reject(forAdmins("manage nodes")),
+    revocations: {
+      ...node.revocations,
+      revoke: () => Promise.reject(forAdmins("revoke a machine")),
+    },
     invite: () => Promise.reject(forAdmins("invite a node")),
     changeToken: () => Promise.reject(forAdmins("change the token")),
   };

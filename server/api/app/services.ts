@@ -47,6 +47,7 @@ import type { CallNode } from "../../../shared/upkeep/admin/node_calls.ts";
 import type { Presence } from "../../engine/team/computers/presence.ts";
 import type { PoolSettings } from "../../engine/upkeep/admin/setting_changes.ts";
 import type { PoolAddress } from "../../engine/access/address/pool_address.ts";
+import type { Revocations } from "../../engine/upkeep/admin/revoke.ts";
 
 /** One page of a list whose cursor is the last item's own key. */
 export interface Page<Item> {
@@ -178,6 +179,9 @@ export interface Services {
   readonly crowds: Crowds;
   /** Makes the secrets of access keys, the newest first. @throws {SkyringError} not_ready */
   readonly accessKeys: () => readonly Uint8Array[];
+  /** The access keys that revocations have retired. They only decrypt earlier backups. */
+  readonly retiredKeys: () => readonly Uint8Array[];
+  readonly revocations: Revocations;
   /** Whether these keys follow from a secret of the group, and not from the pool's id. */
   readonly hasSecret: boolean;
   /** What operators do to nodes; and jobs. */

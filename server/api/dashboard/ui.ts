@@ -52,6 +52,7 @@ import { routeAddMachine } from "./pool/add_machine.ts";
 import { routeNodeUpkeep } from "./pool/node_upkeep.ts";
 import { routeOfflineWorker } from "./files/offline_worker.ts";
 import { routeAddDisk } from "./pool/add_disk.ts";
+import { routeRevocationPages } from "./pool/revocation.ts";
 
 /**
  * Adds all routes of the dashboard.
@@ -95,6 +96,7 @@ export function routeUi(
   routePolicyPages(pages, ui);
   routeBackupPages(pages, ui);
   routeSettingsPage(pages, ui);
+  routeRevocationPages(pages, ui);
   routeMaintenancePage(pages, ui);
   routeActions(pages, ui);
   routePicked(pages, ui);

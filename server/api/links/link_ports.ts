@@ -11,6 +11,7 @@ import { withAudit } from "../../engine/access/people/pending_commands.ts";
 import { servicesOf } from "../app/caller_services.ts";
 import type { Services } from "../app/services.ts";
 import { findSplit } from "../../engine/jobs/folders/split_folders.ts";
+import { markOf } from "../../engine/access/auth/stored_keys.ts";
 
 /** The ports of links. */
 export function linkPortsOf(services: Services): LinkPorts {
@@ -44,6 +45,8 @@ export function linkPortsOf(services: Services): LinkPorts {
     own,
     isUser,
     keyOf,
+    hasEarlierKey: async (id) => (await restoredSecrets({ own, poolKeys }, id)).length > 0,
+    keyMark: () => markOf(poolKeys()[0] ?? new Uint8Array(0)),
     now,
     rightsOf,
     audited,

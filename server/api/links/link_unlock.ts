@@ -27,7 +27,8 @@ export async function answerLocked(
   if (hash === undefined) return undefined;
   const { headers } = request;
   const keyed = { id, key: await ports.keyOf(id) };
-  const cookie = `skyring-link-${id}=${passOf(keyed)}`;
+  // A revoked machine may know the link's own key, so the cookie depends on the current one.
+  const cookie = `skyring-link-${id}=${passOf({ id, key: services.shareKey() })}`;
   const isRight = async (password: string) => {
     if (await passwords.isRight(password, { ...keyed, hash, client })) return true;
     logLogin(services.log, { address, method: "link", reason: "wrong_password" });

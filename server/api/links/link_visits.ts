@@ -9,7 +9,7 @@ import { type LinkFailure, LinkFailurePage } from "../../../web/pages/access/lin
 import { linkIdIn, linkRefused, openGrant } from "../../engine/access/links/link_grant.ts";
 import { LinkPasswords } from "../../engine/access/links/link_passwords.ts";
 import { LinkUploads } from "../../engine/access/links/link_uploads.ts";
-import { openLink } from "../../engine/access/links/open_link.ts";
+import { assertRecorded, openLink } from "../../engine/access/links/open_link.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { statusOf } from "../http/problems.ts";
 import { decodeSegments, nameFromPath, refuseServiceWorker, typeOf } from "../http/requests.ts";
@@ -100,6 +100,7 @@ async function visitOf(
   const key = await ports.keyOf(linkIdIn(grant) ?? "");
   const opened = openGrant(grant, { name: isLive ? "" : name, key });
   const link = await openLink(ports, opened);
+  await assertRecorded(ports, { link, signal: request.signal });
   const address = addressOf(request, { ...services, connection });
   const client = networkOf(address);
   return { request, services, ports, link, address, client, root: `/s/${grant}/`, name };

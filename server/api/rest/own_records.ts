@@ -35,7 +35,7 @@ export function routeOwnRecords(app: App, services: Services): void {
     statuses: [200, 201],
     handle: async ({ req }) => {
       const saved = await readJson(req.raw, givenRecordShape, recordBytesMax);
-      const restored = await restoreRecord(ports, saved);
+      const restored = await restoreRecord({ ...ports, retiredKeys: services.retiredKeys }, saved);
       return jsonResponse(restored, { status: restored.outcome === "added" ? 201 : 200 });
     },
   });

@@ -9,6 +9,7 @@
 import { Buffer } from "node:buffer";
 import { createHmac, hash } from "node:crypto";
 import type { RecentMap } from "../../../shared/base/recent_map.ts";
+import { keyedHash } from "../../engine/access/auth/s3_verifier.ts";
 import { isSame } from "../../engine/access/auth/signing.ts";
 import type { RawRequest } from "../http/raw_request.ts";
 import { S3Error } from "./s3_error.ts";
@@ -278,9 +279,10 @@ function decoded(text: string): string {
 
 /** The key that a secret has for a scope. */
 export function signingKey(secret: string, scope: string): Uint8Array {
-  return scope.split("/").reduce<Uint8Array>(
+  const [day = "", ...rest] = scope.split("/");
+  return rest.reduce<Uint8Array>(
     (key, part) => createHmac("sha256", key).update(part).digest(),
-    Buffer.from(`AWS4${secret}`),
+    keyedHash(secret, { version: "v4", data: Buffer.from(day) }),
   );
 }
 

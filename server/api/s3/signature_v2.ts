@@ -1,7 +1,8 @@
 // AWS Signature Version 2, in headers, presigned URLs and forms. boto3 signs the last two so.
 // Source: Amazon S3 User Guide, "Signing and authenticating REST requests (signature version 2)"
 
-import { createHmac } from "node:crypto";
+import { Buffer } from "node:buffer";
+import { keyedHash } from "../../engine/access/auth/s3_verifier.ts";
 import { isSame } from "../../engine/access/auth/signing.ts";
 import { S3Error } from "./s3_error.ts";
 import { asHeaderBytes, checkSkew, headerOf, queryOf, type WireRequest } from "./signature.ts";
@@ -106,7 +107,8 @@ export function hasOldSignature(
   text: string,
   { signature, secrets }: { readonly signature: string; readonly secrets: readonly string[] },
 ): boolean {
+  const data = Buffer.from(text, "latin1");
   return secrets.some((secret) =>
-    isSame(signature, createHmac("sha1", secret).update(text, "latin1").digest("base64"))
+    isSame(signature, keyedHash(secret, { version: "v2", data }).toString("base64"))
   );
 }

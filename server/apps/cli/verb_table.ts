@@ -44,6 +44,7 @@ import { tokenVerb } from "./verbs/token_verb.ts";
 import { restoreVerb, trashVerb, versionsVerb } from "./verbs/version_verbs.ts";
 import { holdsVerb } from "./verbs/undo_verbs.ts";
 import { settingsVerb } from "./verbs/settings_verb.ts";
+import { revokeVerb } from "./verbs/revoke_verb.ts";
 
 /** All verbs by their names and aliases, in the order of the help text. */
 export const verbs: Readonly<Record<string, Verb>> = byName([
@@ -99,6 +100,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   loginVerb,
   logoutVerb,
   tokenVerb,
+  revokeVerb,
   dashboardVerb,
   inviteVerb,
   healthVerb,

@@ -10,6 +10,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import { holderOf, holdersIn, isHeld } from "../../platform/disk/folder_lock.ts";
+import { inheritSecret } from "../launch/inherited_secret.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import type { Config } from "../launch/config.ts";
@@ -111,6 +112,7 @@ export async function startCluster(
   const nodes = () => [...slots.values()].map((slot) => rowOf(slot, options));
   const changed = () => options.onChange(nodes());
   const launch = (planned: PlannedNode, later: boolean) => {
+    inheritSecret(planned.folder, plan.nodes.map(({ folder }) => folder));
     const given = { ...options, environment, slots, later, isNew, onProcess: changed };
     const supervised = supervise(planned, given);
     const slot: Slot = { planned, supervised, stopped: false };

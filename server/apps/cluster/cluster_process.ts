@@ -21,6 +21,7 @@ import { formatCount, formatSize } from "../../../shared/base/units.ts";
 import { askLine, isYes } from "../../platform/work/question.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { bypassProxy } from "../launch/proxy_bypass.ts";
+import { markIfFirstSecret } from "../../platform/disk/first_secret.ts";
 import { choosePoolSecret, outdatedInvitationWarning } from "../../platform/disk/pool_secret.ts";
 
 const parentPollMs = 500;
@@ -33,13 +34,14 @@ export async function shareSecrets(
   const beyond = !isLoopback(config.host);
   await Deno.mkdir(founder, { recursive: true, mode: 0o700 });
   const isInvited = config.invitedSecret !== undefined;
+  if (beyond || isInvited) await markIfFirstSecret(founder, Date.now());
   if (isInvited) {
     const chosen = await choosePoolSecret(founder, config);
     const outdated = outdatedInvitationWarning(config, { folder: founder, chosen });
     if (outdated !== undefined) console.error(`skyring: ${outdated.why}; ${outdated.help}`);
   }
   // With --https, generate a pool secret only for a new pool. Adding a secret to an existing pool
-  // would invalidate its share links.
+  // would lock out its other nodes.
   const isExistingWithoutSecret = await readSecret(founder, "secret") === undefined &&
     (config.join.length > 0 || await readSecret(founder, "token") !== undefined);
   const needsSecret = beyond || isInvited || (config.https.length > 0 && !isExistingWithoutSecret);

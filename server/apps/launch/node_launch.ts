@@ -5,7 +5,9 @@
 import { existsSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
+import { messageOf } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
+import { inheritSecret } from "./inherited_secret.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import { usedNotePath } from "../../platform/disk/used_notes.ts";
 import { withPriority } from "../../platform/work/journal.ts";
@@ -146,6 +148,11 @@ function startDisk(
     args = args.filter((arg) => !/^--(?:join|group)=/.test(arg)).concat(`--group=${config.group}`);
     const secret = config.secrets?.join() ?? sibling.secret;
     if (secret !== undefined) more["SKYRING_SECRET"] = secret;
+    try {
+      inheritSecret(disk, config.disks);
+    } catch (error) {
+      say(`cannot copy the pool secret to ${disk}: ${messageOf(error)}`, config);
+    }
   }
   return startNode(args, { config, more });
 }

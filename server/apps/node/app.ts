@@ -59,6 +59,7 @@ import { appForAll, type Routes } from "./caller_apps.ts";
 import { routeChanges } from "../../api/rest/changes.ts";
 import { routeCertificates } from "../../api/rest/certificates.ts";
 import { routeSettings } from "../../api/rest/settings.ts";
+import { routeRevocation } from "../../api/rest/revocation.ts";
 
 /** The whole app over services; call `app.fetch(request, connection)`. @throws never */
 export function createApp(services: Services): App {
@@ -104,6 +105,7 @@ function routesOver(services: Services): ReturnType<Routes> {
   routeSettings(app, services);
   routeVoters(app, services);
   routeToken(app, services);
+  routeRevocation(app, services);
   routeOwnRecords(app, services);
   routeBackup(app, services);
   routeBackupReports(app, services);

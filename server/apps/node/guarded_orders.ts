@@ -5,18 +5,22 @@ import type { Services } from "../../api/app/services.ts";
 import type { OrderOptions } from "../../engine/upkeep/admin/node_actions.ts";
 import { assertNoLock } from "../../engine/files/buckets/lock_guard.ts";
 
-type Orders = Pick<Services, "invite" | "nodeActions">;
+type Orders = Pick<Services, "invite" | "nodeActions" | "revocations">;
 
 const byFolder = ", or run `skyring invite --folder DIR` with the data folder of a running node";
 
 /** The same orders, but invites and force are refused while a bucket has object lock. */
-export function guardedOrders({ own, invite, nodeActions }: Services): Orders {
+export function guardedOrders({ own, invite, nodeActions, revocations }: Services): Orders {
   const checked = async (verb: string, options: OrderOptions): Promise<OrderOptions> => {
     if (options.force && !options.dryRun) await assertNoLock(own, `${verb} by force`);
     return options;
   };
   return {
     invite: () => assertNoLock(own, "create an invite", byFolder).then(invite),
+    revocations: {
+      ...revocations,
+      revoke: (request) => checked("revoke", request).then(() => revocations.revoke(request)),
+    },
     nodeActions: {
       ...nodeActions,
       async collect(options) {

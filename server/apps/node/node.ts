@@ -67,7 +67,9 @@ import type { NodeBackups } from "../../backup/scheduled/node_backups.ts";
 import { makeLiveSettings } from "./node_settings.ts";
 import { carryOverSettings } from "../../engine/upkeep/admin/merged_settings.ts";
 import { poolSettingsFeature } from "../../../shared/base/version.ts";
-import { eraseIfMarked, isMarkedForErasure } from "../../engine/cluster/membership/departed.ts";
+import { isMarkedForErasure } from "../../engine/cluster/membership/departed.ts";
+import { eraseAndReport } from "./node_erasure.ts";
+import { makeCredentials, startCredentials } from "./node_revocation.ts";
 
 type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks" | "transports">;
 
@@ -141,7 +143,7 @@ export async function startNode(
       throw error;
     },
   );
-  const erase = () => eraseIfMarked(options.seat.lock.folder, options.log);
+  const erase = () => eraseAndReport(parts);
   const stopping: (() => unknown)[] = [erase, () => disk.stop()];
   const stop = async () => {
     for (const stopPart of stopping.splice(0).reverse()) await stopPart();
@@ -250,7 +252,14 @@ async function makeParts(
     http: () => reach.http,
     line: () => reach.line,
   });
-  const core = { ...shared, engines, view, address: new NodeAddress({ ...shared, engines }) };
+  const credentials = await makeCredentials(shared, engines);
+  const core = {
+    ...shared,
+    engines,
+    view,
+    credentials,
+    address: new NodeAddress({ ...shared, engines }),
+  };
   const faces = { ...core, health: makeHealth(core), ...await makeVisitorParts(shared, engines) };
   const offered = () => engines.offers.done();
   const control = makeControl({ ...faces, ...given, nodes: view.nodes, offered });
@@ -382,6 +391,7 @@ async function startLoops(parts: NodeParts): Promise<void> {
     return carryOverSettings(ports, files);
   });
   parts.health.start();
+  startCredentials(parts);
   startHistory({
     history: parts.history,
     workers,

@@ -38,6 +38,7 @@ export function makeAdmin(
     tokens.own,
     ...tokens.others,
     ...seat.secrets ?? [],
+    ...parts.network.keyring.secrets(),
     config.readToken,
     config.secretKey,
     config.notify,

@@ -286,13 +286,11 @@ function startRecordUpkeep(options: NodeControlOptions, clock: ClockWatch): void
   const { engines: { pool, own, catalog, sync, wantedBuckets: wanted }, network } = options;
   const common = {
     workers: dutyWorkers(options),
-    poolKeys: () => network.accessKeys(),
     isWritable: () => network.consensus.status().member && sync.synced,
     isOnDuty: () => isOnDuty(options.network) && sync.synced,
   };
-  const { report } = network;
   const [{ accounts }, { host }] = [options.engines, network];
-  startBucketWork({ ...common, pool, own, accounts, catalog, report, now: Date.now, wanted });
+  startBucketWork({ ...common, pool, own, accounts, catalog, now: Date.now, wanted });
   const { tokens } = options;
   host.barTabs((id) => isBarred({ accounts, tokens }, { id }));
   const tabs = {
@@ -443,7 +441,11 @@ function reachable(options: NodeControlOptions): NodeId[] {
   return [...ids];
 }
 
-function lossPorts(options: NodeControlOptions, signal: AbortSignal): LossesPorts {
+/** The ports for checking which files depend on some nodes. */
+export function lossPorts(
+  options: Pick<NodeControlOptions, "engines" | "network" | "live">,
+  signal: AbortSignal,
+): LossesPorts {
   const { engines: { store, exchange, catalog }, network: { netmap } } = options;
   const ports = { store, exchange, ring: netmap, clock: systemClock };
   return {

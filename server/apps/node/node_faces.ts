@@ -48,12 +48,15 @@ import { servicesOf } from "../../api/app/caller_services.ts";
 import type { PoolCertificates } from "../../engine/access/https/pool_certificates.ts";
 import { makePoolSettings } from "./node_settings.ts";
 import type { NodeAddress } from "./node_address.ts";
+import { makeRevocations } from "./node_revocation.ts";
+import type { CredentialUpkeep } from "../../engine/access/revocation/credential_upkeep.ts";
 
 export interface NodeFacesOptions extends CommonParts, NodeTokens {
   readonly engines: NodeEngines;
   readonly control: NodeControl;
   readonly view: NodeView;
   readonly health: NodeHealth;
+  readonly credentials: CredentialUpkeep;
   readonly address: NodeAddress;
   readonly events: EventHub;
   readonly history: PoolHistory;
@@ -138,7 +141,7 @@ function makeServices(
     fileIndex: options.engines.catalog.index,
     thumbnails: options.thumbnails,
     now: Date.now,
-    ...makeProofs(options),
+    ...makeKeyServices(options),
     changeToken: async (token) =>
       (await options.tokenTalk.change(token)).map((id) => network.netmap.nameOf(id)),
     isOwnHost: (host) => {
@@ -181,8 +184,7 @@ function makeServices(
     repairRate: config.repairRate,
     links: engines.links,
     crowds: makeCrowds(network),
-    shareKey: () => network.shareKey(),
-    accessKeys: () => network.accessKeys(),
+    revocations: makeRevocations(options),
     hasSecret: options.seat.secrets?.[0] !== undefined,
     rootKey: config.rootKey,
     callNode: options.callNode,
@@ -196,10 +198,16 @@ function makeServices(
   };
 }
 
-function makeProofs(
+function makeKeyServices(
   { tokens, network }: NodeFacesOptions,
-): Pick<Services, "prove" | "isPoolToken" | "addressKeys"> {
+): Pick<
+  Services,
+  "prove" | "isPoolToken" | "addressKeys" | "shareKey" | "accessKeys" | "retiredKeys"
+> {
   return {
+    shareKey: () => network.shareKey(),
+    accessKeys: () => network.accessKeys(),
+    retiredKeys: () => network.keyring.retiredKeys(),
     prove: createProver(() => [tokens.own, ...tokens.others]),
     isPoolToken(token) {
       const claim = tokens.claimIn(network.consensus.roster()?.lineage ?? "");
@@ -209,8 +217,11 @@ function makeProofs(
     // test guesses at the pool secret. The parent's key keeps clients working after forget --force.
     addressKeys() {
       const roster = network.consensus.roster();
-      return [roster, roster?.parent].flatMap((place) =>
-        place ? network.accessKeys().map((key) => sign(`addresses ${place.lineage}`, key)) : []
+      if (roster === undefined) return [];
+      // A computer that was offline during a revocation still checks with a retired key.
+      const keys = [...network.accessKeys(), ...network.keyring.retiredKeys()];
+      return [roster, roster.parent].flatMap((place) =>
+        place ? keys.map((key) => sign(`addresses ${place.lineage}`, key)) : []
       );
     },
   };
@@ -318,7 +329,7 @@ export function makeLine(
 
 /** An invite with the addresses of this node, and with public ones of other members. */
 export function inviteOf(
-  { config, seat, network, http }: Pick<NodeFacesOptions, "config" | "seat" | "network" | "http">,
+  { config, network, http }: Pick<NodeFacesOptions, "config" | "network" | "http">,
 ): string {
   const url = http();
   const given = [...config.advertise, ...network.host.addresses(), ...(url === null ? [] : [url])];
@@ -327,7 +338,7 @@ export function inviteOf(
   const others = entryAddresses(host.peers(), announced);
   const own = addressesToInvite(given);
   const addresses = [...own.slice(0, inviteAddressesMax - others.length), ...others];
-  return encodeInvite({ group: config.group, addresses, secret: seat.secrets?.[0] });
+  return encodeInvite({ group: config.group, addresses, secret: network.keyring.secrets()[0] });
 }
 
 /** Whether a host is this node: its public host, or this machine with its port. */

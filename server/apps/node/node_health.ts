@@ -27,6 +27,7 @@ import type { NodeView } from "./node_view.ts";
 import type { NodeAddress } from "./node_address.ts";
 import { earlyPurgeRecords } from "../../../shared/upkeep/health/early_purge.ts";
 import { hideSecrets } from "../../platform/work/recent_log.ts";
+import type { CredentialUpkeep } from "../../engine/access/revocation/credential_upkeep.ts";
 
 /** The health report of a node, with its loops. */
 export interface NodeHealth extends PoolHealth, Pick<HealthWatch, "roomChange"> {
@@ -36,6 +37,7 @@ export interface NodeHealth extends PoolHealth, Pick<HealthWatch, "roomChange"> 
 type HealthParts = CommonParts & {
   readonly engines: NodeEngines;
   readonly view: NodeView;
+  readonly credentials: CredentialUpkeep;
   readonly address: NodeAddress;
 };
 
@@ -78,6 +80,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
       earlyPurges: earlyPurges().map(({ value }) => value),
       retentionMs: parts.live.retention.periodMs(),
       jobs: jobs(),
+      revocation: parts.credentials.status(),
       renames: renames(),
       hasFiles: view.fileCount() > 0,
       holds: engines.files.holds.all(),

@@ -31,12 +31,7 @@ import { createHttpServer, type HttpServer } from "../../api/http/server.ts";
 import type { IdleScheduler } from "../../platform/work/idle_scheduler.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { urlAddress } from "../../platform/net/address.ts";
-import {
-  deriveGroupKeys,
-  rememberedAccessKeys,
-  shareKeyOf,
-} from "../../platform/net/group_keys.ts";
-import { createHost, type Host } from "../../platform/net/host.ts";
+import { createHost, type Host, type HostOptions } from "../../platform/net/host.ts";
 import { swimChannelLimits, SwimDriver } from "../../engine/cluster/membership/swim_driver.ts";
 import type { NodeDisk } from "./node_disk.ts";
 import { type Seat } from "./seat.ts";
@@ -49,6 +44,12 @@ import type { LiveSettings } from "../../engine/upkeep/admin/live_settings.ts";
 import { automatic } from "../../../shared/upkeep/admin/pool_settings.ts";
 import { type AbsenceWatch, watchAbsences } from "../../engine/cluster/membership/absence_watch.ts";
 import type { Workers } from "../../platform/work/workers.ts";
+import { Keyring } from "../../engine/cluster/membership/keyring.ts";
+import {
+  noteMissedGeneration,
+  readMissedGeneration,
+} from "../../platform/disk/missed_revocation.ts";
+import { withoutRetired } from "../../platform/disk/pool_secret.ts";
 
 const startingAnswer = (resource: string) =>
   errorAnswer(asS3Error(starting), { resource, requestId: "" });
@@ -103,6 +104,9 @@ export interface NodeNetwork {
   readonly clock: HybridClock;
   /** How long this process has slept since its start, in milliseconds. */
   readonly sleptMs: () => number;
+  readonly keyring: Keyring;
+  /** A host with this node's identity that needs no disk. Use it only after `host` has stopped. */
+  createBareHost(): Promise<Host>;
   /** Signs share links. @throws {SkyringError} not_ready */
   shareKey(): Uint8Array;
   /** Makes the secrets of access keys, the newest first. @throws {SkyringError} not_ready */
@@ -114,7 +118,8 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   const { disk: { identity, database, awake }, log, prng, fail, scheduler, live } = options;
   const self = identity.id;
   const front = makeHttp(options);
-  const host = await makeHost(options, { ...front, origins: () => netmap });
+  const secrets = await currentSecrets(options);
+  const host = await makeHost(options, { ...front, secrets, origins: () => netmap });
   const { refused, ...membership } = await makeMembership(options, {
     host,
     history: () => consensus.history(),
@@ -158,7 +163,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
       options.disk.blocks.noteDiskFull().catch(fail);
     },
   });
-  const keys = await makeKeys(options, consensus);
+  const keys = await makeKeys(options, { consensus, host, secrets });
   const features = new Features({
     consensus,
     placing: netmap.roster,
@@ -212,18 +217,49 @@ export function dutyWorkers(
   };
 }
 
+/** The configured secrets, unless a revocation has replaced them. */
+async function currentSecrets(
+  { config, seat, log }: NodeNetworkOptions,
+): Promise<readonly string[]> {
+  const secrets = await withoutRetired(seat.lock.folder, seat.secrets ?? []);
+  if (config.secrets?.some((secret) => !secrets.includes(secret))) {
+    const help = "`skyring revoke` has replaced the pool secret, so --secret is ignored; " +
+      "the current one is in the data folder's `secret` file";
+    log.warn("secret_retired", { help });
+  }
+  return secrets;
+}
+
 async function makeKeys(
-  { config, seat }: NodeNetworkOptions,
-  consensus: ConsensusDriver,
-): Promise<Pick<NodeNetwork, "shareKey" | "accessKeys">> {
-  const keys = await deriveGroupKeys(config.group, seat.secrets ?? []);
-  const lineage = () => {
-    const known = consensus.roster()?.lineage;
-    if (known !== undefined) return known;
-    throw new SkyringError("not_ready", "Cannot use the pool's keys: the node has not joined yet");
+  options: NodeNetworkOptions,
+  { consensus, host, secrets }: Pick<NodeNetwork, "consensus" | "host"> & {
+    readonly secrets: readonly string[];
+  },
+): Promise<Pick<NodeNetwork, "keyring" | "shareKey" | "accessKeys" | "createBareHost">> {
+  const { config, seat, log, disk: { identity }, transports = sockets } = options;
+  const { folder } = seat.lock;
+  const keyring = new Keyring({
+    group: config.group,
+    folder,
+    self: { id: identity.id, privateKey: identity.privateKey.raw },
+    secrets,
+    host,
+    roster: () => consensus.roster(),
+  });
+  consensus.onRoster(() => keyring.follow());
+  const secret = (): string => keyring.secrets()[0] ?? "";
+  host.keys.resume(
+    await readMissedGeneration(folder, secret()),
+    (generation) =>
+      noteMissedGeneration(folder, { generation, secret: secret() })
+        .catch((error) => log.warn("revocation_not_noted", { error })),
+  );
+  return {
+    keyring,
+    shareKey: () => keyring.keys().share,
+    accessKeys: () => keyring.keys().access,
+    createBareHost: () => transports.createHost(bareHostOptions(options, keyring.secrets())),
   };
-  const shareKey = () => shareKeyOf(keys, lineage());
-  return { shareKey, accessKeys: rememberedAccessKeys(keys, lineage) };
 }
 
 /** Who belongs to the pool and who answers. */
@@ -319,23 +355,19 @@ function makeHttp(
 }
 
 async function makeHost(
-  { config, seat, disk, log, speaks, transports = sockets }: NodeNetworkOptions,
-  { http, allowHosts, origins }: Pick<NodeNetwork, "http" | "allowHosts"> & {
+  options: NodeNetworkOptions,
+  { http, allowHosts, origins, secrets }: Pick<NodeNetwork, "http" | "allowHosts"> & {
     origins: () => Netmap;
+    secrets: readonly string[];
   },
 ): Promise<Host> {
-  const { identity, database, blocks } = disk;
+  const { config, seat, disk: { database, blocks }, log, speaks, transports = sockets } = options;
   return await transports.createHost({
-    group: config.group,
-    privateKey: identity.privateKey,
-    secrets: seat.secrets ?? [],
-    bootId: identity.bootId.slice(0, 16),
-    starts: identity.boot,
+    ...bareHostOptions(options, secrets),
     holds: (cid) => blocks.has(cid),
     onChannelFailure: (channel, error) => log.warn("channel_failed", { channel, error }),
     marks: createStartMarks(database, (error) => log.warn("start_mark_failed", { error })),
     speech: () => needing(speaks ?? ownSpeech, markedFeatures(database)),
-    listen: [listenAddress(config.host, seat.p2pPort)],
     // Members dial the first URL because it is in the profile.
     announce: config.advertise.filter((address) => address !== publicUrlOf(config))
       .map((address) => address.startsWith("/") ? address : urlAddress(address) ?? address),
@@ -354,8 +386,25 @@ async function makeHost(
     },
     mdns: !config.noMdns,
     public: config.public,
-    profile: isLoopback(config.host) ? "local" : "normal",
   });
+}
+
+function bareHostOptions(
+  { config, seat, disk: { identity } }: NodeNetworkOptions,
+  secrets: readonly string[],
+): HostOptions {
+  return {
+    group: config.group,
+    privateKey: identity.privateKey,
+    secrets,
+    bootId: identity.bootId.slice(0, 16),
+    starts: identity.boot,
+    listen: [listenAddress(config.host, seat.p2pPort)],
+    announce: [],
+    mdns: false,
+    public: false,
+    profile: isLoopback(config.host) ? "local" : "normal",
+  };
 }
 
 function listenAddress(host: string, port: number): string {

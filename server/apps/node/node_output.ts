@@ -49,7 +49,7 @@ export function announce(node: NodeFace, place: Place & { readonly log: Log }): 
   if (config.https.length > 0 && place.seat.secrets === undefined) {
     log.warn("https_without_secret", {
       why: "the pool is public but has no secret, so anyone who knows its ID can derive its keys",
-      help: "set --secret on all nodes; this invalidates existing links and generated S3 keys",
+      help: "set --secret on all nodes; existing links and keys keep working",
     });
   }
   const chosen = place.seat.secrets?.[0];

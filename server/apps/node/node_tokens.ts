@@ -24,6 +24,7 @@ export async function makeTokens(
     token,
     isProvisional: seat.awaitsToken && token === seat.token,
     isApart: config.control === "self",
+    revocation: () => network.keyring.revocation(),
     now: Date.now,
     log,
   });

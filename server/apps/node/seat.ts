@@ -38,6 +38,7 @@ import { keyIdIn } from "../../../shared/access/people/account_forms.ts";
 import { choosePoolSecret } from "../../platform/disk/pool_secret.ts";
 import { refuseErasedFolder } from "../../engine/cluster/membership/departed.ts";
 import type { Advice } from "../../../shared/upkeep/health/problem.ts";
+import { markIfFirstSecret } from "../../platform/disk/first_secret.ts";
 
 const defaultPort = 8080;
 const defaultP2pPort = 10_090;
@@ -61,7 +62,7 @@ export interface Seat {
   readonly join: readonly string[];
   /** Addresses of the node on another disk of the same command. They are only dialled. */
   readonly sibling: readonly string[];
-  /** Newest first. If undefined, the node admits loopback peers only. */
+  /** As configured, newest first; a revocation overrides them. Undefined: loopback peers only. */
   readonly secrets: readonly string[] | undefined;
   readonly token: string;
   /** True when this start made the token and others can reach the node. It is printed once. */
@@ -251,7 +252,7 @@ async function takeSecrets(
 ): Promise<Pick<Seat, "secrets" | "token" | "tokenMade" | "awaitsToken">> {
   const others = [...config.join, ...config.advertise];
   // With --https, generate a pool secret, which remote browser peers need. Do so only for a new
-  // pool, because adding a secret to an existing pool would invalidate its links.
+  // pool, because the other nodes of an existing pool would refuse this one.
   const isNewPublicPool = config.https.length > 0 && config.join.length === 0 && isPrimaryNode() &&
     (await readSecret(folder, "token") ?? await secretOfNeighbours("token", config)) === undefined;
   const beyond = isNewPublicPool || !isLoopback(config.host) ||
@@ -261,6 +262,11 @@ async function takeSecrets(
     if (text !== undefined) await keepSecret(folder, name, text);
     return text;
   };
+  if (
+    beyond || config.secrets || config.invitedSecret || await secretOfNeighbours("secret", config)
+  ) {
+    await markIfFirstSecret(folder, Date.now());
+  }
   const secret = await find("secret", await choosePoolSecret(folder, config)) ??
     (beyond ? (await ensureSecret(folder, "secret")).text : undefined);
   // The command line reads SKYRING_TOKEN too, so a shell may have a member's key in it.

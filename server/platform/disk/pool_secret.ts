@@ -3,7 +3,8 @@
 //
 // Services and scripts repeat their invitation at every start, and it must not undo a rotation.
 // The folder therefore keeps the hashes of the secrets that it has seen, and an invitation is new
-// only if its secret is not among them.
+// only if its secret is not among them. A secret that `revoke` has retired is ignored even in
+// --secret, so that existing services and Compose files keep working.
 
 import { join } from "node:path";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
@@ -11,6 +12,7 @@ import { readIfThere, writeDurably } from "./durable_file.ts";
 import { readSecret, writeSecret } from "./secret_file.ts";
 
 const seenFile = "seen-secrets";
+const retiredFile = "retired-secrets";
 
 interface GivenSecrets {
   /** From --secret or --secret-file, newest first. */
@@ -21,11 +23,13 @@ interface GivenSecrets {
 /** Stores and returns the secret to use, if there is any. @throws {SkyringError} disk_failed */
 export async function choosePoolSecret(
   folder: string,
-  { secrets = [], invitedSecret }: GivenSecrets,
+  { secrets: given = [], invitedSecret }: GivenSecrets,
 ): Promise<string | undefined> {
+  const secrets = await withoutRetired(folder, given);
   const stored = await readSecret(folder, "secret");
   const isNewInvitation = invitedSecret !== undefined &&
-    (stored === undefined || !(await readSeen(folder)).has(hashOf(invitedSecret)));
+    (stored === undefined ||
+      !(await readHashes(join(folder, seenFile))).has(hashOf(invitedSecret)));
   const chosen = secrets[0] ?? (isNewInvitation ? invitedSecret : stored);
   if (chosen === undefined) return undefined;
   // In this order, a crash neither forgets a replaced secret nor uses up a new invitation.
@@ -33,6 +37,29 @@ export async function choosePoolSecret(
   if (chosen !== stored) await writeSecret(folder, "secret", chosen);
   await addSeen(folder, [invitedSecret]);
   return chosen;
+}
+
+/** Returns `secrets` or, if a revocation has retired one of them, the stored secret. */
+export async function withoutRetired(
+  folder: string,
+  secrets: readonly string[],
+): Promise<readonly string[]> {
+  if (secrets.length === 0) return secrets;
+  const retired = await readHashes(join(folder, retiredFile));
+  if (!secrets.some((secret) => retired.has(hashOf(secret)))) return secrets;
+  const stored = await readSecret(folder, "secret");
+  return stored === undefined ? secrets : [stored];
+}
+
+/** Stores the secret of a revocation. @throws {SkyringError} disk_failed */
+export async function retireSecrets(
+  folder: string,
+  { retired, current }: { readonly retired: readonly string[]; readonly current: string },
+): Promise<void> {
+  // The secret is written last. Until then, a restarted node repeats these steps from its roster.
+  await addSeen(folder, retired);
+  await addHashes(join(folder, retiredFile), retired);
+  await writeSecret(folder, "secret", current);
 }
 
 /** Returns a warning if choosePoolSecret() preferred the stored secret to an invitation. */
@@ -47,16 +74,20 @@ export function outdatedInvitationWarning(
   };
 }
 
-async function readSeen(folder: string): Promise<Set<string>> {
-  const bytes = await readIfThere(join(folder, seenFile));
+async function readHashes(path: string): Promise<Set<string>> {
+  const bytes = await readIfThere(path);
   return new Set(new TextDecoder().decode(bytes).match(/\S+/g));
 }
 
-async function addSeen(folder: string, secrets: readonly (string | undefined)[]): Promise<void> {
+function addSeen(folder: string, secrets: readonly (string | undefined)[]): Promise<void> {
+  return addHashes(join(folder, seenFile), secrets);
+}
+
+async function addHashes(path: string, secrets: readonly (string | undefined)[]): Promise<void> {
   const hashes = new Set(secrets.filter((secret) => secret !== undefined).map(hashOf));
-  const seen = await readSeen(folder);
+  const seen = await readHashes(path);
   if (hashes.isSubsetOf(seen)) return;
-  await writeDurably(join(folder, seenFile), `${[...seen.union(hashes)].join("\n")}\n`);
+  await writeDurably(path, `${[...seen.union(hashes)].join("\n")}\n`);
 }
 
 function hashOf(secret: string): string {

@@ -36,11 +36,12 @@ import type { PeerRole } from "../../../shared/peer/caller.ts";
 import { createMailbox } from "../../../shared/peer/mailbox.ts";
 import { dialOrder } from "./address.ts";
 import { type AcceptContext, acceptExchange } from "./admission_accept.ts";
-import { equalInConstantTime, type GroupKeys } from "./group_keys.ts";
+import { equalInConstantTime } from "./group_keys.ts";
 import type { PeerEvent } from "./network.ts";
 import { Penalties } from "./penalties.ts";
 import { hasSigned, type StartMarks, type StartProofs } from "./start_proofs.ts";
 import { watchFloods } from "./stream_floods.ts";
+import type { PeerKeys } from "./peer_keys.ts";
 
 /** The state of a connection. */
 export type ConnectionStanding =
@@ -59,7 +60,7 @@ export interface AdmissionOptions {
   readonly group: string;
   readonly selfId: NodeId;
   readonly bootId: string;
-  readonly keys: GroupKeys;
+  readonly keys: PeerKeys;
   readonly public: boolean;
   readonly isLoopback: (address: Multiaddr) => boolean;
   readonly now: () => number;
@@ -84,6 +85,8 @@ interface Entry {
   asked: boolean;
   /** What an admitted peer said about its program. */
   speaks?: Speaks | undefined;
+  /** The pool key behind an admitted peer's proof or ticket. */
+  key?: Uint8Array | undefined;
   readonly settled: PromiseWithResolvers<ConnectionStanding>;
   readonly over: AbortController;
   readonly timer: ReturnType<typeof setTimeout>;
@@ -186,6 +189,15 @@ export class Admission {
       connection.abort(
         new Error(`Closing connection: ${otherVersion(this.#speech(), speaks)}`),
       );
+    }
+  }
+
+  /** Closes the connections that a revocation has invalidated. */
+  dismissRevoked(): void {
+    for (const [connection, { standing, ...shown }] of this.#entries) {
+      if (standing.kind !== "admitted") continue;
+      if (this.#options.keys.allows(peerOf(connection), shown)) continue;
+      connection.abort(new Error("Closing connection: the pool secret has changed"));
     }
   }
 
@@ -338,11 +350,13 @@ export class Admission {
   }
 
   #contextOf(connection: Connection): AcceptContext & DialContext {
+    const { proofs, tickets, generation } = this.#options.keys.forPeer(peerOf(connection));
     return {
       ...this.#options,
-      ...this.#options.keys,
+      proofs,
+      tickets,
       equal: equalInConstantTime,
-      speaks: this.#speech(),
+      speaks: { ...this.#speech(), ...generation > 0 && { generation } },
       remoteId: peerOf(connection),
       loopback: this.#options.isLoopback(connection.remoteAddr),
       start: this.#options.proofs.own,
@@ -370,18 +384,22 @@ export class Admission {
       return this.#turnAway(connection, { reason: "other_version", by, detail, clash });
     }
     if (outcome.ok) {
-      const { role, bootId, start, speaks } = outcome;
+      const { role, bootId, start, speaks, key } = outcome;
       const peer = peerOf(connection);
+      if (!this.#options.keys.allows(peer, outcome)) {
+        return this.#turnAway(connection, { reason: "wrong_secret", by: "us" });
+      }
       // Checked again, because other peers may have been admitted since.
       const isInbound = connection.direction === "inbound";
       const refusal = isInbound ? this.#refusalOf(peer, role) : undefined;
       if (refusal !== undefined) return this.#turnAway(connection, { reason: refusal, by: "us" });
       if (start !== undefined) this.#options.marks?.note(peer, start);
       const entry = this.#entries.get(connection);
-      if (entry !== undefined) entry.speaks = speaks;
+      if (entry !== undefined) Object.assign(entry, { speaks, key });
       return this.#settle(connection, { kind: "admitted", role, bootId });
     }
     const { reason, by, proof } = outcome;
+    if (reason === "wrong_secret") this.#options.keys.noteRefusal(peerOf(connection));
     if (proof !== undefined) void this.#weigh(proof, connection);
     this.#turnAway(connection, { reason, by });
   }
@@ -397,9 +415,15 @@ export class Admission {
       messageBytesMax: admissionMessageBytesMax,
       signal: entry.over.signal,
     });
-    const outcome = await side(mail, this.#contextOf(connection));
+    const context = this.#contextOf(connection);
+    const outcome = await side(mail, context);
     await mail.close();
-    this.#conclude(connection, outcome);
+    if (outcome.ok && outcome.role === "member" && this.#options.keys.hear(outcome)) {
+      this.dismissRevoked();
+      await this.#options.keys.saved();
+    }
+    const isTab = outcome.ok && outcome.role === "tab";
+    this.#conclude(connection, isTab ? { ...outcome, key: context.proofs[0] } : outcome);
   }
 
   async #ask(connection: Connection): Promise<void> {

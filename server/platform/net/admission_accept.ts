@@ -77,7 +77,7 @@ export async function acceptExchange(
   if (!done.ok) return done;
   const { role, boot, start } = beginning;
   const signed = role === "member" ? start : undefined;
-  return { ok: true, role, bootId: boot, start: signed, speaks: other };
+  return { ok: true, role, bootId: boot, start: signed, speaks: other, key: judged.key };
 }
 
 function judgeTab(ticket: Ticket | undefined, context: AcceptContext): Judged {

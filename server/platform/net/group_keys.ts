@@ -1,6 +1,5 @@
-// Derives the keys of a group from its secrets with scrypt, once at the start. The secret itself is
-// not kept. A group without a secret admits only this machine, and everybody there could make its
-// key for tickets.
+// Derives the keys of a group from its secrets with scrypt. A group without a secret admits only
+// this machine, and everybody there could make its key for tickets.
 
 import nodeCrypto, { createHmac, timingSafeEqual } from "node:crypto";
 import { SkyringError } from "../../../shared/base/errors.ts";
@@ -37,35 +36,25 @@ export async function deriveGroupKeys(
   return { proofs, tickets: [sha256Text(`skyring group without secret: ${group}`)] };
 }
 
-/**
- * The key for a group's share links, equal at all its nodes. Many people see a link, but cannot
- * guess the secret from it, because each guess costs a stretch(). A group without a secret takes
- * its lineage, which contains random bytes. @throws never
- */
-export function shareKeyOf(keys: GroupKeys, lineage: string): Uint8Array {
-  return createHmac("sha256", keys.proofs[0] ?? lineage).update("skyring share").digest();
+/** The keys that one pool secret yields, equal on all nodes. */
+export interface CredentialKeys {
+  /** Signs links. Many people see a link, but each guess at the secret costs them a stretch(). */
+  readonly share: Uint8Array;
+  /** Derives and encrypts the secrets of access keys. */
+  readonly access: Uint8Array;
 }
 
-/**
- * The keys from which the secrets of access keys are made, the newest first. So access keys outlive
- * the change of a secret, as long as the old one is given. @throws never
- */
-function accessKeysOf(keys: GroupKeys, lineage: string): readonly Uint8Array[] {
-  const secrets = keys.proofs.length === 0 ? [lineage] : keys.proofs;
-  return secrets.map((secret) => createHmac("sha256", secret).update("skyring access").digest());
-}
-
-/** accessKeysOf() for every request: it gives the same objects while the lineage stays. */
-export function rememberedAccessKeys(
-  keys: GroupKeys,
-  lineageOf: () => string,
-): () => readonly Uint8Array[] {
-  let last: { readonly lineage: string; readonly keys: readonly Uint8Array[] } | undefined;
-  return () => {
-    const lineage = lineageOf();
-    if (last?.lineage !== lineage) last = { lineage, keys: accessKeysOf(keys, lineage) };
-    return last.keys;
+/** Derives them from one of `proofs` or, in a pool without a secret, from its random lineage. */
+export function credentialKeysOf(source: Uint8Array | string): CredentialKeys {
+  return {
+    share: createHmac("sha256", source).update("skyring share").digest(),
+    access: createHmac("sha256", source).update("skyring access").digest(),
   };
+}
+
+/** Whether a list contains a key with these bytes. */
+export function includesKey(keys: readonly Uint8Array[], key: Uint8Array): boolean {
+  return keys.some((one) => equalInConstantTime(one, key));
 }
 
 /** A key of 32 bytes that is expensive to guess, even for a weak secret. @throws never */

@@ -52,6 +52,7 @@ import { createQuestionDoor } from "./stranger_questions.ts";
 import type { StreamPort } from "./stream_port.ts";
 import type { UpgradePort } from "./upgrade_listener.ts";
 import type { PeerTiming } from "../../../shared/peer/peer_timing.ts";
+import { PeerKeys } from "./peer_keys.ts";
 
 /** How long this node's addresses are cached. They are slow to list, and needed twice a second. */
 const addressesCacheMs = 5_000;
@@ -95,8 +96,8 @@ export class Host implements Network {
   readonly self: NodeId;
   readonly gossip: ReturnType<typeof createGossip>;
   readonly providers: Providers;
+  readonly keys: PeerKeys;
   readonly #options: HostOptions;
-  readonly #keys: GroupKeys;
   readonly #admission: Admission;
   #isBarred: AdmissionOptions["isBarred"] = () => Promise.resolve(false);
   readonly #streams: PeerStreams;
@@ -119,7 +120,7 @@ export class Host implements Network {
     { keys, proofs }: { readonly keys: GroupKeys; readonly proofs: StartProofs },
   ) {
     this.#options = options;
-    this.#keys = keys;
+    this.keys = new PeerKeys(keys);
     const { isLoopback = isLoopbackAddress } = options;
     const hasProof = keys.proofs.length > 0 || options.ticket !== undefined;
     this.#policy = createDialPolicy({ ...options, hasProof, isLoopback });
@@ -131,7 +132,7 @@ export class Host implements Network {
       ...options,
       selfId: this.self,
       isBarred: (tab) => this.#isBarred(tab),
-      keys,
+      keys: this.keys,
       proofs,
       distanceMs: (peer) => this.timing.distanceMs(peer),
       isLoopback,
@@ -192,7 +193,7 @@ export class Host implements Network {
   async start(): Promise<readonly string[]> {
     assert(this.#node === undefined, "a network starts once");
     const { group, mdns } = this.#options;
-    const scope = this.#keys.proofs.length === 0 ? "loopback" : "lan";
+    const scope = this.keys.current.proofs.length === 0 ? "loopback" : "lan";
     const handshakes = createHandshakePlaces((ip) => this.#keeper.isAt(ip));
     const onAnnounced = (announced: Announced) => this.#onAnnounced(announced);
     const isComplete = () => this.#keeper.isComplete();
@@ -309,7 +310,7 @@ export class Host implements Network {
         : `the limit of ${tabsMax} connected tabs has been reached`;
       throw new SkyringError("busy", `Cannot admit tab: ${state}`, { retriable: true });
     }
-    const [key] = this.#keys.tickets;
+    const [key] = this.keys.current.tickets;
     assert(key !== undefined, "there is always a key for tickets");
     const expiresAt = this.#now() + ticketLifeMs;
     return makeTicket(key, { group: this.#options.group, peerId, expiresAt });
@@ -333,6 +334,11 @@ export class Host implements Network {
   /** Ends the connections of peers that lack a feature which the pool has just switched on. */
   dismissUnfit(): void {
     this.#admission.dismissUnfit();
+  }
+
+  /** Closes the connections that `keys` no longer allows. */
+  dismissRevoked(): void {
+    this.#admission.dismissRevoked();
   }
 
   /** Bytes that this node has passed on between other members since its start. */

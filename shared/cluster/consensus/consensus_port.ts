@@ -281,6 +281,8 @@ export type Proposal =
   /** F3: the operator declares these disks lost, and a majority of the council with them. */
   | {
     readonly kind: "force";
+    /** V7: takes effect in the same roster. */
+    readonly revocation?: RevokeChange["revocation"];
     readonly lost: readonly NodeId[];
     readonly foundedAt: number;
     readonly salt: string;

@@ -80,6 +80,7 @@ export function forcedRoster(
     readonly lost: readonly NodeId[];
     readonly foundedAt: number;
     readonly salt: string;
+    readonly revocation?: RevokeChange["revocation"];
     /** Only these may sit in the council: others may be dead, though not declared lost. */
     readonly alive: ReadonlySet<NodeId>;
   },
@@ -88,7 +89,7 @@ export function forcedRoster(
   const before = roster.parent === undefined ? [] : [roster.parent, ...roster.older ?? []];
   const { foundedAt, salt, by: founder } = force;
   const members = roster.members.filter((member) => !force.lost.includes(member.id));
-  return {
+  const forced: Roster = {
     lineage: lineageOf({ founder, foundedAt, salt, parent }),
     epoch: roster.epoch + 1,
     placement: placementVersion,
@@ -104,6 +105,17 @@ export function forcedRoster(
     ...(roster.voters === undefined ? {} : { voters: roster.voters }),
     ...(roster.revocation === undefined ? {} : { revocation: roster.revocation }),
   };
+  const { lost, revocation } = force;
+  if (revocation === undefined) return forced;
+  const draft = {
+    ...forced,
+    members,
+    lost: [...forced.lost],
+    features: [...forced.features ?? []],
+  };
+  return applyRevocation(draft, { kind: "revoke", lost, revocation }, forced.epoch)
+    ? draft
+    : forced;
 }
 
 /**

@@ -73,6 +73,11 @@ export function newSnapshot(
   };
 }
 
+/** The ID under which a node reports the erasure that follows its leave job. */
+export function erasureJobId(leaveId: string): string {
+  return [...leaveId].reverse().join("");
+}
+
 /** Whether a job has ended, well or not. @throws never */
 export function jobEnded({ state }: Pick<JobSnapshot, "state">): boolean {
   return state === "done" || state === "failed" || state === "cancelled";

@@ -15,14 +15,17 @@ export const claimShape = v.object({
   setAt: whole,
   /** The epoch in which the member entered that had this token first. */
   since: whole,
+  /** The number of revocations before this claim; absent if there were none. */
+  generation: v.optional(whole),
 });
 
 /** See `claimShape`. */
 export type TokenClaim = v.InferOutput<typeof claimShape>;
 
-/** Whether a claim beats another: the later order, the later setting, then the elder member. */
+/** Whether a claim beats another: by revocation, order and setting, then by the elder member. */
 export function outranks(one: TokenClaim, other: TokenClaim): boolean {
-  const lead = one.orderedAt - other.orderedAt || one.setAt - other.setAt ||
+  const lead = (one.generation ?? 0) - (other.generation ?? 0) || one.orderedAt - other.orderedAt ||
+    one.setAt - other.setAt ||
     other.since - one.since || one.orderedIn - other.orderedIn;
   return lead === 0 ? one.token < other.token : lead > 0;
 }
@@ -32,5 +35,7 @@ export function endsOwnToken(
   next: TokenClaim,
   known: { readonly claim: TokenClaim; readonly joinedIn: number },
 ): boolean {
-  return next.orderedAt > known.claim.orderedAt && known.joinedIn <= next.orderedIn;
+  const isLater = (next.generation ?? 0) > (known.claim.generation ?? 0) ||
+    next.orderedAt > known.claim.orderedAt;
+  return isLater && known.joinedIn <= next.orderedIn;
 }

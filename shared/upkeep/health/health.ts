@@ -22,6 +22,7 @@ import { backlogProblems, zoneBacklogOf } from "./zone_backlog.ts";
 import { earlyPurgeProblems, quotaPurgeAdvice } from "./early_purge.ts";
 import { overdueProblems, scrubPeriodsOf, sleepAdvice } from "./schedule_problems.ts";
 import { colocationAdvice } from "./disk_advice.ts";
+import { revocationProblems } from "./revocation_problems.ts";
 
 /** Judges a pool. */
 export function healthOf(facts: PoolFacts): HealthReport {
@@ -47,6 +48,7 @@ export function healthOf(facts: PoolFacts): HealthReport {
     ...overdueProblems(pool),
     ...backupProblems(facts.backups ?? [], facts.now),
     ...jobProblems(facts),
+    ...revocationProblems(facts.revocation),
     ...earlyPurgeProblems(facts),
     ...design.filter((one) => !accepted.includes(one)),
   ];

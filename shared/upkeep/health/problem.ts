@@ -49,6 +49,7 @@ export const problemKinds = {
   scrub_overdue: { severity: "warning", title: "Scrub overdue" },
   task_overdue: { severity: "warning", title: "Upkeep overdue" },
   worker_stopped: { severity: "warning", title: "Worker stopped" },
+  revocation_open: { severity: "warning", title: "Credentials to replace" },
   keys_old_secret: { severity: "warning", title: "Access keys need an old secret" },
   certificate_ends: { severity: "warning", title: "Certificate expiry" },
   certificate_failed: { severity: "warning", title: "Certificate not issued" },

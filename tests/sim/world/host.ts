@@ -1,10 +1,10 @@
-// A node's peer transport in the simulator. It takes the place of libp2p, TLS and admission, and
-// carries the product's own channels, block protocol and peer timing. Every node is admitted,
-// gossip goes directly to each connected node, and the DHT finds nothing.
+// A node's peer transport in the simulator. It replaces libp2p, TLS and the handshake, and
+// carries the product's own channels, block protocol, peer timing and choice of keys. Gossip goes
+// directly to each connected node, and the DHT finds nothing.
 
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { createChannel, type OwnedChannel } from "../../../server/platform/net/channel.ts";
-import { unreachable } from "../../../server/platform/net/dial_refusal.ts";
+import { notAdmitted, unreachable } from "../../../server/platform/net/dial_refusal.ts";
 import type { HostOptions } from "../../../server/platform/net/host.ts";
 import type { ChannelLimits, PeerEvent } from "../../../server/platform/net/network.ts";
 import { createPeerTurns } from "../../../server/platform/net/peer_turns.ts";
@@ -14,6 +14,9 @@ import type { Caller } from "../../../shared/peer/caller.ts";
 import { Pipe } from "./pipe.ts";
 import { PeerStream } from "./peer_stream.ts";
 import { currentProcess, type Process } from "./world.ts";
+import { deriveGroupKeys, includesKey } from "../../../server/platform/net/group_keys.ts";
+import { PeerKeys } from "../../../server/platform/net/peer_keys.ts";
+import { secretsMax } from "../../../shared/peer/admission.ts";
 
 const redialMs = 1_000;
 /** A silent connection closes after this long: the earliest that connection_monitor.ts does it. */
@@ -27,6 +30,7 @@ interface Link {
   readonly streams: Set<PeerStream>;
   readonly since: number;
   silentMs: number;
+  readonly shown: Parameters<PeerKeys["allows"]>[1];
 }
 
 export class SimulatedHost {
@@ -83,7 +87,12 @@ export class SimulatedHost {
     async *findProviders() {},
   };
 
-  constructor(readonly options: HostOptions) {
+  static async create(options: HostOptions): Promise<SimulatedHost> {
+    const keys = await deriveGroupKeys(options.group, options.secrets);
+    return new SimulatedHost(options, new PeerKeys(keys));
+  }
+
+  constructor(readonly options: HostOptions, readonly keys: PeerKeys) {
     this.self = asNodeId(peerIdFromPrivateKey(options.privateKey).toString());
   }
 
@@ -165,13 +174,37 @@ export class SimulatedHost {
   barTabs(): void {}
   dismissUnfit(): void {}
 
+  dismissRevoked(): void {
+    for (const [id, link] of this.#links) if (!this.keys.allows(id, link.shown)) this.#drop(link);
+  }
+
   #connect(other: SimulatedHost): void {
+    const offered = this.keys.forPeer(other.self).proofs.slice(0, secretsMax);
+    const accepted = other.keys.forPeer(this.self).proofs;
+    const key = accepted.find((one) => includesKey(offered, one));
+    const shownTo = (host, peer) => ({ key, speaks: peer.keys.forPeer(host.self) });
     const [token, ends] = [{}, [[this, other], [other, this]] as const];
+    const isAdmitted = (key !== undefined || offered.length + accepted.length === 0) &&
+      ends.every(([host, peer]) => host.keys.allows(peer.self, shownTo(host, peer)));
+    if (!isAdmitted) {
+      this.keys.noteRefusal(other.self);
+      throw notAdmitted(other.self, "wrong_secret");
+    }
     for (const [host, peer] of ends) {
+      const shown = shownTo(host, peer);
+      if (host.keys.hear(shown)) host.process.run(() => host.dismissRevoked());
       const old = host.#links.get(peer.self);
       if (old !== undefined) host.process.run(() => host.#drop(old));
       const [pipe, since] = [new Pipe(host.process, peer.process), Date.now()];
-      host.#links.set(peer.self, { token, peer, pipe, since, streams: new Set(), silentMs: 0 });
+      host.#links.set(peer.self, {
+        token,
+        peer,
+        pipe,
+        since,
+        streams: new Set(),
+        silentMs: 0,
+        shown,
+      });
     }
     for (const [host, { self: id }] of ends) {
       host.process.run(() => host.#announce({ kind: "admitted", id, role: "member" }));

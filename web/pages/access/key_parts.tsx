@@ -10,7 +10,7 @@ import { changesHref } from "../base/words.ts";
 
 /** A key in a table. Times in ms. */
 export interface ShownKey
-  extends Pick<KeyRow, "id" | "label" | "usedAt" | "expires" | "madeBy" | "madeWith"> {
+  extends Pick<KeyRow, "id" | "label" | "usedAt" | "expires" | "madeBy" | "madeWith" | "state"> {
   readonly rights: string;
   /** The user whose key it is. */
   readonly user?: string;
@@ -40,25 +40,17 @@ export function KeyTable({ keys, now, action, showsOwner = false }: {
         "sr",
       ]]}
     >
-      {keys.map(({ id, label, rights, usedAt, expires, user, madeBy, madeWith, isFixed }) => (
+      {keys.map(({ rights, usedAt, expires, isFixed, ...key }) => (
         <tr>
           <td class="name">
-            {label || <code class="said">{id}</code>}
-            {showsOwner && user !== undefined && <span class="soft">{` · key of ${user}`}</span>}
-            {madeBy !== undefined && (madeWith !== undefined || madeBy !== user) && (
-              <span class="soft">
-                {" · revoked together with " + (keys.find((one) =>
-                  one.id === madeWith
-                )?.label || (madeWith === undefined ? madeBy : `a key of ${madeBy}`))}
-              </span>
-            )}
+            <KeyName shown={key} keys={keys} showsOwner={showsOwner} />
           </td>
           <td class="said">{rights}</td>
           <td class="nowrap">
             <span class="only-s">last used</span>
             {usedAt === null ? "never" : (
               <>
-                <Ago at={usedAt} now={now} /> · <a href={changesHref(id)}>Changes</a>
+                <Ago at={usedAt} now={now} /> · <a href={changesHref(key.id)}>Changes</a>
               </>
             )}
           </td>
@@ -72,16 +64,16 @@ export function KeyTable({ keys, now, action, showsOwner = false }: {
           </td>
           <td class="hide-s">
             <Details>
-              <code class="said">{id}</code>
+              <code class="said">{key.id}</code>
             </Details>
           </td>
           <td class="num">
             {!isFixed && (
               <form method="post" action={action}>
-                {user !== undefined && <input type="hidden" name="name" value={user} />}
-                <input type="hidden" name="id" value={id} />
+                {key.user !== undefined && <input type="hidden" name="name" value={key.user} />}
+                <input type="hidden" name="id" value={key.id} />
                 <button type="submit" class="btn btn-risk">
-                  Revoke<span class="sr">: {label || id}</span>
+                  Revoke<span class="sr">: {key.label || key.id}</span>
                 </button>
               </form>
             )}
@@ -121,6 +113,34 @@ export function KeyFields() {
           placeholder="delete:backups/restic/locks/"
         />
       </Details>
+    </>
+  );
+}
+
+function KeyName({ shown, keys, showsOwner }: {
+  readonly shown: Omit<ShownKey, "rights" | "usedAt" | "expires">;
+  readonly keys: readonly ShownKey[];
+  readonly showsOwner: boolean;
+}) {
+  const { id, label, user, madeBy, madeWith, state } = shown;
+  return (
+    <>
+      {label || <code class="said">{id}</code>}
+      {showsOwner && user !== undefined && <span class="soft">{` · key of ${user}`}</span>}
+      {madeBy !== undefined && (madeWith !== undefined || madeBy !== user) && (
+        <span class="soft">
+          {" · revoked together with " +
+            (keys.find((one) => one.id === madeWith)?.label ||
+              (madeWith === undefined ? madeBy : `a key of ${madeBy}`))}
+        </span>
+      )}
+      {state === "disabled" && " · disabled"}
+      {state === "paused" && (
+        <>
+          {" · "}
+          <a href="/ui/revocation">paused</a>
+        </>
+      )}
     </>
   );
 }

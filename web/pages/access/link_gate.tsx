@@ -10,7 +10,7 @@ const askAgain = "Ask the sender for a new link.";
 const failures = {
   damaged: [
     "This link is not valid.",
-    "Part of it may be missing. Copy the whole address, or ask for it again.",
+    "Part of it may be missing, or it was replaced. Copy the whole address, or ask for it again.",
   ],
   expired: ["This link has expired.", askAgain],
   ended: ["This link was revoked.", askAgain],

@@ -48,6 +48,8 @@ export interface LinksView {
   readonly shown: (LinkRow & { readonly share: ShareLink }) | null;
   /** The visitors of that link, if it is a crowd link that has had any. */
   readonly crowd?: CrowdCounts | undefined;
+  /** How many of the visitor's links a revocation has paused. */
+  readonly pausedCount?: number;
   /** What the form begins with. */
   readonly form: { readonly kind: string; readonly name: string; readonly crowd?: boolean };
 }
@@ -60,7 +62,7 @@ const kinds = [
 
 /** The whole page. */
 export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
-  const { items, next, shown } = view;
+  const { items, next, shown, pausedCount = 0 } = view;
   const count = items.length === 0 ? "No links" : counted(items.length, "link");
   const isAsked = view.form.name !== "" || view.refusal !== null;
   return (
@@ -72,6 +74,14 @@ export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
           : "Links let people without an account download or upload files."}
       />
       <Outcome {...view} />
+      {pausedCount > 0 && (
+        <p class="block-end">
+          <b>
+            The pool's secret was replaced, which changed the URL of {counted(pausedCount, "link")}.
+          </b>{" "}
+          <a href="/ui/revocation">Decide about the old URLs</a>
+        </p>
+      )}
       {shown !== null && (
         <section class="share is-held" aria-labelledby="shown">
           <h2 id="shown" class="said">{titleOf(shown)}</h2>

@@ -238,3 +238,8 @@ export function OnlyHere({ start }: { readonly start: "node" | "cluster" }) {
     </div>
   );
 }
+
+/** Renders the Markdown code spans of a text. */
+export function withCode(text: string) {
+  return text.split("`").map((part, index) => index % 2 === 0 ? part : <code>{part}</code>);
+}

@@ -3,6 +3,7 @@
 import { type FrameView, Head, Page } from "../base/frame.tsx";
 import { Table } from "../base/table.tsx";
 import { shellWord } from "../../../shared/base/shell.ts";
+import { withCode } from "../base/picture.tsx";
 
 /** One operation in words. */
 export interface DocsOperation {
@@ -60,11 +61,6 @@ export function ApiDocsPage(
       ))}
     </Page>
   );
-}
-
-/** Renders the Markdown code spans of an OpenAPI description. */
-function withCode(text: string) {
-  return text.split("`").map((part, index) => index % 2 === 0 ? part : <code>{part}</code>);
 }
 
 function Operation({ operation }: { readonly operation: DocsOperation }) {

@@ -113,7 +113,8 @@ function Steps(
       )}
       <p>
         <b>3. {kind === "container" ? "Publish" : "Open"} the next ports.</b>{" "}
-        Each further disk adds 1 to every port number, such as 8081 and 10091 for the second.
+        Each further disk adds 1 to every port number. With the default ports, the second uses 8081
+        and 10091.
       </p>
       <p>
         <b>4. Resize the new node to {formatSize(bytes)}</b> once it appears under{" "}

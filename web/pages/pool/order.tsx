@@ -125,7 +125,7 @@ export function OrderFrame(
 const answers = [
   ["stop", "It will be back", "Stop the node, for example for maintenance."],
   ["leave", "It works, but is being retired", "The node hands over its blocks and leaves."],
-  ["forget", "It is broken or lost", "Forget the node, and recreate its copies."],
+  ["forget", "It is broken", "Forget the node, and recreate its copies."],
 ] as const;
 const whyUnavailable = {
   stop: "The node is already offline. It rejoins when you start it.",
@@ -155,6 +155,9 @@ export function MachinePage(
             </a>
           );
         })}
+        <a href={`/ui/revoke?node=${node.id}`}>
+          <b>This machine is lost</b> It was stolen, sold or thrown away: revoke its access.
+        </a>
       </nav>
       {children}
     </Page>

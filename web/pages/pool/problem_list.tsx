@@ -123,6 +123,13 @@ export function Remedies({ problem, cluster }: ProblemProps) {
   const { code, id, files, forget, nodes } = problem;
   const stopped = (isByDesign(code) ? [] : cluster?.processes ?? [])
     .filter(({ name, state }) => state === "ended" && nodes.some((node) => node.name === name));
+  if (code === "revocation_open") {
+    return (
+      <div class="acts">
+        <a class="btn" href="/ui/revocation">Review…</a>
+      </div>
+    );
+  }
   if (code === "mass_change") {
     const query = new URLSearchParams({ folder: files[0] ?? "", ...id && { change: id } });
     return (

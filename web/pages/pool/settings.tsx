@@ -65,7 +65,8 @@ export function SettingsPage({ view, frame }: PageProps<SettingsView>) {
       <Section id="token" title="Admin token">
         <p class="block-end">
           The admin token grants full access. Creating a new one revokes the earlier tokens on all
-          nodes and logs out their sessions. Users and their keys are not affected.
+          nodes and logs out their sessions. Users and their keys are not affected. After an admin
+          has left or a gateway was given up, <a href="/ui/revoke">replace the pool secret too</a>.
         </p>
         {view.newToken === null
           ? (

@@ -39,7 +39,7 @@ export function routeDevicesPage(app: App, ui: Ui): void {
   });
   form("/ui/devices", async (asked) => {
     const wish = { name: accountNameOf(services.caller), label: fieldOf(asked, "label") };
-    return await show(asked, await makeUserKey(services, wish));
+    return await show(asked, await makeUserKey(services, { ...wish, isForDevice: true }));
   });
   form("/ui/devices/remove", async (asked) => {
     // A form rendered by a 0.6.0 node has no `name`, so derive it from the computer's ID and user.

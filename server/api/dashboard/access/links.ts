@@ -35,8 +35,11 @@ export function routeLinkPage(app: App, ui: Ui): void {
       ended: "The link was revoked and no longer works.",
       renewed: "The link's expiry was changed.",
     },
-    render: async ({ frame, outcome, ...asked }) =>
-      LinksPage({ frame, view: { ...outcome, ...await viewOf(ui, asked) } }),
+    async render({ frame, outcome, ...asked }) {
+      const { paused } = services.revocations.status(services.caller);
+      const pausedCount = paused.filter(({ kind }) => kind === "link").length;
+      return LinksPage({ frame, view: { ...outcome, pausedCount, ...await viewOf(ui, asked) } });
+    },
   });
   openTo(app, "member").get("/ui/part/crowd", async ({ req }) => {
     const asked = { id: req.query("id") ?? "", ...ownerOf(services) };

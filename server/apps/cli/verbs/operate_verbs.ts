@@ -11,6 +11,7 @@ import { agreeing } from "../../../../shared/base/plurals.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
+import { followErasure } from "./erasure_wait.ts";
 import { followJob, showJobDuring } from "./job_verbs.ts";
 import { forgottenAccessWarning } from "../../../../shared/words/removal_words.ts";
 import { isMissingRoute } from "../../../../web/client/old_node.ts";
@@ -37,9 +38,11 @@ export const leaveVerb: Verb = {
   run: leave,
 };
 
-function leave(command: Command): Promise<void> {
+async function leave(command: Command): Promise<void> {
   if (!command.args.flags.has("erase")) return order(command, { method: "POST", verb: "leave" });
-  return order(command, { method: "POST", verb: "erase" }).catch((error) => {
+  const { id: servedBy } = await command.client.json("GET", "/api/status");
+  const follow = (leaveId: string): Promise<void> => followErasure(command, { leaveId, servedBy });
+  return order(command, { method: "POST", verb: "erase", follow }).catch((error) => {
     if (!isMissingRoute(error)) throw error;
     const text = "Cannot use --erase: the node that received the command is older than 0.9.0. " +
       "Nothing was changed; upgrade that node, or choose another with --node";
@@ -165,10 +168,15 @@ async function forget(command: Command): Promise<void> {
 
 async function order(
   command: Command,
-  given: { readonly method: string; readonly verb: string; readonly json?: unknown },
+  given: {
+    readonly method: string;
+    readonly verb: string;
+    readonly json?: unknown;
+    readonly follow?: (job: string) => Promise<void>;
+  },
 ): Promise<void> {
   const { client, terminal, args } = command;
-  const { method, verb, json } = given;
+  const { method, verb, json, follow = (id) => followJob(command, id) } = given;
   const options = json === undefined ? {} : { json };
   const answer = await client.json(method, actionPath(command, verb), options).catch((error) => {
     throw withForceAdvice(error);
@@ -176,7 +184,7 @@ async function order(
   const plan = v.safeParse(planSchema, answer["plan"]);
   if (plan.success) return terminal.table(rowsOf(plan.output), answer);
   const { job } = answer;
-  if (typeof job === "string" && !args.flags.has("detach")) return await followJob(command, job);
+  if (typeof job === "string" && !args.flags.has("detach")) return await follow(job);
   const outcome = verb === "kill" ? "is being killed, as if it had crashed" : "stops";
   terminal.say(typeof job === "string" ? job : `${args.operands[0]} ${outcome}`);
   terminal.give(answer);

@@ -71,7 +71,7 @@ async function list(command: Command): Promise<void> {
   if (items.length === 0) return terminal.report("no keys", { items });
   const rows = items.map((key) => [
     key.id,
-    key.label,
+    key.state ? `${key.label} (${key.state})` : key.label,
     keyRightsText(grantsOfUserKey(key)),
     ...[key.usedAt, key.expires].map((at) => at === null ? "never" : timeText(at)),
     key.madeWith ?? key.madeBy ?? "",

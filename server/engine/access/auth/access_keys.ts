@@ -39,7 +39,7 @@ import {
   rightsOf,
   secretOf,
 } from "./derived_keys.ts";
-import { chosenKeys, openSecret, sealSecret } from "./stored_keys.ts";
+import { chosenKeys, hasMarkOf, markOf, openSecret, sealSecret } from "./stored_keys.ts";
 import { restoredSecrets } from "./restored_secrets.ts";
 import { type OwnRecord, type RecordIndex, sortedById } from "../../files/own/record_index.ts";
 import { randomBytes } from "../../../platform/work/random.ts";
@@ -67,12 +67,15 @@ export interface KeyWish extends Omit<KeyFacts, "maker"> {
   readonly chosen?: AccessKey | undefined;
 }
 
-const madeKeys = {
+/** The records of derived keys, by key ID. */
+export const madeKeys = {
   folder: ownFolders.access,
   shape: v.object({
     isAdmin: v.optional(v.boolean()),
     label: v.optional(v.string()),
     maker: v.optional(makerShape),
+    /** The fingerprint of the pool key from which its secret was derived. Absent before 0.9.0. */
+    keyMark: v.optional(v.string()),
   }),
   isUrgent: true,
   keysOf: ({ maker }: Partial<KeyFacts>, id: string): string[] =>
@@ -124,7 +127,12 @@ export async function makeKey(
   const isDerived = chosen === undefined && grants === undefined && buckets.length <= 1;
   const [poolKey = new Uint8Array(0)] = ports.poolKeys();
   const key = chosen ?? (isDerived ? makeAccessKey(facts, poolKey) : randomAccessKey());
-  const value = { ...isAdmin && { isAdmin }, label: facts.label, maker: facts.maker };
+  const value = {
+    ...isAdmin && { isAdmin },
+    label: facts.label,
+    maker: facts.maker,
+    keyMark: markOf(poolKey),
+  };
   const store = () =>
     isDerived
       ? ports.own.change(madeKeys, { id: key.id, edit: () => value })
@@ -232,7 +240,7 @@ async function workingKeys(ports: KeyPorts, records: OwnRecord<unknown>[]): Prom
   const keys: MadeKey[] = [];
   for (const { id, madeAt } of records) {
     const key = await workingKey(ports, id);
-    if (key !== undefined) keys.push({ id, madeAt, ...key.facts });
+    if (key !== undefined && !key.isOutdated) keys.push({ id, madeAt, ...key.facts });
   }
   return keys;
 }
@@ -274,6 +282,8 @@ interface FoundKey {
    * folder renames.
    */
   readonly isSuspended?: boolean;
+  /** True if its secret was derived from a pool key that is no longer in use. */
+  readonly isOutdated?: boolean;
 }
 
 async function workingKey(ports: KeyPorts, id: string): Promise<FoundKey | undefined> {
@@ -292,10 +302,13 @@ async function findKey(
   const rights = rightsOf(id);
   if (rights !== undefined) {
     if (await own.peek(revokedKeys, id) !== undefined) return undefined;
-    const noted = (await own.peek(madeKeys, id))?.value;
-    const facts = { ...noted, ...rights, isAdmin: rights.mayWrite && noted?.isAdmin === true };
+    const { keyMark, ...noted } = (await own.peek(madeKeys, id))?.value ?? {};
+    const facts = { ...noted, ...rights, isAdmin: rights.mayWrite && noted.isAdmin === true };
     const secrets = poolKeys().map((key) => secretOf(id, key));
-    return { facts, secrets: [...secrets, ...await restoredSecrets({ own, poolKeys }, id)] };
+    const restored = await restoredSecrets({ own, poolKeys }, id);
+    const isOutdated = keyMark !== undefined && restored.length === 0 &&
+      !hasMarkOf([keyMark], poolKeys());
+    return { facts, secrets: [...secrets, ...restored], isOutdated };
   }
   if (id === rootKey?.id) return { facts: allRights, secrets: [rootKey.secret] };
   const stored = isChosenId(id) ? (await own.peek(chosenKeys, id))?.value : undefined;

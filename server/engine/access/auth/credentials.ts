@@ -43,6 +43,12 @@ export function randomKey(): AccessKey {
   return { id: `SKY${id}`, secret: `sky_${id}${rest}` };
 }
 
+/** A secret for the key with this ID that only the holder of `seed` can reproduce. */
+export function derivedKeySecret(id: string, seed: string): string {
+  const rest = sign(`key secret\n${id}`, seed).replace(/[-_]/g, "0").slice(0, 22);
+  return `sky_${id.replace(/^SKY/, "")}${rest}`;
+}
+
 /** The label of a key without the spaces around it. @throws {SkyringError} bad_setting */
 export function checkedLabel(text: string): string {
   if (/^[^\p{Cc}\p{Bidi_Control}]{1,64}$/u.test(text.trim())) return text.trim();

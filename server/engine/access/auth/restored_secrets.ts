@@ -1,6 +1,7 @@
-// The secrets of derived access keys and of links follow from the pool's keys. After a restore into
-// a pool with other keys, each has a record with what it had in the pool of the backup. That record
-// is sealed with this pool's key, so a change of the group's secret ends it like the others.
+// The secrets of derived access keys and of links follow from the pool's keys. One that outlives
+// those keys has a record with its original secret: after a restore into another pool, a pool's
+// first secret, or a revocation. That record is sealed with the current key and is not resealed by
+// a manual rotation, which therefore invalidates it like the others.
 
 import * as v from "valibot";
 import { ownFolders } from "../../../../shared/names/own_names.ts";

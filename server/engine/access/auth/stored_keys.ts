@@ -58,23 +58,6 @@ export function openSecret(
   return undefined;
 }
 
-/**
- * Seals all secrets with the pool's present keys, so that they outlive a change of its secret.
- * Every node does so. One that has not got the new secret yet leaves the seals of the others alone.
- */
-export async function resealSecrets(
-  own: OwnRecords,
-  poolKeys: readonly Uint8Array[],
-): Promise<void> {
-  for await (const { id, value } of own.all(chosenKeys)) {
-    if (resealed({ id, ...value }, poolKeys) === undefined) continue;
-    await own.changeIfThere(chosenKeys, {
-      id,
-      edit: (key) => ({ ...key, sealed: resealed({ id, ...key }, poolKeys) ?? key.sealed }),
-    });
-  }
-}
-
 /** The seals that a secret should have now; undefined if it keeps those that it has. */
 export function resealed(
   { id, sealed }: { readonly id: string; readonly sealed: readonly string[] },
@@ -88,26 +71,33 @@ export function resealed(
   return secret === undefined ? undefined : sealSecret({ id, secret }, poolKeys);
 }
 
-/** The ids of the keys that the newest of the pool's keys does not open. */
+/** The ids of the keys that none of these pool keys opens. */
 export async function keysOfOldSecrets(
   own: OwnRecords,
-  [newest]: readonly Uint8Array[],
+  poolKeys: readonly Uint8Array[],
 ): Promise<string[]> {
-  const mark = newest === undefined ? "" : markOf(newest);
   const all = await Array.fromAsync(own.all(chosenKeys));
-  return all.filter(({ value }) => !marksIn(value.sealed).includes(mark)).map(({ id }) => id);
+  return all.filter(({ value }) => !hasMarkOf(marksIn(value.sealed), poolKeys)).map(({ id }) => id);
 }
 
-function marksIn(sealed: readonly string[]): string[] {
+/** The fingerprints of the pool keys with which a secret is sealed. */
+export function marksIn(sealed: readonly string[]): string[] {
   return sealed.map((one) => one.split(".")[0] ?? "");
+}
+
+/** Whether one of the fingerprints belongs to one of the keys. */
+export function hasMarkOf(marks: readonly string[], poolKeys: readonly Uint8Array[]): boolean {
+  return poolKeys.some((key) => marks.includes(markOf(key)));
 }
 
 function derived(poolKey: Uint8Array, purpose: string): Buffer {
   return createHmac("sha256", poolKey).update(`skyring chosen key\n${purpose}`).digest();
 }
 
-function markOf(poolKey: Uint8Array): string {
-  return derived(poolKey, "mark").toString("hex", 0, 8);
+/** The fingerprint of a pool key. It may be public. */
+export function markOf(poolKey: Uint8Array): string {
+  const make = (): string => derived(poolKey, "mark").toString("hex", 0, 8);
+  return rememberedSecret(poolKey, { from: "", make });
 }
 
 function cipherOf(id: string, poolKey: Uint8Array) {

@@ -24,7 +24,7 @@ export interface Grant {
 export type LinkFault = "damaged" | "expired" | "ended" | "deleted";
 
 const faultWords: Readonly<Record<LinkFault, string>> = {
-  damaged: "it is incomplete, or belongs to another pool",
+  damaged: "it is incomplete or has been replaced; ask its owner for the current URL",
   expired: "it has expired",
   ended: "it was revoked",
   deleted: "its file was deleted",

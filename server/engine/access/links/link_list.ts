@@ -261,7 +261,7 @@ function shownTo(caller: Caller, link: ListedLink): ListedLink {
   return { ...link, url: "", names };
 }
 
-/** Leaves out the links of removed users and keys, and those whose only file is gone. */
+/** Omits links whose creator or only file is gone, or whose password can no longer be checked. */
 async function working(ports: LinkPorts, links: readonly ListedLink[]): Promise<ListedLink[]> {
   const rights = await Promise.all(links.map((link) => ports.rightsOf(makerOfLink(link))));
   const single = links.flatMap((link, at) =>
@@ -281,6 +281,10 @@ async function working(ports: LinkPorts, links: readonly ListedLink[]): Promise<
   // such links in the list, so that they can be revoked.
   const found = await undefinedIf("not_ready", ports.findContents(single)) ?? single;
   for (const { linkId } of found) gone.delete(linkId);
+  for (const { id, hasPassword, keyMark } of links) {
+    if (!hasPassword || keyMark === undefined || keyMark === ports.keyMark()) continue;
+    if (!await ports.hasEarlierKey(id)) gone.add(id);
+  }
   return links.filter(({ id }, at) => rights[at] !== undefined && !gone.has(id));
 }
 

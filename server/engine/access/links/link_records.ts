@@ -63,6 +63,8 @@ const shape = v.object({
   /** The key with which it was made. An older node would drop it from `maker`. */
   makerKey: v.optional(v.string()),
   password: v.optional(v.string()),
+  /** The fingerprint of the pool key that signed its URL and password. Absent before 0.9.0. */
+  keyMark: v.optional(v.string()),
   /** Whether visitors in the same network pass its files to each other. */
   crowd: v.optional(v.boolean()),
   endedAt: v.optional(v.number()),
@@ -183,8 +185,11 @@ export interface LinkEngine {
 
 export interface LinkPorts extends LinkEngine {
   readonly own: OwnRecords;
-  /** The key of a link: the pool's, unless the link was restored from another pool. */
+  /** The key of a link: the pool's, unless the link has kept an earlier one. */
   readonly keyOf: (id: string) => Promise<Uint8Array>;
+  readonly hasEarlierKey: (id: string) => Promise<boolean>;
+  /** The fingerprint of the pool's current key. */
+  readonly keyMark: () => string;
   readonly now: () => number;
   readonly isUser: (name: string) => Promise<boolean>;
   /** The unfinished rename of a folder that contains this name, if any. */

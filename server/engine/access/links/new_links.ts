@@ -32,6 +32,7 @@ import {
   sharedFilesMax,
   titleOf,
 } from "./picked_files.ts";
+import { restoredSecretRecords } from "../auth/restored_secrets.ts";
 
 /** A wish for a link. A slash ends the names of folders. */
 export interface LinkWish {
@@ -91,6 +92,7 @@ export async function createLink(
     createdAt,
     ...showsSince > createdAt && { movedAt: showsSince },
     maker: maker.user && { id: maker.user.id, name: maker.user.name },
+    keyMark: ports.keyMark(),
     makerKey: maker.user?.key,
     password: password && await hashLinkPassword(password, { id, key: await ports.keyOf(id) }),
   };
@@ -212,6 +214,7 @@ export async function removeExpiredLinks(
       const isExpired = async (read: "peek" | "get") =>
         expiryOf(id, (await undefinedIf("corrupt", own[read](linkRecords, id)))?.value) < now();
       if (!await isExpired("peek") || !await isExpired("get")) continue;
+      if (await own.peek(restoredSecretRecords, id)) await own.remove(restoredSecretRecords, id);
       await own.remove({ folder }, id);
       removed++;
     }

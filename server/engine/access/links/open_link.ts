@@ -56,6 +56,28 @@ export async function openLink(ports: LinkPorts, grant: Grant): Promise<OpenLink
   return { ...grant, record, maker, expiresAt };
 }
 
+/**
+ * Checks that a link with an earlier key opens only what its record says. A revoked machine knows
+ * that key, and could sign any other content under the link's ID.
+ * @throws {SkyringError} forbidden
+ */
+export async function assertRecorded(
+  ports: LinkPorts,
+  { link: { id, subject, name, record }, signal }: {
+    readonly link: OpenLink;
+    readonly signal: AbortSignal;
+  },
+): Promise<void> {
+  if (record === undefined || (subject === record.subject && name === record.name)) return;
+  if (!await ports.hasEarlierKey(id)) return;
+  const files = record.kind === "files" && record.files > 1
+    ? await readLinkList(await ports.openContent(asCid(record.subject), signal), signal)
+    : [];
+  if (!files.some((file) => file.cid === subject && file.name === name)) {
+    throw linkRefused("damaged");
+  }
+}
+
 /** The version behind a link to one file. @throws {SkyringError} not_found, and as openCid() */
 export async function fileOfLink(
   ports: LinkPorts,

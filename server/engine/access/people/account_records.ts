@@ -39,10 +39,14 @@ const key = v.looseObject({
   maker: v.optional(makerShape),
   expiresAt: v.optional(v.number()),
   madeAt: v.number(),
-  /** SHA-256 of the secret, for requests that send it. */
+  /** SHA-256 of the secret, for requests that send it. Empty once a paused key is discarded. */
   hash: v.string(),
   /** The secret itself, for signatures of S3 (stored_keys.ts). */
   sealed: v.array(v.string()),
+  /** If true, `sealed` has only a verifier (s3_verifier.ts), so no disk can reveal the secret. */
+  isHashed: v.optional(v.boolean()),
+  /** Set by a revocation, because the revoked machine can decrypt `sealed`. */
+  isPaused: v.optional(v.boolean()),
 });
 
 const user = v.looseObject({
@@ -53,6 +57,8 @@ const user = v.looseObject({
   password: v.optional(v.string()),
   /** Seals the user's sessions. A new one ends them all. */
   sessionKey: v.string(),
+  /** The ID of the last revocation that has replaced `sessionKey`. */
+  revocation: v.optional(v.string()),
   secondFactor: v.optional(v.looseObject({
     /**
      * The TOTP secret. It is unencrypted, since a reader of this record can forge sessions anyway.
@@ -209,4 +215,16 @@ export function withKeysRevoked(user: StoredUser, id?: string): StoredUser {
   const labels = [...user.revokedKeys ?? [], ...revoked.map(({ id, label }) => ({ id, label }))];
   const keys = user.keys.filter((key) => !revoked.includes(key));
   return { ...user, keys, revokedKeys: labels.slice(-revokedKeysMax) };
+}
+
+/** Returns the user with some fields of one key replaced. */
+export function withKeyChanged(
+  user: StoredUser,
+  id: string,
+  change: (key: StoredKey) => Partial<StoredKey>,
+): StoredUser {
+  return {
+    ...user,
+    keys: user.keys.map((key) => key.id === id ? { ...key, ...change(key) } : key),
+  };
 }

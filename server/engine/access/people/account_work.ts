@@ -1,22 +1,18 @@
-// The loop of accounts. It keeps the secrets of users' keys sealed with the pool's present keys,
-// disconnects tabs whose tickets were revoked, and deletes the old records of tabs.
+// The loop of accounts. It disconnects tabs whose tickets were revoked, and deletes the old records
+// of tabs.
 
-import { resealed } from "../auth/stored_keys.ts";
-import { ssoId, ssoRecords, type StoredSso } from "./account_records.ts";
 import { dropOldSeeders, isBarred } from "./seeders.ts";
 import { isRefusal, messageOf } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
 import type { WorkerOptions, Workers } from "../../../platform/work/workers.ts";
 import { Accounts } from "./accounts.ts";
-import { resealUserKeys } from "./user_keys.ts";
 import type { KnownTokens } from "./tab_logins.ts";
 import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
 
 export interface AccountWorkOptions {
   readonly accounts: Accounts;
   readonly workers: Pick<Workers, "start">;
-  readonly poolKeys: () => readonly Uint8Array[];
   readonly tokens: KnownTokens;
   readonly tabs: {
     connected(): readonly { readonly id: NodeId; readonly since: number }[];
@@ -27,22 +23,12 @@ export interface AccountWorkOptions {
   readonly isOnDuty: () => boolean;
 }
 
-/** A change of the group's secret takes one restart of each node, and then another. */
 const lookMs = 10_000;
 const dropMs = 3_600_000;
 
-async function resealSso(accounts: Accounts, poolKeys: readonly Uint8Array[]): Promise<void> {
-  const sealedNow = (sso?: StoredSso | null) => sso && resealed({ ...sso, id: ssoId }, poolKeys);
-  if (!sealedNow((await accounts.directory()).sso)) return;
-  await accounts.options.own.changeIfThere(ssoRecords, {
-    id: ssoId,
-    edit: ({ sso }) => ({ sso: sso && { ...sso, sealed: sealedNow(sso) ?? sso.sealed } }),
-  });
-}
-
 /** Starts the loop. */
 export function startAccountWork(options: AccountWorkOptions): void {
-  const { accounts, poolKeys } = options;
+  const { accounts } = options;
   const { now } = accounts.options;
   const step: WorkerOptions["step"] = async (_, isDiskResting, task) => {
     for (const tab of options.tabs.connected()) {
@@ -55,8 +41,6 @@ export function startAccountWork(options: AccountWorkOptions): void {
     const progress = formatCount(users.size, "user");
     let completedAt = task?.completedAt ?? now();
     try {
-      await resealUserKeys(accounts, poolKeys());
-      await resealSso(accounts, poolKeys());
       await accounts.tabLogins.publish(options.tokens);
       if (!isDiskResting && options.isOnDuty() && Math.abs(now() - completedAt) > dropMs) {
         await accounts.tabLogins.dropOld();

@@ -82,6 +82,10 @@ export interface AccountsOptions extends ChallengeContext {
   readonly isInStep: () => boolean;
   /** Waits briefly after startup for the catalog to become recent enough to check logins. */
   readonly waitUntilInStep?: () => Promise<void>;
+  /** Whether a revocation has yet to invalidate the sessions and keys that it exposes. */
+  readonly isRevoking?: () => boolean;
+  /** Whether a member may still run 0.8.0. */
+  readonly hasOldNodes?: () => boolean;
   /** Resolves once every node checks rights. @throws as Features.use() */
   readonly switchOn: () => Promise<void>;
   readonly nodeName: string;
@@ -121,7 +125,7 @@ export class Accounts implements Visitors {
   /** All users and groups. @throws as OwnRecords.all(); {SkyringError} not_ready */
   directory(): Promise<Directory> {
     // A catalog that was emptied, as after a long absence, would say that there are no users.
-    return this.options.catalog.cleared > 0 ? this.current() : this.#inCatalog();
+    return this.options.catalog.cleared > 0 ? this.#synchronized() : this.#inCatalog();
   }
 
   #inCatalog(): Promise<Directory> {
@@ -254,7 +258,7 @@ export class Accounts implements Visitors {
   async findMaker(
     maker: Maker,
   ): Promise<{ readonly caller: Caller; readonly isSuspended: boolean } | undefined> {
-    const directory = await this.current();
+    const directory = await this.#synchronized();
     const caller = callerOfMaker(directory, { maker, now: this.options.now() });
     return caller && { caller, isSuspended: isSuspended(directory, maker) };
   }
@@ -263,8 +267,12 @@ export class Accounts implements Visitors {
   async findKey(
     id: string,
   ): Promise<{ readonly key: StoredKey; readonly caller: Caller } | undefined> {
-    const directory = await this.current();
-    const [{ user, key } = {}, now] = [directory.keys.get(id), this.options.now()];
+    const isHashed = (await this.#synchronized()).keys.get(id)?.key.isHashed;
+    // A revocation does not expose a hashed key, so that need not wait for it.
+    const directory = await (isHashed ? this.#synchronized() : this.current());
+    const { user, key } = directory.keys.get(id) ?? {};
+    const now = this.options.now();
+    if (key?.isPaused) return undefined;
     if (now >= (keysPauseAt(user?.stored ?? {}, directory.sso) ?? Infinity)) return undefined;
     if (user && isSuspended(directory, { name: user.name, key: id })) return undefined;
     const caller = callerOfKey(directory, { id, now });
@@ -313,6 +321,17 @@ export class Accounts implements Visitors {
 
   /** The directory, once this node has caught up. @throws {SkyringError} not_ready */
   current(): Promise<Directory> {
+    if (!this.options.isRevoking?.()) return this.#synchronized();
+    const text = "Cannot check permissions yet: the pool is revoking sessions and keys; try again";
+    return Promise.reject(new SkyringError("not_ready", text, { retriable: true }));
+  }
+
+  /** Whether every node can check the S3 signatures of a key without having its secret. */
+  mayHashKeys(): boolean {
+    return !this.options.hasOldNodes?.();
+  }
+
+  #synchronized(): Promise<Directory> {
     if (this.options.isInStep()) return this.#inCatalog();
     const text =
       "Cannot check permissions yet: this node is still synchronizing user accounts; try again";

@@ -12,11 +12,12 @@ import * as v from "valibot";
 import type { DeviceLoginState, DeviceRequest } from "../../../../shared/api/login_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { deviceLoginFolder } from "../../../../shared/names/own_names.ts";
-import { checkedLabel, hashOf, randomId } from "../auth/credentials.ts";
+import { checkedLabel, derivedKeySecret, hashOf, randomId } from "../auth/credentials.ts";
 import { isSame, sign } from "../auth/signing.ts";
 import { openSecret } from "../auth/stored_keys.ts";
-import { accountNameOf, type PeoplePorts } from "./user_changes.ts";
-import { makeUserKey, revokeUserKey } from "./user_keys.ts";
+import { type StoredKey, withKeyChanged } from "./account_records.ts";
+import { accountNameOf, editUser, type PeoplePorts } from "./user_changes.ts";
+import { makeUserKey, revokeUserKey, storedSecretOf } from "./user_keys.ts";
 
 const lifetimeMs = 10 * 60_000;
 /** The extra time in which a computer can fetch a key that was approved at the last moment. */
@@ -47,9 +48,10 @@ export function startDeviceLogin(
 
 /** Reports the decision. A response can be lost, so it repeats the key until that has been used. */
 export async function pollDeviceLogin(
-  { own, accounts, accessKeys, now }: DevicePorts,
+  ports: DevicePorts,
   deviceCode: string,
 ): Promise<DeviceLoginState> {
+  const { own, accounts, now } = ports;
   const id = idOf(deviceCode);
   if (!isCurrentId(id, now() - graceMs)) return { state: "expired" };
   const decision = (await own.peek(decisionRecords, id))?.value;
@@ -58,8 +60,26 @@ export async function pollDeviceLogin(
   if (await accounts.usedAt(decision.keyId) !== undefined) return { state: "expired" };
   // The decision can reach this node before the key does.
   const found = await accounts.findKey(decision.keyId);
-  const secret = found && openSecret(found.key, accessKeys());
+  const secret = found &&
+    await secretFor(ports, { key: found.key, name: decision.user, deviceCode });
   return secret === undefined ? { state: "pending" } : { state: "approved", secret };
+}
+
+/**
+ * A key's first secret is on every disk, because a node of 0.8.0 responds with it. Without such
+ * nodes, it is replaced by one that follows from the device code, which no node stores.
+ */
+async function secretFor(
+  ports: DevicePorts,
+  { key, name, deviceCode }: { key: StoredKey; name: string; deviceCode: string },
+): Promise<string | undefined> {
+  const { id } = key;
+  const secret = derivedKeySecret(id, deviceCode);
+  if (key.isHashed) return secret;
+  if (!ports.accounts.mayHashKeys()) return openSecret(key, ports.accessKeys());
+  const fields = storedSecretOf(ports, { id, secret, isHashed: true });
+  await editUser(ports.own, { name, edit: (user) => withKeyChanged(user, id, () => fields) });
+  return secret;
 }
 
 /**

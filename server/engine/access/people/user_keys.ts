@@ -18,7 +18,9 @@ import {
   may,
   sees,
 } from "../../../../shared/access/people/rights.ts";
-import { resealed, sealSecret } from "../auth/stored_keys.ts";
+import type { AccessKey } from "../auth/derived_keys.ts";
+import { verifierOf } from "../auth/s3_verifier.ts";
+import { sealSecret } from "../auth/stored_keys.ts";
 import {
   keyUseRecords,
   type StoredKey,
@@ -54,7 +56,11 @@ export async function listUserKeys(ports: PeoplePorts, name: string): Promise<re
 /** Creates a key. @throws {SkyringError} bad_setting, not_found, forbidden, too_large, conflict */
 export async function makeUserKey(
   ports: PeoplePorts,
-  { name, ...wish }: NewKey & { readonly name: string },
+  { name, isForDevice = false, ...wish }: NewKey & {
+    readonly name: string;
+    /** Stores only hashes where possible, so that the key survives a revocation. */
+    readonly isForDevice?: boolean;
+  },
 ): Promise<KeyRow & { readonly secret: string }> {
   const { accounts, caller, own, now } = ports;
   assertSelfOrAdmin(caller, name);
@@ -67,8 +73,7 @@ export async function makeUserKey(
     maker: isOwnLogin ? undefined : makerOf(caller, caller.name === name ? undefined : now()),
     expiresAt: expiryWithin(caller, wish.expires ?? undefined),
     madeAt: now(),
-    hash: hashOf(secret),
-    sealed: sealSecret({ id, secret }, ports.accessKeys()),
+    ...storedSecretOf(ports, { id, secret, isHashed: isForDevice && accounts.mayHashKeys() }),
   };
   if ((key.expiresAt ?? Infinity) <= now()) {
     throw new SkyringError("bad_setting", "Cannot use expires: expected a time in the future");
@@ -154,27 +159,23 @@ export async function revokeUserKey(
   await finishCommand(ports, pending);
 }
 
-/** Seals all secrets with the pool's present keys, so that they outlive a change of its secret. */
-export async function resealUserKeys(
-  accounts: Accounts,
-  poolKeys: readonly Uint8Array[],
-): Promise<void> {
-  for (const { name, stored } of (await accounts.directory()).users.values()) {
-    if (stored.keys.every((key) => resealed(key, poolKeys) === undefined)) continue;
-    await editUser(accounts.options.own, {
-      name,
-      edit: (user) => ({
-        ...user,
-        keys: user.keys.map((key) => ({ ...key, sealed: resealed(key, poolKeys) ?? key.sealed })),
-      }),
-    });
-  }
+/** The fields of a key's record with which nodes check its secret. */
+export function storedSecretOf(
+  { accessKeys }: Pick<PeoplePorts, "accessKeys">,
+  { id, secret, isHashed }: AccessKey & { readonly isHashed: boolean },
+): Pick<StoredKey, "hash" | "sealed" | "isHashed"> {
+  const sealed = sealSecret({ id, secret: isHashed ? verifierOf(secret) : secret }, accessKeys());
+  return { hash: hashOf(secret), sealed, ...isHashed && { isHashed } };
 }
 
 /** A key without its secret. */
 export async function userKeyRow(key: StoredKey, accounts: Accounts): Promise<KeyRow> {
   const { id, label, access, folder = null, expiresAt: expires = null, madeAt } = key;
   const usedAt = await accounts.usedAt(id) ?? null;
-  const more = { ...key.grants && { grants: key.grants }, ...madeByOf(key.maker) };
+  const more = {
+    ...key.grants && { grants: key.grants },
+    ...madeByOf(key.maker),
+    ...key.isPaused && { state: key.hash === "" ? "disabled" : "paused" } as const,
+  };
   return { id, label, access, folder, expires, madeAt, usedAt, ...more };
 }

@@ -43,11 +43,20 @@ const dataNames = [
   "snapshots",
   "renewing",
   "collector.json",
+  "first-secret.json",
   "catalog-summary",
   "sweep.json",
   "last-run.json",
 ];
-const credentialNames = ["secret", "token", "pool-token.json", "https.json", "seen-secrets"];
+const credentialNames = [
+  "secret",
+  "token",
+  "pool-token.json",
+  "https.json",
+  "seen-secrets",
+  "retired-secrets",
+  "missed-revocation.json",
+];
 /** In the order of erasure. Deleting terabytes of blocks takes long, so they go last. */
 const erasedNames = [
   ...credentialNames,
@@ -78,8 +87,8 @@ export async function markDeparted(
   { erase = false }: { readonly erase?: boolean } = {},
 ): Promise<string> {
   const outcome = erase
-    ? "The node now erases its data folder: keep its machine on until it logs that the folder " +
-      `is erased. ${describeKept(folder)}`
+    ? "The node now erases its data folder: keep its machine on until it reports that " +
+      `it has finished. ${describeKept(folder)}`
     : "The node's disk still has file contents, file names, user records, the admin token and " +
       "any pool secret, and the node can rejoin if it is started again. Before you give the " +
       `disk away, wipe it. The data folder is ${folder}`;
@@ -93,12 +102,16 @@ export async function isMarkedForErasure(folder: string): Promise<boolean> {
   return parseJsonAs(erasureMark, await readIfThere(join(folder, markFile))) !== undefined;
 }
 
-/** Erases a marked folder whose node has closed its files. @throws {SkyringError} disk_failed */
-export async function eraseIfMarked(folder: string, log: Log): Promise<void> {
-  if (!await isMarkedForErasure(folder)) return;
+/**
+ * Erases a marked folder whose node has closed its files.
+ * @returns whether it was marked @throws {SkyringError} disk_failed
+ */
+export async function eraseIfMarked(folder: string, log: Log): Promise<boolean> {
+  if (!await isMarkedForErasure(folder)) return false;
   log.warn("erasing_folder", { folder, help: "if this is interrupted, start the node to finish" });
   await eraseFolder(folder);
   log.warn("folder_erased", { folder, help: describeKept(folder) });
+  return true;
 }
 
 /**

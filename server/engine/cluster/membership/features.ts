@@ -80,6 +80,12 @@ export class Features {
     }
   }
 
+  /** Checks that all members except `ignored` support a feature. @throws {SkyringError} as use() */
+  assertKnownWithout(name: string, ignored: readonly string[]): void {
+    const refusal = this.isOn(name) ? undefined : this.#refusal(name, ignored);
+    if (refusal !== undefined) throw refusal;
+  }
+
   /** For a dry run. @throws {SkyringError} as use() does when a member lacks the feature */
   assertKnown(name: string): void {
     const refusal = this.isOn(name) || this.#awaitsProfile() ? undefined : this.#refusal(name);
@@ -114,7 +120,7 @@ export class Features {
     return refusal;
   }
 
-  #refusal(name: string): SkyringError | undefined {
+  #refusal(name: string, ignored: readonly string[] = []): SkyringError | undefined {
     const { consensus, members } = this.#ports;
     const roster = consensus.roster();
     const rows = new Map(members().map((row) => [row.id, row]));
@@ -122,7 +128,9 @@ export class Features {
       const text = `Cannot enable ${name}: this node has not joined yet`;
       return new SkyringError("not_ready", text, { retriable: true });
     }
-    const lacking = [...rows.values()].filter(({ features }) => !features?.includes(name));
+    const lacking = [...rows.values()].filter(({ id, features }) =>
+      !ignored.includes(id) && !features?.includes(name)
+    );
     if (lacking.length === 0) return undefined;
     const named = lacking.map((row) =>
       `${row.name} (${row.version === "" ? "version unknown" : row.version})`

@@ -27,6 +27,7 @@ import {
   isSecretName,
   jobFolder,
   ownFolders,
+  revocationFolder,
   settingsFolder,
   tabLoginFolder,
   valueHeader,
@@ -49,6 +50,7 @@ const unsavedFolders = [
   deviceLoginFolder,
   tabLoginFolder,
   addressFolder,
+  revocationFolder,
 ];
 
 const plainShape = v.object({

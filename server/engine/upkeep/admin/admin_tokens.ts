@@ -3,6 +3,8 @@
 //
 // `token` is written first. After a crash between the two files, the node takes its token for one
 // that an operator has set, and learns the rest from the other members again.
+//
+// A revocation applies from memory as soon as the roster has it, even if neither file is writable.
 
 import { join } from "node:path";
 import * as v from "valibot";
@@ -20,6 +22,7 @@ import { readIfThere, writeDurably } from "../../../platform/disk/durable_file.t
 import { poolTokenFile, writeSecret } from "../../../platform/disk/secret_file.ts";
 import { parseJsonAs } from "../../../platform/work/json.ts";
 import type { Log } from "../../../platform/work/log.ts";
+import type { ActiveRevocation } from "../../cluster/membership/keyring.ts";
 
 const endedMax = 100;
 const endedHelp =
@@ -44,6 +47,7 @@ export interface AdminTokenOptions {
   readonly isProvisional: boolean;
   /** `--control self`: the node accepts only its own token, and tells it to nobody. */
   readonly isApart: boolean;
+  readonly revocation?: () => ActiveRevocation | undefined;
   readonly now: () => number;
   readonly log: Log;
 }
@@ -70,7 +74,8 @@ export class AdminTokens {
     if (state === undefined) return tokens;
     const { claim } = state;
     const own = hashOfToken(options.token);
-    if (state.ended.includes(own) && options.token !== claim.token) {
+    const isEnded = state.ended.includes(own) || tokens.#isRevoked(options.token);
+    if (isEnded && options.token !== claim.token) {
       options.log.warn("token_ended", { help: endedHelp });
       await tokens.#store(state, claim.token);
     } else if (own !== state.own && state.own === hashOfToken(claim.token)) {
@@ -81,20 +86,28 @@ export class AdminTokens {
     return tokens;
   }
 
-  /** The token in this node's folder. */
+  /** The token in this node's folder, unless a revocation has replaced it. */
   get own(): string {
-    return this.#own;
+    const revocation = this.#options.revocation?.();
+    if (revocation === undefined) return this.#own;
+    return this.#stored().find((token) => this.#isValid(token)) ?? revocation.token;
+  }
+
+  /** Whether this node runs with `--control self`. */
+  get isApart(): boolean {
+    return this.#options.isApart;
   }
 
   /** The further tokens that this node accepts. */
   get others(): readonly string[] {
-    return [this.#state?.claim.token, this.#provisional]
-      .filter((token): token is string => token !== undefined && token !== this.#own);
+    const { own } = this;
+    return this.#stored().filter((token) => token !== own && this.#isValid(token));
   }
 
-  /** Hashes of the tokens that orders have ended here, the latest last. */
+  /** Hashes of the tokens that were revoked, the latest last. */
   get ended(): readonly string[] {
-    return this.#state?.ended ?? [];
+    const revoked = this.#options.revocation?.()?.endedTokens ?? [];
+    return [...new Set([...revoked, ...this.#state?.ended ?? []])];
   }
 
   /** What this node tells the members of this lineage. */
@@ -123,7 +136,7 @@ export class AdminTokens {
    */
   hear(lineage: string, claim: TokenClaim, ended: readonly string[]): Promise<void> {
     return this.#change(async () => {
-      if (this.#state?.lineage !== lineage) return;
+      if (this.#state?.lineage !== lineage || this.#isRevoked(claim.token)) return;
       if (outranks(claim, this.#state.claim)) await this.#adopt(this.#state, claim);
       const [state, own] = [this.#state, hashOfToken(this.#own)];
       if (claim.orderedAt === 0 || this.#own === state.claim.token || !ended.includes(own)) return;
@@ -132,7 +145,24 @@ export class AdminTokens {
     });
   }
 
-  /** Makes `token` the only one. @throws {SkyringError} forbidden, not_ready */
+  /** Adopts the token of a revocation, unless this node already has it or a later one. */
+  async follow(lineage: string): Promise<void> {
+    const revocation = this.#options.revocation?.();
+    if (revocation === undefined) return;
+    const { token, generation, since: orderedIn, endedTokens } = revocation;
+    // The generation ranks this claim, so its time need only show that it was ordered.
+    const claim = { token, generation, orderedAt: 1, orderedIn, setAt: 0, since: 0 };
+    if (!this.#options.isApart) return await this.hear(lineage, claim, endedTokens);
+    // A node with --control self may have been given the same token as the revoked machine.
+    await this.#change(async () => {
+      if (!endedTokens.includes(hashOfToken(this.#own))) return;
+      this.#options.log.warn("token_ended", { help: endedHelp });
+      await writeSecret(this.#options.folder, "token", token);
+      this.#own = token;
+    });
+  }
+
+  /** Makes `token` the only one. @throws {SkyringError} forbidden, not_ready, bad_request */
   order(token: string, roster: Roster | undefined): Promise<void> {
     return this.#change(async () => {
       if (this.#options.isApart) {
@@ -145,9 +175,33 @@ export class AdminTokens {
         const text = "Cannot change the token: this node has not joined yet";
         throw new SkyringError("not_ready", text, { retriable: true });
       }
+      if (this.#isRevoked(token)) {
+        throw new SkyringError(
+          "bad_request",
+          "Cannot use this token: a revoked machine may know it",
+        );
+      }
       const orderedAt = Math.max(this.#options.now(), state.claim.orderedAt + 1);
       await this.#adopt(state, { ...state.claim, token, orderedAt, orderedIn: roster.epoch });
     });
+  }
+
+  #stored(): string[] {
+    return [this.#own, this.#state?.claim.token, this.#provisional].filter((token) =>
+      token !== undefined
+    );
+  }
+
+  #isRevoked(token: string): boolean {
+    return this.#options.revocation?.()?.endedTokens.includes(hashOfToken(token)) ?? false;
+  }
+
+  /** A revocation also invalidates the tokens that only this survivor had. */
+  #isValid(token: string): boolean {
+    const { generation = 0, since = 0 } = this.#options.revocation?.() ?? {};
+    const state = this.#state;
+    const isBehind = state && state.joinedIn <= since && (state.claim.generation ?? 0) < generation;
+    return !isBehind && !this.#isRevoked(token);
   }
 
   async #adopt(state: State, claim: TokenClaim): Promise<void> {
@@ -155,7 +209,7 @@ export class AdminTokens {
       const own = this.#provisional === undefined ? this.#own : claim.token;
       return await this.#store({ ...state, claim }, own);
     }
-    const ended = [...new Set([...state.ended, ...[this.#own, ...this.others].map(hashOfToken)])];
+    const ended = [...new Set([...state.ended, ...this.#stored().map(hashOfToken)])];
     await this.#store({ ...state, claim, ended: ended.slice(-endedMax) }, claim.token);
     this.#provisional = undefined;
     this.#options.log.info("token_changed", {});

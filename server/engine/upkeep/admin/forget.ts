@@ -82,6 +82,12 @@ export function registerForget(ports: ForgetPorts): (request: ForgetRequest) => 
   };
 }
 
+/** The current roster, and the earlier ones whose voters have not handed over all records yet. */
+export function unsettledRosters(consensus: ForgetPorts["consensus"]): Roster[] {
+  const { settledEpoch } = consensus.status();
+  return consensus.history().filter(({ epoch }) => epoch >= settledEpoch).slice(-rostersJudged);
+}
+
 function newAttempt(request: ForgetRequest): Attempt {
   return { ...Promise.withResolvers(), request, endedAt: Infinity };
 }
@@ -118,11 +124,10 @@ async function runForget(
   const { consensus } = ports;
   const { id, dryRun, force } = request;
   const before = assertForgettable(ports, request);
-  const { readOnly, settledEpoch } = consensus.status();
+  const { readOnly } = consensus.status();
   const roster = (): Roster => consensus.roster() ?? before;
   // Earlier rosters decide what is lost: the next one no longer has the node.
-  const rosters = consensus.history().filter(({ epoch }) => epoch >= settledEpoch)
-    .slice(-rostersJudged);
+  const rosters = unsettledRosters(consensus);
   const onProgress: LossQuery["onProgress"] = (work, unit) =>
     run.report({
       state: "running",

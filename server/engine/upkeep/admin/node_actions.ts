@@ -271,7 +271,10 @@ function resolveToEnd(options: NodeActionsOptions, node: string, given: OrderOpt
 }
 
 /** Also finds former members, because registers may still need them. @throws as resolve() */
-function resolvePast(options: NodeActionsOptions, node: string): NodeId {
+export function resolvePast(
+  options: Pick<NodeActionsOptions, "nodes" | "consensus" | "nameOf" | "self" | "name">,
+  node: string,
+): NodeId {
   const present = options.nodes();
   const past = options.consensus.history().flatMap(({ members }) => members.map(({ id }) => id));
   const others = [...new Set(past)].filter((id) => present.every((row) => row.id !== id));

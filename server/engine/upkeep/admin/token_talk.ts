@@ -13,7 +13,7 @@ import {
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { has } from "../../../../shared/cluster/consensus/roster_change.ts";
-import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
+import { generationOf, type Roster } from "../../../../shared/cluster/ring/roster.ts";
 import type { Channel, ChannelLimits } from "../../../platform/net/network.ts";
 import type { StepReport, WorkerHandle, Workers } from "../../../platform/work/workers.ts";
 import type { AdminTokens } from "./admin_tokens.ts";
@@ -85,9 +85,15 @@ export class TokenTalk {
    * @throws {SkyringError} as AdminTokens.order()
    */
   async change(token: string): Promise<NodeId[]> {
-    const { tokens, roster, self } = this.#ports;
+    const { tokens, roster } = this.#ports;
     await this.#enter();
     await tokens.order(token, roster());
+    return await this.confirm(token);
+  }
+
+  /** Exchanges claims with all reachable members. @returns the members that lack `token` */
+  async confirm(token: string): Promise<NodeId[]> {
+    const { roster, self } = this.#ports;
     this.#rests.clear();
     // The order stands, so it is passed on even if its client has left.
     await this.#step(undefined);
@@ -100,7 +106,9 @@ export class TokenTalk {
     const roster = this.#ports.roster();
     if (roster?.lineage !== this.#lineage) this.#shown.clear();
     this.#lineage = roster?.lineage;
-    if (roster !== undefined) await tokens.enter(roster, self);
+    if (roster === undefined) return;
+    await tokens.enter(roster, self);
+    await tokens.follow(roster.lineage);
   }
 
   async #step(signal: AbortSignal | undefined): Promise<StepReport> {
@@ -148,6 +156,8 @@ export class TokenTalk {
     if (!read.success || !this.#isMember(from)) return false;
     const { lineage, claim, ended } = read.output;
     if (lineage !== this.#lineage) return false;
+    // A node that has missed a revocation would pass the new token on to the revoked machine.
+    if ((claim.generation ?? 0) > generationOf(this.#ports.roster())) return false;
     await tokens.hear(lineage, claim, ended);
     this.#shown.set(from, claim);
     return true;

@@ -76,6 +76,7 @@ export interface PoolHealthPorts {
     | "unreadableFiles"
     | "holds"
     | "backups"
+    | "revocation"
     | "earlyPurges"
     | "retentionMs"
   >;

@@ -13,6 +13,7 @@ import {
   valueHeader,
 } from "../../../../shared/names/own_names.ts";
 import { secretOf } from "../../access/auth/derived_keys.ts";
+import { mapSealed } from "../../access/auth/sealed_fields.ts";
 import { openSecret, sealSecret } from "../../access/auth/stored_keys.ts";
 import { restoredSecretRecords, restoredSecrets } from "../../access/auth/restored_secrets.ts";
 import {
@@ -33,6 +34,8 @@ interface RestorePorts {
   readonly own: OwnRecords;
   /** The newest first. */
   readonly poolKeys: () => readonly Uint8Array[];
+  /** The keys that revocations have retired. They open this pool's earlier backups. */
+  readonly retiredKeys?: () => readonly Uint8Array[];
 }
 
 type Keys = Record<"former" | "present", readonly Uint8Array[]>;
@@ -44,8 +47,9 @@ export async function restoreRecord(
 ): Promise<RestoredRecord> {
   const present = ports.poolKeys();
   const former = keys?.access.map((key) => Buffer.from(key, "base64")) ?? [];
-  const opened = openRecord(saved, { poolKeys: () => [...present, ...former] });
-  const isOtherPool = keys !== undefined && !present.some((key) => former[0]?.equals(key));
+  const ours = [...present, ...ports.retiredKeys?.() ?? []];
+  const opened = openRecord(saved, { poolKeys: () => [...ours, ...former] });
+  const isOtherPool = keys !== undefined && !ours.some((key) => former[0]?.equals(key));
   if (!isOtherPool) return await addRecord(ports, opened);
   const record = resealRecord(opened, { former, present });
   const id = idOf(record);
@@ -78,15 +82,14 @@ function formerSecretOf(record: OpenedRecord, { access, links }: PoolKeys): stri
   return access.map((key) => secretOf(idOf(record), Buffer.from(key, "base64"))).join(" ");
 }
 
-/** A sealed secret is the field `sealed` of a record, or of an object in it with its own `id`. */
 function resealRecord(record: OpenedRecord, { former, present }: Keys): OpenedRecord {
   if (!isSecretName(record.name) || !valueOf(record).includes('"sealed"')) return record;
-  const holder = v.looseObject({ id: v.optional(v.string()), sealed: v.array(v.string()) });
-  const value = JSON.parse(valueOf(record), (_, part: unknown) => {
-    if (!v.is(holder, part)) return part;
-    const { id = idOf(record), sealed } = part;
-    const secret = openSecret({ id, sealed }, former);
-    return secret === undefined ? part : { ...part, sealed: sealSecret({ id, secret }, present) };
+  const value = mapSealed<unknown>(JSON.parse(valueOf(record)), {
+    id: idOf(record),
+    reseal({ id, sealed }) {
+      const secret = openSecret({ id, sealed }, former);
+      return secret === undefined ? undefined : sealSecret({ id, secret }, present);
+    },
   });
   return { ...record, headers: { ...record.headers, [valueHeader]: JSON.stringify(value) } };
 }

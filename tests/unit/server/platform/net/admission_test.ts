@@ -22,6 +22,7 @@ import { createStartProofs } from "../../../../../server/platform/net/start_proo
 import { converse, hello, outcomeOf } from "./admission_talk.ts";
 import { makeRawPeer, rawDial, record } from "./raw_peer.ts";
 import { addressOf, until, withHosts } from "./test_hosts.ts";
+import { PeerKeys } from "../../../../../server/platform/net/peer_keys.ts";
 
 const limits: ChannelLimits = {
   messageBytesMax: 1_024,
@@ -45,7 +46,7 @@ Deno.test("settled() keeps nothing of a connection that has closed before", asyn
     public: true,
     deadlineMs: 5,
     distanceMs: () => 0,
-    keys: await deriveGroupKeys("g", []),
+    keys: new PeerKeys(await deriveGroupKeys("g", [])),
     isLoopback: () => true,
     now: () => 0,
     proofs: await createStartProofs({ group: "g", bootId: "b", starts: 1, privateKey }),

@@ -1,12 +1,17 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";
-import { deriveGroupKeys, shareKeyOf } from "../../../../../server/platform/net/group_keys.ts";
+import {
+  credentialKeysOf,
+  deriveGroupKeys,
+} from "../../../../../server/platform/net/group_keys.ts";
 
-Deno.test("shareKeyOf() is the same at all nodes of a group, and follows no quick guess", async () => {
+Deno.test("the key of links is the same at all nodes of a group, and follows no quick guess", async () => {
   const secret = "correct horse battery";
   const keyOf = async (group: string, secrets: readonly string[], lineage: string) =>
-    Buffer.from(shareKeyOf(await deriveGroupKeys(group, secrets), lineage)).toString("hex");
+    Buffer.from(
+      credentialKeysOf((await deriveGroupKeys(group, secrets)).proofs[0] ?? lineage).share,
+    ).toString("hex");
   const key = await keyOf("home", [secret], "a");
   assert.equal(await keyOf("home", [secret], "b"), key, "whatever the lineage");
   assert.notEqual(await keyOf("work", [secret], "a"), key);

@@ -230,6 +230,14 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
     "collector_waits",
     "desk is not deleting",
   ],
+  [
+    {
+      ...poolOf(three),
+      revocation: { state: "finished", paused: [{}], checklist: [{ id: "sso" }] },
+    },
+    "revocation_open",
+    "The last revocation has left 1 open step (sso) and 1 paused credential.",
+  ],
   [reports({ stoppedWorkers: ["repair"] }), "worker_stopped", "Background work on desk"],
   [
     reports({ keysOfOldSecret: { count: 1, ids: ["app"] } }),

@@ -1,0 +1,55 @@
+// Waits until a node that has left with --erase reports the result. It deletes its data after it
+// has stopped, so the pool knows nothing about the erasure until that has ended.
+
+import { isSkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { waitFor } from "../../../../shared/peer/wait.ts";
+import { erasureJobId } from "../../../../shared/upkeep/admin/job.ts";
+import { CliFailure, exitCodes } from "../../../command/cli_failure.ts";
+import type { Command } from "../../../command/command.ts";
+import { startProgress } from "../../../command/progress.ts";
+import { awaitJob, endOf } from "./job_verbs.ts";
+
+/** Deleting terabytes from a hard disk takes minutes, but a node that crashed never reports. */
+const waitMsMax = 30 * 60_000;
+const pollMs = 500;
+const advice = "Check that it logs folder_erased; if it does not, start it again to finish";
+
+/** Shows a leave job, and then its erasure. @throws {CliFailure} if either does not succeed */
+export async function followErasure(
+  command: Command,
+  { leaveId, servedBy }: { readonly leaveId: string; readonly servedBy: unknown },
+): Promise<void> {
+  const { terminal } = command;
+  const { job, answer } = await awaitJob(command, leaveId);
+  terminal.give(answer);
+  endOf(command, job);
+  if (answer["node"] === servedBy) {
+    return terminal.warn(
+      `${job.name} received this command, so it cannot confirm the erasure. ${advice}`,
+    );
+  }
+  const id = erasureJobId(leaveId);
+  if (!await waitForReport(command, id)) {
+    const text = `${job.name} has left the pool, but has not confirmed the erasure. ${advice}`;
+    throw new CliFailure(exitCodes.failed, text);
+  }
+  endOf(command, (await awaitJob(command, id)).job);
+}
+
+async function waitForReport(
+  { client, terminal, now, signal }: Command,
+  id: string,
+): Promise<boolean> {
+  const label = "waiting for the erasure";
+  const progress = startProgress({ label, total: undefined, terminal, now });
+  try {
+    for (let waitedMs = 0; waitedMs < waitMsMax; waitedMs += pollMs) {
+      if (await undefinedIf(isSkyringError, client.json("GET", `/api/jobs/${id}`))) return true;
+      await waitFor(pollMs, signal);
+      signal.throwIfAborted();
+    }
+    return false;
+  } finally {
+    progress.end();
+  }
+}

@@ -1,0 +1,189 @@
+// The pool secrets that a node uses now, and the keys derived from them. They come from its
+// settings until a roster carries a revocation. The node then switches in one synchronous step, so
+// no request sees the new roster together with the old keys.
+//
+// The roster is the durable copy of a new secret. The data folder's `secret` file follows it, for
+// a node that later loses its database.
+
+import { Buffer } from "node:buffer";
+import { assert } from "../../../../shared/base/assert.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import type { NodeId } from "../../../../shared/base/ids.ts";
+import {
+  generationOf,
+  type Revocation,
+  type Roster,
+} from "../../../../shared/cluster/ring/roster.ts";
+import { retireSecrets } from "../../../platform/disk/pool_secret.ts";
+import { randomSecret } from "../../../platform/disk/secret_file.ts";
+import {
+  type CredentialKeys,
+  credentialKeysOf,
+  deriveGroupKeys,
+  includesKey,
+} from "../../../platform/net/group_keys.ts";
+import type { Host } from "../../../platform/net/host.ts";
+import {
+  openRevocation,
+  type Recipient,
+  type RevocationContents,
+  sealRevocation,
+} from "./sealed_revocation.ts";
+
+/** Every roster carries the retired keys and the hashes of revoked tokens, so both are bounded. */
+const retiredMax = 16;
+
+interface KeyringOptions {
+  readonly group: string;
+  readonly folder: string;
+  readonly self: Recipient;
+  /** The secrets with which `host` was created, newest first. */
+  readonly secrets: readonly string[];
+  readonly host: Pick<Host, "keys" | "dismissRevoked">;
+  readonly roster: () => Roster | undefined;
+}
+
+/** A revocation whose secret this node uses. */
+export interface ActiveRevocation extends Omit<RevocationContents, "retired"> {
+  readonly generation: number;
+  readonly since: number;
+  readonly retired: readonly CredentialKeys[];
+}
+
+interface DerivedKeys {
+  readonly lineage: string;
+  readonly share: Uint8Array;
+  readonly access: readonly Uint8Array[];
+}
+
+/** One node's secrets and keys. */
+export class Keyring {
+  readonly #options: KeyringOptions;
+  #secrets: readonly string[];
+  #retired: readonly Uint8Array[] = [];
+  #active: ActiveRevocation | undefined;
+  /** The public key of the last revocation that was applied. */
+  #applied: string | undefined;
+  /** Cached, because other caches use these objects as their keys. */
+  #derived: DerivedKeys | undefined;
+  /** Retired secrets that the data folder does not list yet. */
+  readonly #unsaved: string[] = [];
+  #saving: Promise<void> = Promise.resolve();
+
+  constructor(options: KeyringOptions) {
+    this.#options = options;
+    this.#secrets = options.secrets;
+    this.follow();
+  }
+
+  /** Newest first; empty in a pool without a secret. */
+  secrets(): readonly string[] {
+    this.follow();
+    return this.#secrets;
+  }
+
+  /** Undefined before the first revocation, and after its secret was replaced by hand. */
+  revocation(): ActiveRevocation | undefined {
+    this.follow();
+    return this.#active;
+  }
+
+  /** The access keys that revocations have retired, newest first. They authorize nothing. */
+  retiredKeys(): readonly Uint8Array[] {
+    return this.revocation()?.retired.map(({ access }) => access) ?? [];
+  }
+
+  /** The current keys for credentials. @throws {SkyringError} not_ready */
+  keys(): DerivedKeys {
+    this.follow();
+    const lineage = this.#options.roster()?.lineage;
+    if (lineage === undefined) {
+      throw new SkyringError(
+        "not_ready",
+        "Cannot use the pool's keys: the node has not joined yet",
+      );
+    }
+    if (this.#derived?.lineage === lineage) return this.#derived;
+    const [newest = lineage, ...older] = this.#options.host.keys.current.proofs;
+    const access = [newest, ...older].map((source) => credentialKeysOf(source).access);
+    return this.#derived = { lineage, share: credentialKeysOf(newest).share, access };
+  }
+
+  /** Applies the roster's revocation, if it is new. */
+  follow(): void {
+    const { host, self, roster } = this.#options;
+    const revocation = roster()?.revocation;
+    if (revocation === undefined || revocation.publicKey === this.#applied) return;
+    this.#applied = revocation.publicKey;
+    const { generation, since } = revocation;
+    const held = host.keys.current.proofs;
+    const opened = openRevocation(revocation, { self, keys: held });
+    const retired = opened?.contents.retired.map((text) => Buffer.from(text, "base64")) ?? [];
+    this.#derived = undefined;
+    if (opened && held.some((key) => includesKey([opened.key, ...retired], key))) {
+      const proofs = this.#switchTo({ key: opened.key, secret: opened.contents.secret, retired });
+      const survivors = revocation.survivors.map(({ id }) => id);
+      this.#retired = retired;
+      this.#active = {
+        ...opened.contents,
+        generation,
+        since,
+        retired: retired.map(credentialKeysOf),
+      };
+      host.keys.replace({ proofs, tickets: proofs }, { generation, retired, survivors });
+    } else {
+      // This node was revoked, or has a later secret. Neither may accept the retired keys.
+      this.#retired = [];
+      this.#active = undefined;
+      host.keys.replace(host.keys.current, { generation, retired: [], survivors: [] });
+    }
+    host.dismissRevoked();
+  }
+
+  /** Stores a changed secret in the data folder. @throws {SkyringError} disk_failed */
+  save(): Promise<void> {
+    const write = async (): Promise<void> => {
+      const [current] = this.secrets();
+      const retired = [...this.#unsaved];
+      if (current === undefined || retired.length === 0) return;
+      await retireSecrets(this.#options.folder, { retired, current });
+      this.#unsaved.splice(0, retired.length);
+    };
+    return this.#saving = this.#saving.then(write, write);
+  }
+
+  /** Generates a secret, and encrypts it for `survivors`. Nothing changes until a roster has it. */
+  async prepare(
+    survivors: readonly NodeId[],
+    given: Pick<RevocationContents, "token" | "endedTokens" | "keepsAccess">,
+  ): Promise<Revocation> {
+    const { group, host, roster } = this.#options;
+    this.follow();
+    const generation = generationOf(roster()) + 1;
+    const replaced = host.keys.current.proofs;
+    const contents = {
+      ...given,
+      endedTokens: given.endedTokens.slice(-retiredMax),
+      secret: randomSecret(),
+      retired: [...replaced, ...this.#retired].slice(0, retiredMax)
+        .map((key) => Buffer.from(key).toString("base64")),
+      replacedCount: replaced.length,
+    };
+    const [key] = (await deriveGroupKeys(group, [contents.secret])).proofs;
+    assert(key !== undefined, "a secret yields a key");
+    return sealRevocation(contents, { key, generation, survivors });
+  }
+
+  /** Replaces the secrets, and returns their keys. */
+  #switchTo(
+    { key, secret, retired }: { key: Uint8Array; secret: string; retired: readonly Uint8Array[] },
+  ): readonly Uint8Array[] {
+    const held = this.#options.host.keys.current.proofs;
+    // A second secret can be trusted only if it was configured together with the new one.
+    const hasNewKey = includesKey(held, key);
+    const isKept = held.map((one) => hasNewKey && !includesKey(retired, one));
+    this.#unsaved.push(...this.#secrets.filter((_, index) => !isKept[index]));
+    this.#secrets = hasNewKey ? this.#secrets.filter((_, index) => isKept[index]) : [secret];
+    return hasNewKey ? held.filter((_, index) => isKept[index]) : [key];
+  }
+}

@@ -1,0 +1,43 @@
+// Marks a used data folder that gets its first pool secret. Until then, links and S3 keys were
+// derived from the pool's lineage. The mark stays until they have been carried over to the secret.
+
+import { join } from "node:path";
+import * as v from "valibot";
+import { parseJsonAs } from "../work/json.ts";
+import { readIfThere, writeDurably } from "./durable_file.ts";
+import { holdsDatabase } from "./renewal.ts";
+import { readSecret } from "./secret_file.ts";
+
+const markFile = "first-secret.json";
+const shape = v.object({ at: v.number(), lineage: v.optional(v.string()) });
+
+/** When the folder got its secret, and the lineage of its pool at that time. */
+export type FirstSecret = v.InferOutput<typeof shape>;
+
+/** Call it before storing a secret in the folder. @throws {SkyringError} disk_failed */
+export async function markIfFirstSecret(folder: string, at: number): Promise<void> {
+  if (await readSecret(folder, "secret") !== undefined || !await holdsDatabase(folder)) return;
+  await writeMark(folder, { at });
+}
+
+/** Reads the mark. The first call adds the lineage, which a later merge would change. */
+export async function openFirstSecret(
+  folder: string,
+  lineage: string | undefined,
+): Promise<FirstSecret | undefined> {
+  const bytes = await readIfThere(join(folder, markFile));
+  const mark = bytes && parseJsonAs(shape, bytes);
+  if (!mark || mark.lineage !== undefined) return mark;
+  if (lineage === undefined) return void await clearFirstSecret(folder);
+  await writeMark(folder, { ...mark, lineage });
+  return { ...mark, lineage };
+}
+
+/** Removes the mark. If a crash brings it back, the work is repeated without effect. */
+export function clearFirstSecret(folder: string): Promise<void> {
+  return Deno.remove(join(folder, markFile));
+}
+
+function writeMark(folder: string, mark: FirstSecret): Promise<void> {
+  return writeDurably(join(folder, markFile), `${JSON.stringify(mark)}\n`);
+}

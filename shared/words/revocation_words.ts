@@ -1,0 +1,56 @@
+// Describes a revocation, in the same words for the command line and the dashboard.
+
+import type { ChecklistItem, CredentialRow, RevocationPlan } from "../api/revocation_answers.ts";
+import { listed } from "../base/words.ts";
+
+/** What an admin must do for each item of the checklist. */
+export const checklistActions: Readonly<Record<ChecklistItem, string>> = {
+  review: "Check for nodes, users, invitations, keys and links that you do not recognize.",
+  logins: "If the machine synced folders or had a saved login, revoke that key.",
+  admins: "Have every admin change their password and second factor.",
+  flags: "Replace any --read-token, --secret-key, --notify or --tls-key that the machine had, " +
+    "and the token of any node with --control self.",
+  gateways: "Give the new admin token to your gateways, edge nodes and scripts.",
+  backups: "Run a backup, because restoring an earlier one brings back the old credentials. If " +
+    "the machine ran it, revoke its access to the target, and use a new backup key.",
+  https: "Replace the HTTPS certificates and the pool CA (`skyring certificate --help`).",
+  sso: "Replace the single sign-on client secret at your identity provider.",
+  webhook: "Replace the notification address.",
+};
+
+const kinds = { "link": "link to", "access-key": "S3 key", "user-key": "key" } as const;
+
+/** A link or key in a few words, such as "link to photos/ (anna)". */
+export function describeCredential({ kind, label, owner }: CredentialRow): string {
+  return [kinds[kind], label, owner && `(${owner})`].filter(Boolean).join(" ");
+}
+
+/** The effects of a plan on nodes and logins, one paragraph each. */
+export function describeRevocation({ revoked, survivors, expelled }: RevocationPlan): string[] {
+  const names = (nodes: typeof revoked): string => listed(nodes.map(({ name }) => name));
+  const reachable = revoked.filter(({ isOnline }) => isOnline);
+  const offline = survivors.filter(({ isOnline }) => !isOnline);
+  return [
+    revoked.length === 0
+      ? "No node is removed."
+      : `Shuts out ${names(revoked)}. Nothing is erased, so the files stored there stay readable.`,
+    reachable.length > 0 &&
+    `Still online: ${names(reachable)}. If you control the machine, ` +
+      "use `skyring leave --erase` instead, which hands over its data first.",
+    `Gives ${names(survivors)} a new pool secret and admin token, without a restart.`,
+    offline.length > 0 &&
+    `Offline, but keeping access: ${names(offline)}. Revoke any that are lost too. ` +
+      "To return, a node must run 0.9.0 or later.",
+    expelled.length > 0 && `To return, ${listed(expelled)} will need a new invitation.`,
+    "The old admin token, node invitations and all sessions stop working. Passwords stay valid.",
+    "Gateways, edge nodes and scripts that use the admin token fail until you give them the new one.",
+    "Computers and drives that are not listed below stay connected, but their keys lose S3 access.",
+  ].filter((line) => line !== false);
+}
+
+/** A warning about the survivors that have not confirmed a revocation. */
+export function describeUnconfirmed(names: readonly string[]): string {
+  return `Not confirmed by ${listed(names)}. ` +
+    "An offline node accepts the old credentials until it reaches the pool, and a node with " +
+    "--control self keeps its own token.";
+}

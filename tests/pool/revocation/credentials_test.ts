@@ -1,0 +1,154 @@
+// What happens to links, keys and sessions when a pool's secret changes.
+
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { linkPath } from "../../../server/engine/access/links/link_grant.ts";
+import { passOf } from "../../../server/engine/access/links/link_passwords.ts";
+import { until } from "../../e2e/until.ts";
+import { asking } from "../../http/team.ts";
+import { testToken } from "../../http/token_fetch.ts";
+import { simulatedTest } from "../../sim/world/simulate.ts";
+import { LocalPool } from "../local_pool.ts";
+import { runVerb } from "../local_verbs.ts";
+import {
+  addPeople,
+  bearer,
+  isAllowed,
+  makeAll,
+  makers,
+  must,
+  secretFlag,
+  signs,
+  working,
+} from "./credentials.ts";
+
+const token = "the-token-after-the-revocation";
+
+async function furnish(pool: LocalPool) {
+  const { url } = pool.node(0);
+  const admin = bearer(url, testToken);
+  await addPeople(admin);
+  return { url, admin, all: await makeAll(admin, url) };
+}
+
+async function restartWith(pool: LocalPool, secret: string): Promise<void> {
+  await pool.node(0).stop();
+  await pool.node(0).start([`--secret=${secret}`]);
+  await pool.formed();
+  await new Promise((resolve) => setTimeout(resolve, 15_000));
+}
+
+simulatedTest("links and keys survive a first secret, but not its rotation", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const { url, admin, all } = await furnish(pool);
+  assert.match((await admin("POST /api/revocation", { body: { token } })).text, /has no secret/);
+  await restartWith(pool, "the-first-secret-of-the-pool");
+  assert.deepEqual(await working(all, url), Object.keys(all));
+  assert.equal((await must(admin, "GET /api/links")).items.length, 5);
+  assert.equal((await must(admin, "GET /api/access")).items.length, 2);
+
+  await restartWith(pool, "the-second-secret-of-the-pool,the-first-secret-of-the-pool");
+  await restartWith(pool, "the-second-secret-of-the-pool");
+  assert.deepEqual(await working(all, url), [
+    "stored key",
+    "member's key",
+    "admin's key",
+    "session",
+    "computer",
+  ]);
+  const keys = (await must(admin, "GET /api/access")).items;
+  assert.deepEqual(keys.map(({ id }) => id), [all["stored key"].id]);
+  const links = (await must(admin, "GET /api/links")).items;
+  assert.equal(links.length, 4, "the password link is dead");
+
+  // A revocation keeps the URLs that are listed now, and revives nothing.
+  await must(admin, "POST /api/revocation", { token, keepAccess: true });
+  for (const link of links) {
+    assert.ok(await isAllowed(asking(url), new URL(link.url, url).pathname));
+  }
+  assert.deepEqual(await working(all, url), ["stored key", "member's key", "computer"]);
+  assert.ok(await signs(url, { id: all.computer.id, secret: all.computer.value }));
+});
+
+simulatedTest("a retired key opens nothing beyond what a kept link records", async () => {
+  await using pool = await LocalPool.start({ nodes: 1, flags: [secretFlag] });
+  const { url, admin, all } = await furnish(pool);
+  const { keys } = await must(admin, "POST /api/backup/keys");
+  const key = Buffer.from(keys.links, "base64");
+  const backup = (await must(admin, "GET /api/records")).items;
+  const listed = await must(admin, "GET /api/files/anna/b.txt?view=info");
+  const computer = { id: all.computer.id, secret: all.computer.value };
+  assert.ok(await signs(url, computer));
+  await must(admin, "POST /api/revocation", { token });
+  assert.ok(!await signs(url, computer), "the lost disk has the key's verifier");
+  const renewed = bearer(url, token);
+  const later = await must(renewed, "PUT /api/files/anna/later.txt", "later");
+  const opens = (kind, grant, rest = "") =>
+    isAllowed(asking(url), linkPath({ id: all[kind].id, ...grant }, key) + rest);
+  assert.ok(await opens("list link", { subject: listed.cid, name: "b.txt" }));
+  for (const kind of ["fixed link", "list link"]) {
+    assert.ok(!await opens(kind, { subject: later.cid, name: "later.txt" }));
+    assert.ok(!await opens(kind, { subject: "folder", name: "" }, "later.txt"));
+  }
+  const { id, value } = all["password link"];
+  const cookie = `skyring-link-${id}=${passOf({ id, key })}`;
+  assert.ok(!await isAllowed(asking(url, { cookie }), `${value}later.txt`));
+
+  // An earlier backup can still be read.
+  for (const record of backup) await must(renewed, "POST /api/records", record);
+  assert.deepEqual(await working(all, url), [
+    "fixed link",
+    "list link",
+    "password link",
+    "computer",
+  ]);
+});
+
+simulatedTest("the dialogue revokes, and health warns until everything is decided", async () => {
+  await using pool = await LocalPool.start({ nodes: 1, flags: [secretFlag] });
+  const { url, admin, all } = await furnish(pool);
+  all["link of a discarded key"] = await makers["fixed link"](
+    bearer(url, all["admin's key"].value),
+  );
+  const { text } = await admin("GET /ui/revoke");
+  assert.match(text, /Paused until.*key script \(anna\).*Kept, even/s);
+  const [, shown] = /name="token" value="([^"]+)"/.exec(text);
+  for (const bad of ["", "short", testToken]) {
+    assert.equal(
+      (await admin("POST /ui/revoke", { body: new URLSearchParams({ token: bad }) })).status,
+      400,
+    );
+  }
+  const result = await admin("POST /ui/revoke", { body: new URLSearchParams({ token: shown }) });
+  assert.match(result.text, /new secret and admin token.*Keep anyway/s);
+  const cookie = result.headers.getSetCookie()[0].split(";")[0];
+  assert.ok(await isAllowed(asking(url, { cookie, "sec-fetch-site": "same-origin" })));
+
+  const member = bearer(url, all.computer.value);
+  const own = await must(member, "GET /api/revocation");
+  assert.deepEqual([own.paused.map(({ id }) => id), own.checklist], [[all["member's key"].id], []]);
+  for (
+    const body of [{ id: all["folder link"].id, action: "keep" }, { id: "review", action: "done" }]
+  ) {
+    assert.equal((await member("POST /api/revocation/decisions", { body })).status, 404);
+  }
+  await must(
+    member,
+    "POST /ui/revocation",
+    new URLSearchParams({ id: own.paused[0].id, decision: "keep" }),
+  );
+
+  const run = (...words) =>
+    runVerb(["revoke", ...words], { url, token: shown, folder: pool.folder });
+  const codes = () => pool.node(0).look().health.problems.map(({ code }) => code);
+  await until("the warning", () => codes().includes("revocation_open"));
+  assert.match((await run("--keep", all["admin's key"].id)).text, /Cannot keep an admin's key/);
+  const { paused, checklist } = JSON.parse((await run("--status", "--json")).text);
+  for (const { id, mayKeep } of paused) {
+    assert.equal((await run(mayKeep ? "--keep" : "--discard", id)).code, 0);
+  }
+  for (const { id } of checklist) assert.equal((await run("--done", id)).code, 0);
+  assert.ok(!codes().includes("revocation_open"));
+  const kept = Object.keys(all).filter((kind) => !["session", "admin's key"].includes(kind));
+  assert.deepEqual(await working(all, url), kept);
+});
