@@ -7,6 +7,7 @@ import {
   type RevocationDecision,
   type RevocationPlan,
   revocationPlanAnswer,
+  type RevocationStatus,
   revokeBody,
   type RevokeRequest,
 } from "../../../shared/api/revocation_answers.ts";
@@ -30,7 +31,7 @@ export function routeRevocation(app: App, services: Services): void {
     summary: "The paused links and keys, and the open steps, of the latest revocation",
     access: "member",
     gives: revocationAnswer,
-    handle: () => jsonResponse(services.revocations.status(services.caller)),
+    handle: async () => jsonResponse(await readRevocation(services)),
   });
   routeAction(app, "POST /api/revocation/decisions", {
     summary: "Keeps or discards a paused link or key, or marks a step as done",
@@ -38,6 +39,14 @@ export function routeRevocation(app: App, services: Services): void {
     body: decisionBody,
     handle: async ({ req }) => await applyDecision(services, await readJson(req.raw, decisionBody)),
   });
+}
+
+/** What remains for the caller, including decisions that were just made through other nodes. */
+export async function readRevocation(
+  { revocations, own, caller }: Services,
+): Promise<RevocationStatus> {
+  if (revocations.status(caller).state === "finished") await own.refresh();
+  return revocations.status(caller);
 }
 
 /** Plans or performs a revocation, with an audit entry. @throws {SkyringError} as revoke() */

@@ -8,7 +8,7 @@ import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
 import { checkForm } from "../../http/requests.ts";
 import { sessionCookie } from "../../http/session.ts";
-import { applyDecision, revokeMachines } from "../../rest/revocation.ts";
+import { applyDecision, readRevocation, revokeMachines } from "../../rest/revocation.ts";
 import { type Asked, fieldOf, type FormPage, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
 
@@ -67,8 +67,8 @@ function routeRemaining(app: App, ui: Ui): FormPage<readonly string[]> {
       discard: "Done. Copy a link's new URL from the Links page, or create a new key.",
       done: "The step was marked as done.",
     },
-    render({ frame, outcome, secret: unconfirmed }) {
-      const status = services.revocations.status(services.caller);
+    async render({ frame, outcome, secret: unconfirmed }) {
+      const status = await readRevocation(services);
       return RevocationPage({ frame, view: { status, outcome, unconfirmed } });
     },
   });
