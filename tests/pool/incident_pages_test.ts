@@ -95,3 +95,36 @@ simulatedTest("the suggested recovery keeps the work from just before an attack"
   assert.equal(await pageOf(node, "/api/files/docs/new.txt"), "docs/old.txt");
   assert.match(await pageOf(node, "/api/files/docs/gone.txt"), /not_found/);
 });
+
+simulatedTest(
+  "the suggested recovery keeps earlier work in a folder that was renamed",
+  async () => {
+    await using pool = await LocalPool.start({ nodes: 1 });
+    const node = pool.node(0);
+    const names = Array.from({ length: 110 }, (_, index) => `docs/${index}.txt`);
+    const drafts = ["offer", "gone", "hit"].map((name) => `docs/drafts/${name}.txt`);
+    for (const name of [...names, ...drafts]) await put(node, name, name);
+    for (const text of ["an edit", "the last edit"]) await put(node, drafts[0], text);
+    await put(node, drafts[2], "an edit before the attack");
+    await node.json(`/api/files/${drafts[1]}`, { method: "DELETE" });
+    await post(node, "/api/moves", { from: "docs/drafts/", to: "docs/review/" });
+    await post(node, "/api/moves", { from: "docs/review/", to: "docs/final/" });
+    const attackAt = Date.now() + 40_000;
+    await until("the attack", () => Date.now() > attackAt);
+    for (const name of [...names, "docs/final/hit.txt"]) {
+      await put(node, name, Buffer.from(noise(name)).toString("base64"));
+    }
+    const alarm = () => node.look().health.problems.find(({ code }) => code === "mass_change");
+    await until("the alarm", () => alarm()?.severity === "warning");
+    const page = await pageOf(node, "/ui/undo?folder=docs/");
+    assert.doesNotMatch(page, /apparently damaged/);
+    const [, at = ""] = /name="at" value="(\d+)"/.exec(page) ?? [];
+    const body = new URLSearchParams({ by: "admin token", at, in: "docs/" });
+    await (await node.fetch("/ui/undo", { method: "POST", body })).text();
+    await until("the alarm to be resolved", () => alarm()?.severity === "info");
+    assert.equal(await pageOf(node, "/api/files/docs/0.txt"), "docs/0.txt");
+    assert.equal(await pageOf(node, "/api/files/docs/final/offer.txt"), "the last edit");
+    assert.equal(await pageOf(node, "/api/files/docs/final/hit.txt"), "an edit before the attack");
+    assert.match(await pageOf(node, "/api/files/docs/final/gone.txt"), /not_found/);
+  },
+);

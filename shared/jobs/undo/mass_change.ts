@@ -155,8 +155,18 @@ export function isPiledUp(entry: FileEntry, now: number): boolean {
   return new Set(arrivals.map(({ other }) => other)).size === 2;
 }
 
+/** Reads the record of another name, so that the versions of a renamed file can be found. */
+type EntryReader = (name: string) => FileEntry;
+
+/** Renames can form a cycle, so the search for a version follows only this many. */
+const renamesFollowedMax = 8;
+
 /** The counted changes that ended a file of this name, the oldest first. */
-export function lossesOf({ name, entry }: Named, counted: Counted): Overwrite[] {
+export function lossesOf(
+  { name, entry }: Named,
+  counted: Counted,
+  entryAt?: EntryReader,
+): Overwrite[] {
   const { from, counts, wasCopied } = counted;
   const isIgnored = !counted.includesTemporary && temporaryName.test(lastSegment(name));
   if (entry.changedAt < from || name.endsWith("/") || isIgnored) return [];
@@ -182,9 +192,13 @@ export function lossesOf({ name, entry }: Named, counted: Counted): Overwrite[] 
     const bytes = sizeOf(entry, before);
     if (isGone && isMoved || bytes === 0 && !isPurged) continue;
     const kind = hasFile(present) ? "replaced" : present.other ? "renamed" : "deleted";
+    const isRename = isGone && other !== undefined;
+    const find = (state: NameState): StoredFile | undefined =>
+      fileOf(entry, state) ??
+        (entryAt && !isRename ? movedFileOf(entry, { state, entryAt }) : undefined);
     // Some programs delete a file, and then store the new content under the same name.
-    const after = fileOf(entry, next) ?? entry.current;
-    const contents = { before: fileOf(entry, before), after, renamedTo: after ? undefined : other };
+    const after = find(next) ?? entry.current;
+    const contents = { before: find(before), after, renamedTo: after ? undefined : other };
     losses.push({ name, kind, at, bytes, by, keyId, ...contents });
   }
   return losses;
@@ -219,6 +233,26 @@ function fileOf(entry: FileEntry, { content }: NameState): StoredFile | undefine
   const { current, expiring, gone, objectVersions } = entry;
   return [current, ...expiring, gone, ...objectVersions.filter((one) => one.kind === "file")]
     .find((file) => file !== undefined && shortCid(file.cid) === content);
+}
+
+/** Finds a version that a later rename of its file or folder has moved to another record. */
+function movedFileOf(
+  entry: FileEntry,
+  { state, entryAt }: { readonly state: NameState; readonly entryAt: EntryReader },
+): StoredFile | undefined {
+  if (!hasFile(state)) return undefined;
+  let holder = entry;
+  for (let renames = 0; renames < renamesFollowedMax; renames++) {
+    const departure = timelineOf(holder).findLast(({ from, content, other, keptAt }) =>
+      from >= state.from && content === noFile && (other ?? keptAt) !== undefined
+    );
+    const name = departure?.other ?? departure?.keptAt;
+    if (name === undefined) return undefined;
+    holder = entryAt(name);
+    const file = fileOf(holder, state);
+    if (file !== undefined) return file;
+  }
+  return undefined;
 }
 
 /** A content that went along with a rename is not in the record; the last file stands for it. */

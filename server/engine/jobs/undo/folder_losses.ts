@@ -1,7 +1,7 @@
 // Finds the files in a folder that each author recently replaced, renamed or deleted. New files
 // have lost nothing and are skipped, so that a large import does not slow down every later scan.
 
-import { decodeEntry } from "../../../../shared/files/file_entry.ts";
+import { decodeEntry, type FileEntry } from "../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../shared/files/file_record.ts";
 import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import {
@@ -140,9 +140,10 @@ export function readLosses(
   named: Named,
   counted: Counted,
 ): Overwrite[] {
-  return lossesOf(named, counted).map((loss) => {
+  const entryAt = (name: string): FileEntry => decodeEntry(catalog.getAny(fileKey(name))?.value);
+  return lossesOf(named, counted, entryAt).map((loss) => {
     if (loss.renamedTo === undefined) return loss;
-    const arrival = timelineOf(decodeEntry(catalog.getAny(fileKey(loss.renamedTo))?.value))
+    const arrival = timelineOf(entryAt(loss.renamedTo))
       .find(({ other, from }) => other === named.name && from <= loss.at);
     return arrival && counted.counts(loss.by ?? null, arrival.from)
       ? { ...loss, at: arrival.from }
