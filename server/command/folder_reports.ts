@@ -8,6 +8,7 @@ import type { FolderAttachment, FolderInfo } from "../../web/client/folders.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
 import type { Command } from "./command.ts";
 import { agrees } from "./question.ts";
+import { shellCommand } from "../../shared/base/shell.ts";
 
 const hiddenText = "other users' access, which only admins can see";
 
@@ -37,6 +38,7 @@ export function folderRows(folder: FolderInfo): string[][] {
     ],
     attached: [...here, ...hasHidden ? [hiddenText] : within.length === 0 ? ["nothing"] : []],
     below: within.filter((item) => item.folder !== name).map(attachmentLine),
+    paused: folder.paused?.map(attachmentLine) ?? [],
     above: attached.filter((item) => !within.includes(item)).map(attachmentLine),
   };
   return [
@@ -88,6 +90,20 @@ export async function lastingAttachments(
     item.kind !== "file-link" && (exceptOf === undefined || item.user !== exceptOf);
   const lines = attachedWithin(info?.attached ?? [], info?.name ?? folder).filter(lasting);
   return [...lines.map(attachmentLine), ...info?.hasHidden ? [hiddenText] : []];
+}
+
+/** After a restore, lists the links and shares in a folder that it has not resumed. */
+export async function warnOfPaused({ client, terminal }: Command, folder: string): Promise<void> {
+  if (!folder.endsWith("/")) return;
+  const { paused = [] } = await ifKnown(client.folders.info(folder)) ?? {};
+  for (const [name, items] of Map.groupBy(paused, (item) => item.folder)) {
+    if (!(await ifKnown(client.folders.info(name)))?.files) continue;
+    for (const item of items) terminal.warn(`still paused: ${attachmentLine(item)}`);
+    terminal.warn(
+      `${name} has had other files since it was deleted; to share those too, run ` +
+        shellCommand("share --resume", [name]),
+    );
+  }
 }
 
 /** The choice of --former-access, as a field of a request. */

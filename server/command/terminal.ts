@@ -21,6 +21,8 @@ export interface Terminal {
   readonly errorIsTerminal: boolean;
   /** Whether standard output is a terminal, so that a person reads it and no script. */
   readonly outputIsTerminal: boolean;
+  /** Whether standard input and output are both terminals, as when a person types a command. */
+  readonly isInteractive?: boolean;
   readonly columns: number;
   /** A line for people, made safe for the terminal; left out with --json. */
   say(line: string): void;
@@ -59,6 +61,7 @@ export function createTerminal(options: { json: boolean; quiet: boolean }): Term
     ...options,
     errorIsTerminal,
     outputIsTerminal: Deno.stdout.isTerminal(),
+    isInteractive: Deno.stdin.isTerminal() && Deno.stdout.isTerminal(),
     columns: errorIsTerminal ? columnsOf() : columnsDefault,
     say,
     give,

@@ -20,12 +20,7 @@ import { conditions, type StateDatabase, within } from "./state_database.ts";
 import { readOnlyReason } from "./sync_host.ts";
 import type { Pass } from "./sync_pass.ts";
 import { loadSides, type Survey } from "./sync_survey.ts";
-
-/**
- * The maximum number of locally deleted folders to look up in the pool at a time. Sync looks them
- * up to warn the user about permissions and settings that outlive the deletion.
- */
-const askedMax = 64;
+import { recordAbsentFolders } from "./absent_folders.ts";
 
 /**
  * Applies local folder renames to the pool.
@@ -74,7 +69,7 @@ export async function sendLocalRenames(
 export async function recordFolders(pass: Pass, survey: Survey): Promise<void> {
   const { folders, remote } = pass.state.database;
   const isFree = (name: string) => topOf(name, survey.held) === undefined;
-  if (!pass.state.hidesNames) await reportLeftAttachments(pass, { survey, isFree });
+  if (!pass.state.hidesNames) await recordAbsentFolders(pass, survey);
   for (const name of survey.scope) {
     if (!isFolder(name) || !isFree(name)) continue;
     const entry = survey.here.get(name);
@@ -221,24 +216,4 @@ function obstaclesIn(error: unknown): string {
 async function attachedTo({ client }: Command, folder: string): Promise<string> {
   const { attached = [] } = await ifKnown(client.folders.info(folder)) ?? {};
   return someOf(attached.filter((one) => one.folder.startsWith(folder)).map(({ text }) => text));
-}
-
-/** Permissions outlive a folder that is deleted, or whose files are moved out one by one. */
-async function reportLeftAttachments(
-  { command, folder, remarks }: Pass,
-  { survey: { here, there, common }, isFree }: {
-    survey: Survey;
-    isFree: (name: string) => boolean;
-  },
-): Promise<void> {
-  const gone = [...foldersOf([...common.keys()].filter((name) => there.has(name)))]
-    .filter((name) => !here.has(name) && foldersAbove(name).every((above) => here.has(above)));
-  for (const name of gone.filter(isFree).slice(0, askedMax)) {
-    const attached = await attachedTo(command, `${folder}/${name}`);
-    if (attached === "") continue;
-    remarks.add(
-      `${folder}/${name} was deleted locally, but its access and settings remain: ${attached}. ` +
-        "`skyring rm -r --detach` removes them",
-    );
-  }
 }

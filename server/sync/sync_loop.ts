@@ -172,12 +172,13 @@ async function awaitResume({ signal, terminal }: Command, session: SyncSession):
 
 /** Returns how long to wait before the next sync pass if no change is detected. */
 function pauseAfter(
-  { failed, awaitsRename }: RunResult,
+  { failed, awaitsRename, nextPauseAt }: RunResult,
   { session, now }: { readonly session: SyncSession; readonly now: number },
 ): number {
   if (awaitsRename || failed.some(({ error }) => isFailureOfPool(error))) return retryMs;
   const failingMs = session.store.isUnsaved ? scanEveryMsMin : scanEveryMsMax;
-  const idleMs = failed.length > 0 ? failingMs : passEveryMsMax;
+  const untilPauseMs = Math.max(retryMs, nextPauseAt - Date.now());
+  const idleMs = Math.min(untilPauseMs, failed.length > 0 ? failingMs : passEveryMsMax);
   return session.failures.values().filter(({ error }) => !(error instanceof OutwardLink))
     .reduce((ms, { retryAt }) => Math.min(ms, Math.max(retryMs, retryAt - now)), idleMs);
 }

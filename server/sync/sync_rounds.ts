@@ -52,6 +52,7 @@ import { bringsPatterns, holdUnsent } from "./sync_unsent.ts";
 import { remarksOnDeselected, withoutDeselected } from "./deselected_folders.ts";
 import { applyChoices, protectMissingFiles } from "./folder_choices.ts";
 import { withSpaceConsent } from "./space_question.ts";
+import { nextPauseAt, pauseAbsentFolders } from "./absent_folders.ts";
 
 /** How a pass ended. */
 export interface RunResult {
@@ -75,6 +76,8 @@ export interface RunResult {
   readonly cursor: string | undefined;
   /** Whether some names were skipped because the pool is still renaming their folder. */
   readonly awaitsRename: boolean;
+  /** When a pass must run to pause a deleted folder's links and shares, in ms since the epoch. */
+  readonly nextPauseAt: number;
 }
 
 interface Rounds extends Pass {
@@ -164,6 +167,7 @@ async function runBatch(rounds: Rounds, after: string): Promise<string | undefin
   rounds.attempts.clear();
   for (let round = 1, renameRounds = 0, batch: Batch = { after };; rounds.busyRounds++) {
     if (await updateTrees(rounds)) rounds.busyRounds++;
+    await pauseAbsentFolders(rounds);
     const held = await sendLocalRenames(rounds, { isPaused: restores.isHolding });
     if (held === undefined) {
       if (++renameRounds <= renameRoundsMax) continue;
@@ -200,6 +204,7 @@ async function runLaneRound(outer: Rounds, { pass, names, held, run }: LaneRound
   await requireNotRenamed(rounds, { isForbidden: false });
   await rounds.restores.update();
   if (rounds.restores.isHolding) return;
+  await pauseAbsentFolders(outer);
   await recoverSteps(rounds, { isNested: true }).catch(flushErrorHandler(rounds));
   const context = namesToPlan(rounds, { batch: { after: "", through: "" }, held });
   await runRound(rounds, { names: [...names, ...context], held, isLast: false, run });
@@ -449,6 +454,7 @@ function resultOf(rounds: Rounds): RunResult {
     refusal,
     cursor,
     count: Math.max(count, failed.length),
+    nextPauseAt: nextPauseAt(rounds.state),
     awaitsRename: renames.length > 0 && !renames.some(({ isBlocked }) => isBlocked),
     remarks: [...stopped, ...rounds.remarks],
     hasStoppedFiles: stopped.length > 0,

@@ -95,6 +95,8 @@ export const settingsShape = v.object({
   wereRefused: flag,
   /** The recent deletions that nobody has confirmed. */
   windows: list(deletionWindowShape),
+  /** Locally deleted folders whose links and shares are not paused yet (absent_folders.ts). */
+  absentFolders: list(v.object({ name: v.string(), since: v.number() })),
   /** New files that are not uploaded because ransomware may have written them. */
   suspects: list(v.string()),
   /**

@@ -22,6 +22,11 @@ const attachments = v.array(v.object({
   ),
 }));
 
+const paused = v.pipe(
+  v.optional(attachments),
+  v.description("Links and permissions that grant nothing, because their folder was deleted"),
+);
+
 /** A folder with all that is attached to it, below it and above it. */
 export const folderAnswer = answer(
   "Folder",
@@ -31,6 +36,7 @@ export const folderAnswer = answer(
     bytes,
     isWhole: v.pipe(v.boolean(), v.description("False if the folder has too many files to count")),
     attached: attachments,
+    paused,
     hasHidden: v.pipe(
       v.boolean(),
       v.description(
@@ -59,10 +65,13 @@ export type FolderView = Shaped<typeof folderAnswer>;
 /** What was ended on the name of a deleted folder. */
 export const detachedAnswer = answer("Detached", v.object({ ended: attachments }));
 
+/** The links and permissions that a request has paused or resumed. */
+export const changedAccessAnswer = answer("ChangedAccess", v.object({ changed: attachments }));
+
 /** The result of a deletion, or its progress. */
 export const deletedFolderAnswer = answer(
   "DeletedFolder",
-  v.object({ ...operationFields, ended: attachments }),
+  v.object({ ...operationFields, ended: attachments, paused }),
 );
 
 /** Whether a folder was moved since a time. */

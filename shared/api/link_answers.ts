@@ -29,6 +29,12 @@ const linkShape = v.object({
       v.description("Set if the link is inactive because the file that it follows is deleted"),
     ),
   ),
+  isFolderDeleted: v.optional(
+    v.pipe(
+      v.boolean(),
+      v.description("Set while the link is paused because its folder was deleted"),
+    ),
+  ),
   hasPassword: v.boolean(),
   crowd: v.optional(
     v.pipe(v.boolean(), v.description("Whether visitors pass the link's files to each other")),

@@ -18,6 +18,9 @@ export const protocolOldest = 9;
 /** The feature of files that are stored as shards. With it, members get points (points.ts). */
 export const erasureFeature = "erasure";
 
+/** The feature of links and permissions that a deletion pauses. An older node would honor them. */
+export const pausedAccessFeature = "paused-access";
+
 /** The feature of a roster that says how many nodes vote on a name (voters.ts). */
 export const votersFeature = "voters";
 
@@ -48,6 +51,7 @@ export const knownFeatures: readonly string[] = [
   "sso",
   votersFeature,
   "crowds",
+  pausedAccessFeature,
   liveLinksFeature,
   "login-rules",
   poolSettingsFeature,

@@ -4,7 +4,12 @@
 import { ssoFeature } from "../access/people/sso.ts";
 import { grantsFeature } from "../access/people/key_grants.ts";
 import * as v from "valibot";
-import { erasureFeature, liveLinksFeature, poolSettingsFeature } from "../base/version.ts";
+import {
+  erasureFeature,
+  liveLinksFeature,
+  pausedAccessFeature,
+  poolSettingsFeature,
+} from "../base/version.ts";
 import { hasVersions, type RecordKey, type Value } from "../cluster/consensus/value.ts";
 import { decodeCurrent, decodeEntry } from "./file_entry.ts";
 import type { FileLabels } from "./file_record.ts";
@@ -69,6 +74,18 @@ const guardedUser = v.pipe(
   }),
 );
 
+const pausedItem = v.object({ pause: v.object({}) });
+const pausedHolder = v.object({
+  grants: v.pipe(v.array(v.unknown()), v.someItem((grant) => v.is(pausedItem, grant))),
+});
+
+/** Matches a paused link, or a user or group with a paused permission. 0.8.0 ignores the pause. */
+const pausedAccess = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.union([pausedItem, v.object({ user: pausedHolder }), v.object({ group: pausedHolder })]),
+);
+
 /** The features that keep out the nodes which would serve or damage this record. */
 export function featuresOfRecord(key: RecordKey, { body }: Pick<Value, "body">): readonly string[] {
   if (key.kind !== "file") return [];
@@ -112,5 +129,8 @@ export function featuresOfOwnRecord(
     ...name.startsWith(settingsFolder) ? [poolSettingsFeature] : [],
     ...link !== undefined && !v.is(plainLink, link) ? ["links"] : [],
     ...v.is(liveLink, link) ? [liveLinksFeature] : [],
+    ...(link ?? account) !== undefined && v.is(pausedAccess, headers?.[valueHeader])
+      ? [pausedAccessFeature]
+      : [],
   ];
 }

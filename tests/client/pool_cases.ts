@@ -87,6 +87,13 @@ export const poolCases: readonly ClientTest[] = [
       same(await folders.delete("seen-too"), { files: 1, stayed: [], ended: [] });
       same(await codeOf(folders.delete("seen-too")), "not_found");
       await files.trash.empty("seen-too/");
+      await files.put("seen/sub/a", "two");
+      const inner = await links.toFolder("seen/sub", { expires: new Date("2023-11-15") });
+      const { paused } = await folders.delete("seen/sub", { pause: true }) ?? {};
+      same(paused?.map((one) => one.id), [inner.id]);
+      same(await folders.resumeAccess("seen/sub"), paused);
+      same(await folders.pauseAccess("seen/sub"), paused);
+      await links.end(inner.id);
       await files.delete("seen/a");
       same((await folders.detach("seen")).map((one) => one.id), [id]);
       same(await codeOf(folders.info("shown")), "not_found");

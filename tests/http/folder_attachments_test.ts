@@ -124,13 +124,17 @@ Deno.test("a user keeps their quota when what is attached to their empty folder 
   }));
 
 Deno.test("the dashboard says what a deletion leaves, and ends it on the folder's page", () =>
-  withOffice(async ({ admin, attached }) => {
+  withOffice(async ({ admin, attached, keyOf }) => {
+    await keyOf("bob", { folder: "team/offers" });
     const post = (path: string, fields: Record<string, string>) =>
       admin(`POST /ui/files/${path}`, { body: new URLSearchParams(fields) });
     const page = async () => (await admin("GET /ui/files?prefix=team/offers/")).text;
     assert.doesNotMatch(await page(), /files\/detach/);
     const deleted = await post("delete", { pick: "team/offers/", folder: "team/" });
-    assert.match(deleted.text, /new folder with the same name[^]*Group office may write/);
+    assert.match(
+      deleted.text,
+      /Paused.*group office[^]*new folder with the same name[^]*Key .* of bob/,
+    );
     assert.match(await page(), /files\/detach/);
     assert.equal((await post("detach", { folder: "team/offers/" })).status, 200);
     assert.equal((await admin("GET /api/folders?name=team/offers")).status, 404);

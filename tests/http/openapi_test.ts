@@ -88,6 +88,12 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["GET /api/moves", "/api/moves?folder=anna/in/&at=0"],
   ["GET /api/folders", "/api/folders?name=anna/"],
   ["DELETE /api/folders", "/api/folders?name=anna/out/&detach=1"],
+  ["PATCH /api/users/{name}", "/api/users/anna", {
+    grants: [{ folder: "media/gone", access: "read" }],
+  }],
+  ["POST /api/attachments/pause", "/api/attachments/pause?folder=media/gone/"],
+  ["GET /api/folders", "/api/folders?name=media/gone/"],
+  ["POST /api/attachments/resume", "/api/attachments/resume?folder=media/gone/"],
   ["DELETE /api/attachments", "/api/attachments?folder=media/"],
   ["DELETE /api/files/{name}", "/api/files/b"],
   ["GET /api/changes", "/api/changes"],

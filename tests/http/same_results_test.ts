@@ -232,8 +232,8 @@ interface SharedCase {
   readonly files: readonly string[];
   /** The folder that is shared afterwards, below anna/. */
   readonly shared: string;
-  /** APIs that revoke the share instead, as docs/folders.md says. */
-  readonly revokedBy?: readonly string[];
+  /** APIs that revoke or pause the share instead, as docs/folders.md says. */
+  readonly unsharedBy?: readonly string[];
 }
 
 const unchanged = { files: ["trip/a", "trip/in/b"], shared: "trip/" };
@@ -255,13 +255,13 @@ const sharedCases: readonly SharedCase[] = [
     shared: "trip/",
   },
   {
-    name: "a share outlives its deleted folder, except on a network drive",
+    name: "a share outlives its deleted folder, except on a drive or in the dashboard",
     access: "read",
     by: "anna",
     step: ["delete", "anna/trip/"],
     files: [],
     shared: "trip/",
-    revokedBy: ["WebDAV"],
+    unsharedBy: ["the dashboard's list", "WebDAV"],
   },
   {
     name: "a colleague who may write renames a subfolder",
@@ -324,7 +324,7 @@ function checkSharedCase(one: SharedCase, way: string, withApi: WithApi<Sender>)
       });
       const files = (await office.names()).filter((file) => /^(anna|carl)\/.*[^/]$/.test(file));
       assert.deepEqual(files, one.files.map((file) => `anna/${file}`), way);
-      const shares = one.revokedBy?.includes(way) ? [] : [`anna/${one.shared}`];
+      const shares = one.unsharedBy?.includes(way) ? [] : [`anna/${one.shared}`];
       const grants: { folder: string }[] = (await order("GET /api/users/carl")).grants;
       assert.deepEqual(grants.map(({ folder }) => folder), ["carl/", ...shares], way);
       for (const file of files) {

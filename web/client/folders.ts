@@ -3,6 +3,7 @@
 
 import { allFieldsOf } from "../../shared/api/fields.ts";
 import {
+  changedAccessAnswer,
   deletedFolderAnswer,
   detachedAnswer,
   folderAnswer,
@@ -13,6 +14,7 @@ import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Copied, copyAtNode, type CopyOptions } from "./copy.ts";
 import { type JobProgress, runAtNode, type Stayed } from "./operations.ts";
+import { isMissingRoute } from "./old_node.ts";
 
 /** Something that is attached to a folder, and holds for all names below it. */
 export interface FolderAttachment {
@@ -37,6 +39,8 @@ export interface FolderInfo {
   readonly isWhole: boolean;
   /** What is attached to it, below it and above it. A member gets only what concerns them. */
   readonly attached: readonly FolderAttachment[];
+  /** The links and permissions in it that are paused, because their folder was deleted. */
+  readonly paused?: readonly FolderAttachment[] | undefined;
   /** Whether more is attached, which only admins see. */
   readonly hasHidden: boolean;
   /** Its two names during a rename. `files.move()` resumes an interrupted one. */
@@ -52,6 +56,8 @@ export interface FolderInfo {
 export interface DeleteFolderOptions extends CallOptions {
   /** Also removes the permissions, keys, links and settings that are attached to the folder. */
   readonly detach?: boolean | undefined;
+  /** Pauses the folder's links and permissions until it is restored. */
+  readonly pause?: boolean | undefined;
   /** Keeps the files whose `modifiedAt` is later, such as those that a user has not seen. */
   readonly until?: number | undefined;
   /** An ID by which `trash.restore()` can undo exactly this deletion. */
@@ -68,6 +74,8 @@ export interface DeletedFolder {
   readonly failed?: number | undefined;
   /** The attachments that were removed. */
   readonly ended: readonly FolderAttachment[];
+  /** The links and permissions that were paused, if any. */
+  readonly paused?: readonly FolderAttachment[] | undefined;
 }
 
 /** The folders of a pool. All methods throw SkyringError, or the reason of an abort. */
@@ -105,7 +113,7 @@ export class Folders {
    */
   async delete(
     name: string,
-    { detach, until, operation, onProgress, ...call }: DeleteFolderOptions = {},
+    { detach, pause, until, operation, onProgress, ...call }: DeleteFolderOptions = {},
   ): Promise<DeletedFolder | undefined> {
     if (this.#hidesNames) return undefined;
     const { isDone: _isDone, job: _job, ...deleted } = await runAtNode(this.#connection, {
@@ -115,6 +123,7 @@ export class Folders {
       query: {
         name,
         ...detach && { detach: "1" },
+        ...pause && { pause: "1" },
         ...operation && { operation },
         ...until !== undefined && { until: `${until}` },
       },
@@ -131,6 +140,22 @@ export class Folders {
   }
 
   /**
+   * Pauses the links and permissions of a folder whose files were deleted one by one.
+   * @returns the paused items; none if the folder exists
+   */
+  pauseAccess(folder: string, call: CallOptions = {}): Promise<readonly FolderAttachment[]> {
+    return this.#changeAccess("pause", { folder, call });
+  }
+
+  /**
+   * Shares a folder in the same way as the deleted folder that had its name.
+   * @returns the resumed items, which are only those that you may grant
+   */
+  resumeAccess(folder: string, call: CallOptions = {}): Promise<readonly FolderAttachment[]> {
+    return this.#changeAccess("resume", { folder, call });
+  }
+
+  /**
    * Whether the folder that had this name at a time, in ms since the epoch, was moved since. `to`
    * is its present name, if you may read that.
    */
@@ -142,6 +167,23 @@ export class Folders {
     const query = { folder, at: String(Math.floor(at)) };
     const value = await this.#ask("GET", { path: "/api/moves", query, call });
     return readShape(allFieldsOf(folderMoveAnswer), value);
+  }
+
+  async #changeAccess(
+    verb: "pause" | "resume",
+    { folder, call }: { readonly folder: string; readonly call: CallOptions },
+  ): Promise<readonly FolderAttachment[]> {
+    const request = this.#ask("POST", {
+      path: `/api/attachments/${verb}`,
+      query: { folder },
+      call,
+    });
+    const value = await request.catch((error) => {
+      if (!isMissingRoute(error)) throw error;
+      const text = `Cannot ${verb} access to ${folder}: upgrade all nodes to 0.9.0 or later`;
+      throw new SkyringError("conflict", text);
+    });
+    return readShape(allFieldsOf(changedAccessAnswer), value).changed;
   }
 
   async #ask(

@@ -30,6 +30,8 @@ export interface LinkInfo {
   readonly follow?: boolean | undefined;
   /** Set if the link is inactive because the file that it follows is deleted. */
   readonly isFileDeleted?: boolean | undefined;
+  /** True while the link is paused, because its folder was deleted. */
+  readonly isFolderDeleted?: boolean | undefined;
   /** Whether visitors pass its files to each other. */
   readonly crowd?: boolean | undefined;
   /** A user's name; null for the admin token. */

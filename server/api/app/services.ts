@@ -107,7 +107,10 @@ export interface Services {
   readonly poolSettings: PoolSettings;
   readonly undoFor: UndoFor;
   /** Moves, copies and deletes many files. Each operation has the permissions of its caller. */
-  readonly operations: Pick<Operations, "undoOf" | "run" | "start" | "follow">;
+  readonly operations: Pick<
+    Operations,
+    "undoOf" | "run" | "start" | "follow" | "withResumedAccess"
+  >;
   readonly own: OwnRecords;
   /** The access key of this node's settings. */
   readonly rootKey?: AccessKey | undefined;

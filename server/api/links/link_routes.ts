@@ -161,6 +161,7 @@ function answerOf(
     bytesMax,
     hasPassword,
     follow: link.fileId !== undefined,
+    ...link.pause && { isFolderDeleted: true },
     ...link.isFileDeleted && { isFileDeleted: true },
     crowd: link.crowd ?? false,
     createdBy: link.maker?.name ?? null,

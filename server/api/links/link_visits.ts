@@ -122,13 +122,17 @@ function failurePage(error: SkyringError, request: Request): Response {
   const fault = faultOf(error);
   // The script deletes what a crowd has left in the browser. An expired link has no record that
   // could tell whether it had a crowd.
-  const script = ["expired", "ended", "deleted"].includes(fault) ? readCrowdScript() : undefined;
+  const script = ["expired", "ended", "deleted", "paused"].includes(fault)
+    ? readCrowdScript()
+    : undefined;
   const html = LinkFailurePage({ fault, script });
   return visitorPage(html, { status: statusOf(error.code), ...(script && { script, request }) });
 }
 
 function faultOf({ code, data: { fault } }: SkyringError): LinkFailure {
-  if (fault === "expired" || fault === "ended" || fault === "deleted") return fault;
+  if (fault === "expired" || fault === "ended" || fault === "deleted" || fault === "paused") {
+    return fault;
+  }
   if (code === "not_found") return "missing";
   if (code === "too_large") return "large";
   return statusOf(code) >= 429 ? "later" : "damaged";

@@ -3,6 +3,7 @@
 
 import { count, isOn, text } from "../../../shared/api/fields.ts";
 import {
+  changedAccessAnswer,
   deletedFolderAnswer,
   detachedAnswer,
   folderAnswer,
@@ -16,6 +17,8 @@ import { progressFields, runOrFollow, waitQuery } from "./operation_answers.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { operationIn } from "./trash.ts";
+import { pauseIfAbsent, shareAsBefore } from "../../engine/jobs/folders/paused_access.ts";
+import { isKnownTo } from "../../../shared/jobs/folders/attachment.ts";
 
 /** Adds the routes. */
 export function routeFolders(app: App, services: Services): void {
@@ -30,7 +33,7 @@ export function routeFolders(app: App, services: Services): void {
   route(app, "DELETE /api/folders", {
     summary: "Moves a folder to the trash, except files written after the request or after `until`",
     access: "member",
-    query: { name: text, detach: isOn, until: count, operation: text, ...waitQuery },
+    query: { name: text, detach: isOn, pause: isOn, until: count, operation: text, ...waitQuery },
     gives: deletedFolderAnswer,
     handle: async ({ req }) => {
       // S3 clients may have stored the name in another Unicode form.
@@ -41,13 +44,19 @@ export function routeFolders(app: App, services: Services): void {
         kind: "delete",
         names: [name],
         detaches: req.query("detach") === "1" ? "all" : undefined,
+        pausesAccess: req.query("pause") === "1",
         seenUntil: until === undefined ? undefined : queryInteger(until, limits),
         mustExist: true,
         recordedAs: operationIn(req.raw),
       } as const;
       const outcome = await runOrFollow(services, { url: req.url, operation });
       const ended = outcome.detached?.map(attachmentRow) ?? [];
-      return jsonResponse({ ...progressFields(outcome), ended });
+      const paused = outcome.paused?.map(attachmentRow) ?? [];
+      return jsonResponse({
+        ...progressFields(outcome),
+        ended,
+        ...paused.length > 0 && { paused },
+      });
     },
   });
   route(app, "DELETE /api/attachments", {
@@ -60,6 +69,31 @@ export function routeFolders(app: App, services: Services): void {
       const operation = { kind: "delete", names, detaches: "all", keepsNames: true } as const;
       const { detached = [] } = await services.operations.run(services.caller, operation);
       return jsonResponse({ ended: detached.map(attachmentRow) });
+    },
+  });
+  routePausedAccess(app, services);
+}
+
+function routePausedAccess(app: App, services: Services): void {
+  route(app, "POST /api/attachments/pause", {
+    summary: "Pauses the links and permissions of a deleted folder; does nothing if it exists",
+    access: "member",
+    query: { folder: text },
+    gives: changedAccessAnswer,
+    handle: async ({ req }) => {
+      const paused = await pauseIfAbsent(services, checkedFolder(req.query("folder")));
+      const known = paused.filter((item) => isKnownTo(services.caller, item));
+      return jsonResponse({ changed: known.map(attachmentRow) });
+    },
+  });
+  route(app, "POST /api/attachments/resume", {
+    summary: "Applies a deleted folder's paused links and permissions to the folder with its name",
+    access: "member",
+    query: { folder: text },
+    gives: changedAccessAnswer,
+    handle: async ({ req }) => {
+      const resumed = await shareAsBefore(services, checkedFolder(req.query("folder")));
+      return jsonResponse({ changed: resumed.map(attachmentRow) });
     },
   });
 }

@@ -130,6 +130,8 @@ async function changeTrash(services: Services, request: Request) {
     ...change,
     signal,
     purger: services,
+    withResumedAccess: (restore) =>
+      services.operations.withResumedAccess(services.caller, change, restore),
     isWithheld: withheld.check,
   });
   return jsonResponse({ ...done, ...withheld.addTo(done.taken), next: wireCursor(done.next) });

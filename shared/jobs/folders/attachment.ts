@@ -46,6 +46,8 @@ export interface Attachment {
   readonly showsSince?: number | undefined;
   /** Of a right: the owner of the folder gave it, and no admin. */
   readonly isShared?: boolean | undefined;
+  /** Whether the permission makes its user the owner of an inherited folder. */
+  readonly isInherited?: boolean | undefined;
 }
 
 /** Those that are attached to a folder itself or to one below it. */

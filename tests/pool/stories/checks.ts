@@ -168,7 +168,9 @@ export async function checkContents({ admin, model, names }: Scene): Promise<voi
   }
 }
 
-export async function checkSettings({ admin, model }: Scene): Promise<void> {
+export async function checkSettings(
+  { admin, model }: Pick<Scene, "admin" | "model">,
+): Promise<void> {
   const wanted = [
     ...[...model.users, ...model.groups].flatMap(([name, { grants }]) => [
       `${name} exists`,

@@ -83,6 +83,7 @@ export const subjects: readonly Subject[] = [{
     "make a link": 1,
     "rename a folder": 1.5,
     "share with a person or the group": 0.5,
+    "delete a shared folder, and restore or reuse it": 0.7,
   },
 }];
 

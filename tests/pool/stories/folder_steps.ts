@@ -12,6 +12,7 @@ import { allOf, byQuota, knownFolders, type Outcome, pickActor, pickName } from 
 import { type Actor, type Step, transferByDav } from "./step.ts";
 import { bySync, orSync } from "./sync_way.ts";
 import type { Visitor } from "./visitor.ts";
+import { removePaused, settlePaused } from "./model_pauses.ts";
 
 type Transfer = Pair & { readonly way: Way; readonly replace: boolean };
 
@@ -137,10 +138,17 @@ const remove: Step = {
         if (way === "cli") return await visitor.cli("rm", "-r", folder);
         if (way === "dav") return await visitor.dav("DELETE", folder);
         const fields = { pick: folder, folder: parentOf(folder) };
-        return await visitor.form("/ui/files/delete", fields, /^(?!.*\.txt( and \d+ \w+)? stay)/s);
+        const page = await visitor.form(
+          "/ui/files/delete",
+          fields,
+          /^(?!.*\.txt( and \d+ \w+)? stay)/s,
+        );
+        await settlePaused(visitor, { folder, choice: "revoke" });
+        return page;
       },
       apply(model) {
         deleteFiles(model, folder);
+        if (way === "dashboard") removePaused(model, { folder, who });
         if (way === "dav") endByDrive(model, { folder, who });
       },
     };

@@ -30,6 +30,7 @@ import type { Act, Step } from "./step.ts";
 import { undoSteps } from "./undo_steps.ts";
 import { versionSteps } from "./version_steps.ts";
 import { writeSteps } from "./write_steps.ts";
+import { pauseSteps } from "./pause_steps.ts";
 
 /** These change no permission and no setting, so the checks after them are shorter. */
 export const stepsOnFiles = [
@@ -44,6 +45,7 @@ export const allSteps: readonly Step[] = [
   ...undoSteps,
   ...folderSteps,
   ...revertSteps,
+  ...pauseSteps,
   ...peopleSteps,
   ...shareSteps,
   ...computerSteps,

@@ -30,6 +30,7 @@ import { type Step, Violation } from "./step.ts";
 import { contentsIn, earlierOf, surveyFiles } from "./survey.ts";
 import { isCalm } from "./undo_steps.ts";
 import { type Answer, Visitor, wordsOf } from "./visitor.ts";
+import { settlePaused } from "./model_pauses.ts";
 
 const undoDeletion: Step = {
   name: "delete, and press Undo",
@@ -42,6 +43,7 @@ const undoDeletion: Step = {
     const files = [...filesBelow(model)].filter(([name]) => isPicked(name));
     const rewritten = dice.chance("rewrite", 0.4) ? files[0]?.[0] : undefined;
     const content = newContent(model, dice);
+    const staysPaused = rewritten !== undefined && pick.endsWith("/") && isShared(model, pick);
     return {
       ...actor,
       says: `deletes ${pick}${
@@ -59,10 +61,12 @@ const undoDeletion: Step = {
         const page = await visitor.form("/ui/files/delete", { pick, folder: parentOf(pick) });
         const admin = new Visitor(visitor.stage, { ...visitor, who: token });
         if (rewritten) await admin.api("PUT", filePath(rewritten), { body: content });
-        return await pressUndo(visitor, {
+        const answer = await pressUndo(visitor, {
           page,
           done: rewritten ? /restored/ : /files? w\w+ restored\.</,
         });
+        if (staysPaused) await settlePaused(visitor, { folder: pick, choice: "resume" });
+        return answer;
       },
       apply(model) {
         for (const [name] of files) deleteFile(model, name);
@@ -70,6 +74,7 @@ const undoDeletion: Step = {
           if (name === rewritten) putFile(model, name, content);
           else restoreFile(model, name, old);
         }
+        if (staysPaused) model.lastExposure = model.step;
         if (rewritten) Object.assign(entryOf(model, rewritten).present ?? {}, { author: "" });
       },
     };

@@ -41,6 +41,8 @@ const deeds: Readonly<Record<string, string>> = {
   "folder.unshare": "revoked a permission on",
   "sharing.on": "allowed members to share",
   "sharing.off": "disabled sharing by members",
+  "folder.pause": "paused the links and shares of",
+  "folder.resume": "resumed the links and shares of",
   "folder.detach": "removed the access and settings of",
   "pool.setting": "changed the pool setting",
   "address.set": "set the pool's address to",

@@ -14,6 +14,7 @@ const failures = {
   ],
   expired: ["This link has expired.", askAgain],
   ended: ["This link was revoked.", askAgain],
+  paused: ["This folder was deleted.", "The link works again if the folder is restored."],
   deleted: ["The shared content was deleted.", askAgain],
   missing: [
     "This item is not in the shared folder.",

@@ -27,6 +27,8 @@ interface LinkRow {
   /** The ID of the linked file. Set only if the link follows the file through edits and renames. */
   readonly fileId?: string | undefined;
   readonly isFileDeleted?: boolean;
+  /** Set while the link is paused, because its folder was deleted. */
+  readonly pause?: object | undefined;
   readonly files: number;
   readonly bytes: number;
   readonly bytesMax?: number | undefined;
@@ -93,6 +95,11 @@ export function LinksPage({ view, frame }: PageProps<LinksView & FormOutcome>) {
               </p>
             )
             : <ShareAddress share={shown.share} />}
+          {shown.pause && (
+            <p>
+              This link is paused, because its folder was deleted. Restoring the folder resumes it.
+            </p>
+          )}
           {shown.crowd && (
             <Live part={`/ui/part/crowd?id=${shown.id}`}>
               <CrowdCountsPart counts={view.crowd} />
@@ -121,8 +128,9 @@ function titleOf({ names, files, kind }: LinkRow): string {
 }
 
 function givesOf(
-  { kind, files, bytes, bytesMax = 0, hasPassword, crowd, fileId, isFileDeleted }: LinkRow,
+  { kind, files, bytes, bytesMax = 0, hasPassword, crowd, fileId, isFileDeleted, pause }: LinkRow,
 ): string {
+  if (pause) return "paused: the folder was deleted";
   if (isFileDeleted) return "inactive: the file was deleted";
   const gives = {
     files: fileId ? "live view of the file" : `${counted(files, "file")}, ${formatSize(bytes)}`,

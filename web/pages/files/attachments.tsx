@@ -8,7 +8,7 @@ import {
 } from "../../../shared/jobs/folders/attachment.ts";
 import { filesHref } from "./file_list.tsx";
 import { audienceOf, sharingHref } from "./share_mark.tsx";
-import type { AttachedView } from "./files_view.ts";
+import type { AttachedView, PausedView } from "./files_view.ts";
 import { Details, Notice, Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { capital, counted, listed, type People } from "../base/words.ts";
@@ -133,11 +133,40 @@ export function StillAttached({ attached, hasHidden }: AttachedView) {
       <div role="status">
         <p>
           <b>
-            Its permissions and settings remain, and will apply to a new folder with the same name.
+            Some access or settings remain, and will apply to a new folder with the same name.
           </b>{" "}
           {hasHidden ? hiddenText : "You can remove them on the empty folder's page."}
         </p>
         <AttachmentList items={attached} />
+      </div>
+    </Notice>
+  );
+}
+
+/** Offers to share a folder in the same way as the deleted folder that had its name. */
+export function PausedNotice(
+  { folder, items, mayResume, mayRevoke }: PausedView & { readonly folder: string },
+) {
+  if (!mayResume && !mayRevoke) return null;
+  return (
+    <Notice sign="leaving">
+      <div>
+        <p>
+          <b>A deleted folder with this name was shared. That access is paused.</b>{" "}
+          Sharing as before also gives users access to this folder's trash.
+        </p>
+        <Lines lines={items.map(({ text }) => text)} />
+        <form method="post" action="/ui/files/paused" class="tools block-s">
+          <input type="hidden" name="folder" value={folder} />
+          {mayResume && (
+            <button type="submit" class="btn" name="choice" value="resume">Share as before</button>
+          )}
+          {mayRevoke && (
+            <button type="submit" class="btn btn-risk" name="choice" value="revoke">
+              Revoke permanently
+            </button>
+          )}
+        </form>
       </div>
     </Notice>
   );

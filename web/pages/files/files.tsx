@@ -15,7 +15,7 @@ import {
   Pager,
   pickForm,
 } from "./file_list.tsx";
-import { AttachedSection, Reach, StillAttached } from "./attachments.tsx";
+import { AttachedSection, PausedNotice, Reach, StillAttached } from "./attachments.tsx";
 import { sharingHref } from "./share_mark.tsx";
 import { parentOf } from "../../../shared/jobs/folders/attachment.ts";
 import { newTextName } from "./edit.tsx";
@@ -79,6 +79,7 @@ export function FilesPage(
       </div>
       {split && <SplitNotice {...split} />}
       <Result {...result} folder={folder} />
+      {attached?.paused && <PausedNotice {...attached.paused} folder={prefix} />}
       <Picked view={view} />
       <Live part={partOf(view)} seconds={view.query === "" ? 10 : 30}>
         <FilesPart view={view} />

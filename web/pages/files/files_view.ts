@@ -25,6 +25,13 @@ export interface LevelView {
 /** The attachments of a folder that the visitor may know. */
 export type AttachedView = Pick<FolderView, "attached" | "hasHidden">;
 
+/** The paused links and permissions on a folder's name, and what the visitor may do with them. */
+export interface PausedView {
+  readonly items: FolderView["attached"];
+  readonly mayResume: boolean;
+  readonly mayRevoke: boolean;
+}
+
 /** As the visitor chose; "" leaves it to the content of the folder. */
 export type FilesLook = "" | "list" | "grid";
 
@@ -61,7 +68,9 @@ export interface FilesView extends ListView<FileRow> {
   readonly copiesKnown: boolean;
   readonly writable: boolean;
   /** What is attached to the folder; null in a search, at the top and in a poll. */
-  readonly attached: AttachedView & { readonly mayDetach: boolean } | null;
+  readonly attached:
+    | AttachedView & { readonly mayDetach: boolean; readonly paused: PausedView }
+    | null;
   /** The own folder of a member, who sees no blocks and copies; undefined for an admin. */
   readonly home: string | undefined;
   readonly people: People;

@@ -7,7 +7,7 @@ import { type ActionResult, FilesPage } from "../../../../web/pages/files/files.
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { ConfirmMovePage, TransferPage } from "../../../../web/pages/files/transfer.tsx";
 import { baseOf, counted } from "../../../../web/pages/base/words.ts";
-import { parentOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { attachmentLine, parentOf } from "../../../../shared/jobs/folders/attachment.ts";
 import type { Outcome } from "../../../engine/jobs/folders/operations.ts";
 import { checkedFolder } from "../../rest/folders.ts";
 import { keepFolder } from "../../../engine/files/folder_marks.ts";
@@ -28,6 +28,7 @@ import { askToConfirm, cancelJob, runOrShowJob } from "./jobs.ts";
 import { offeredFiles, revertingOperation, undoForm } from "./undo_offers.ts";
 import { entryPages } from "../../../engine/files/pool_reads.ts";
 import { assertNotSplit } from "../../../engine/jobs/folders/split_folders.ts";
+import { revokePaused, shareAsBefore } from "../../../engine/jobs/folders/paused_access.ts";
 
 /** The maximum number of selected items, limited because a job stores every selected name. */
 const selectedMax = 50_000;
@@ -59,6 +60,7 @@ export function routePicked(app: App, ui: Ui): void {
     // Revoked permissions and links cannot be restored.
     return await remove(ui, order, { offersUndo: false });
   });
+  openTo(app, "member").post("/ui/files/paused", ({ req }) => changePaused(ui, req.raw));
   const selected = "/ui/files/:order{move|copy|delete|archive|share|revert|undo}";
   openTo(app, "member").post(selected, async ({ req }) => {
     const fields = await readForm(req.raw, picksBytesMax);
@@ -91,6 +93,19 @@ export function routePicked(app: App, ui: Ui): void {
         return await transfer(ui, order, req.param("order") === "copy" ? "copy" : "move");
     }
   });
+}
+
+/** Resumes or revokes the paused links and permissions on a folder's name. */
+async function changePaused(ui: Ui, request: Request): Promise<Response> {
+  const fields = await readForm(request);
+  const folder = checkedFolder(fields.get("folder"));
+  const choice = fields.get("choice");
+  if (choice !== "resume" && choice !== "revoke") {
+    throw new SkyringError("bad_request", "Cannot change access: expected resume or revoke");
+  }
+  const items = await (choice === "resume" ? shareAsBefore : revokePaused)(ui.services, folder);
+  const told = sentence(choice === "resume" ? "Resumed" : "Revoked", items.map(({ text }) => text));
+  return await listAfter(ui, { request }, { folder, told });
 }
 
 /** The upload of a browser without script. It cannot ask, so it replaces no file. */
@@ -150,11 +165,12 @@ function remove(ui: Ui, order: Order, { offersUndo = true } = {}): Promise<Respo
       row: names[0],
       left: { attached, hasHidden },
       links: files > 0 ? await linksToDeleted(ui, names) : [],
-      told: `${what} deleted.${restWords(change, "deleted")}`,
+      told: `${what} deleted.${restWords(change, "deleted")}` +
+        sentence("Paused until the folder is restored", change.paused?.map(attachmentLine)),
       ...offersUndo && (files > 0 || failed === 0) && undoOf(change, folder),
     });
   };
-  return runOrShowJob(ui, { kind: "delete", names }, { folder, answer });
+  return runOrShowJob(ui, { kind: "delete", names, pausesAccess: true }, { folder, answer });
 }
 
 function undoOf({ undo, files }: Outcome, folder: string): Pick<ActionResult, "undo"> {
@@ -244,7 +260,7 @@ async function revert(ui: Ui, order: Order): Promise<Response> {
     return await listAfter(ui, order, {
       folder,
       row: fields.get("to") ?? picks[0],
-      told: done + missingWords(missing, { isMove }) +
+      told: done + missingWords(missing, { isMove }) + stillPausedWords(change) +
         (change.shortfall ? ` ${change.shortfall}.` : ""),
       isIncomplete: change.shortfall !== undefined || change.failed > 0 || missing > 0,
     });
@@ -253,6 +269,14 @@ async function revert(ui: Ui, order: Order): Promise<Response> {
     if (isMove && !(hasCode(error, "conflict") && error.data["hasLaterWork"])) throw error;
     return askToConfirm(ui, { ...order, error, isMove, back: filesHref({ prefix: folder }) });
   });
+}
+
+/** A sentence about the links and shares that a restore has not resumed; "" if there are none. */
+export function stillPausedWords({ paused }: Outcome): string {
+  return sentence(
+    "Still paused, because the folder's name was reused",
+    paused?.map(attachmentLine),
+  );
 }
 
 function missingWords(files: number, { isMove }: { readonly isMove: boolean }): string {

@@ -22,7 +22,7 @@ import { page, type Ui } from "../base/page_routes.ts";
 import type { Services } from "../../app/services.ts";
 import { wordsOf } from "../../rest/file_views.ts";
 import { visitorOf } from "../views/file_views.ts";
-import { picksBytesMax } from "./picked.ts";
+import { picksBytesMax, stillPausedWords } from "./picked.ts";
 import { askToConfirm, runOrShowJob } from "./jobs.ts";
 import { trashTotals } from "../views/trash_totals.ts";
 import { currentFolder } from "./file_pages.ts";
@@ -61,7 +61,7 @@ export function routeTrashPages(app: App, ui: Ui): void {
       if (!isRestore && services.caller.role === "admin") await services.nodeActions.collect();
       const told = `${isRestore ? "Restored" : "Deleted"} ${counted(done.files, "file")}, ${
         formatSize(done.bytes)
-      }.${takenWords(done.failed)}${keptWords(done)}`;
+      }.${takenWords(done.failed)}${keptWords(done)}${stillPausedWords(done)}`;
       const here = trashHref({ prefix, q: fields.get("q") ?? "" });
       const view = { ...await trashView(services, new URL(here, request.url).href), told };
       return await page(ui, request, (frame) => TrashPage({ view, frame: { ...frame, here } }));

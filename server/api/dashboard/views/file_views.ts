@@ -22,7 +22,11 @@ import { sharesOfRows } from "../../../../shared/jobs/folders/row_shares.ts";
 import type { Attachment } from "../../../../shared/jobs/folders/attachment.ts";
 import { topFolderOf } from "../../../../shared/base/name.ts";
 import type { FileInfo, Pool } from "../../../engine/files/pool.ts";
-import { attachmentsOfRows, knownAttachments } from "../../../engine/jobs/folders/folder_view.ts";
+import {
+  attachmentsOfRows,
+  knownAttachments,
+  viewPaused,
+} from "../../../engine/jobs/folders/folder_view.ts";
 import { allInOrder } from "../../../platform/work/all_in_order.ts";
 import { contentView } from "./content.ts";
 import { isAlbum } from "../../../../shared/files/file_kind.ts";
@@ -225,7 +229,8 @@ async function attachedView(
   const { mayEndSome, ...known } = await knownAttachments(services, prefix.normalize("NFC"), {
     linksMax: attachedRowsMax + 1,
   });
-  return { ...known, mayDetach: mayEndSome && level.isWhole && level.files === 0 };
+  const paused = await viewPaused(services, prefix.normalize("NFC"));
+  return { ...known, paused, mayDetach: mayEndSome && level.isWhole && level.files === 0 };
 }
 
 /** The bytes that the quota of a folder's top folder still takes. */

@@ -12,13 +12,14 @@ import {
 } from "../../../../shared/base/units.ts";
 import { crowdFileBytesMin } from "../../../../shared/base/crowd_limits.ts";
 import type { LinkInfo } from "../../../../web/client/links.ts";
-import { misuse } from "../../../command/cli_failure.ts";
+import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { remarkOnExpiry } from "./key_reports.ts";
 import { type Command, operandsMax, sharedLinkIn, type Verb } from "../../../command/command.ts";
 import { newPassword } from "../base/new_password.ts";
 import { checkedName, orFolder } from "../../../command/remote_file.ts";
 import { timeText } from "../../../command/terminal.ts";
 import { flagsOf } from "../../../command/cli_arguments.ts";
+import { attachmentLine } from "../../../../shared/jobs/folders/attachment.ts";
 
 const tableHead = ["id", "expires", "by", "link"];
 const rightFlags = ["with", "with-group", "write", "end"];
@@ -28,7 +29,7 @@ export const shareVerb: Verb = {
   group: "Sharing and access",
   usage: "share [--for TIME] [--password | --password-file FILE] [--crowd] " +
     "[--follow | --upload SIZE] NAME... | " +
-    "share --with USER | --with-group GROUP [--write | --end] FOLDER",
+    "share --with USER | --with-group GROUP [--write | --end] FOLDER | share --resume FOLDER",
   help: "creates a link to files or folders (FOLDER/), or shares a folder with users",
   examples: [
     "share --for 7d photo.jpg",
@@ -52,9 +53,13 @@ export const shareVerb: Verb = {
     "--with-group GROUP": "grants a group read access",
     "--write": "also allows writing",
     "--end": "revokes access to the folder",
+    "--resume": "applies the paused links and shares of a deleted folder to a new one of that name",
   },
-  run: (command) =>
-    rightFlags.some((flag) => command.args.flags.has(flag)) ? giveRight(command) : share(command),
+  run(command) {
+    const { flags } = command.args;
+    if (flags.has("resume")) return resume(command);
+    return rightFlags.some((flag) => flags.has(flag)) ? giveRight(command) : share(command);
+  },
 };
 
 /** The verb `links`. */
@@ -115,6 +120,22 @@ async function giveRight({ client, terminal, args: { flags, operands } }: Comman
     ? `revoked access to ${json.folder} for ${holder}`
     : `${holder} may ${access === "write" ? "read and write" : "read"} ${json.folder}`;
   terminal.report(line, json);
+}
+
+async function resume({ client, terminal, args: { flags, operands } }: Command): Promise<void> {
+  const other = Object.keys(flagsOf(shareVerb)).find((flag) =>
+    flag !== "resume" && flags.has(flag)
+  );
+  if (other !== undefined) throw misuse(`Cannot use --resume together with --${other}`);
+  const [folder = "", ...others] = operands;
+  if (others.length > 0) throw misuse("Cannot use --resume with more than one folder");
+  const resumed = await client.folders.resumeAccess(folder);
+  for (const item of resumed) terminal.say(`resumed: ${attachmentLine(item)}`);
+  terminal.give({ resumed });
+  const { name, paused = [] } = await client.folders.info(folder);
+  const left = paused.filter((item) => item.folder === name).map(({ text }) => text);
+  if (left.length === 0) return;
+  throw new CliFailure(exitCodes.failed, `Cannot resume without an admin: ${left.join(", ")}`);
 }
 
 function parseLifetime(text: string): number {
@@ -178,6 +199,7 @@ async function links({ client, terminal, args: { operands, flags } }: Command): 
 function rowOf(link: LinkInfo): string[] {
   const { kind, files, bytes, bytesMax } = link;
   const notes = [
+    link.isFolderDeleted && "paused: folder deleted",
     link.isFileDeleted
       ? "inactive: file deleted"
       : (kind === "folder" || link.follow) && "live view",

@@ -16,7 +16,7 @@ import { changesAtOnce, type Command, operandsMax, type Verb } from "../../../co
 import { warnOfStayed, withJobProgress } from "../../../command/job_progress.ts";
 import { agrees, someOf } from "../../../command/question.ts";
 import { checkedName, filesBelow, orFolder } from "../../../command/remote_file.ts";
-import { lastingAttachments } from "../../../command/folder_reports.ts";
+import { ifKnown, lastingAttachments } from "../../../command/folder_reports.ts";
 import { shellCommand } from "../../../../shared/base/shell.ts";
 
 /** `rm` asks before it removes more files than this. */
@@ -32,7 +32,11 @@ export const rmVerb: Verb = {
   examples: ["rm photo.jpg", "rm -r Pictures"],
   operands: [1, operandsMax],
   flags: { recursive: "switch", force: "switch" },
-  flagHelp: { "--detach": "also removes the folders' permissions, keys, links, settings" },
+  flagHelp: {
+    "--force":
+      "acts as in a script: does not ask, and does not pause the folders' links and shares",
+    "--detach": "also removes the folders' permissions, keys, links, settings",
+  },
   run: rm,
 };
 
@@ -84,6 +88,9 @@ async function rm(command: Command): Promise<ExitCode | void> {
       terminal.say(`removed: ${attachmentLine(item)}`);
     }
   }
+  for (const item of removals.flatMap((one) => one.paused ?? [])) {
+    terminal.warn(`paused until the folder is restored: ${attachmentLine(item)}`);
+  }
   await warnOfLinks(command, removed);
   const codes = removals.map((removal) => warnOfStayed(command, removal));
   // A folder that still has files needs its attachments, and --detach would delete those files.
@@ -111,10 +118,15 @@ async function filesToRemove(command: Command, folder: string): Promise<KnownFil
     // No list has a bucket whose files were all deleted.
     const found = await command.client.files.find([folder]);
     const isLeft = found.length > 0 ||
-      command.args.flags.has("detach") && (await lastingAttachments(command, folder)).length > 0;
+      command.args.flags.has("detach") && await hasRemovable(command, folder);
     if (!isLeft) throw error;
     return [...found];
   }
+}
+
+async function hasRemovable(command: Command, folder: string): Promise<boolean> {
+  return (await lastingAttachments(command, folder)).length > 0 ||
+    (await ifKnown(command.client.folders.info(folder)))?.paused !== undefined;
 }
 
 /** Deletes the listed files of a folder. A file that was written after the list is kept. */
@@ -126,13 +138,15 @@ async function removeFolder(
     readonly operation: string;
   },
 ): Promise<Removal> {
-  const { client } = command;
-  const detach = command.args.flags.has("detach");
+  const { client, terminal, args: { flags } } = command;
+  const detach = flags.has("detach");
+  // A script may delete a folder in order to refill it, and then its links must keep working.
+  const pause = terminal.isInteractive && !terminal.json && !flags.has("force") && !detach;
   const names = files.map(({ name }) => name);
   const until = files.reduce((last, { modifiedAt }) => Math.max(last, modifiedAt), 0);
   const deleted = await withJobProgress(
     command,
-    (onProgress) => client.folders.delete(folder, { detach, until, operation, onProgress }),
+    (onProgress) => client.folders.delete(folder, { detach, pause, until, operation, onProgress }),
   ).catch((error): DeletedFolder => {
     // Somebody has been faster, or an earlier operand contained this folder.
     if (hasCode(error, "not_found")) return { files: 0, stayed: [], ended: [] };
@@ -159,6 +173,7 @@ async function removeFolder(
     .map((name) => ({ name, code: "not_found", detail }));
   return {
     ended: deleted.ended,
+    paused: deleted.paused,
     stayed: [...deleted.stayed, ...missed],
     failed: (deleted.failed ?? deleted.stayed.length) + moved.size,
     removed: gone.filter((name) => !moved.has(name)),

@@ -21,13 +21,14 @@ export interface Grant {
 }
 
 /** Why a link opens nothing. */
-export type LinkFault = "damaged" | "expired" | "ended" | "deleted";
+export type LinkFault = "damaged" | "expired" | "ended" | "deleted" | "paused";
 
 const faultWords: Readonly<Record<LinkFault, string>> = {
   damaged: "it is incomplete or has been replaced; ask its owner for the current URL",
   expired: "it has expired",
   ended: "it was revoked",
   deleted: "its file was deleted",
+  paused: "its folder was deleted",
 };
 const unlistedMark = "-old";
 

@@ -14,6 +14,7 @@ import type { FindContents } from "./kept_contents.ts";
 import { topOf } from "../../../../shared/jobs/folders/attachment.ts";
 import { expiryOfId } from "./link_grant.ts";
 import type { FolderSplit } from "../../../../shared/jobs/folders/folder_split.ts";
+import { pauseShape } from "../../../../shared/jobs/folders/access_pause.ts";
 
 /** A record names at most this many of the picked files and folders. */
 export const linkNamesMax = 3;
@@ -58,6 +59,8 @@ const shape = v.object({
    * earlier deletion or overwrite after `createdAt`.
    */
   movedAt: v.optional(v.number()),
+  /** Set while the link opens nothing, because its folder was deleted. */
+  pause: v.optional(pauseShape),
   /** None for the admin token. */
   maker: v.optional(v.object({ id: v.string(), name: v.string() })),
   /** The key with which it was made. An older node would drop it from `maker`. */
@@ -98,6 +101,8 @@ export const linkRecords = { folder: linkFolder, shape, keysOf } as const;
 export const linkKeys = {
   /** Indexes folder links and upload links by their folder. */
   folder: "folder/",
+  /** Replaces `folder` while such a link is paused. */
+  paused: "paused/",
   /** Indexes file links by the folder that contains their files. */
   files: "files/",
   /** Indexes, by folder, the file links whose stored list of names may be truncated. */
@@ -119,6 +124,7 @@ function keysOf(link: LinkRecord): string[] {
   const folder = folderOfLink(link);
   const tops = [folder, ...names, ...topFolders].map((name) => `${topOf(name)}/`);
   const revokers = [...tops, ...maker ? [maker.id] : []].map((one) => linkKeys.revoker + one);
+  if (link.pause) return [linkKeys.all, ...revokers, linkKeys.paused + folder];
   const places = kind !== "files" ? [linkKeys.folder + folder] : [
     linkKeys.files + folder,
     ...(link.fileId ? [versionKey(link.fileId)] : link.versions ?? []).map((key) =>

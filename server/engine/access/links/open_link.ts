@@ -49,6 +49,7 @@ export async function openLink(ports: LinkPorts, grant: Grant): Promise<OpenLink
   const isEnded = record === undefined ? !isUnlisted(id) : record.endedAt !== undefined;
   const maker = isEnded ? undefined : await ports.rightsOf(record && makerOfLink(record));
   if (maker === undefined || maker.isSuspended) throw linkRefused("ended");
+  if (record?.pause) throw linkRefused("paused");
   const isLive = record !== undefined && record.kind !== "files";
   if (isLive && !maker.may(record.kind === "upload" ? "create" : "read", record.folder)) {
     throw linkRefused("ended");

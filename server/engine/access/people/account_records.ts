@@ -16,6 +16,7 @@ import { keyGrantShape } from "../../../../shared/access/people/key_grants.ts";
 import { syncReportShape } from "../../../../shared/team/computers/sync_report.ts";
 import { accessLevels, roles } from "../../../../shared/access/people/rights.ts";
 import { loginPolicyShape } from "../../../../shared/access/people/login_policy.ts";
+import { pauseShape } from "../../../../shared/jobs/folders/access_pause.ts";
 
 const access = v.picklist(accessLevels);
 const grants = v.array(v.looseObject({
@@ -25,6 +26,8 @@ const grants = v.array(v.looseObject({
   isShared: v.optional(v.boolean()),
   /** Its holder has inherited the folder. A node of 0.5.0 takes it for a plain permission. */
   isInherited: v.optional(v.boolean()),
+  /** Set while the permission grants nothing, because its folder was deleted. */
+  pause: v.optional(pauseShape),
 }));
 
 const key = v.looseObject({

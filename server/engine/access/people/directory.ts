@@ -116,9 +116,9 @@ export async function readLoginPolicy(own: OwnRecords): Promise<StoredLoginPolic
   return (await own.peek(loginPolicyRecords, loginPolicyId))?.value ?? defaultLoginPolicy;
 }
 
-/** Stored rights as callers and answers have them. */
-export function plainGrants(grants: readonly Grant[]): Pick<Grant, "folder" | "access">[] {
-  return grants.map(({ folder, access }) => ({ folder, access }));
+/** The permissions that are in effect, as callers and responses have them. */
+export function plainGrants(grants: StoredUser["grants"]): Pick<Grant, "folder" | "access">[] {
+  return grants.filter(({ pause }) => !pause).map(({ folder, access }) => ({ folder, access }));
 }
 
 /** Reads all of it. @throws as OwnRecords.all() */

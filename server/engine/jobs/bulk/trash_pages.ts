@@ -28,6 +28,8 @@ export interface TrashPageChange extends TrashSelection {
   readonly isLater?: (name: string) => boolean;
   /** Whether a file must stay in the trash, because restoring it needs a confirmation. */
   readonly isWithheld?: ((file: DeletedFile) => Promise<boolean>) | undefined;
+  /** Runs the restore of a page, and resumes the paused links and permissions of its folders. */
+  readonly withResumedAccess?: (restore: () => Promise<void>) => Promise<void>;
   /** Gets the names that other files have now. Without it, they count as failures. */
   readonly onTaken?: (name: string) => void;
 }
@@ -85,12 +87,14 @@ export async function changeTrashPage(
     return next;
   }
   requireWhole({ stale });
-  await changeEach(work, due, async (file) => {
+  const restoreAndCount = async (file: DeletedFile): Promise<void> => {
     if (await isWithheld?.(file) || !await restore(file)) return;
     // "Undo" compares its count with that of the deletion, which leaves out folder markers.
     if ((change.by ?? change.operation) === undefined || isCounted(file)) tally.files++;
     tally.bytes += file.size;
-  });
+  };
+  const restorePage = (): Promise<void> => changeEach(work, due, restoreAndCount);
+  await (change.withResumedAccess?.(restorePage) ?? restorePage());
   return next;
 }
 

@@ -149,7 +149,8 @@ function withCopy(
   { from, to }: Pair,
   caller: Caller,
 ): StoredUser["grants"] {
-  const [old, present] = [from, to].map((name) => grants.find(({ folder }) => folder === name));
+  const old = grants.find(({ folder }) => folder === from);
+  const present = grants.find(({ folder, pause }) => folder === to && !pause);
   if (old === undefined || present?.access === "write") return [...grants];
   // A share that an admin moves out of its owner's folder becomes a right like any other. And a
   // share never raises or replaces a right that an admin gave.
@@ -157,10 +158,11 @@ function withCopy(
   if (old.isShared && isOfAdmin) return [...grants];
   const hasSameOwner = topOf(from) === topOf(to) || owns(caller, from) && owns(caller, to);
   const isShared = hasSameOwner ? old.isShared : undefined;
-  return [...grants.filter((grant) => grant !== present), { ...old, folder: to, isShared }];
+  return [...grants.filter(({ folder }) => folder !== to), { ...old, folder: to, isShared }];
 }
 
-async function editGrants(
+/** Edits the permissions of the user or group that has an attachment, if they still exist. */
+export async function editGrants(
   ports: FolderPorts,
   { kind, id }: Attachment,
   edit: (grants: StoredUser["grants"]) => StoredUser["grants"],

@@ -3,7 +3,11 @@
 // this file and in attachment_changes.ts.
 
 import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
-import { type Attachment, topOf } from "../../../../shared/jobs/folders/attachment.ts";
+import {
+  attachedWithin,
+  type Attachment,
+  topOf,
+} from "../../../../shared/jobs/folders/attachment.ts";
 import { settingAttachments } from "../../../../shared/jobs/folders/folder_settings.ts";
 import { formText, formWords } from "../../../../shared/upkeep/policies/form.ts";
 import { policyRecords } from "../../../../shared/upkeep/policies/policy.ts";
@@ -20,6 +24,7 @@ import { type LinkEngine, linkRecords } from "../../access/links/link_records.ts
 import { callerOfKey, type Directory } from "../../access/people/directory.ts";
 import type { PeoplePorts } from "../../access/people/user_changes.ts";
 import { FolderLinks } from "./folder_links.ts";
+import type { Pause, PausedAttachment } from "../../../../shared/jobs/folders/access_pause.ts";
 
 /** A node's records, and who asks. `pool` applies the caller's rights. */
 export interface FolderPorts extends PeoplePorts, Pick<KeyPorts, "rootKey"> {
@@ -36,7 +41,7 @@ interface AttachmentQuery {
 }
 
 /**
- * All attachments of a folder, of those below it and of those above it, the outermost first. The
+ * Active attachments of a folder, of those below it and of those above it, the outermost first. The
  * caller's rights are not applied. With `isSure`, no change that any node has confirmed is missing.
  * @throws {SkyringError} no_quorum with `isSure`
  */
@@ -62,7 +67,7 @@ export async function attachmentsOf(
   );
   const accessKeys = await keysNear(keyPortsFor(ports), { folder, subtrees });
   const all: Attachment[] = [
-    ...ofPeople(directory, { folder, now: now() }),
+    ...ofPeople(directory, { folder, now: now() }).filter(({ pause }) => !pause),
     ...ofAccessKeys(accessKeys, { asked: folder, showsIds: ports.caller.role === "admin" }),
     ...[...selected.values()].sort((one, other) => one.id < other.id ? -1 : 1),
     ...settingAttachments(settings?.value ?? {}, bucket)
@@ -79,6 +84,28 @@ export async function attachmentsOf(
   ).sort((one, other) => one.folder < other.folder ? -1 : Number(one.folder > other.folder));
 }
 
+/** The paused links and permissions within a prefix and above it, from this node's catalog. */
+export async function pausedAttachments(
+  { own, accounts, now }: FolderPorts,
+  prefix: string,
+): Promise<PausedAttachment[]> {
+  const index = await own.index(linkRecords);
+  const directory = await accounts.directory();
+  const permissions = ofPeople(directory, { folder: prefix, now: now() })
+    .flatMap(({ pause, ...item }) => pause ? [{ ...item, pause }] : []);
+  return [...permissions, ...new FolderLinks(index, { directory, now: now() }).paused(prefix)]
+    .filter(({ folder }) => folder.startsWith(prefix) || prefix.startsWith(folder));
+}
+
+/** Active and paused attachments within a folder. A revocation must cover both. */
+export async function revocableAttachments(
+  ports: FolderPorts,
+  folder: string,
+): Promise<(Attachment | PausedAttachment)[]> {
+  const active = await attachmentsOf(ports, { folder, isSure: true });
+  return attachedWithin([...active, ...await pausedAttachments(ports, folder)], folder);
+}
+
 /** What the functions for access keys need. */
 export function keyPortsFor(
   { accessKeys: poolKeys, accounts, own, now, rootKey }: FolderPorts,
@@ -89,7 +116,7 @@ export function keyPortsFor(
 function* ofPeople(
   directory: Directory,
   { folder: asked, now }: { readonly folder: string; readonly now: number },
-): Generator<Attachment> {
+): Generator<Attachment & { readonly pause?: Pause }> {
   const { users, groups } = directory;
   const isNear = (folder: string): boolean => folder.startsWith(asked) || asked.startsWith(folder);
   for (const { name, stored, caller } of users.values()) {
@@ -97,12 +124,13 @@ function* ofPeople(
     if (isNear(`${name}/`)) {
       yield { ...user, kind: "own-folder", folder: `${name}/`, text: `home folder of ${name}` };
     }
-    for (const { folder, access, isShared } of stored.grants) {
+    for (const { folder, access, isShared, pause } of stored.grants) {
       // The right on one's own folder is a part of it, and does not end by itself.
       if (folder === `${name}/` || !isNear(folder)) continue;
       const isHeir = caller.inherited?.includes(folder) === true;
       const text = `user ${name} may ${access}${isHeir ? " as its owner" : ""}`;
-      yield { ...user, kind: "user-right", folder, access, isShared, text };
+      const state = { ...isHeir && { isInherited: true }, ...pause && { pause } };
+      yield { ...user, kind: "user-right", folder, access, isShared, text, ...state };
     }
     for (const key of stored.keys) {
       const { id, label } = key;
@@ -117,9 +145,10 @@ function* ofPeople(
     if (!group.grants.some(({ folder }) => isNear(folder))) continue;
     const members = [...users.values()].filter(({ stored }) => stored.groups.includes(group.id))
       .map(({ name }) => name);
-    for (const { folder, access, isShared } of group.grants) {
+    for (const { folder, access, isShared, pause } of group.grants) {
       const text = `group ${id} may ${access}`;
-      yield { kind: "group-right", id, users: members, folder, access, isShared, text };
+      const state = pause && { pause };
+      yield { kind: "group-right", id, users: members, folder, access, isShared, text, ...state };
     }
   }
 }

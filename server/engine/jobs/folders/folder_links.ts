@@ -12,6 +12,7 @@ import {
 import type { OwnRecord, RecordIndex } from "../../files/own/record_index.ts";
 import { callerOfMaker, type Directory } from "../../access/people/directory.ts";
 import { folderOf, lastSegment } from "../../../../shared/base/name.ts";
+import type { PausedAttachment } from "../../../../shared/jobs/folders/access_pause.ts";
 
 /** The accounts and the current time, used to skip expired links and those of removed users. */
 interface LinkContext {
@@ -85,6 +86,15 @@ export class FolderLinks {
   *truncated(folder: string): Generator<Attachment> {
     yield* this.#working(this.#index.above(linkKeys.truncated + folder));
     yield* this.#working(this.#index.at(linkKeys.truncated + folder));
+  }
+
+  /** Yields the paused links within a prefix and above it. No other method yields them. */
+  *paused(prefix: string): Generator<PausedAttachment> {
+    const key = linkKeys.paused + prefix;
+    for (const record of [...this.#index.above(key), ...this.#index.below(key)]) {
+      const { pause } = record.value;
+      if (pause) yield* this.#working([record]).map((link) => ({ ...link, pause }));
+    }
   }
 
   *#located(records: Iterable<OwnRecord<LinkRecord>>): Generator<Attachment> {

@@ -1,6 +1,6 @@
 // Deletes folders, and deals with what is attached to their names. A deletion can be undone from
 // the trash, and programs delete a folder to fill it anew. So attachments stay unless they are
-// ended on purpose, and whoever deletes is told of them.
+// paused or removed on request, and whoever deletes is told of them.
 
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { moveHeader } from "../../../../shared/files/file_labels.ts";
@@ -24,9 +24,11 @@ import { newAuditEntry, type PreparedEntry, storeAuditEntry } from "../../access
 import { assertMay } from "../../access/people/guarded_pool.ts";
 import { beginCommand, discardCommand } from "../../access/people/pending_commands.ts";
 import { auditWords, releaseAccess, releaseSettings } from "./attachment_changes.ts";
-import { attachmentsOf, type FolderPorts } from "./attachments.ts";
+import { type FolderPorts, pausedAttachments, revocableAttachments } from "./attachments.ts";
 import { type FolderWork, type OperationKind, type Plan, shownNames } from "./operation_kind.ts";
 import { otherNamesOf } from "./rename_records.ts";
+import { pauseAccess } from "./paused_access.ts";
+import { isActive } from "../../../../shared/jobs/folders/access_pause.ts";
 
 /** What to put into the trash. */
 export interface DeleteRequest extends Deletion {
@@ -36,6 +38,8 @@ export interface DeleteRequest extends Deletion {
    * "settings" leaves all that grants access.
    */
   readonly detaches?: "access" | "settings" | "all" | undefined;
+  /** Whether to pause the folders' links and permissions until they are restored. */
+  readonly pausesAccess?: boolean | undefined;
   /** When the command began that this deletion finishes, in ms. Newer files are kept. */
   readonly startedAt?: number | undefined;
   /** Only removes the attachments. The folders must have no files. */
@@ -52,7 +56,7 @@ interface Detachment {
 }
 
 /** The plan for executing a delete request that has passed validation. */
-export interface DeletePlan extends Plan, Deletion {
+export interface DeletePlan extends Plan, Deletion, Pick<DeleteRequest, "pausesAccess"> {
   readonly folders: readonly Detachment[];
 }
 
@@ -99,6 +103,7 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
       // The timeline does not show an upload of the same content, but the record's stamp does.
       seenUntil: seenUntil ?? begunAt,
       folders,
+      pausesAccess: request.pausesAccess,
     };
   },
 
@@ -107,9 +112,14 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
     ...plan.folders.map((chosen) =>
       // The caller's own key may be among the attachments.
       step(async () => {
+        if (plan.pausesAccess) {
+          // While an older node prevents the pause, the result lists the access that remains.
+          const deletion = { folder: chosen.folder, operation: work.operation };
+          await undefinedIf("conflict", pauseAccess(work.ports, deletion));
+        }
         if (work.tally.failed > 0) return;
         const { stay } = await detach(work.ports, chosen);
-        if (plan.names.length > 0) await keepOpenFolders(work.pool, stay);
+        if (plan.names.length > 0) await keepOpenFolders(work.pool, stay.filter(isActive));
       }, { mustFinish: true })
     ),
   ],
@@ -119,10 +129,17 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
     for (const { folder, items } of failed === 0 ? plan.folders : []) {
       const stay = await lastingAttachments(ports, folder);
       detached.push(...items.filter((item) => !isAmong(stay, item)));
-      left.push(...stay);
+      left.push(...stay.filter(isActive));
     }
     const attached = left.filter((item) => isKnownTo(ports.caller, item));
-    return { detached, attached, hasHidden: attached.length < left.length };
+    const paused: Attachment[] = [];
+    for (const { folder } of plan.pausesAccess ? plan.folders : []) {
+      const items = attachedWithin(await pausedAttachments(ports, folder), folder);
+      paused.push(
+        ...items.filter((item) => item.pause.at >= plan.begunAt && isKnownTo(ports.caller, item)),
+      );
+    }
+    return { detached, attached, paused, hasHidden: attached.length < left.length };
   },
 };
 
@@ -147,7 +164,7 @@ export function keepOpenPasses(work: FolderWork, replaced: string | undefined): 
   const keep = async (): Promise<void> => {
     const attached = await lastingAttachments(work.ports, replaced.normalize("NFC"));
     const emptied: Attachment[] = [];
-    for (const item of attached.filter(opensFolder)) {
+    for (const item of attached.filter(isActive).filter(opensFolder)) {
       if (!await hasFolder(work.pool, item.folder)) emptied.push(item);
     }
     await keepOpenFolders(work.pool, emptied);
@@ -218,8 +235,7 @@ async function detach(
 
 /** A link to fixed files opens nothing that takes the name next, and is meant to stay. */
 async function lastingAttachments(ports: FolderPorts, folder: string): Promise<Attachment[]> {
-  const all = await attachmentsOf(ports, { folder, isSure: true });
-  return attachedWithin(all, folder).filter(({ kind }) => kind !== "file-link");
+  return (await revocableAttachments(ports, folder)).filter(({ kind }) => kind !== "file-link");
 }
 
 /**

@@ -19,11 +19,12 @@ import { JobRecords } from "../bulk/job_records.ts";
 import { linkLists, linkNamesMax } from "../../access/links/link_records.ts";
 import { readLinkList } from "../../access/links/open_link.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
-import { attachmentsOf, type FolderPorts } from "./attachments.ts";
+import { attachmentsOf, type FolderPorts, pausedAttachments } from "./attachments.ts";
 import { otherNamesOf, presentName } from "./rename_records.ts";
 import type { FolderLinks } from "./folder_links.ts";
 import { findSplit } from "./split_folders.ts";
 import { folderOf } from "../../../../shared/base/name.ts";
+import { mayShareAgain } from "../../../../shared/jobs/folders/access_pause.ts";
 
 /** A list of files must appear even if the nodes that store the lists of links are offline. */
 const listsMsMax = 2_000;
@@ -56,6 +57,28 @@ export async function knownAttachments(
     hasHidden: isHidden && may(caller, "write", folder),
     mayEndSome: may(caller, "write", folder) &&
       attachedWithin(all, folder).some((item) => item.kind !== "file-link" && mayEnd(caller, item)),
+  };
+}
+
+/** The paused links and permissions on exactly this folder, and what the caller may do. */
+export async function viewPaused(
+  ports: FolderPorts,
+  folder: string,
+): Promise<
+  {
+    readonly items: FolderView["attached"];
+    readonly mayResume: boolean;
+    readonly mayRevoke: boolean;
+  }
+> {
+  const { caller } = ports;
+  const { membersShare } = await ports.accounts.directory();
+  const items = (await pausedAttachments(ports, folder))
+    .filter((item) => item.folder === folder && isKnownTo(caller, item));
+  return {
+    items: items.map(attachmentRow),
+    mayResume: items.some((item) => mayShareAgain(caller, { item, membersShare })),
+    mayRevoke: items.some((item) => mayEnd(caller, item)),
   };
 }
 
@@ -156,14 +179,23 @@ export async function viewFolder(ports: FolderPorts, folder: string): Promise<Fo
   // This list also brings the records of attachments up to date.
   const { items } = await pool.entries({ prefix: folder, limit: 1, fresh: true });
   const { mayEndSome: _mayEndSome, ...known } = await knownAttachments(ports, folder);
-  if (items.length + attachedWithin(known.attached, folder).length === 0 && !known.hasHidden) {
+  const paused = attachedWithin(await pausedAttachments(ports, folder), folder)
+    .filter((item) => isKnownTo(caller, item)).map(attachmentRow);
+  const attachedCount = attachedWithin(known.attached, folder).length + paused.length;
+  if (items.length + attachedCount === 0 && !known.hasHidden) {
     const text = `Cannot find folder ${folder}: it has no files`;
     throw new SkyringError("not_found", text, { data: { name: folder } });
   }
   const { files, bytes, isPartial } = await pool.totals(folder);
   const unfinishedRename = await findUnfinishedRename(ports, folder);
   const size = { files, bytes, isWhole: !isPartial };
-  return { name: folder, ...size, ...known, ...unfinishedRename && { unfinishedRename } };
+  return {
+    name: folder,
+    ...size,
+    ...known,
+    ...paused.length > 0 && { paused },
+    ...unfinishedRename && { unfinishedRename },
+  };
 }
 
 /** The other name is private, so the caller learns of the rename only if they may read it. */

@@ -27,6 +27,8 @@ export interface CheckPorts {
 export interface FolderWork extends Work {
   /** The id of its job. */
   readonly id: string;
+  /** The operation ID that is recorded with its changes. */
+  readonly operation: string | undefined;
   readonly ports: FolderPorts;
   readonly wholePool: Pool;
 }
@@ -49,6 +51,8 @@ export interface Remarks {
   readonly detached?: readonly Attachment[];
   readonly attached?: readonly Attachment[];
   readonly hasHidden?: boolean;
+  /** The links and permissions that a deletion has paused, or that a restore has not resumed. */
+  readonly paused?: readonly Attachment[];
   /** The files that a restore left in the trash. */
   readonly skipped?: SkippedFiles;
 }

@@ -26,6 +26,7 @@ import { type MoveReversal, reversalKind } from "./move_reversal.ts";
 import type { FolderWork, OperationKind, Plan, Remarks } from "./operation_kind.ts";
 import { trashKind, type TrashRequest } from "./trash_changes.ts";
 import { offerUndo, type UndoOffer } from "./undo_offer.ts";
+import { type RestoreScope, withResumedAccess } from "./resumed_access.ts";
 
 /** An operation as an API requests it. */
 export type Operation =
@@ -160,6 +161,16 @@ export class Operations {
     return parseOffer(await this.#ports.jobs.undoOf(id, caller));
   }
 
+  /** Runs a restore of another kind, and resumes access to the folders that it brings back. */
+  withResumedAccess(
+    caller: Caller,
+    scope: RestoreScope,
+    restore: () => Promise<unknown>,
+  ): Promise<void> {
+    const { portsOf, names } = this.#ports;
+    return withResumedAccess({ ports: portsOf(caller), names }, scope, restore);
+  }
+
   async #findEarlier(caller: Caller, key: string): Promise<BulkState | undefined> {
     const { jobs } = this.#ports;
     const id = await retryBriefly(() => jobs.find(key, caller), notStarted);
@@ -280,6 +291,7 @@ async function runKind(
       return access.ports.pool;
     },
     id: run.id,
+    operation: run.params["operation"],
     names: node.names,
     wholePool: access.wholePool,
     tally,

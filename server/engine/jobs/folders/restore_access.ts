@@ -10,7 +10,7 @@ import {
   topOf,
 } from "../../../../shared/jobs/folders/attachment.ts";
 import type { Caller } from "../../../../shared/access/people/rights.ts";
-import { attachmentsOf, type FolderPorts } from "./attachments.ts";
+import { attachmentsOf, type FolderPorts, pausedAttachments } from "./attachments.ts";
 import { someObstacles } from "./folder_renames.ts";
 import type { FolderLinks } from "./folder_links.ts";
 import type { SkippedFiles } from "./operation_kind.ts";
@@ -36,11 +36,7 @@ export class RestoreAccess {
   around(name: string): Promise<readonly Attachment[]> {
     const folder = topOf(name) && `${topOf(name)}/`;
     const all = this.#attachments.get(folder) ??
-      attachmentsOf(this.#ports, {
-        folder,
-        isSure: false,
-        selectLinks: (links) => links.toFoldersWithin(folder),
-      });
+      this.#read(folder, (links) => links.toFoldersWithin(folder));
     this.#attachments.set(folder, all);
     return all;
   }
@@ -51,13 +47,21 @@ export class RestoreAccess {
     const composed = name.normalize("NFC");
     const parent = folderOf(composed);
     if (this.#last?.folder !== parent) {
-      const selectLinks = (links: FolderLinks): Iterable<Attachment> => links.to(parent);
-      const attached = attachmentsOf(this.#ports, { folder: parent, isSure: false, selectLinks });
+      const attached = this.#read(parent, (links) => links.to(parent));
       this.#last = { folder: parent, attached };
     }
     return (await this.#last.attached)
       .filter(({ folder, showsSince = 0 }) => showsSince > leftAt && composed.startsWith(folder))
       .map((item) => warningAbout(item, { caller: this.#ports.caller, effect: appliesWords }));
+  }
+
+  /** Includes the paused links and permissions, because the restore may resume them. */
+  async #read(
+    folder: string,
+    selectLinks: (links: FolderLinks) => Iterable<Attachment>,
+  ): Promise<Attachment[]> {
+    const active = await attachmentsOf(this.#ports, { folder, isSure: false, selectLinks });
+    return [...active, ...await pausedAttachments(this.#ports, folder)];
   }
 }
 

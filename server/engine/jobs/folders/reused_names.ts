@@ -9,7 +9,6 @@ import { addAccount } from "../../access/people/users.ts";
 import { isMember, tokenHolder } from "../../../../shared/access/people/rights.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import {
-  attachedWithin,
   type Attachment,
   attachmentLine,
   opensFolder,
@@ -19,7 +18,7 @@ import { type BucketPorts, removeBucket } from "../../files/buckets/buckets.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 import { changeSettings } from "../../files/buckets/settings.ts";
 import { auditWords, releaseAccess } from "./attachment_changes.ts";
-import { attachmentsOf, type FolderPorts } from "./attachments.ts";
+import { type FolderPorts, revocableAttachments } from "./attachments.ts";
 import { endChosen } from "./folder_removal.ts";
 
 /** The deleted buckets for which access keys are left. The id of a record is the bucket's name. */
@@ -117,8 +116,7 @@ async function claim(
   const matters = (item: Attachment) =>
     opensFolder(item) && item.kind !== "own-folder" ||
     item.kind === "setting" && item.id === "expiry";
-  const found = attachedWithin(await attachmentsOf(ports, { folder, isSure: true }), folder)
-    .filter(matters);
+  const found = (await revocableAttachments(ports, folder)).filter(matters);
   if (found.length === 0) return;
   if (formerAccess === "end") return await endFormer(ports, { name, found });
   const lines = found.map(attachmentLine);

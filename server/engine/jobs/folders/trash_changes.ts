@@ -22,6 +22,7 @@ import {
 import { assertNoObstacles, WithheldFiles } from "./restore_access.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 import { entryOf } from "../../files/file_records.ts";
+import { stillPaused, withResumedAccess } from "./resumed_access.ts";
 
 /** Which part of the trash to restore, or to delete permanently. */
 export interface TrashRequest extends TrashSelection {
@@ -75,8 +76,10 @@ export function trashKind(verb: string): OperationKind<TrashRequest, TrashPlan> 
       plan,
     ) => [trashPass(work, plan), ...plan.includesVersions ? [purgeVersions(work, plan)] : []],
     // A job's record has no space for all skipped names, but the trash still lists them.
-    remarks: async (ports, { plan, shortfall }) =>
-      shortfall ? { skipped: await listSelected(ports, plan) } : {},
+    remarks: async (ports, { plan, shortfall }) => ({
+      ...shortfall && { skipped: await listSelected(ports, plan) },
+      ...plan.kind === "restore" && { paused: await stillPaused(ports, plan) },
+    }),
   };
 }
 
@@ -89,6 +92,7 @@ function trashPass(work: FolderWork, plan: TrashPlan): Pass {
         ...plan,
         ...plan.listsSkipped && { isWithheld: withheld.check, onTaken: (name) => taken.push(name) },
         purger: work.ports,
+        withResumedAccess: (restore) => withResumedAccess(work, plan, restore),
         // The share dialog asks for this purge, and does not mention holds.
         obeysHolds: plan.includesVersions,
         after: parseTrashCursor(after),

@@ -22,6 +22,7 @@ import { checkRename } from "../folders/folder_renames.ts";
 import { appliesWords, RestoreAccess, warningAbout } from "../folders/restore_access.ts";
 import type { PastFolder, PastPorts } from "./past_folder.ts";
 import { isSplit } from "../folders/split_folders.ts";
+import { isActive } from "../../../../shared/jobs/folders/access_pause.ts";
 
 type KeptFolder = Pair & { readonly reason: string };
 
@@ -188,7 +189,9 @@ export class RestoreChecks {
   async #gained({ from, to }: Pair): Promise<readonly Attachment[]> {
     const key = [from, to].map((name) => name.slice(0, name.lastIndexOf("/"))).join("\n");
     if (this.#last?.key === key) return this.#last.gained;
-    const before = await this.#attachedTo(from);
+    // Paused access is no gain for a file that returns within its folder.
+    const before = (await this.#attachedTo(from))
+      .filter((item) => isActive(item) || to.normalize("NFC").startsWith(item.folder));
     const isOfPeople = (item: Attachment) => isRight(item) || item.kind === "own-folder";
     const readers = new Set(before.filter(isOfPeople).flatMap(({ users = [] }) => users))
       .add(this.#checked.folders.caller.name ?? "");
@@ -217,7 +220,7 @@ export class RestoreChecks {
     if (this.#keptFolders.length < keptNamedMax) this.#keptFolders.push(folder);
     for (const item of attachedWithin(await this.#access.around(from), from.normalize("NFC"))) {
       // A link to fixed files finds them by their content.
-      if (item.kind !== "file-link") {
+      if (item.kind !== "file-link" && isActive(item)) {
         const effect = `this would not move back with the files to ${to}`;
         this.#warnings.add(warningAbout(item, { caller: this.#checked.folders.caller, effect }));
       }

@@ -37,7 +37,7 @@ import { type RestoreRecorder, restoreRecorder } from "./restore_records.ts";
 export interface UndoPorts extends PastPorts {
   readonly holds: Holds;
   readonly own: OwnRecords;
-  readonly operations: Pick<Operations, "run" | "follow">;
+  readonly operations: Pick<Operations, "run" | "follow" | "withResumedAccess">;
 }
 
 const orderShape = v.object({
@@ -160,14 +160,18 @@ export async function restoreFolder(
       return null;
     },
   }));
-  await runPasses(passes, {
-    from: { pass: progress.walk, after: progress.after },
-    assertActive: async () => assertMay(await run.activeCaller(), "write", folder),
-    save({ pass, after }) {
-      [progress.walk, progress.after] = [pass, after];
-      return save();
-    },
-  });
+  const restore = (): Promise<void> =>
+    runPasses(passes, {
+      from: { pass: progress.walk, after: progress.after },
+      assertActive: async () => assertMay(await run.activeCaller(), "write", folder),
+      save({ pass, after }) {
+        [progress.walk, progress.after] = [pass, after];
+        return save();
+      },
+    });
+  const caller = await run.activeCaller();
+  const scope = { prefix: folder, at, author: order.author };
+  await run.retry(() => ports.operations.withResumedAccess(caller, scope, restore));
   await finish(work, progress);
   progress.done = progress.total;
   report();

@@ -5,7 +5,7 @@
 import type { RightOrder, Sharing, UserChange } from "../../../../shared/api/people_answers.ts";
 import { utf8Of } from "../../../../shared/base/bytes.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { attachedWithin, topOf } from "../../../../shared/jobs/folders/attachment.ts";
+import { topOf } from "../../../../shared/jobs/folders/attachment.ts";
 import { folderOfRight } from "../../../../shared/access/people/account_forms.ts";
 import {
   type Caller,
@@ -15,7 +15,7 @@ import {
   whyNotShare,
 } from "../../../../shared/access/people/rights.ts";
 import { releaseAccess } from "../../jobs/folders/attachment_changes.ts";
-import { attachmentsOf, type FolderPorts } from "../../jobs/folders/attachments.ts";
+import { type FolderPorts, revocableAttachments } from "../../jobs/folders/attachments.ts";
 import { type OtherName, otherNamesOf, presentName } from "../../jobs/folders/rename_records.ts";
 import {
   groupRecords,
@@ -24,7 +24,6 @@ import {
   type StoredGroup,
   type StoredUser,
 } from "../../access/people/account_records.ts";
-import { plainGrants } from "../../access/people/directory.ts";
 import { requireGroup } from "../../access/people/groups.ts";
 import {
   beginCommand,
@@ -140,7 +139,8 @@ export async function changeRight(
   }
   const others = await otherNamesOf(ports, folder);
   const edit = (known: Grants): Grants => {
-    assertAllowed(known.find((grant) => grant.folder === folder));
+    // A paused permission belongs to a deleted folder, so a share of the new folder replaces it.
+    assertAllowed(known.find((one) => one.folder === folder && (!one.pause || access === "none")));
     const next = withGrants(known, [
       ...copiesOf(known, { caller, folder, others, access }).map((copy) => ({ ...copy, access })),
       { folder, access, isShared: owns(caller, folder) },
@@ -342,9 +342,9 @@ async function revokeDependents(
       ? grants.filter((grant) => !folders.includes(grant.folder))
       : grants;
   for (const folder of folders) {
-    const attached = await attachmentsOf(ports, { folder, isSure: true });
+    const attached = await revocableAttachments(ports, folder);
     const { users, groups } = await ports.accounts.directory();
-    const items = attachedWithin(attached, folder).filter((item) => {
+    const items = attached.filter((item) => {
       const maker = users.get(item.users?.[0] ?? "");
       if (maker === undefined || !["link", "file-link", "user-key"].includes(item.kind)) {
         return false;
@@ -354,7 +354,8 @@ async function revokeDependents(
         ...[...groups].filter(([, { id }]) => maker.stored.groups.includes(id))
           .flatMap(([name, group]) => remaining(group.grants, { kind: "group", name })),
       ];
-      return !sees({ ...maker.caller, grants: plainGrants(grants) }, item.folder);
+      // Paused permissions count too, since a restore resumes them.
+      return !sees({ ...maker.caller, grants }, item.folder);
     });
     await releaseAccess(ports, { items, from: folder });
   }

@@ -101,6 +101,12 @@ Deno.test("restoreRecord() switches on what a link or a user needs, and nothing 
       [linkFolder, { kind: "files", endedAt: 1 }, ["links"]],
       [linkFolder, { kind: "files", password: "x" }, ["links"]],
       [linkFolder, { kind: "upload" }, ["links"]],
+      [linkFolder, { kind: "folder", pause: {} }, ["links", "paused-access"]],
+      [accountFolder, { group: { grants: [{ pause: {} }] } }, [
+        "secrets",
+        "accounts",
+        "paused-access",
+      ]],
       [accountFolder, { user: null }, ["secrets", "accounts"]],
       [accountFolder, { user: { suspendedAt: 1 } }, ["secrets", "accounts", "login-rules"]],
       [accountFolder, { user: { secondFactor: {} } }, ["secrets", "accounts", "login-rules"]],

@@ -1,0 +1,195 @@
+// Pauses the links and permissions of a deleted folder, and changes the paused ones. Each change
+// can be repeated. It edits only items that still exist, so it never revives a revoked one.
+
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { pausedAccessFeature } from "../../../../shared/base/version.ts";
+import { isImplied } from "../../../../shared/files/file_labels.ts";
+import {
+  followsRename,
+  mayPause,
+  mayShareAgain,
+  type Pause,
+  type PausedAttachment,
+} from "../../../../shared/jobs/folders/access_pause.ts";
+import {
+  attachedWithin,
+  type Attachment,
+  isRight,
+  mayEnd,
+  opensFolder,
+  renamed,
+} from "../../../../shared/jobs/folders/attachment.ts";
+import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
+import { linkRecords } from "../../access/links/link_records.ts";
+import { assertMay } from "../../access/people/guarded_pool.ts";
+import { withAudit } from "../../access/people/pending_commands.ts";
+import { keepFolder } from "../../files/folder_marks.ts";
+import { requireWhole } from "../../files/pool_reads.ts";
+import type { Pair } from "../bulk/work.ts";
+import { auditWords, editGrants, releaseAccess } from "./attachment_changes.ts";
+import { attachmentsOf, type FolderPorts, pausedAttachments } from "./attachments.ts";
+import { findSplit } from "./split_folders.ts";
+
+const linksAtOnce = 16;
+
+/**
+ * Pauses the links and permissions in a deleted folder, except on subfolders that still exist.
+ * @returns the paused items @throws {SkyringError} conflict if a node would ignore the pause
+ */
+export async function pauseAccess(
+  ports: FolderPorts,
+  { folder, operation }: { readonly folder: string; readonly operation?: string | undefined },
+): Promise<Attachment[]> {
+  const { own, caller } = ports;
+  const attached = attachedWithin(await attachmentsOf(ports, { folder, isSure: true }), folder);
+  const pausable = attached.filter((item) => mayPause(caller, item));
+  const absent = new Set<string>();
+  for (const name of new Set(pausable.map((item) => item.folder))) {
+    if (await isAbsent(ports, name)) absent.add(name);
+  }
+  const items = pausable.filter((item) => absent.has(item.folder));
+  if (items.length === 0) return [];
+  await ports.links.useFeature(pausedAccessFeature, new AbortController().signal);
+  const at = Math.max(own.clock.cutoff(), await own.facts.lastDeletedAt(folder) ?? 0);
+  const depthOf = (item: Attachment): number =>
+    item.folder.slice(folder.length).split("/").length - 1;
+  await withAudit(
+    ports,
+    { action: "folder.pause", subject: folder, detail: auditWords("paused", items) },
+    () => editPauses(ports, items, (item) => ({ at, depth: depthOf(item), operation })),
+  );
+  const stillOpen = attached.filter((item) => opensFolder(item) && !mayPause(caller, item));
+  for (const name of absent.difference(new Set(stillOpen.map((item) => item.folder)))) {
+    await removePlaceholder(ports, name);
+  }
+  return items;
+}
+
+/**
+ * Pauses access to a folder that a client has deleted file by file, unless it exists again.
+ * @throws {SkyringError} forbidden, no_quorum, and as pauseAccess()
+ */
+export async function pauseIfAbsent(ports: FolderPorts, folder: string): Promise<Attachment[]> {
+  assertMay(ports.caller, "write", folder);
+  requireWhole(await ports.pool.find([]));
+  return await isAbsent(ports, folder) ? await pauseAccess(ports, { folder }) : [];
+}
+
+/** Resumes paused items of one folder. It does not check the caller's permissions. */
+export async function resumeAccess(
+  ports: FolderPorts,
+  { folder, items }: { readonly folder: string; readonly items: readonly PausedAttachment[] },
+): Promise<void> {
+  // A shared folder stays visible even if it is empty, so that nobody reuses its name unknowingly.
+  await undefinedIf("forbidden", keepFolder(folder.slice(0, -1), ports.pool, { implied: true }));
+  await withAudit(
+    ports,
+    { action: "folder.resume", subject: folder, detail: auditWords("resumed", items) },
+    () => editPauses(ports, items, () => undefined),
+  );
+}
+
+/**
+ * Applies the paused links and permissions of a name to the folder that has this name now.
+ * @returns the resumed items @throws {SkyringError} forbidden, not_found, no_quorum
+ */
+export async function shareAsBefore(ports: FolderPorts, folder: string): Promise<Attachment[]> {
+  const { own, caller, accounts } = ports;
+  const { membersShare } = await accounts.directory();
+  const isAllowed = (item: Attachment): boolean => mayShareAgain(caller, { item, membersShare });
+  const items = await requirePaused(ports, { folder, verb: "resume", isAllowed });
+  // The links never showed the files that were deleted during the pause. With a new start time,
+  // restoring those files needs a confirmation.
+  const movedAt = own.clock.tick();
+  for (const { id } of items.filter(({ kind }) => kind === "link")) {
+    await own.changeIfThere(linkRecords, { id, edit: (link) => ({ ...link, movedAt }) });
+  }
+  await resumeAccess(ports, { folder, items });
+  return items;
+}
+
+/** Revokes the paused links and permissions of a name. @throws as shareAsBefore() */
+export async function revokePaused(ports: FolderPorts, folder: string): Promise<Attachment[]> {
+  const isAllowed = (item: Attachment): boolean => mayEnd(ports.caller, item);
+  const items = await requirePaused(ports, { folder, verb: "revoke", isAllowed });
+  await withAudit(
+    ports,
+    { action: "folder.detach", subject: folder, detail: auditWords("ended", items) },
+    () => releaseAccess(ports, { from: folder, items }),
+  );
+  return items;
+}
+
+/** Before a rename, marks the paused items at its destination that will receive deleted files. */
+export async function markForeignTrash(ports: FolderPorts, { from, to }: Pair): Promise<void> {
+  for (const item of await pausedAttachments(ports, to)) {
+    if (from.startsWith(item.folder) && to.startsWith(item.folder)) continue;
+    const source = item.folder.startsWith(to) ? from + item.folder.slice(to.length) : from;
+    if (await ports.own.facts.lastDeletedAt(source) === undefined) continue;
+    await editPauses(ports, [item], (_, pause) => pause && { ...pause, hasForeignTrash: true });
+  }
+}
+
+/** Moves the paused items in a renamed folder to its new name, where their trash goes too. */
+export async function movePaused(ports: FolderPorts, pair: Pair): Promise<void> {
+  const items = attachedWithin(await pausedAttachments(ports, pair.from), pair.from)
+    .filter((item) => followsRename(item, { ...pair, caller: ports.caller }));
+  await releaseAccess(ports, { ...pair, items: items.filter((item) => !isRight(item)) });
+  for (const item of items.filter(isRight)) {
+    const folder = renamed(item.folder, pair);
+    await editGrants(ports, item, (grants) => {
+      if (grants.some((grant) => grant.folder === folder)) return grants;
+      return grants.map((one) =>
+        one.pause && one.folder === item.folder ? { ...one, folder } : one
+      );
+    });
+  }
+}
+
+/** During a rename, a folder can have all its files under its other name. */
+async function isAbsent({ own }: FolderPorts, folder: string): Promise<boolean> {
+  return !(await own.facts.usageOf(folder)).exists && await findSplit(own, folder) === undefined;
+}
+
+async function removePlaceholder({ pool }: FolderPorts, folder: string): Promise<void> {
+  if (!isImplied(await pool.peek(folder))) return;
+  const condition = { kind: "judged", allows: isImplied } as const;
+  const removal = pool.remove(folder, { condition, isMarker: true });
+  await undefinedIf("not_found", undefinedIf("precondition_failed", removal));
+}
+
+async function requirePaused(
+  ports: FolderPorts,
+  { folder, verb, isAllowed }: {
+    readonly folder: string;
+    readonly verb: string;
+    readonly isAllowed: (item: Attachment) => boolean;
+  },
+): Promise<PausedAttachment[]> {
+  assertMay(ports.caller, "read", folder);
+  requireWhole({ stale: !await ports.own.refresh() });
+  const paused = (await pausedAttachments(ports, folder)).filter((item) => item.folder === folder);
+  if (paused.some(isAllowed)) return paused.filter(isAllowed);
+  const text = `Cannot ${verb} access to ${folder}`;
+  throw paused.length === 0
+    ? new SkyringError("not_found", `${text}: it has no paused links or shares`)
+    : new SkyringError("forbidden", `${text}: you are not allowed to change who can access it`);
+}
+
+async function editPauses(
+  ports: FolderPorts,
+  items: readonly Attachment[],
+  edit: (item: Attachment, pause: Pause | undefined) => Pause | undefined,
+): Promise<void> {
+  const edited = <Stored extends { folder: string; pause?: Pause | undefined }>(
+    stored: Stored,
+    item: Attachment,
+  ): Stored =>
+    stored.folder === item.folder ? { ...stored, pause: edit(item, stored.pause) } : stored;
+  await forEachConcurrent(items.filter((item) => !isRight(item)), linksAtOnce, async (item) => {
+    await ports.own.changeIfThere(linkRecords, { id: item.id, edit: (link) => edited(link, item) });
+  });
+  for (const item of items.filter(isRight)) {
+    await editGrants(ports, item, (grants) => grants.map((grant) => edited(grant, item)));
+  }
+}

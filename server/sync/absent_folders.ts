@@ -1,0 +1,95 @@
+// Pauses the links and shares of a folder that was deleted locally, once it has been absent for a
+// while. The delay spares the folders that build tools and scripts delete and refill.
+
+import { isRefusal, messageOf } from "../../shared/base/errors.ts";
+import { attachedWithin, attachmentLine } from "../../shared/jobs/folders/attachment.ts";
+import { foldersOf } from "../../shared/sync/folder_renames.ts";
+import { foldersAbove, topOf } from "../../shared/sync/sides.ts";
+import { isFailureOfPool } from "../command/command.ts";
+import { ifKnown } from "../command/folder_reports.ts";
+import { someOf } from "../command/question.ts";
+import type { Pass } from "./sync_pass.ts";
+import type { SyncState } from "./sync_state.ts";
+import type { Survey } from "./sync_survey.ts";
+
+type AbsentFolder = SyncState["absentFolders"][number];
+
+const graceMinutes = 10;
+const graceMs = graceMinutes * 60_000;
+/** File systems round creation times down by up to this much. */
+const clockTickMs = 2_000;
+
+/** Records the locally deleted folders that have attachments, before sync deletes their files. */
+export async function recordAbsentFolders(
+  pass: Pass,
+  { here, there, common, held }: Survey,
+): Promise<void> {
+  const { command, state, remarks } = pass;
+  const gone = [...foldersOf([...common.keys()].filter((name) => there.has(name)))]
+    .filter((name) => !here.has(name) && foldersAbove(name).every((above) => here.has(above)))
+    .filter((name) => topOf(name, held) === undefined);
+  if (gone.length === 0) return;
+  const root = `${pass.folder}/`;
+  const asked = gone.length === 1 ? root + gone[0] : root;
+  const { attached = [], hasHidden } = await ifKnown(command.client.folders.info(asked)) ?? {};
+  const names = new Set<string>();
+  for (const name of gone) {
+    const items = attachedWithin(attached, root + name).filter(({ kind }) => kind !== "file-link");
+    if (items.length > 0 || hasHidden) names.add(name);
+    // A shared subfolder can stay absent although its parent is created again.
+    for (const { folder } of items) names.add(folder.slice(root.length));
+    if (items.length === 0) continue;
+    remarks.add(
+      `${root}${name} was deleted locally, but its access and settings remain: ` +
+        `${someOf(items.map(({ text }) => text))}. Sync pauses its links and shares once it has ` +
+        `been absent for ${graceMinutes} minutes`,
+    );
+  }
+  const since = Date.now();
+  state.absentFolders = [
+    ...state.absentFolders.filter(({ name }) => !names.has(name)),
+    ...[...names].map((name) => ({ name, since })),
+  ];
+}
+
+/**
+ * Pauses access to the folders that have been absent for long enough. Call it after a scan and
+ * before any upload, since a new folder may have taken the name while sync was not running.
+ */
+export async function pauseAbsentFolders(pass: Pass): Promise<void> {
+  const { state } = pass;
+  for (const absent of state.absentFolders) {
+    // The clock may have been set back.
+    absent.since = Math.min(absent.since, Date.now());
+    const local = state.database.local.get(absent.name);
+    // A folder that was moved here keeps its creation time, so its time of arrival is unknown.
+    const born = local?.born ?? 0;
+    const absentUntil = born >= absent.since - clockTickMs ? born : Date.now();
+    if (absentUntil - absent.since >= graceMs) await pauseInPool(pass, absent);
+    else if (local === undefined) continue;
+    state.absentFolders = state.absentFolders.filter((other) => other !== absent);
+  }
+}
+
+/** When the next folder is due to be paused, in ms since the epoch; Infinity if none is absent. */
+export function nextPauseAt({ absentFolders }: SyncState): number {
+  return absentFolders.reduce((first, { since }) => Math.min(first, since + graceMs), Infinity);
+}
+
+async function pauseInPool(pass: Pass, { name, since }: AbsentFolder): Promise<void> {
+  const { command: { client: { folders } }, remarks } = pass;
+  const folder = `${pass.folder}/${name}`;
+  try {
+    // If a parent folder was renamed in the meantime, the links and shares have moved with it.
+    const { to } = await folders.movedSince(folder, since);
+    const paused = await folders.pauseAccess(to ?? folder);
+    if (paused.length === 0) return;
+    remarks.add(`paused until ${to ?? folder} is restored: ${someOf(paused.map(attachmentLine))}`);
+  } catch (error) {
+    if (!isRefusal(error) || isFailureOfPool(error)) throw error;
+    pass.command.terminal.warn(
+      `the links and shares of the deleted folder ${folder} were not paused, and apply to any ` +
+        `new folder with its name: ${messageOf(error)}`,
+    );
+  }
+}

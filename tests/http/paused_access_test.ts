@@ -1,0 +1,215 @@
+// The links and shares of a deleted folder are paused, and only a restore or a person resumes them.
+
+import assert from "node:assert/strict";
+import { SkyringError } from "../../shared/base/errors.ts";
+import { until } from "../e2e/until.ts";
+import { submit } from "./html_forms.ts";
+import { rename, statusFor, withCommandLine, withOffice } from "./office.ts";
+import type { Ask } from "./team.ts";
+
+const folder = "anna/work/trip/";
+const open = [200, 200];
+const closed = [403, 403];
+
+const post = (ask: Ask, path: string, fields: Record<string, string>) =>
+  ask(`POST /ui/${path}`, { body: new URLSearchParams(fields) });
+
+/** A time after all earlier changes, and before all later ones. */
+async function moment({ ports }): Promise<string> {
+  const at = ports.own.clock.cutoff() + 1;
+  await until("the clock to move", () => Date.now() > at, { everyMs: 1 });
+  return new Date(at).toISOString();
+}
+
+/** Anna has shared a folder with Carl, and by a link. */
+function sharedTest(title: string, test): void {
+  Deno.test(title, () =>
+    withOffice(async (office) => {
+      const { anna, carl, stranger } = office;
+      const put = (name: string) => anna(`PUT /api/files/${name}`, { body: name });
+      for (const name of ["a", "b"]) await put(folder + name);
+      await anna("PUT /api/rights", { body: { folder, user: "carl", access: "write" } });
+      const shown = await office.link(anna, { kind: "folder", names: [folder] });
+      await test({
+        ...office,
+        put,
+        shown,
+        remove: async (pick = folder, ask = anna) =>
+          (await post(ask, "files/delete", { pick })).text,
+        restore: (prefix = folder) => anna(`POST /api/trash?prefix=${prefix}`),
+        access: async (name: string, within = folder) => [
+          (await stranger(`GET ${shown.url}${name}`)).status,
+          await statusFor(carl, within + name),
+        ],
+      });
+    }));
+}
+
+sharedTest("a new folder does not inherit the access of a deleted one", async (scene) => {
+  const { anna, carl, put, access, order } = scene;
+  assert.match(await scene.remove(), /Paused until the folder is restored: user carl.*link/);
+  assert.equal((await anna(`PROPFIND /dav/${folder}`, { headers: { depth: "0" } })).status, 404);
+  assert.equal((await anna("GET /api/links")).json.items[0].isFolderDeleted, true);
+  await put(`${folder}private`);
+  assert.deepEqual(await access("private"), closed);
+  assert.match((await post(anna, "trash/restore", { prefix: folder })).text, /Still paused/);
+  assert.deepEqual(await access("private"), closed);
+  assert.equal((await carl(`POST /api/attachments/resume?folder=${folder}`)).status, 403);
+  assert.match((await anna(`GET /ui/files?prefix=${folder}`)).text, /Share as before/);
+  assert.equal((await post(anna, "files/paused", { folder })).status, 400);
+  await post(anna, "files/paused", { folder, choice: "resume" });
+  assert.deepEqual(await access("private"), open);
+  const actions = (await order("GET /api/audit")).items.map(({ action }) => action);
+  assert.deepEqual(actions.slice(0, 2), ["folder.resume", "folder.pause"]);
+});
+
+sharedTest("each way of restoring a folder resumes its access", async (scene) => {
+  const { anna, stranger, remove, access } = scene;
+  const inbox = await scene.link(anna, { kind: "upload", names: [`${folder}in/`], bytesMax: 9 });
+  await anna(`PUT /api/files/${folder}empty`, { body: "" });
+  const inboxStatus = async () => (await stranger(`GET ${inbox.url}`)).status;
+  await withCommandLine({ ...scene, person: anna }, async ({ run }) => {
+    const ways = [
+      (page) => submit(anna, page, "/ui/files/undo"),
+      () => post(anna, "trash/restore", { prefix: "anna/" }),
+      () => run("restore", folder),
+      (_, at) => run("restore", "--force", `anna/@${at}`),
+      (_, at) => run("restore", "--force", "--by", "anna", `anna/@${at}`),
+      () => run("restore", `${folder}a`).then(() => run("restore", folder)),
+    ];
+    for (const restore of ways) {
+      const at = await moment(scene);
+      const page = await remove("anna/work/");
+      assert.deepEqual([await access("a"), await inboxStatus()], [closed, 403]);
+      await restore(page, at);
+      assert.deepEqual([await access("a"), await inboxStatus()], [open, 200], `${restore}`);
+    }
+  });
+});
+
+sharedTest("a restore does not expose a later folder's trash", async (scene) => {
+  const page = await scene.remove();
+  await scene.put(`${folder}private`);
+  await scene.remove();
+  await submit(scene.anna, page, "/ui/files/undo");
+  assert.deepEqual(await scene.access("a"), closed);
+  await scene.restore();
+  assert.deepEqual(await scene.access("private"), closed);
+});
+
+sharedTest(
+  "a restore does not expose files that were moved out of a later folder",
+  async (scene) => {
+    await scene.remove();
+    await scene.put(`${folder}private`);
+    const at = await moment(scene);
+    await rename(scene.anna, { from: `${folder}private`, to: "anna/private" });
+    await withCommandLine(scene, ({ run }) => run("restore", "--force", "--yes", `anna/@${at}`));
+    assert.equal(await statusFor(scene.anna, `${folder}private`), 200);
+    assert.deepEqual(await scene.access("private"), closed);
+  },
+);
+
+sharedTest("a restore does not expose trash that a rename has brought in", async (scene) => {
+  for (const name of ["keep", "trip/private"]) await scene.put(`anna/other/${name}`);
+  await scene.remove("anna/other/trip/");
+  await scene.remove("anna/work/");
+  assert.equal((await rename(scene.anna, { from: "anna/other/", to: "anna/work/" })).status, 200);
+  assert.equal((await scene.restore()).json.files, 3);
+  assert.deepEqual(await scene.access("private"), closed);
+});
+
+sharedTest("a restore asks before it shows an older file through a paused link", async (scene) => {
+  const at = await moment(scene);
+  await scene.remove(`${folder}b`);
+  await moment(scene);
+  const { id } = await scene.link(scene.anna, { kind: "folder", names: [folder] });
+  await scene.remove();
+  assert.ok((await scene.anna(`GET /api/undo?folder=anna/&at=${at}`)).text.includes(id));
+  assert.deepEqual((await scene.restore()).json.unconfirmed, [`${folder}b`]);
+});
+
+sharedTest("restoring something else leaves a new, empty folder private", async (scene) => {
+  await scene.remove();
+  await scene.anna(`DELETE /api/trash?prefix=${folder}`);
+  await post(scene.anna, "files/folder", { folder: "anna/work/", name: "trip" });
+  await scene.put("anna/other");
+  await scene.remove("anna/other");
+  await scene.restore("anna/");
+  assert.deepEqual(await scene.access("a"), closed);
+});
+
+sharedTest("paused access follows the rename of a parent folder", async (scene) => {
+  await scene.put("anna/work/keep");
+  await scene.remove();
+  await rename(scene.anna, { from: "anna/work/", to: "anna/done/" });
+  await scene.restore("anna/done/trip/");
+  assert.deepEqual(await scene.access("a", "anna/done/trip/"), open);
+});
+
+const revocations = {
+  async "one by one"({ anna, shown }) {
+    await anna("PUT /api/rights", { body: { folder, user: "carl", access: "none" } });
+    await anna(`DELETE /api/links/${shown.id}`);
+  },
+  "on the folder's page": ({ anna }) => post(anna, "files/paused", { folder, choice: "revoke" }),
+  "by --detach": (scene) =>
+    withCommandLine(scene, ({ run }) => run("rm", "-r", "--detach", folder)),
+  async "on a drive"({ anna, put }) {
+    await put("anna/work/keep");
+    await anna("DELETE /dav/anna/work/");
+  },
+};
+for (const [how, revoke] of Object.entries(revocations)) {
+  sharedTest(`a restore does not revive paused access that was revoked ${how}`, async (scene) => {
+    const ofCarl = await scene.link(scene.carl, { kind: "folder", names: [folder] });
+    await scene.remove();
+    await revoke(scene);
+    assert.equal((await scene.restore()).json.files, 2);
+    assert.deepEqual(await scene.access("a"), closed);
+    await scene.anna("PUT /api/rights", { body: { folder, user: "carl", access: "read" } });
+    assert.equal((await scene.stranger(`GET ${ofCarl.url}a`)).status, 403);
+  });
+}
+
+sharedTest("a deletion spares keys, top-level folders and its user's own access", async (scene) => {
+  const { anna, bob, carl, remove } = scene;
+  const key = await scene.keyOf("anna", { folder });
+  await submit(carl, await remove(folder, carl), "/ui/files/undo");
+  assert.deepEqual(await scene.access("a"), open);
+  await remove();
+  assert.equal((await key(`PUT /api/files/${folder}new`, { body: "new" })).status, 201);
+  await remove("team/", bob);
+  assert.deepEqual(await scene.attached("team/"), ["team/ user bob may write"]);
+  assert.equal((await bob("POST /api/attachments/resume?folder=team/offers")).status, 403);
+  await bob("POST /api/trash?prefix=team/");
+  assert.equal(await statusFor(anna, "team/offers/a.txt"), 200);
+  assert.deepEqual((await bob("POST /api/attachments/pause?folder=team/offers")).json.changed, []);
+  assert.equal((await carl("POST /api/attachments/pause?folder=team/offers")).status, 403);
+});
+
+sharedTest(
+  "`rm -r` pauses access only for a person at a terminal",
+  (scene) =>
+    withCommandLine({ ...scene, person: scene.anna }, async ({ run, output }) => {
+      for (const flags of [[], ["--force"]]) {
+        await run("rm", "-r", ...flags, folder);
+        await scene.put(`${folder}a`);
+        assert.deepEqual(await scene.access("a"), open);
+        output.isTerminal = true;
+      }
+      assert.match((await run("rm", "-r", folder)).complaints, /paused until.*user carl/);
+      assert.match((await run("stat", folder)).said, /paused +user carl may write/);
+      await scene.put(`${folder}new`);
+      assert.match((await run("restore", folder)).complaints, /still paused.*share --resume/);
+      assert.deepEqual(await scene.access("new"), closed);
+      assert.match((await run("share", "--resume", folder)).said, /resumed: user carl/);
+      assert.deepEqual(await scene.access("new"), open);
+      await assert.rejects(run("share", "--resume", folder), /no paused links or shares/);
+    }),
+);
+
+sharedTest("a deletion warns if an older node prevents the pause", async (scene) => {
+  scene.services.links.useFeature = () => Promise.reject(new SkyringError("conflict", "upgrade"));
+  assert.match(await scene.remove(), /2 files were deleted.*apply to a new folder.*User carl/s);
+});
