@@ -16,8 +16,14 @@ const mutants = [{
   from: "bytes += await this.#verify(",
   to: "if (position > 3) bytes += await this.#verify(",
 }, {
-  bug: "a blocked task waits for the next maintenance window",
+  bug: "unused blocks are kept for three weeks",
   check: "blocks",
+  file: "engine/upkeep/replication/collect.ts",
+  from: "const dueBy = clock.now() - keepMs;",
+  to: "const dueBy = clock.now() - 21 * keepMs;",
+}, {
+  bug: "a blocked task waits for the next maintenance window",
+  check: "warning",
   file: "platform/work/workers.ts",
   from: "step(signal, !isPending, task)",
   to: "step(signal, this.#isDiskResting(), task)",
@@ -63,7 +69,7 @@ for (const { bug, check, ...patch } of mutants) {
       files: ["tests/pool/years/campaign.ts"],
     });
     // Seed 1 includes the period of neglect, which is slow.
-    const seed = ["blocks", "warning", "clean health"].includes(check) ? 1 : 3;
+    const seed = ["warning", "clean health"].includes(check) ? 1 : 3;
     await assert.rejects(runYears(seed, 2), { message: new RegExp(`^${check}: `) });
   });
 }
