@@ -12,6 +12,11 @@ import { Office } from "./office.ts";
 import { measureUsage, type Usage } from "./usage.ts";
 
 const quarterDays = 92;
+/**
+ * The SQL statements of one poll each by the scrubber, the collector and the removal of tombstones.
+ * Any of these polls can fall inside or outside the idle minute that is measured.
+ */
+const pollStatements = 11;
 /** What an emptied pool keeps. Other figures are compared with those of the new pool. */
 const emptyLimits: Usage = {
   // The markers of three empty folders, and the records of its settings and its backup.
@@ -50,15 +55,15 @@ export function runYears(seed: number, quarters: number): Promise<Judgments> {
     await deleteEverything(checks, isLong ? 364 : 70);
     const empty = await measureUsage(office);
     const [halfway, last] = usages;
-    checks.within("level", last, (figure) => withMargin(halfway[figure]));
-    checks.within("empty", empty, (figure) => emptyLimits[figure] ?? withMargin(fresh[figure]));
+    checks.within("level", last, (figure) => withMargin(halfway, figure));
+    checks.within("empty", empty, (figure) => emptyLimits[figure] ?? withMargin(fresh, figure));
     return checks.judged;
   });
 }
 
 /** Steady growth would double a figure in the second half of the run. */
-function withMargin(value = 0): number {
-  return 1.2 * value + 4;
+function withMargin(usage: Usage, figure: string): number {
+  return 1.2 * (usage[figure] ?? 0) + (figure === "idle statements" ? pollStatements : 4);
 }
 
 async function workQuarter(checks: Checks, quarter: number): Promise<void> {
