@@ -4,6 +4,7 @@
 import { printable } from "../../shared/base/visible.ts";
 import { withPriority } from "../platform/work/journal.ts";
 import { askLine } from "../platform/work/question.ts";
+import { wasTyped } from "./typed_command.ts";
 
 /** The reader of the output has gone, as in `ls | head`. The command ends without a message. */
 export class ReaderGone extends Error {
@@ -21,8 +22,8 @@ export interface Terminal {
   readonly errorIsTerminal: boolean;
   /** Whether standard output is a terminal, so that a person reads it and no script. */
   readonly outputIsTerminal: boolean;
-  /** Whether standard input and output are both terminals, as when a person types a command. */
-  readonly isInteractive?: boolean;
+  /** Whether a person has typed the command, rather than a script running it. */
+  readonly wasTyped?: () => boolean;
   readonly columns: number;
   /** A line for people, made safe for the terminal; left out with --json. */
   say(line: string): void;
@@ -61,7 +62,7 @@ export function createTerminal(options: { json: boolean; quiet: boolean }): Term
     ...options,
     errorIsTerminal,
     outputIsTerminal: Deno.stdout.isTerminal(),
-    isInteractive: Deno.stdin.isTerminal() && Deno.stdout.isTerminal(),
+    wasTyped,
     columns: errorIsTerminal ? columnsOf() : columnsDefault,
     say,
     give,

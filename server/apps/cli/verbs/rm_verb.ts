@@ -141,7 +141,7 @@ async function removeFolder(
   const { client, terminal, args: { flags } } = command;
   const detach = flags.has("detach");
   // A script may delete a folder in order to refill it, and then its links must keep working.
-  const pause = terminal.isInteractive && !terminal.json && !flags.has("force") && !detach;
+  const pause = !terminal.json && !flags.has("force") && !detach && terminal.wasTyped?.();
   const names = files.map(({ name }) => name);
   const until = files.reduce((last, { modifiedAt }) => Math.max(last, modifiedAt), 0);
   const deleted = await withJobProgress(

@@ -81,7 +81,7 @@ export async function withVerbs(
           quiet: false,
           errorIsTerminal: false,
           outputIsTerminal: output.isTerminal,
-          isInteractive: output.isTerminal,
+          wasTyped: () => output.isTerminal,
           columns: 80,
           say: (line: string) => void lines.push(line),
           give: (value: unknown) => void given.push(value),
