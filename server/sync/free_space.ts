@@ -103,25 +103,26 @@ async function freeFile(pass: Freeing, name: string): Promise<number | undefined
   return content.size;
 }
 
-/** Asks the pool for the last synced version of a file, or else for its current version. */
+/**
+ * Asks the pool for the last synced version of a file, or else for its current version.
+ * @throws unless the pool has every block of the version that is returned
+ */
 async function fetchConfirmedContent(
   { command: { client: { files } }, folder, state: { database } }: Freeing,
   name: string,
 ): Promise<Content> {
   const base = database.synced.get(name);
   const pooled = `${folder}/${database.remote.get(name)?.spelling || name}`;
-  const file = await undefinedIf("not_found", files.info(pooled));
-  if (file?.stale || file && file.size > 0 && file.replicas.least === 0) {
+  const describe = (version?: string) => undefinedIf("not_found", files.info(pooled, { version }));
+  const synced = base && await describe(base.cid);
+  const file = synced ?? await describe();
+  if (file === undefined) {
+    throw base ? new Error("renamed or deleted in the pool") : changedMeanwhile(name);
+  }
+  if (file.stale || file.size > 0 && file.replicas.least === 0) {
     throw new Error("the pool cannot confirm a complete copy now");
   }
-  if (base !== undefined) {
-    if (base.cid === file?.cid) return base;
-    const versions = await undefinedIf("not_found", files.versions(pooled));
-    if (versions?.items.some(({ cid }) => cid === base.cid)) return base;
-    if (file === undefined) throw new Error("renamed or deleted in the pool");
-  }
-  if (file === undefined) throw changedMeanwhile(name);
-  return file;
+  return base?.cid === file.cid ? base : file;
 }
 
 function isInPlace({ root, seen, state: { database } }: Freeing, name: string): boolean {

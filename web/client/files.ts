@@ -258,10 +258,15 @@ export class Files {
    */
   async info(
     name: string,
-    { copies = true, ...options }: CallOptions & { readonly copies?: boolean | "estimate" } = {},
+    { copies = true, version, ...options }: CallOptions & {
+      readonly copies?: boolean | "estimate";
+      /** The CID of an earlier version to describe. A node of 0.8.0 describes the current one. */
+      readonly version?: string | undefined;
+    } = {},
   ): Promise<FileInfo & Doubts> {
     const counting = copies === true ? "" : `&copies=${copies || 0}`;
-    const path = `${await this.#path(name)}?view=info${counting}`;
+    const chosen = version === undefined ? "" : `&version=${encodeURIComponent(version)}`;
+    const path = `${await this.#path(name)}?view=info${counting}${chosen}`;
     const ask = { ...options, mayBeSlow: copies === true };
     const { value, headers } = await this.#connection.askJson("GET", path, ask);
     return { ...await this.#infoOf(value), ...doubtsOf(headers) };

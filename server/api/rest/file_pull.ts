@@ -74,6 +74,19 @@ async function openVersion(
     readonly signal: AbortSignal;
   },
 ): Promise<OpenFile> {
+  const modifiedAt = await requireVisibleVersion(name, { pool, cid });
+  const file = await pool.openCid(cid, signal);
+  return { ...file, info: { ...file.info, name, modifiedAt } };
+}
+
+/**
+ * Checks that a version has not expired, and that the caller may see it.
+ * @returns when it was written @throws {SkyringError} not_found
+ */
+export async function requireVisibleVersion(
+  name: string,
+  { pool, cid }: { readonly pool: Pool; readonly cid: Cid },
+): Promise<number> {
   const versions = await pool.versions(name);
   const writtenAt = versions.cid === cid
     ? versions.writtenAt
@@ -83,8 +96,7 @@ async function openVersion(
       data: { name, cid },
     });
   }
-  const file = await pool.openCid(cid, signal);
-  return { ...file, info: { ...file.info, name, modifiedAt: writtenAt } };
+  return writtenAt;
 }
 
 /** What an answer needs of a file. */

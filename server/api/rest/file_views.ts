@@ -7,8 +7,8 @@ import { atHeader } from "../../../shared/api/undo_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
 import type { FileInfo, Pool } from "../../engine/files/pool.ts";
 import { etagOf } from "../http/conditions.ts";
-import { staleHeader } from "./file_pull.ts";
-import { encodeCursor, pageOf, prefixIn } from "../http/requests.ts";
+import { requireVisibleVersion, staleHeader } from "./file_pull.ts";
+import { encodeCursor, pageOf, parseCid, prefixIn } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { versionsResponse } from "./trash.ts";
 import type { PastPool } from "../../engine/jobs/undo/undo.ts";
@@ -75,9 +75,13 @@ export async function viewFile(
 ): Promise<Response> {
   const { request, pool, view } = options;
   if (view === "info") {
-    const asked = new URL(request.url).searchParams.get("copies");
+    const query = new URL(request.url).searchParams;
+    const cid = query.get("version");
+    const version = cid === null ? undefined : parseCid(cid);
+    if (version !== undefined) await requireVisibleVersion(name, { pool, cid: version });
+    const asked = query.get("copies");
     const copies = asked === "0" ? "none" : asked === "estimate" ? asked : "exact";
-    const info = await pool.stat(name, { copies, signal: request.signal });
+    const info = await pool.stat(name, { copies, version, signal: request.signal });
     return infoResponse(info, options.known && copies !== "none" && !info.replicas.uncertain);
   }
   if (view === "versions") return await versionsResponse(name, pool);

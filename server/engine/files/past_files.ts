@@ -8,7 +8,7 @@ import { endTimeOf } from "../../../shared/files/version_fates.ts";
 import type { FilePorts } from "./history_changes.ts";
 import { expireVersions, notFound } from "../../../shared/files/entry_changes.ts";
 import { decodeEntry, type FileEntry } from "../../../shared/files/file_entry.ts";
-import type { ExpiringVersion } from "../../../shared/files/file_record.ts";
+import type { ExpiringVersion, FileRecord } from "../../../shared/files/file_record.ts";
 import { labelsOfContent } from "../../../shared/files/file_labels.ts";
 import { visibleVersions } from "../../../shared/files/scopes.ts";
 import { hiddenFrom } from "../../../shared/names/own_names.ts";
@@ -17,9 +17,12 @@ import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
 import type { Cutoffs } from "../names/index/index_writer.ts";
 import type { FoundRecord } from "../names/index/trash_queries.ts";
 import type { DeletedPage } from "../names/catalog_table.ts";
+import { chunkBytesOf } from "../../../shared/blocks/file_layout.ts";
 import { upgradeEntry } from "../../../shared/formats/v0_7/timed_traces.ts";
 import type { PoolPorts } from "./pool_ports.ts";
 import type { TrashMoves } from "./trash_moves.ts";
+import type { Cid } from "../../../shared/base/ids.ts";
+import type { Value } from "../../../shared/cluster/consensus/value.ts";
 
 const pageFiles = 500;
 
@@ -70,6 +73,23 @@ export function createPastFiles(
       return result;
     },
   };
+}
+
+/** Finds the current or earlier version of a name by its CID. @throws {SkyringError} not_found */
+export async function readByContent(
+  ports: FilePorts,
+  { name, cid }: { readonly name: string; readonly cid: Cid },
+): Promise<{ file: FileRecord; value: Pick<Value, "stamp"> | undefined; stale: boolean }> {
+  await ports.assertReadable();
+  const { value, last, stale } = await ports.histories.renames.read(name);
+  const { current, expiring } = decodeEntry(last);
+  if (current?.cid === cid) return { file: current, value, stale };
+  const version = expiring.find((one) => one.cid === cid);
+  if (version === undefined) throw notFound(name);
+  // An earlier version records neither its writer nor its inner blocks.
+  const blocks = Math.ceil(version.size / (version.chunkBytes || chunkBytesOf(version.size)));
+  const file = { ...shown(version), blocks, writer: "" };
+  return { file, value: { stamp: [version.writtenAt, 0] }, stale };
 }
 
 /** The earlier versions of a name that a caller sees. Without `mayRead`, they see all. */

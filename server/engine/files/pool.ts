@@ -56,6 +56,8 @@ export interface StatOptions {
    * (copy_counts.ts), and `none` looks up nothing. Only an exact count may permit a deletion.
    */
   readonly copies?: "exact" | "estimate" | "none";
+  /** Describes the current or earlier version that has this content, even of a deleted file. */
+  readonly version?: Cid | undefined;
   readonly signal?: AbortSignal | undefined;
 }
 

@@ -22,7 +22,7 @@ import { createFileLists } from "./file_lists.ts";
 import type { OpenFile, Pool, StatOptions } from "./pool.ts";
 import { createIndexedReads } from "./indexed_reads.ts";
 import { createTrashViews } from "./trash_views.ts";
-import { createPastFiles } from "./past_files.ts";
+import { createPastFiles, readByContent } from "./past_files.ts";
 import { fetchBlock, type OpenDag, openDag } from "../blocks/pull.ts";
 import { pieceBytes } from "../blocks/store/block_sums.ts";
 import { storeBlocks } from "../blocks/store_blocks.ts";
@@ -110,7 +110,9 @@ export function createPool(given: PoolPorts): Pool {
     },
 
     async stat(name, options = {}) {
-      const { file, value, stale } = await read(name);
+      const { file, value, stale } = options.version === undefined
+        ? await read(name)
+        : await readByContent(ports, { name, cid: options.version });
       return infoOf(name, { file, value, stale, copies: await countOf(file, options) });
     },
 

@@ -2,6 +2,7 @@
 
 import { expectFiles, selectEverything, selectPartOfShare } from "./choices.ts";
 import { type Scenarios, swap } from "./scene.ts";
+import { loseBlocks } from "./pool_faults.ts";
 
 export const choiceScenarios: Scenarios = {
   async "free-and-rename"({ office, ledger, computer, user, colleague }) {
@@ -18,6 +19,16 @@ export const choiceScenarios: Scenarios = {
     expectFiles(computer, "e/", []);
     await computer.sync("--once", "--select=home/d/z/y");
     expectFiles(computer, "d/z/", ["d/z/f", "d/z/y/g"]);
+    await selectEverything(office);
+  },
+  async "free-with-damaged-earlier-version"({ office, ledger, computer, colleague }) {
+    await loseBlocks(office, { name: "b/x/f", nodes: office.pool.nodes });
+    await colleague(({ write }) => {
+      for (const name of ["b/x/f", "b/x/y/g"]) write(name, ledger.newText("secret"));
+    });
+    const { code, text } = await computer.sync("--once", "--free=home/b/x");
+    ledger.check("state", code !== 0 && text.includes("b/x/f (the pool cannot confirm"), text);
+    expectFiles(computer, "b/x/", ["b/x/f"]);
     await selectEverything(office);
   },
   async "kill-after-freed-folder-moves"({ office, ledger, computer, user, colleague }) {

@@ -30,6 +30,7 @@ import { ignoreFile, isIgnored, pattern, type Place, sharedAnchor } from "./user
 
 export interface Office {
   readonly ledger: Ledger;
+  readonly pool: LocalPool;
   readonly computers: readonly Computer[];
   readonly colleague: PoolUser;
   readonly guest: PoolUser;
@@ -98,7 +99,7 @@ export async function openOffice(
   };
   const readContent = async (cid: string) =>
     textOf(await (await pool.node(0).fetch(`/ipfs/${cid}`)).bytes());
-  return { ledger, computers, colleague, guest, readContent, setQuota };
+  return { ledger, pool, computers, colleague, guest, readContent, setQuota };
 }
 
 /** Lets sync run without faults until all agree, stops it, and checks the invariants. */
