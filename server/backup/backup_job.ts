@@ -36,7 +36,7 @@ import { Reporter } from "./backup_reporter.ts";
 import { compareWithPool, runBackup, type RunResult } from "./backup_run.ts";
 import { lockBackup, readBackup, type Target, withCacheFallback } from "./backup_target.ts";
 import { futureRunsText } from "./chosen_run.ts";
-import { FullCheck } from "./packs/full_check.ts";
+import { finishFullCheck, FullCheck } from "./packs/full_check.ts";
 import { CacheFailure } from "./packs/index_database.ts";
 import { NeededBlocks } from "./packs/needed_blocks.ts";
 import { repairLostIndexes } from "./packs/index_repair.ts";
@@ -218,10 +218,15 @@ async function requireTarget({ target, reporter, everyMs }: Job): Promise<void> 
 }
 
 async function toTarget(job: Job): Promise<Written> {
-  const { target: { name, pace, encrypted }, latestTime: now } = job;
+  const { target: { name, pace, encrypted, cacheFolder }, latestTime: now } = job;
   const options = { pace, now, readsHeaders: job.checkedShare === 1 };
   if (!encrypted) return await copyPool(job, await writePlainBackup(name, options));
-  return await withCacheFallback(job, (target) => toEncrypted({ ...job, target }, encrypted));
+  const written = await withCacheFallback(
+    job,
+    (target) => toEncrypted({ ...job, target }, encrypted),
+  );
+  if (job.checkedShare === 1 && cacheFolder !== undefined) await finishFullCheck(cacheFolder);
+  return written;
 }
 
 async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): Promise<Written> {
@@ -262,7 +267,7 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   await attempt(repairLostIndexes(backup));
   const hasDamage = isFaulty || writer.badCopies > 0;
   if (job.checkedShare > 0 || hasDamage) await attempt(requireWholeRuns(backup));
-  await fullCheck?.finish();
+  if (writer.archived === undefined && written.totals.failed === 0) await fullCheck?.markRepaired();
   await updateMergedIndexes(job, backup);
   if (keep === undefined) return written;
   if (written.totals.failed > 0) output.warn("skipped pruning because this run is incomplete");
@@ -279,14 +284,14 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   return written;
 }
 
-/** Prepares a resumable check, if the job reads every pack and has a folder for its position. */
+/** Opens the state of an interrupted check, and resumes it if the job reads every pack. */
 async function openFullCheck(
   { checkedShare, output, target: { cacheFolder } }: Job,
   backup: PackBackup,
 ): Promise<FullCheck | undefined> {
-  if (checkedShare < 1 || cacheFolder === undefined) return undefined;
+  if (cacheFolder === undefined) return undefined;
   const check = new FullCheck(backup, cacheFolder);
-  const startedAt = await check.resume();
+  const startedAt = checkedShare === 1 ? await check.resume() : undefined;
   if (startedAt !== undefined) {
     output.warn(`resuming the check that began at ${timeText(startedAt)}`);
   }

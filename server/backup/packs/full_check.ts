@@ -2,7 +2,8 @@
 // The position has its own file, because a large cache is not saved when a command is stopped.
 //
 // Invariant: a pack is skipped only if an earlier attempt found it intact, and it has not been
-// written since. Damage is repaired only after the check, so each attempt rereads damaged packs.
+// written since. Damage is repaired only after the check, so the next run rereads damaged packs,
+// whether or not it resumes the check.
 
 import { join } from "node:path";
 import * as v from "valibot";
@@ -33,6 +34,11 @@ const packsPerBatch = 16;
 /** With more damaged packs, the saved position no longer advances. */
 const damagedPacksMax = 10_000;
 
+/** Makes the next check start from the beginning. */
+export async function finishFullCheck(cacheFolder: string): Promise<void> {
+  await removeIfThere(join(cacheFolder, positionFile)).catch(() => false);
+}
+
 /** One attempt at reading every pack. Methods throw as the index, but ignore errors of the file. */
 export class FullCheck {
   readonly #ports: PackPorts;
@@ -46,9 +52,7 @@ export class FullCheck {
 
   /** Loads the position of an interrupted check. @returns when it began, if it can be resumed */
   async resume(): Promise<number | undefined> {
-    const saved = await readIfThere(this.#path).then((bytes) =>
-      bytes && this.#ports.key.openDocument(positionFile, { bytes, shape: positionShape })
-    ).catch(() => undefined);
+    const saved = await this.#load();
     if (saved === undefined || Math.abs(Date.now() - saved.savedAt) > pauseMsMax) return undefined;
     if (this.#writtenAt(saved.lastId) !== saved.lastWrittenAt) return undefined;
     this.#earlier = saved;
@@ -79,9 +83,28 @@ export class FullCheck {
     }
   }
 
-  /** Makes the next check start from the beginning. */
-  async finish(): Promise<void> {
-    await removeIfThere(this.#path).catch(() => false);
+  /** The packs in which an interrupted check has found damage, however long ago. */
+  async damagedPacks(): Promise<Pack[]> {
+    const sql = "SELECT number, id, at FROM pack WHERE id = ?";
+    const ids = (await this.#load())?.damagedIds ?? [];
+    return ids.flatMap((id) => this.#ports.index.database.all<Pack>(sql, id));
+  }
+
+  /** Records that a run has replaced the damaged blocks of those packs. */
+  async markRepaired(): Promise<void> {
+    const saved = await this.#load();
+    if (saved?.damagedIds.length) await this.#write({ ...saved, damagedIds: [] });
+  }
+
+  #load(): Promise<Position | undefined> {
+    return readIfThere(this.#path).then((bytes) =>
+      bytes && this.#ports.key.openDocument(positionFile, { bytes, shape: positionShape })
+    ).catch(() => undefined);
+  }
+
+  async #write(position: Position): Promise<void> {
+    const bytes = this.#ports.key.sealDocument(positionFile, position);
+    await writeDurably(this.#path, bytes).catch(() => undefined);
   }
 
   #start(): Omit<Position, "savedAt" | "lastWrittenAt"> {
@@ -94,12 +117,11 @@ export class FullCheck {
   }
 
   async #save(reached: Pick<Position, "startedAt" | "newestAt" | "lastId">): Promise<void> {
-    const { index, key } = this.#ports;
+    const { index } = this.#ports;
     const damagedIds = Array.from(index.packs("damaged").take(damagedPacksMax + 1), ({ id }) => id);
     const lastWrittenAt = this.#writtenAt(reached.lastId);
     if (lastWrittenAt === undefined || damagedIds.length > damagedPacksMax) return;
-    const position: Position = { ...reached, savedAt: Date.now(), lastWrittenAt, damagedIds };
-    await writeDurably(this.#path, key.sealDocument(positionFile, position)).catch(() => undefined);
+    await this.#write({ ...reached, savedAt: Date.now(), lastWrittenAt, damagedIds });
   }
 
   #writtenAt(id: string): number | undefined {

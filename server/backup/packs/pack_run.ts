@@ -42,7 +42,7 @@ interface RunOptions {
   readonly hasContent: boolean;
   /** A stop aborts the backup's store, so the last checkpoint needs another connection to it. */
   readonly stop?: { readonly signal: AbortSignal; readonly reopenStore: () => ObjectStore };
-  /** Chooses the packs that check() reads, instead of a random share. */
+  /** Orders the packs of a full check, and names the damaged ones to any other run. */
   readonly fullCheck?: FullCheck | undefined;
   /** Called if a first run has failed or was stopped, and its last checkpoint fails too. */
   readonly onCheckpointFailure?: (error: unknown) => void;
@@ -112,6 +112,7 @@ export class PackRun implements BackupWriter {
       forEachConcurrent(packs, checksAtOnce, (pack) => read(index.copiesIn(pack)));
     const readSamples = async () => {
       if (share === 0) await read(sampleCopies(index));
+      if (share < 1) await readPacks(await this.#fullCheck?.damagedPacks() ?? []);
       // A pack that has changed may have been overwritten, or merely copied.
       const touched = index.packs("touched");
       await forEachConcurrent(
@@ -125,7 +126,9 @@ export class PackRun implements BackupWriter {
       if (refusalCauseOf(error) !== "archived") throw error;
       this.archived = error;
     });
-    const batches = this.#fullCheck?.batches() ?? [choosePacks(index, share)];
+    const batches = share === 1 && this.#fullCheck
+      ? this.#fullCheck.batches()
+      : [choosePacks(index, share)];
     for await (const packs of batches) await readPacks(packs);
     // Damage seldom keeps to one block. And what a lost pack had may be bad in an older one, too.
     if (share < 1) await readPacks(index.packs("damaged"));

@@ -50,6 +50,15 @@ sceneTest("a check resumes, and repairs what its earlier attempts found", async 
   assert.ok((await check(scene)).has(intact), "the next check starts from the beginning");
 });
 
+sceneTest("an ordinary run repairs what an interrupted check found", async (scene) => {
+  const [damaged] = scene.store.names("packs/").slice(0, 40).sort();
+  scene.store.get(damaged).bytes[20] ^= 1;
+  await check(scene, 20);
+  assert.equal(await scene.run(), 0);
+  assert.match(scene.lines.join(), /found 1 damaged block/);
+  await scene.verify();
+});
+
 const reasonsToRestart: Record<string, (scene: Scene) => Disposable | void> = {
   "its position is damaged": ({ folder }) => Deno.truncateSync(join(folder, "a/check"), 50),
   "it was abandoned": () => shift(Date, () => 8 * dayMs),
