@@ -34,6 +34,7 @@ import {
   type WrittenPart,
   writtenShape,
 } from "./record_file.ts";
+import { assertNotCleared } from "../../names/catalog_scan.ts";
 import { sizeOfPool } from "./salvage.ts";
 import type { SavedRecord } from "./saved_record.ts";
 import { cursorShape, readSnapshotPages } from "./snapshot_pages.ts";
@@ -49,7 +50,7 @@ export interface SnapshotSource {
 }
 
 export interface SnapshotOptions extends SnapshotSource {
-  readonly catalog: Pick<Catalog, "onChange" | "settled" | "fingerprint">;
+  readonly catalog: Pick<Catalog, "onChange" | "settled" | "fingerprint" | "cleared">;
   readonly workers: Pick<Workers, "start">;
   /** The members of this node's pool; undefined while its catalog may lack names. */
   readonly members: () => number | undefined;
@@ -60,6 +61,8 @@ export interface SnapshotOptions extends SnapshotSource {
 interface SnapshotRun {
   readonly signal?: AbortSignal;
   readonly task?: TaskState | undefined;
+  /** Throws if the catalog was emptied meanwhile, which would look like its end. */
+  readonly assertWhole?: () => void;
   /** Returns a hash that changes whenever the database needs a new snapshot. */
   readonly readState?: () => string | Promise<string>;
 }
@@ -118,7 +121,9 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
     hasChanged = run.task?.position !== undefined;
     try {
       const readState = () => database.whenCached(() => stateOf(options));
-      const saved = await takeSnapshot(options, { ...run, readState });
+      const { cleared } = options.catalog;
+      const assertWhole = (): void => assertNotCleared(options.catalog, cleared);
+      const saved = await takeSnapshot(options, { ...run, readState, assertWhole });
       if (saved === undefined) lacked = { at: now(), bytes: free() + spareBytes };
       if (saved === undefined && progress !== noRoom) {
         options.log.warn("snapshot_failed", { why: noRoom });
@@ -160,8 +165,8 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
     const isEarly = isDiskResting && pauseMs <= earlyPauseMsMax;
     const isDue = hasChanged && (now() - takenAt >= (isEarly ? pauseMsMin : pauseMs));
     if (isDue || isAlone !== wasAlone) {
-      await take({ signal, task });
-      if (progress !== noRoom) wasAlone = isAlone;
+      await undefinedIf("unavailable", take({ signal, task }));
+      if (obstacle === undefined) wasAlone = isAlone;
     }
     return {
       more: false,
@@ -195,7 +200,7 @@ function stateOf({ catalog, database }: SnapshotOptions): string {
  */
 export async function takeSnapshot(
   source: SnapshotSource,
-  { signal, task, readState }: SnapshotRun = {},
+  { signal, task, readState, assertWhole }: SnapshotRun = {},
 ): Promise<string | undefined> {
   const { folder, database, now } = source;
   const state = await readState?.();
@@ -214,9 +219,11 @@ export async function takeSnapshot(
   async function* pages(): AsyncGenerator<readonly SavedRecord[]> {
     for await (const { records, cursor } of readSnapshotPages(database, { after, startedAt })) {
       if (roomBytes() < 0) throw new SkyringError("full", `Cannot continue: ${noRoom}`);
+      assertWhole?.();
       after = cursor;
       yield records;
     }
+    assertWhole?.();
   }
   let savedAt = now();
   async function saveCheckpoint(written: WrittenPart): Promise<void> {

@@ -45,14 +45,20 @@ function withNode(use) {
     });
     const task = { position: undefined, savePosition: (next) => task.position = next };
     const sum = new Uint8Array(16);
-    async function boot({ stopsAfterOnePage = false } = {}) {
+    async function boot({ stopsAfterOnePage = false, readCleared = () => 0 } = {}) {
       day++;
       let step;
       startSnapshots({
         ...options,
         database: disk.database,
         members: () => 1,
-        catalog: { onChange: () => undefined, fingerprint: () => ({ sum }) },
+        catalog: {
+          onChange: () => undefined,
+          fingerprint: () => ({ sum }),
+          get cleared() {
+            return readCleared();
+          },
+        },
         workers: { start: (worker) => step = worker.step },
       });
       task.position &&= JSON.parse(JSON.stringify(task.position));
@@ -81,6 +87,13 @@ Deno.test("a snapshot resumes after each page, and keeps the date on which it be
       Deno.writeTextFileSync(unfinished, "written after the checkpoint", { append: true });
     }
     assert.deepEqual(await boot(), [1]);
+  }));
+
+Deno.test("a snapshot is discarded if the catalog is emptied meanwhile", () =>
+  withNode(async ({ boot }) => {
+    let cleared = 0;
+    assert.deepEqual(await boot({ readCleared: () => cleared++ }), []);
+    assert.deepEqual(await boot(), [2]);
   }));
 
 const changes = {
