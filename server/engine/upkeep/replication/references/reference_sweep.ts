@@ -84,6 +84,8 @@ interface ChangedRecord extends MarkedEntry {
 const everyMs = 2_000;
 /** The check is paced so slowly that it can take weeks on a large, busy node. */
 const checkOverdueMs = 180 * 86_400_000;
+/** A request starts an older check again, because its results may be out of date. */
+const resumedCheckMsMax = 7 * 86_400_000;
 /** Changes wait for others, unless they fill a commit. They wait longer after a `busy` batch. */
 const gathering = { ms: 250, busyMs: 1_500, busyRecords: 10 } as const;
 const recordsAtOnce = 250;
@@ -467,7 +469,8 @@ export class ReferenceSweep implements WantedView {
     const isDue = state.check === null && !this.#isDiskResting &&
       Math.abs(began - state.checkBeganAt) >= sweepEveryMs;
     if (isDue || passes.requested > passes.begun) {
-      if (state.check === null || !state.isCheckRequested || this.#mustRestartCheck) {
+      const isRecent = Math.abs(began - state.checkBeganAt) < resumedCheckMsMax;
+      if (state.check === null || !state.isCheckRequested || !isRecent || this.#mustRestartCheck) {
         state.check = checkStart;
         state.checkBeganAt = began;
       }
