@@ -170,8 +170,10 @@ simulatedTest("settings are validated and audited, and defeat no hold or lock", 
   assert.match(await run(node, "bucket docs --trash 90d"), /trash +90 days .*at most 30 days/);
   await run(node, "bucket docs --lock on");
   await run(node, "settings set replicas 1 --force", /object lock/);
-  await run(node, "settings set grace 4d");
-  for (const change of ["set grace 1s", "set grace 8d", "unset grace", "set away 4d"]) {
+  await run(node, "settings set grace 5d");
+  for (
+    const change of ["set grace 1s", "set grace 4d", "set grace 8d", "unset grace", "set away 4d"]
+  ) {
     await run(node, `settings ${change}`, /object lock/);
   }
   await run(node, "kill n0 --force", /object lock/);

@@ -53,7 +53,9 @@ export function makePoolSettings(parts: SettingParts, callNode: CallNode): PoolS
       readValue(configKeys[flag], { text, origin: "this request" }, pathPlaces()) ?? automatic,
     async assertAllowed(flag, value) {
       network.features.assertKnown(poolSettingsFeature);
-      if (!isSleepGrace(flag, value)) await assertLocksAllow(parts, flag);
+      const graceMs = parts.live.get("grace");
+      const isShorter = graceMs !== automatic && (value ?? 0) < graceMs;
+      if (!isSleepGrace(flag, value) || isShorter) await assertLocksAllow(parts, flag);
     },
     async heldFolders() {
       await holds.look(new AbortController().signal);

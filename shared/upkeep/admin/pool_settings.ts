@@ -24,8 +24,8 @@ export const lockSensitiveFlags: readonly string[] = ["replicas", "grace", "away
 export const sleepGraceDays = { min: 4, max: 7 } as const;
 
 /**
- * Whether a change sets one of those periods. Object lock allows that: it cannot remove a node
- * quickly, and delays repair no longer than stopping a node does by default.
+ * Whether a change sets one of those periods. Object lock allows that: it removes only nodes that
+ * have been offline for days, and delays repair no longer than stopping a node does by default.
  */
 export function isSleepGrace(flag: PoolFlag, value: number | undefined): boolean {
   const days = (value ?? automatic) / 86_400_000;
