@@ -62,9 +62,9 @@ export async function pauseAbsentFolders(pass: Pass): Promise<void> {
     // The clock may have been set back.
     absent.since = Math.min(absent.since, Date.now());
     const local = state.database.local.get(absent.name);
-    // A folder that was moved here keeps its creation time, so its time of arrival is unknown.
-    const born = local?.born ?? 0;
-    const absentUntil = born >= absent.since - clockTickMs ? born : Date.now();
+    // A folder that was moved here keeps its creation time, but the move updates its change time.
+    const absentUntil = [local?.born ?? 0, local?.ctime ?? 0]
+      .find((at) => at >= absent.since - clockTickMs) ?? Date.now();
     if (absentUntil - absent.since >= graceMs) await pauseInPool(pass, absent);
     else if (local === undefined) continue;
     state.absentFolders = state.absentFolders.filter((other) => other !== absent);

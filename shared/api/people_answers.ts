@@ -12,7 +12,10 @@ const folder = v.pipe(
   text,
   v.description("A folder name with a trailing slash; an empty string means the whole pool"),
 );
-const grants = v.array(v.object({ folder, access }));
+const isPaused = v.optional(
+  v.pipe(v.boolean(), v.description("Set while it grants nothing, because its folder was deleted")),
+);
+const grants = v.array(v.object({ folder, access, isPaused }));
 const grantChanges = v.pipe(
   v.array(v.strictObject({ folder: text, access: v.picklist([...accessLevels, "none"]) })),
   v.description(

@@ -3,16 +3,16 @@
 import type { UserRow } from "../api/people_answers.ts";
 import { formatCount, formatDuration, formatSize } from "../base/units.ts";
 import { sizeOf } from "../base/words.ts";
-import type { Grant } from "../access/people/rights.ts";
 import type { LoginPolicy } from "../access/people/login_policy.ts";
 
 /** An access level in words. */
 export const accessWords = { read: "read only", write: "read and write" } as const;
 
 /** Rights in one line. */
-export function grantsText(grants: readonly Grant[]): string {
-  const each = grants.map(({ folder, access }) =>
-    `${folder || "all folders"}${access === "read" ? " (read only)" : ""}`
+export function grantsText(grants: readonly UserRow["grants"][number][]): string {
+  const each = grants.map(({ folder, access, isPaused }) =>
+    (folder || "all folders") + (access === "read" ? " (read only)" : "") +
+    (isPaused ? " (paused)" : "")
   );
   return each.join(", ") || "no folders";
 }

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { SkyringError } from "../../shared/base/errors.ts";
+import { grantsText } from "../../shared/words/people_words.ts";
 import { until } from "../e2e/until.ts";
 import { submit } from "./html_forms.ts";
 import { rename, statusFor, withCommandLine, withOffice } from "./office.ts";
@@ -145,6 +146,24 @@ sharedTest("paused access follows the rename of a parent folder", async (scene) 
   await rename(scene.anna, { from: "anna/work/", to: "anna/done/" });
   await scene.restore("anna/done/trip/");
   assert.deepEqual(await scene.access("a", "anna/done/trip/"), open);
+});
+
+sharedTest("a folder that briefly takes the name does not take its access", async (scene) => {
+  const diary = "anna/work/diary/";
+  await scene.put(`${diary}private`);
+  await scene.remove();
+  for (const [from, to] of [[diary, folder], [folder, diary]]) {
+    assert.equal((await rename(scene.anna, { from, to })).status, 200);
+  }
+  await scene.restore("anna/");
+  assert.deepEqual(await scene.access("private", diary), closed);
+});
+
+sharedTest("a user's permissions list the paused ones", async (scene) => {
+  await scene.remove();
+  const { grants } = await scene.order("GET /api/users/carl");
+  assert.deepEqual(grants.at(-1), { folder, access: "write", isPaused: true });
+  assert.match(grantsText(grants), /paused/);
 });
 
 const revocations = {

@@ -75,3 +75,16 @@ simulatedTest("an idle sync wakes up to pause a link", async () => {
   await syncing;
   assert.ok(Date.now() - removedAt >= 10 * minuteMs);
 });
+
+simulatedTest("sync keeps the link of a folder that a script swaps", async (_, world) => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const { root, sync, fill, remove, statusOf } = await laptopOf(pool, ["site"]);
+  fill("../staging");
+  world.epochMs += minuteMs;
+  remove("site");
+  await sync();
+  Deno.renameSync(`${pool.folder}/staging`, `${root}/site`);
+  world.epochMs += 60 * minuteMs;
+  await sync();
+  assert.equal(await statusOf("site"), 200);
+});

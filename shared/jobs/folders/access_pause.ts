@@ -14,8 +14,8 @@ export const pauseShape = v.object({
   depth: v.number(),
   /** The ID of the deletion, by which Undo recognizes a folder that had no files. */
   operation: v.optional(v.string()),
-  /** Whether a rename has brought in another folder's trash, which a restore must not expose. */
-  hasForeignTrash: v.optional(v.boolean()),
+  /** Whether a rename has brought in another folder's files, which a restore must not expose. */
+  hasForeignFiles: v.optional(v.boolean()),
 });
 
 export type Pause = v.InferOutput<typeof pauseShape>;
@@ -52,9 +52,11 @@ export function mayShareAgain(
 
 /** Whether a paused item follows a renamed folder. Otherwise it stays paused on the old name. */
 export function followsRename(
-  item: Attachment,
+  item: PausedAttachment,
   { caller, from, to }: { readonly caller: Caller; readonly from: string; readonly to: string },
 ): boolean {
+  // A folder that has only reused the deleted one's name must not take its access along.
+  if (from.startsWith(deletedFolderOf(item))) return false;
   return parentOf(from) === parentOf(to) || topOf(from) === topOf(to) && mayEnd(caller, item);
 }
 

@@ -9,6 +9,7 @@ import { Table } from "../base/table.tsx";
 /** A right, and the group that gives it. */
 export interface GrantRow extends Grant {
   readonly group?: string;
+  readonly isPaused?: boolean | undefined;
 }
 
 /** The address of a user's page. */
@@ -31,12 +32,12 @@ export function Rights({ grants, action, name }: {
     <>
       {grants.length > 0 && (
         <Table label="Permissions" columns={["Folder", "Permission", ["Change", "sr"]]}>
-          {grants.map(({ folder, access, group }) => (
+          {grants.map(({ folder, access, group, isPaused }) => (
             <tr>
               <td class="said">
                 <a href={filesHref({ prefix: folder })}>{folder || "All folders"}</a>
               </td>
-              <td>{accessWords[access]}</td>
+              <td>{accessWords[access] + (isPaused ? " (paused: folder deleted)" : "")}</td>
               <td class="num">
                 {group !== undefined
                   ? <a href={groupHref(group)}>group {group}</a>

@@ -1,6 +1,7 @@
 // All users and groups as this node's catalog has them, in memory. So a request finds its caller
 // without a quorum and without the disk.
 
+import type { UserRow } from "../../../../shared/api/people_answers.ts";
 import { limitedBy } from "../../../../shared/access/people/key_grants.ts";
 import {
   type Caller,
@@ -116,8 +117,17 @@ export async function readLoginPolicy(own: OwnRecords): Promise<StoredLoginPolic
   return (await own.peek(loginPolicyRecords, loginPolicyId))?.value ?? defaultLoginPolicy;
 }
 
-/** The permissions that are in effect, as callers and responses have them. */
-export function plainGrants(grants: StoredUser["grants"]): Pick<Grant, "folder" | "access">[] {
+/** Includes paused permissions, so that whoever revokes all listed ones leaves none to resume. */
+export function listedGrants(grants: StoredUser["grants"]): UserRow["grants"] {
+  return grants.map(({ folder, access, pause }) => ({
+    folder,
+    access,
+    ...pause && { isPaused: true },
+  }));
+}
+
+/** The permissions that are in effect. */
+function plainGrants(grants: StoredUser["grants"]): Pick<Grant, "folder" | "access">[] {
   return grants.filter(({ pause }) => !pause).map(({ folder, access }) => ({ folder, access }));
 }
 

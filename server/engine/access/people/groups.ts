@@ -5,7 +5,7 @@ import type { GroupChange, GroupRow } from "../../../../shared/api/people_answer
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { isAccountName } from "../../../../shared/access/people/account_forms.ts";
 import { groupRecords, type StoredGroup } from "./account_records.ts";
-import { plainGrants } from "./directory.ts";
+import { listedGrants } from "./directory.ts";
 import {
   amendCommand,
   beginCommand,
@@ -166,5 +166,5 @@ async function rowOf(
   const members = users.filter(({ stored }) => stored.groups.includes(group.id));
   const { grants, follows } = group;
   const names = members.map((user) => user.name);
-  return { name, members: names, grants: plainGrants(grants), ...follows && { follows } };
+  return { name, members: names, grants: listedGrants(grants), ...follows && { follows } };
 }

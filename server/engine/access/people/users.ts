@@ -19,7 +19,7 @@ import { hasTopFolder } from "../../files/buckets/buckets.ts";
 import { changeSettings, knownSettings } from "../../files/buckets/settings.ts";
 import { activityRecords, keyUseRecords, type StoredUser, userRecords } from "./account_records.ts";
 import { storeAuditEntry } from "./audit.ts";
-import { plainGrants } from "./directory.ts";
+import { listedGrants } from "./directory.ts";
 import { bequeath, dropEarlierHeirs, planBequest } from "./heirs.ts";
 import {
   beginCommand,
@@ -310,7 +310,7 @@ async function rowOf(
     quota: (await knownSettings(own, name)).quota ?? null,
     used,
     maySeed,
-    grants: plainGrants(grants),
+    grants: listedGrants(grants),
     groups: [...groups].flatMap(([group, { id }]) => stored.groups.includes(id) ? [group] : []),
     hasPassword: stored.password !== undefined,
     invitedUntil: invitation && await isOpenInvitation(stored, { accounts, now })

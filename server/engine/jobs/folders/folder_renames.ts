@@ -40,7 +40,7 @@ import { contentsAround } from "./upward_moves.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 import { departingVersions } from "../../../../shared/files/past/moved_trash.ts";
 import { upgradeEntry } from "../../../../shared/formats/v0_7/timed_traces.ts";
-import { markForeignTrash, movePaused } from "./paused_access.ts";
+import { markForeignFiles, movePaused } from "./paused_access.ts";
 
 /** What the checks of a rename have found, and what its user has confirmed. Names are in NFC. */
 export interface RenameCheck extends Pair, Pick<RenameFacts, "targetHeld"> {
@@ -149,7 +149,7 @@ export class FolderRename {
       throw needsConfirmation([this.#pair], obstacles);
     }
     await ports.pool.followRenames(this.#pair.from);
-    await markForeignTrash(ports, this.#pair);
+    await markForeignFiles(ports, this.#pair);
     const name = authorOf(ports.caller);
     const author = name === undefined ? undefined : { name, begunAt };
     const onlyTracesAt = found.hasOnlyTraces ? begunAt : undefined;

@@ -120,13 +120,15 @@ export async function revokePaused(ports: FolderPorts, folder: string): Promise<
   return items;
 }
 
-/** Before a rename, marks the paused items at its destination that will receive deleted files. */
-export async function markForeignTrash(ports: FolderPorts, { from, to }: Pair): Promise<void> {
+/** Before a rename, marks the paused items at its destination that will receive other files. */
+export async function markForeignFiles(ports: FolderPorts, { from, to }: Pair): Promise<void> {
+  const { facts } = ports.own;
   for (const item of await pausedAttachments(ports, to)) {
     if (from.startsWith(item.folder) && to.startsWith(item.folder)) continue;
     const source = item.folder.startsWith(to) ? from + item.folder.slice(to.length) : from;
-    if (await ports.own.facts.lastDeletedAt(source) === undefined) continue;
-    await editPauses(ports, [item], (_, pause) => pause && { ...pause, hasForeignTrash: true });
+    const hasTrash = await facts.lastDeletedAt(source) !== undefined;
+    if (!hasTrash && !(await facts.usageOf(source)).exists) continue;
+    await editPauses(ports, [item], (_, pause) => pause && { ...pause, hasForeignFiles: true });
   }
 }
 

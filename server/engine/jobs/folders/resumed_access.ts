@@ -47,7 +47,7 @@ export async function withResumedAccess(
   const paused = (await pausedInScope(ports, scope))
     // A time after the pause shows a later folder, whose files may have been moved away since.
     .filter(({ pause }) => (scope.at ?? 0) <= pause.at)
-    .filter(({ folder, pause }) => !pause.hasForeignTrash && may(ports.caller, "write", folder));
+    .filter(({ folder, pause }) => !pause.hasForeignFiles && may(ports.caller, "write", folder));
   if (paused.length > 0) requireWhole(await ports.pool.find([]));
   const candidates: Candidate[] = [];
   for (const items of Map.groupBy(paused, ({ folder, pause }) => folder + pause.at).values()) {
