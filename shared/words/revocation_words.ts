@@ -10,7 +10,7 @@ export const checklistActions: Readonly<Record<ChecklistItem, string>> = {
   admins: "Have every admin change their password and second factor.",
   flags: "Replace any --read-token, --secret-key, --notify or --tls-key that the machine had, " +
     "and the token of any node with --control self.",
-  gateways: "Give the new admin token to your gateways, edge nodes and scripts.",
+  gateways: "Give the new admin token to your gateways, edge nodes, scripts and saved logins.",
   backups: "Run a backup, because restoring an earlier one brings back the old credentials. If " +
     "the machine ran it, revoke its access to the target, and use a new backup key.",
   https: "Replace the HTTPS certificates and the pool CA (`skyring certificate --help`).",

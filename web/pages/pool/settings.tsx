@@ -66,7 +66,7 @@ export function SettingsPage({ view, frame }: PageProps<SettingsView>) {
         <p class="block-end">
           The admin token grants full access. Creating a new one revokes the earlier tokens on all
           nodes and logs out their sessions. Users and their keys are not affected. After an admin
-          has left or a gateway was given up, <a href="/ui/revoke">replace the pool secret too</a>.
+          has left or a gateway was retired, <a href="/ui/revoke">replace the pool secret too</a>.
         </p>
         {view.newToken === null
           ? (

@@ -208,7 +208,7 @@ async function decide({ client, terminal }: Command, json: RevocationDecision): 
   const lines = {
     keep: `${json.id} works again, even for whoever has the lost disk`,
     discard:
-      `discarded ${json.id}; create a new key, or get a link's new URL from the list of links`,
+      `discarded ${json.id}; create a new key, or get a link's new URL from skyring links --json`,
     done: `marked ${json.id} as done`,
   };
   terminal.report(lines[json.action], json);

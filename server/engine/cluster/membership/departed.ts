@@ -168,7 +168,8 @@ async function eraseFolder(folder: string): Promise<void> {
 }
 
 function describeKept(folder: string): string {
-  const advice = "Remove its service, container or settings, which may contain the pool secret";
+  const advice =
+    "If its machine has no other node, remove the service or settings, which may have secrets";
   const kept = namesIn(folder).filter((name) => keptFolder.test(name)).sort();
   if (kept.length === 0) return advice;
   return `It keeps ${listed(kept.map((name) => `${name}/`))}, which may contain file names ` +
