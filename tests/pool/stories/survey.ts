@@ -97,7 +97,9 @@ export async function surveySettings(admin: Visitor): Promise<string[]> {
     const { name, grants, members = [] } of [...await items("users"), ...await items("groups")]
   ) {
     lines.push(`${name} exists`, ...members.map((member: string) => `${member} is in ${name}`));
-    for (const { folder, access } of grants) lines.push(`${name} may ${access} ${folder}`);
+    for (const { folder, access, isPaused } of grants) {
+      if (!isPaused) lines.push(`${name} may ${access} ${folder}`);
+    }
   }
   for (const { name, versioning, lock, quota, expireDays, ...more } of await items("buckets")) {
     const lockDays = lock?.retention?.days;
