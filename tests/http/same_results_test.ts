@@ -325,8 +325,9 @@ function checkSharedCase(one: SharedCase, way: string, withApi: WithApi<Sender>)
       const files = (await office.names()).filter((file) => /^(anna|carl)\/.*[^/]$/.test(file));
       assert.deepEqual(files, one.files.map((file) => `anna/${file}`), way);
       const shares = one.unsharedBy?.includes(way) ? [] : [`anna/${one.shared}`];
-      const grants: { folder: string }[] = (await order("GET /api/users/carl")).grants;
-      assert.deepEqual(grants.map(({ folder }) => folder), ["carl/", ...shares], way);
+      const { grants } = await order("GET /api/users/carl");
+      const active = grants.filter(({ isPaused }) => !isPaused);
+      assert.deepEqual(active.map(({ folder }) => folder), ["carl/", ...shares], way);
       for (const file of files) {
         const isShared = shares.some((share) => file.startsWith(share));
         assert.equal(await statusFor(carl, file), isShared ? 200 : 403, `${way}: ${file}`);

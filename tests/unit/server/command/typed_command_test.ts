@@ -10,7 +10,8 @@ Deno.test({
     const deno = `'${Deno.execPath()}' run -A --no-check main.ts`;
     const files = {
       "main.ts": `import { wasTyped } from "${module}";
-        Deno.writeTextFileSync("results", Deno.args[0] + " " + wasTyped() + "\\n", { append: true });`,
+        const line = Deno.args[0] + " " + wasTyped() + "\\n";
+        Deno.writeTextFileSync("results", line, { append: true });`,
       "launcher.sh": `${deno} "$@"; true`,
       "script.sh": `${deno} script; true`,
       // With job control, a shell creates process groups as it does for a person.
