@@ -100,7 +100,8 @@ async function shown(node: NodeChild): Promise<unknown> {
 }
 
 Deno.test("the files of a single node come out, whatever breaks", (test) =>
-  NodePool.with({ nodes: 1, flags: ["--keep=2s"] }, async (pool) => {
+  // Without a secret, an access key is derived from the pool's ID, which a renewal changes.
+  NodePool.with({ nodes: 1, flags: ["--keep=2s", "--secret=secret-of-the-pool"] }, async (pool) => {
     const node = pool.node(0);
     const backup = ["skyring", "backup", "backup"];
     await fill(node);
