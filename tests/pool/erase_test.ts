@@ -138,3 +138,11 @@ Deno.test("erasure keeps other files in folders that have the names of the node'
     await eraseIfMarked(join(root, "node"), unreadLog);
     assert.deepEqual([...others, ...own].filter((name) => existsSync(join(root, name))), others);
   }));
+
+simulatedTest("leave --erase fails if the leaving node itself cannot confirm it", async () => {
+  await using pool = await LocalPool.start({ nodes: 2 });
+  const login = { url: pool.node(1).url, token: testToken, folder: pool.folder };
+  const { code, text } = await runVerb(["leave", "--erase", "n1"], login);
+  assert.match(text, /has left the pool, but cannot confirm the erasure/);
+  assert.equal(code, 1);
+});

@@ -24,9 +24,9 @@ export async function followErasure(
   terminal.give(answer);
   endOf(command, job);
   if (answer["node"] === servedBy) {
-    return terminal.warn(
-      `${job.name} received this command, so it cannot confirm the erasure. ${advice}`,
-    );
+    const text = `${job.name} has left the pool, but cannot confirm the erasure, because it ` +
+      `received this command and is stopping. ${advice}`;
+    throw new CliFailure(exitCodes.failed, text);
   }
   const id = erasureJobId(leaveId);
   if (!await waitForReport(command, id)) {
