@@ -1,4 +1,4 @@
-// What happens to links, keys and sessions when a pool's secret changes.
+// Tests which links, keys and sessions survive a change of the pool secret.
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";

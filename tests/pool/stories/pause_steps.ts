@@ -1,4 +1,4 @@
-// Somebody deletes a shared folder in the dashboard, and then restores it or reuses its name.
+// A user deletes a shared folder in the dashboard, and then restores it or reuses its name.
 // Source: docs/folders.md
 
 import { checkSettings } from "./checks.ts";

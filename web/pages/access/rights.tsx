@@ -37,7 +37,7 @@ export function Rights({ grants, action, name }: {
               <td class="said">
                 <a href={filesHref({ prefix: folder })}>{folder || "All folders"}</a>
               </td>
-              <td>{accessWords[access] + (isPaused ? " (paused: folder deleted)" : "")}</td>
+              <td>{accessWords[access] + (isPaused ? " (paused)" : "")}</td>
               <td class="num">
                 {group !== undefined
                   ? <a href={groupHref(group)}>group {group}</a>

@@ -1,7 +1,7 @@
 // Checks a key's S3 signatures without storing its secret. Both signature versions begin with an
 // HMAC under the secret, and HMAC needs only the two hash states that follow its padded key.
 //
-// Whoever has these states can sign S3 requests, but cannot recover the secret, which the API and
+// These states suffice to sign S3 requests, but do not reveal the secret, which the API and
 // WebDAV require. A revocation therefore drops the verifier, and the key keeps working elsewhere.
 //
 // Source: RFC 2104, section 4

@@ -160,7 +160,7 @@ async function carryOverIfKept(
       !hasMarkOf(marksIn(sealed), poolKeys());
     await own.removeIf(restoredSecretRecords, { id: row.id, test });
   }
-  // What an earlier revocation has paused stays paused, even if this one keeps access.
+  // A credential that an earlier revocation paused stays paused, even if this one keeps access.
   if (former && isKept(credential, keepsAccess && replaced.includes(former))) {
     await credential.carryOver(former);
   }

@@ -50,7 +50,7 @@ async function* readCatalogPages(
     if (last === undefined) return;
     after = last.key;
     const entries = await withRenameTargets(page, { startedAt, read });
-    // The second member of a pool of two has the values of small keys in its catalog.
+    // In a pool of two, the non-voter's catalog stores small values, which a page omits.
     const records = entries.map((one) => lacksContent(one) && readEntry(database, one.key) || one);
     yield { records, cursor: after };
     await waitFor(0);

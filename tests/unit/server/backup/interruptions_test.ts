@@ -1,4 +1,4 @@
-// What an interrupted check or first run leaves for the next attempt.
+// Tests how a backup continues after an interrupted check or first run.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";

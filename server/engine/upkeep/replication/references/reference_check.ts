@@ -26,7 +26,7 @@ export interface CheckPorts {
 
 const cidSchema = v.pipe(v.string(), v.transform(asCid));
 
-/** Which held blocks have been judged. A checkpoint saves it. */
+/** The saved position of the pass that looks for unused and surplus blocks on this node. */
 export const arrivalsSchema = v.object({
   /** Held blocks up to this place on the disk were judged, or are part of the `backlog`. */
   judgedTo: v.nullable(v.string()),
