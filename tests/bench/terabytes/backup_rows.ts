@@ -17,7 +17,7 @@ import { fillThinModel } from "./thin_backup.ts";
 import { element, text } from "../../../server/api/http/xml.ts";
 
 type Scene = Awaited<ReturnType<typeof buildScene>>;
-type TargetKind = "folder" | "bucket" | "versioned bucket" | "thin bucket";
+type TargetKind = "folder" | "bucket" | "versioned bucket" | "thin bucket" | "thin folder";
 
 const leavesPerPack = 16;
 const comparisonRounds = 3;
@@ -51,9 +51,11 @@ export const backupRows: ModelRows = {
   },
   async "backup-read-all"(model) {
     await using scene = await buildScene(model, "folder");
-    await scene.measure("check", "backup --check TARGET");
-    await scene.measure("restore all", "backup --restore TARGET");
-    await scene.measure("rescue all", "rescue --list TARGET");
+    await readAll(scene);
+  },
+  async "backup-thin-read-all"(model) {
+    await using scene = await buildScene(model, "thin folder");
+    await readAll(scene);
   },
   async "backup-release"(model) {
     for (const kind of ["bucket", "folder"] as const) {
@@ -62,6 +64,12 @@ export const backupRows: ModelRows = {
     }
   },
 };
+
+async function readAll({ measure }: Scene) {
+  await measure("check", "backup --check TARGET");
+  await measure("restore all", "backup --restore TARGET");
+  await measure("rescue all", "rescue TARGET --to out");
+}
 
 async function compareWithRelease(model: Model, { measure, run, withNewFile }: Scene) {
   const { version } = lastRelease;
@@ -81,14 +89,15 @@ async function buildScene(model: Model, kind: TargetKind) {
   const key = new BackupKey();
   await key.save(join(folder, "key"));
   await Deno.writeTextFile(join(folder, "secret"), "unused");
-  const isThin = kind === "thin bucket";
+  const isThin = kind.startsWith("thin");
+  const isFolder = kind.endsWith("folder");
   const { pool, store } = await (isThin ? fillThinModel : fillModel)(model.gib, key);
-  if (kind === "folder") moveToFolder(store, join(folder, "vault"));
+  if (isFolder) moveToFolder(store, join(folder, "vault"));
   const bucket = new ModelBucket(store, kind === "versioned bucket");
   const poolServer = Deno.serve(onLoopback, (request) => pool.answer(request));
   const bucketServer = Deno.serve(onLoopback, (request) => bucket.answer(request));
   const url = `http://127.0.0.1:${poolServer.addr.port}`;
-  const target = kind === "folder"
+  const target = isFolder
     ? "vault"
     : `--id model --secret-file secret http://127.0.0.1:${bucketServer.addr.port}/bucket`;
   const run = (line: string, program = presentProgram) =>
@@ -98,10 +107,10 @@ async function buildScene(model: Model, kind: TargetKind) {
     const cost = await run(line, program);
     model.add(`backup in a ${kind}, ${name}`, cost.cpuSeconds, "s CPU");
     model.add(`  ${name}: peak`, cost.peakMib, "MiB");
-    if (kind !== "folder") model.add(`  ${name}: requests`, bucket.requests, "");
+    if (!isFolder) model.add(`  ${name}: requests`, bucket.requests, "");
     return cost;
   }
-  if (isThin) await measure("resume and prune, no cache", "backup --keep 1 TARGET");
+  if (kind === "thin bucket") await measure("resume and prune, no cache", "backup --keep 1 TARGET");
   else await measure("resume, no cache", "backup TARGET");
   return {
     folder,
@@ -142,12 +151,15 @@ async function fillModel(gib: number, key: BackupKey) {
   return { pool, store };
 }
 
-function moveToFolder({ objects }: MemoryStore, folder: string): void {
-  for (const [name, { bytes }] of objects) {
-    Deno.mkdirSync(dirname(join(folder, name)), { recursive: true });
-    Deno.writeFileSync(join(folder, name), bytes);
+function moveToFolder(store: MemoryStore, folder: string): void {
+  const folders = new Set<string>();
+  for (const name of store.names("")) {
+    const path = join(folder, name);
+    if (!folders.has(dirname(path))) Deno.mkdirSync(dirname(path), { recursive: true });
+    folders.add(dirname(path));
+    Deno.writeFileSync(path, store.get(name).bytes);
   }
-  objects.clear();
+  store.objects.clear();
 }
 
 /** Serves a store as a bucket, and counts the requests. Each object has one version. */

@@ -53,8 +53,8 @@ class ThinStore extends MemoryStore {
   }
 
   override names(prefix: string): string[] {
-    const ids = ["packs/", "index/"].includes(prefix) ? this.#ids : [];
-    return ids.map((id) => prefix + id).concat(super.names(prefix));
+    return ["packs/", "index/"].filter((folder) => folder.startsWith(prefix))
+      .flatMap((folder) => this.#ids.map((id) => folder + id)).concat(super.names(prefix));
   }
 
   override has(name: string): boolean {
