@@ -4,6 +4,7 @@
 // writes them to bench-results/ as JSON. Sections: limits, store, one, keys, tab, idle, push, s3,
 // pull, small, heal, big, settled, ring, rivals, and those of `longParts`.
 
+import assert from "node:assert/strict";
 import { cpus as processors } from "node:os";
 import { join, resolve } from "node:path";
 import process from "node:process";
@@ -107,9 +108,13 @@ const { values: args } = parseArgs({
     /** The rate of the connection. For changed: 20, or 0 for no limit. For crowd: 1. */
     mbit: { type: "string" },
     "round-ms": { type: "string", default: "1500" },
+    /** How often to run each of `longParts`, with new processes. Adds medians and ranges. */
+    runs: { type: "string", default: "1" },
   },
 });
 const chosen = args.only?.split(",");
+const runs = Number(args.runs);
+assert.ok(Number.isInteger(runs) && runs > 0, "Expected a positive whole number for --runs");
 const wants = (section: string) =>
   chosen === undefined ? section !== "big" || args.big : chosen.includes(section);
 
@@ -260,7 +265,15 @@ async function run(): Promise<void> {
       await backupRates(bench);
     }
     if (wants("rivals")) await rivals(bench, { nodes, route: args.route });
-    for (const name of chosen ?? []) await longParts[name]?.(bench);
+    for (let run = 0; run < runs; run++) {
+      const runFolder = await Deno.makeTempDir({ dir: folder });
+      for (const name of chosen ?? []) await longParts[name]?.({ ...bench, folder: runFolder });
+      await Deno.remove(runFolder, { recursive: true });
+    }
+    if (runs > 1) {
+      report.heading(`Medians of ${runs} runs`);
+      report.summarize();
+    }
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
@@ -279,8 +292,8 @@ const bound = setTimeout(
     Deno.exit(1); // the nodes end with the pipes that this process holds
   },
   chosen?.some((name) => ["aged", "size", "folders", "crowd", "sync", "terabytes"].includes(name))
-    ? fillMsMax
-    : runMsMax,
+    ? runs * fillMsMax
+    : runs * runMsMax,
 );
 await run();
 clearTimeout(bound);

@@ -17,6 +17,8 @@ export interface Figure {
 /** Collects rows and prints each as it comes. */
 export class Report {
   readonly #rows: Row[] = [];
+  /** Each comparison's first figure, divided by each of its others. */
+  readonly #ratios: Row[] = [];
 
   add(name: string, value: number, unit: string, note?: string): void {
     const row = { name, value, unit, ...(note === undefined ? {} : { note }) };
@@ -31,9 +33,24 @@ export class Report {
     const cells = figures.map(({ of, value }, at) => {
       const ratio = at === 0 || first <= 0 ? "" : ` (x ${rounded(value / first)})`;
       this.#rows.push({ name: `${name}: ${of}`, value, unit });
+      if (at > 0 && value > 0) {
+        const quotient = `${name}, ${unit}: ${figures[0]?.of} / ${of}`;
+        this.#ratios.push({ name: quotient, value: first / value, unit: "x" });
+      }
       return `${of} ${rounded(value)}${ratio}`.padEnd(24);
     });
     console.log(`${`${name}, ${unit}`.padEnd(46)} ${cells.join(" ")}`.trimEnd());
+  }
+
+  /** Adds the median and the range of each figure and ratio that was measured more than once. */
+  summarize(): void {
+    const all = [...this.#rows, ...this.#ratios];
+    for (const rows of Map.groupBy(all, ({ name, unit }) => `${name} ${unit}`).values()) {
+      if (rows.length === 1) continue;
+      const [{ name, unit }] = rows;
+      const values = rows.map(({ value }) => value);
+      this.add(`${name}: median`, quantile(values, 0.5), unit, rangeOf(values));
+    }
   }
 
   heading(text: string): void {
@@ -43,6 +60,12 @@ export class Report {
   get rows(): readonly Row[] {
     return this.#rows;
   }
+}
+
+/** For example, "1.20 to 1.90 in 5 runs". */
+export function rangeOf(values: readonly number[]): string {
+  const range = `${rounded(Math.min(...values))} to ${rounded(Math.max(...values))}`;
+  return `${range} in ${values.length} runs`;
 }
 
 function rounded(value: number): string {

@@ -8,7 +8,7 @@ import { MiB } from "../../shared/base/limits.ts";
 import { formatSize } from "../../shared/base/units.ts";
 import { succeed } from "../release/releases.ts";
 import { folderPushes } from "./folder_push.ts";
-import { type Figure, quantile, type Report } from "./report.ts";
+import { type Figure, quantile, rangeOf, type Report } from "./report.ts";
 import { areInstalled } from "./rival_process.ts";
 import { region } from "./s3_client.ts";
 import { fill, firstReads, inTurns, orderOf, type Read, readsOf, type Tally } from "./s3_reads.ts";
@@ -206,6 +206,10 @@ async function puts({ report, folder, bytes }: Bench, stores: readonly S3Store[]
     medians(runs.map((run) => ({ of: run.store.name, values: run[field] })));
   report.compare(name, "MiB/s", of("rates"));
   report.compare(`${name}: CPU`, "s/GiB", of("costs"));
+  for (const { store, rates } of runs.slice(1)) {
+    const ratios = rates.map((rate, run) => runs[0].rates[run] / rate);
+    report.add(`${name}: median ratio`, quantile(ratios, 0.5), `of ${store.name}`, rangeOf(ratios));
+  }
   tellGoal(report, name, { figures: of("rates"), atLeast: 1 });
 }
 
