@@ -1,5 +1,6 @@
 // What every verb gets, how many transfers run at once, and how failed ones are reported.
 
+import { reachOf } from "../../shared/access/address/reach.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { isLoopback } from "../platform/net/loopback.ts";
 import { forEachConcurrent, Semaphore } from "../platform/work/semaphore.ts";
@@ -39,26 +40,29 @@ export function linkIn(answer: unknown, { url: asked }: Pick<SkyringClient, "url
 }
 
 /**
- * Like linkIn(), for a URL that other people open. A node with --https-lan returns the HTTP version
- * of the address that the client uses, since they may not trust the pool CA. Scripts keep HTTPS,
- * because they may send a password or files to the URL without seeing any warning.
- * They also keep the node's address, since they may not resolve the pool's mDNS name.
+ * Like linkIn(), for a URL that other people open. A terminal gets the URL that the node chose, and
+ * a remark if its reach is limited. Scripts keep the client's address: they may not resolve the
+ * pool's mDNS name, and would not see a page's warning about plain HTTP.
  */
 export function sharedLinkIn(
   answer: unknown,
   { client, terminal }: Pick<Command, "client" | "terminal">,
 ): string {
   if (terminal.json || !terminal.outputIsTerminal) return linkIn(answer, client);
-  const { url, address, poolAddress } = readShape(loginAnswer, answer);
-  const { protocol, hostname, port } = new URL(client.url);
-  const plain = new URL(url, `http://${hostname}:${port || 443}`).href;
-  const direct = protocol === "https:" && address === plain ? plain : linkIn(answer, client);
-  if (poolAddress !== undefined && poolAddress !== address && poolAddress !== direct) {
-    const { host, hostname } = new URL(direct);
-    const fallback = isLoopback(hostname) ? "a node's IP address" : host;
-    terminal.remark(`if a device cannot find ${new URL(poolAddress).host}, use ${fallback}`);
+  const direct = linkIn(answer, client);
+  const { address, poolAddress: link = direct } = readShape(loginAnswer, answer);
+  if (link !== address && link !== direct) {
+    const fallback = reachOf(direct) === "machine" ? "a node's IP address" : new URL(direct).host;
+    terminal.remark(`if a device cannot find ${new URL(link).host}, use ${fallback}`);
   }
-  return poolAddress ?? direct;
+  const reach = reachOf(link);
+  if (reach !== "anyone") {
+    terminal.remark(
+      `this link works on this ${reach} only; an admin can change that in the dashboard, under ` +
+        "Nodes > Network access",
+    );
+  }
+  return link;
 }
 
 /** The headings of `--help`, in its order. */

@@ -120,7 +120,7 @@ export async function sheets(browser: Browser, base: string): Promise<void> {
     await page.getByRole("button", { name: "Rename", exact: true }).click();
     await seen(page, "the new name", "h1", /^renamed\.txt/);
     await page.getByRole("button", { name: "Create link" }).click();
-    await seen(page, "a green link", ".share .line", /Ready to share: 3 of 3 copies/);
+    await seen(page, "a green link", ".share .line", /Ready on this machine: 3 of 3 copies/);
     const url = await page.getByLabel("Share link").inputValue();
     assert.equal(await (await fetch(url)).text(), "mine");
     await shoot(page, "journey-share");

@@ -1,29 +1,64 @@
-// The URLs of links and invitations. With --https-lan they use HTTP, because their recipients may
-// not trust the pool CA yet. Every page that then asks for a password offers HTTPS first.
+// Collects the facts of a request for chooseOrigins(), and formats its choice for pages and the API.
 
-import type { TrustView } from "../../../web/pages/access/trust_steps.tsx";
-import { isLoopback, isProxied } from "../../platform/net/loopback.ts";
+import { chooseOrigins, type Origins, withScheme } from "../../../shared/access/address/origins.ts";
+import { reachOf } from "../../../shared/access/address/reach.ts";
+import type { PoolCaView, TrustView } from "../../../web/pages/access/trust_steps.tsx";
+import type { LinkAddress } from "../../../web/pages/base/file_view.ts";
+import { isProxied } from "../../platform/net/loopback.ts";
 import { hostName, type HttpConfig, placeOf } from "../http/auth.ts";
 import { poolCaPath } from "../http/managed_https.ts";
 import { peerOf } from "../http/plain_request.ts";
 import { gatewayHeader, readWord, visitedOrigin } from "./gateway_word.ts";
 
-/**
- * The path of a link or invitation, and the URLs at which people on other machines can open it.
- * Scripts use `address`, so only `poolAddress` introduces the mDNS name.
- */
-export function shareableUrl(path: string, request: Request, config: HttpConfig) {
-  const origin = readWord(request.headers, config)?.httpsOrigin ?? config.publicUrl ??
-    guestOrigin(request, config) ?? config.lanUrl?.();
-  const pool = poolOriginFor(request, config);
+/** The origins to hand out in response to a request. */
+export function originsFor(request: Request, config: HttpConfig): Origins {
+  const gateway = readWord(request.headers, config);
+  return chooseOrigins({
+    visited: visitedOrigin(request, config),
+    advertised: gateway?.httpsOrigin ?? URL.parse(config.publicUrl ?? "")?.origin,
+    node: URL.parse(config.nodeUrl?.() ?? "")?.origin,
+    hasLanHttps: config.hasLanHttps === true,
+    port: gateway === undefined ? config.port : undefined,
+    pool: poolOriginFor(request, config),
+    fingerprintAt: (origin) => fingerprintAt(origin, request, config),
+  });
+}
+
+/** A link or invitation as the dashboard shows it. */
+export function linkAddress(path: string, request: Request, config: HttpConfig): LinkAddress {
+  const { link, linkFallback } = originsFor(request, config);
   return {
-    ...placeOf(path, { publicUrl: pool?.needsMdns === false ? pool.url : origin ?? undefined }),
-    ...pool && { poolAddress: new URL(path, pool.url).href },
+    url: new URL(path, link.url).href,
+    reach: link.reach,
+    fallbackUrl: linkFallback && new URL(path, linkFallback).href,
   };
 }
 
+/** A link or invitation as the API returns it. `poolAddress` is the URL that the dashboard shows. */
+export function linkFields(
+  path: string,
+  request: Request,
+  config: HttpConfig,
+): { url: string; address?: string; poolAddress?: string } {
+  const { link, linkFallback, script } = originsFor(request, config);
+  // Any other origin is derived from Host, which a proxy may have replaced.
+  const isConfigured = linkFallback !== undefined || link.url === script;
+  return {
+    ...placeOf(path, { publicUrl: script }),
+    ...isConfigured && { poolAddress: new URL(path, link.url).href },
+  };
+}
+
+/** The pool CA that clients of an origin must trust, if any. */
+export function poolCaOf(
+  { url, fingerprint }: { readonly url: string; readonly fingerprint?: string | undefined },
+): PoolCaView | undefined {
+  if (fingerprint === undefined) return undefined;
+  return { fingerprint, downloadUrl: withScheme(url, "http") + poolCaPath };
+}
+
 /** The pool's origin for this visitor's links. The mDNS name never replaces a gateway or proxy. */
-export function poolOriginFor(request: Request, config: HttpConfig) {
+function poolOriginFor(request: Request, config: HttpConfig) {
   const { headers } = request;
   // A node with --https-lan sets X-Forwarded-Proto itself.
   const names = headers.keys().filter((name) => !config.poolCaFor || name !== "x-forwarded-proto");
@@ -34,16 +69,6 @@ export function poolOriginFor(request: Request, config: HttpConfig) {
   return config.poolOrigin?.(visit);
 }
 
-/** The HTTP version of the visited HTTPS origin, if only devices with the pool CA can open that. */
-export function guestOrigin(request: Request, config: HttpConfig): string | undefined {
-  const { origin, protocol, hostname } = new URL(visitedOrigin(request, config));
-  const advertised = readWord(request.headers, config)?.httpsOrigin ?? config.publicUrl;
-  if (protocol !== "https:" || isLoopback(hostname)) return undefined;
-  if (advertised?.startsWith("https:")) return undefined; // The admin has chosen HTTPS.
-  const found = poolCaAt(origin, request, config);
-  return found && new URL(found.ca.downloadUrl).origin;
-}
-
 /** How to continue at `path` over HTTPS; undefined unless the visitor uses --https-lan by HTTP. */
 export function httpsOffer(
   path: string,
@@ -52,25 +77,20 @@ export function httpsOffer(
 ): TrustView | undefined {
   // The login form also reports errors, so an invalid Host must not throw here.
   if (!URL.canParse(`http://${request.headers.get("host")}`)) return undefined;
-  const url = new URL(visitedOrigin(request, config));
-  if (url.protocol !== "http:" || isLoopback(url.hostname)) return undefined;
-  const found = poolCaAt(url.origin, request, config);
+  const url = visitedOrigin(request, config);
+  if (!url.startsWith("http:") || reachOf(url) === "machine") return undefined;
+  const ca = poolCaOf({ url, fingerprint: fingerprintAt(url, request, config) });
   const userAgent = request.headers.get("user-agent") ?? "";
-  return found && { ...found, userAgent, path: path.slice(1) };
+  return ca && { ca, url: `${withScheme(url, "https")}/`, userAgent, path: path.slice(1) };
 }
 
-/**
- * Returns the HTTPS version of the URL `origin`, and the pool CA's fingerprint and download URL.
- * Returns undefined if this server has no certificate from the pool CA for that host.
- */
-export function poolCaAt(origin: string, { headers }: Request, config: HttpConfig) {
-  const { host, hostname, port, protocol } = new URL(origin);
+function fingerprintAt(
+  origin: string,
+  { headers }: Request,
+  config: HttpConfig,
+): string | undefined {
   const gateway = readWord(headers, config);
-  const fingerprint = gateway ? gateway.poolCa : ownPoolCa(host, headers, config);
-  if (fingerprint === undefined) return undefined;
-  const authority = `${hostname}:${port || (protocol === "https:" ? 443 : 80)}`;
-  const ca = { fingerprint, downloadUrl: `http://${authority}${poolCaPath}` };
-  return { ca, url: new URL(`https://${authority}`).href };
+  return gateway ? gateway.poolCa : ownPoolCa(new URL(origin).host, headers, config);
 }
 
 /** The pool CA's fingerprint, if it certifies this server for `host` and no proxy is in front. */

@@ -48,8 +48,9 @@ export interface HttpConfig {
   readonly isPublic: boolean;
   /** The address that people use, from --https or --advertise. */
   readonly publicUrl?: string | undefined;
-  /** The node's LAN URL with --https-lan. It uses HTTP: new devices do not trust the CA yet. */
-  readonly lanUrl?: (() => string | null) | undefined;
+  /** Returns the URL that the node announces to the pool. */
+  readonly nodeUrl?: () => string | null;
+  readonly hasLanHttps?: boolean;
   /** Returns the pool's origin for a visitor's links. Behind a proxy, `visit` is undefined. */
   readonly poolOrigin?: (
     visit: DirectVisit | undefined,

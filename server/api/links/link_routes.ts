@@ -15,7 +15,7 @@ import {
 } from "../../engine/access/links/link_list.ts";
 import { createLink } from "../../engine/access/links/new_links.ts";
 import { sharedFilesMax } from "../../engine/access/links/picked_files.ts";
-import { shareableUrl } from "../app/shared_urls.ts";
+import { linkFields } from "../app/shared_urls.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "../rest/file_pull.ts";
@@ -64,7 +64,7 @@ export function routeLinks(app: App, services: Services): void {
       const names = "names" in body ? body.names : [body.name];
       const link = await create({ kind: "files", names, expires: body.expires }, raw);
       const { id, url, subject: cid, expiresAt: expires } = link;
-      const place = shareableUrl(url, raw, services.config);
+      const place = linkFields(url, raw, services.config);
       return jsonResponse({ ...place, id, cid, expires }, created(link));
     },
   });
@@ -154,7 +154,7 @@ function answerOf(
   return {
     id,
     kind,
-    ...link.url === "" ? { url: "" } : shareableUrl(link.url, request, config),
+    ...link.url === "" ? { url: "" } : linkFields(link.url, request, config),
     names,
     files,
     bytes,

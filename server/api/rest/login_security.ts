@@ -21,7 +21,7 @@ import {
   resetSecondFactor,
 } from "../../engine/access/people/second_factor.ts";
 import { addressOf } from "../app/gateway_word.ts";
-import { shareableUrl } from "../app/shared_urls.ts";
+import { linkFields } from "../app/shared_urls.ts";
 import { type App, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import type { Connection } from "../http/http_sockets.ts";
@@ -59,7 +59,7 @@ export function routeLoginSecurity(app: App, services: Services): void {
     handle: async ({ req }) => {
       const reset = await readJson(req.raw, passwordResetShape);
       const { path, expires } = await inviteUser(services, req.param("name"), reset);
-      const link = shareableUrl(path, req.raw, services.config);
+      const link = linkFields(path, req.raw, services.config);
       return jsonResponse({ ...link, expires }, { status: 201 });
     },
   });

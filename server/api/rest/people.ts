@@ -41,7 +41,7 @@ import { listUserKeys, makeUserKey, revokeUserKey } from "../../engine/access/pe
 import { changeUser, findUser, listUsers } from "../../engine/access/people/users.ts";
 import { removeUser } from "../../engine/team/shares/user_removal.ts";
 import { addUser } from "../../engine/jobs/folders/reused_names.ts";
-import { shareableUrl } from "../app/shared_urls.ts";
+import { linkFields } from "../app/shared_urls.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
@@ -121,7 +121,7 @@ function routeUsers(app: App, services: Services): void {
     statuses: [201],
     handle: async ({ req }) => {
       const { path, expires } = await inviteUser(services, req.param("name"));
-      const link = shareableUrl(path, req.raw, services.config);
+      const link = linkFields(path, req.raw, services.config);
       return jsonResponse({ ...link, expires }, { status: 201 });
     },
   });

@@ -255,7 +255,8 @@ function httpConfigOf(
     tls: config.tlsCert !== undefined,
     isPublic: config.public,
     publicUrl: network.http.https?.publicUrl ?? publicUrlOf(config),
-    lanUrl: config.httpsLan ? () => view.status().http : undefined,
+    nodeUrl: () => view.status().http,
+    hasLanHttps: config.httpsLan,
     poolOrigin: (visit) => address.originFor(visit),
     poolCaFor: network.http.https?.certificate.poolCaFor,
   };

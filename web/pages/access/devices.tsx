@@ -4,14 +4,15 @@
 import { shellWord, windowsWord } from "../../../shared/base/shell.ts";
 import { qrCharactersMax, qrCode } from "../../charts/qr_code.ts";
 import { InputField } from "../base/fields.tsx";
-import type { ShareLink } from "../base/file_view.ts";
+import type { LinkAddress } from "../base/file_view.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
-import { Command, CopyField, Details, Picture, Section, TextNotice } from "../base/picture.tsx";
+import { Command, CopyField, Details, Picture, Section } from "../base/picture.tsx";
+import { ReachNote } from "../base/reach_note.tsx";
 import { Computers, SyncSteps, type SyncView } from "./sync_setup.tsx";
 import { TrustSteps } from "./trust_steps.tsx";
 
-interface DevicesView extends FormOutcome, SyncView, Pick<ShareLink, "isLocal" | "fallbackUrl"> {
+interface DevicesView extends FormOutcome, SyncView, LinkAddress {
   /** The pool's address for other devices, with its last slash. */
   readonly url: string;
   /** The same for browsers, which get the pool's mDNS name even without HTTPS. */
@@ -29,11 +30,7 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
     <Page view={frame} title="Connect a device" page="devices" look="order devices">
       <Head title="Connect a device" />
       <Outcome {...view} />
-      {view.isLocal && (
-        <TextNotice sign="looking" tone="wanted">
-          <b>This pool is reachable only from this computer.</b> An admin can open it to others.
-        </TextNotice>
-      )}
+      <ReachNote {...view} />
       {made === null && <SyncSteps {...view} />}
       <Section id="other" title="Drives, phones and apps" look="block stack">
         <KeyForm {...view} />
@@ -155,7 +152,8 @@ function CachedDrive({ url, name, made, ca, userAgent }: DevicesView) {
   );
 }
 
-function Phone({ url, browserUrl, name, isLocal, ca }: DevicesView) {
+function Phone({ url, browserUrl, name, reach, ca }: DevicesView) {
+  const isLocal = reach === "machine";
   return (
     <Details summary="A phone or tablet">
       <div class="with-qr">

@@ -1,24 +1,26 @@
 // The data for the page of one file. Types only.
 
+import type { Reach } from "../../../shared/access/address/reach.ts";
 import type { FileRow, PieceRow, VersionRow } from "./pool_view.ts";
 import type { People } from "./words.ts";
 import type { KeptRow } from "../../../shared/api/version_answers.ts";
 
-/** A link for people without a login. `expires` in ms since the epoch. */
-export interface ShareLink {
+/** A URL to pass on, and who can open it. */
+export interface LinkAddress {
   readonly url: string;
+  readonly reach: Reach;
   /** The same link at one node, if `url` needs mDNS. */
   readonly fallbackUrl?: string | undefined;
+}
+
+/** A link for people without a login. `expires` in ms since the epoch. */
+export interface ShareLink extends LinkAddress {
   readonly kind: "files" | "folder" | "upload";
   /** Whether the link always serves its file's latest version, instead of a fixed one. */
   readonly follow?: boolean | undefined;
   readonly hasPassword: boolean;
   /** Whether its visitors pass files to each other. */
   readonly crowd?: boolean | undefined;
-  /** Whether its host is a name of this machine alone. */
-  readonly isLocal: boolean;
-  /** What the visitor has started: a node or a cluster. */
-  readonly start: "node" | "cluster";
   readonly expires: number;
 }
 

@@ -5,10 +5,11 @@ import type { Child } from "hono/jsx";
 import { crowdFileBytesMin } from "../../../shared/base/crowd_limits.ts";
 import { qrCharactersMax, qrCode } from "../../charts/qr_code.ts";
 import { Checkbox, InputField } from "../base/fields.tsx";
+import { ReachNote } from "../base/reach_note.tsx";
 import { holdersFor } from "./file_holders.ts";
-import type { ShareLink } from "../base/file_view.ts";
+import type { LinkAddress, ShareLink } from "../base/file_view.ts";
 import { Confirm } from "../base/sheet.tsx";
-import { CopyField, Glyph, Notice, OnlyHere, Picture } from "../base/picture.tsx";
+import { CopyField, Glyph, Notice, Picture } from "../base/picture.tsx";
 import type { FileRow } from "../base/pool_view.ts";
 import { exactTime } from "../base/words.ts";
 
@@ -30,12 +31,16 @@ export function ShareBox(
     <section class="share" id="share" aria-label="Share">
       {share === null ? <h2>Share this file</h2> : (
         <div
-          hx-get={`/ui/part/share?${new URLSearchParams({ name: file.name, cid: file.cid })}`}
+          hx-get={`/ui/part/share?${new URLSearchParams({
+            name: file.name,
+            cid: file.cid,
+            reach: share.reach,
+          })}`}
           hx-trigger="every 2s"
           hx-swap="innerMorph"
           aria-live="polite"
         >
-          <ShareState {...shared} />
+          <ShareState {...shared} reach={share.reach} />
         </div>
       )}
       {share !== null && <ShareAddress share={share} />}
@@ -154,8 +159,8 @@ export function ShareAddress({ share }: { readonly share: ShareLink }) {
 }
 
 /** An address to pass on, as text and as a QR code. `children` say what it does. */
-export function Address({ url, fallbackUrl, isLocal, start, label, children }:
-  & Pick<ShareLink, "url" | "fallbackUrl" | "isLocal" | "start">
+export function Address({ url, fallbackUrl, reach, label, children }:
+  & LinkAddress
   & { readonly label: string; readonly children?: Child }) {
   return (
     <div class="with-qr">
@@ -165,7 +170,7 @@ export function Address({ url, fallbackUrl, isLocal, start, label, children }:
           <input class="input" readonly aria-label={label} value={url} />
           <button class="btn" type="button" data-copy={url} hidden>Copy</button>
         </div>
-        {isLocal && <OnlyHere start={start} />}
+        <ReachNote url={url} reach={reach} />
         {fallbackUrl && (
           <details class="block-s">
             <summary>If a device cannot open this link</summary>
@@ -176,7 +181,7 @@ export function Address({ url, fallbackUrl, isLocal, start, label, children }:
           </details>
         )}
       </div>
-      {!isLocal && url.length <= qrCharactersMax && <Picture svg={qrCode(url)} />}
+      {reach !== "machine" && url.length <= qrCharactersMax && <Picture svg={qrCode(url)} />}
     </div>
   );
 }
@@ -191,8 +196,16 @@ export function ShareGone() {
   );
 }
 
+const readyWords = {
+  machine: "Ready on this machine",
+  network: "Ready on this network",
+  anyone: "Ready to share",
+} as const;
+
 /** Whether enough copies exist to share the link. */
-export function ShareState({ file, nodes, copiesKnown, isMember }: SharedFile) {
+export function ShareState(
+  { file, nodes, copiesKnown, isMember, reach }: SharedFile & Pick<LinkAddress, "reach">,
+) {
   const holders = holdersFor(file, nodes);
   const [{ due, nouns }, least] = [holders, holders.of(file.replicas.least)];
   const about = file.replicas.estimated ? "about " : "";
@@ -200,7 +213,8 @@ export function ShareState({ file, nodes, copiesKnown, isMember }: SharedFile) {
     return (
       <p class="line is-held">
         <Glyph sign="seeding" />
-        Ready to share{!isMember && `: ${about}${due} of ${due} ${nouns}`}
+        {readyWords[reach]}
+        {!isMember && `: ${about}${due} of ${due} ${nouns}`}
       </p>
     );
   }

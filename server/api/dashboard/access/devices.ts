@@ -10,7 +10,7 @@ import { makeUserKey } from "../../../engine/access/people/user_keys.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { deviceAddress } from "../base/address.ts";
+import { originsFor, poolCaOf } from "../../app/shared_urls.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
 import { accountNameOf } from "../../../engine/access/people/user_changes.ts";
@@ -23,7 +23,16 @@ export function routeDevicesPage(app: App, ui: Ui): void {
     path: "/ui/devices",
     access: "member",
     async render({ frame, outcome, request, secret: made }) {
-      const address = deviceAddress(request, ui);
+      const { device, browser, server, linkFallback } = originsFor(request, services.config);
+      const fallback = linkFallback === undefined ? undefined : server;
+      const address = {
+        url: `${device.url}/`,
+        reach: device.reach,
+        browserUrl: `${browser.url}/`,
+        fallbackUrl: fallback && `${fallback.url}/`,
+        // A device that cannot resolve the pool's name must still be able to download the CA.
+        ca: poolCaOf(fallback ?? device) ?? poolCaOf(device),
+      };
       const view = {
         ...outcome,
         ...address,

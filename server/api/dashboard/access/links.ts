@@ -19,7 +19,7 @@ import { encodeCursor, pageOf, queryInteger } from "../../http/requests.ts";
 import { linkMakerOf, linkPortsOf, ownerOf } from "../../links/link_ports.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { type Asked, formPage } from "../base/form_page.ts";
-import { linkTo } from "../base/address.ts";
+import { linkAddress } from "../../app/shared_urls.ts";
 import { part, type Ui, unlessRefused } from "../base/page_routes.ts";
 
 const dayMs = 86_400_000;
@@ -125,7 +125,7 @@ function withAddress(
   return {
     ...link,
     share: {
-      ...linkTo(url, request, ui),
+      ...linkAddress(url, request, ui.services.config),
       kind,
       hasPassword,
       crowd,

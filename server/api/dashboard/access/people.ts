@@ -30,7 +30,7 @@ import { checkForm, queryInteger } from "../../http/requests.ts";
 import { linkBySubject } from "../../rest/sso.ts";
 import type { App } from "../../app/routes.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
-import { linkTo } from "../base/address.ts";
+import { linkAddress } from "../../app/shared_urls.ts";
 import type { Ui } from "../base/page_routes.ts";
 import { viewLoginPolicy } from "../../../engine/access/people/login_policy.ts";
 import { addPolicyForms, addUserLoginForms } from "./login_controls.ts";
@@ -154,7 +154,7 @@ function routePerson(app: App, ui: Ui): (asked: Asked) => Promise<Response> {
       revokeSessions: asked.fields.has("revokeSessions"),
       revokeKeys: asked.fields.has("revokeKeys"),
     });
-    return await show(asked, { ...linkTo(path, asked.request, ui), expires });
+    return await show(asked, { ...linkAddress(path, asked.request, ui.services.config), expires });
   };
   form("/ui/person/invite", invite);
   form("/ui/person", (asked) => saveUser(services, asked));

@@ -1,5 +1,6 @@
 // The list of a folder, and the page of one file.
 
+import { reaches } from "../../../../shared/access/address/reach.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import { folderOf } from "../../../../shared/base/name.ts";
 import { listed } from "../../../../shared/base/words.ts";
@@ -85,7 +86,9 @@ export function routeFilePages(app: App, ui: Ui): void {
     if (file === undefined) return part(req.raw, ShareGone());
     const copiesKnown = views.copiesKnown();
     const isMember = services.caller.role !== "admin";
-    return part(req.raw, ShareState({ file, nodes: views.members().size, copiesKnown, isMember }));
+    const reach = reaches.find((one) => one === req.query("reach")) ?? "anyone";
+    const nodes = views.members().size;
+    return part(req.raw, ShareState({ file, nodes, copiesKnown, isMember, reach }));
   });
 }
 

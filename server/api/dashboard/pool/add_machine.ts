@@ -12,9 +12,10 @@ import {
 import { urlAddress } from "../../../platform/net/address.ts";
 import { isPublicAddress } from "../../../platform/net/entry_addresses.ts";
 import { isLoopback } from "../../../platform/net/loopback.ts";
+import { readWord } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
+import { originsFor, poolCaOf } from "../../app/shared_urls.ts";
 import { packagePath } from "../access/devices.ts";
-import { serverAddress } from "../base/address.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
 import { part, type Ui } from "../base/page_routes.ts";
 
@@ -42,13 +43,13 @@ export function routeAddMachine(app: App, ui: Ui): void {
         `Cannot use the size ${capacity}: ${sizeAdvice(capacity)}, at least 1MiB`,
       );
     }
-    const link = serverAddress(asked.request, ui);
+    const { server } = originsFor(asked.request, services.config);
     // If the admin is browsing on localhost, give the new machine this node's LAN address instead.
     // Only the WebSocket addresses are those of the HTTP port, which a router may not forward.
     const host = services.status().addresses.filter((address) => /\/wss?(\/|$)/.test(address))
       .map((address) => address.split("/")[2] ?? "").find((one) => !isLoopback(one));
-    const url = new URL(packagePath(services), link.url);
-    if (link.isLocal && host) {
+    const url = new URL(packagePath(services), server.url);
+    if (server.reach === "machine" && host) {
       url.host = `${host.includes(":") ? `[${host}]` : host}:${services.config.port}`;
     }
     const token = await services.invite();
@@ -58,13 +59,9 @@ export function routeAddMachine(app: App, ui: Ui): void {
       packageUrl: url.href,
       known: services.nodes().map(({ id }) => idEnding(id)).join(),
       isLocal: host === undefined && services.config.publicUrl === undefined,
-      start: link.start,
-      hasLanHttps: (link.ca ?? services.config.poolCaFor?.(url.hostname)) !== undefined,
-      ca: link.ca &&
-        {
-          ...link.ca,
-          downloadUrl: Object.assign(new URL(link.ca.downloadUrl), { hostname: url.hostname }).href,
-        },
+      start: readWord(asked.request.headers, services.config)?.cluster ? "cluster" : "node",
+      hasLanHttps: (server.fingerprint ?? services.config.poolCaFor?.(url.hostname)) !== undefined,
+      ca: poolCaOf({ ...server, url: url.origin }),
     });
   });
   app.get("/ui/part/node/arrivals", ({ req }) => {

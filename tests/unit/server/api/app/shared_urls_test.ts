@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { gatewayHeader, sealWord } from "../../../../../server/api/app/gateway_word.ts";
-import { deviceAddress } from "../../../../../server/api/dashboard/base/address.ts";
+import { originsFor } from "../../../../../server/api/app/shared_urls.ts";
 import { linkIn, sharedLinkIn } from "../../../../../server/command/command.ts";
 import { createFixture, now } from "../../../../http/app_fixture.ts";
 import { testToken } from "../../../../http/token_fetch.ts";
@@ -9,7 +9,10 @@ const poolCa = Array(32).fill("AB").join(":");
 const host = "192.168.1.2:8080";
 const lan = { loopback: false, poolCaFor: () => poolCa };
 const overTls = { host, "x-forwarded-proto": "https" };
-const atTerminal = { client: { url: `https://${host}` }, terminal: { outputIsTerminal: true } };
+const atTerminal = {
+  client: { url: `https://${host}` },
+  terminal: { outputIsTerminal: true, remark() {} },
+};
 
 async function start(config = {}, headers = {}) {
   const { ask, askAsStranger, pool } = createFixture(config);
@@ -93,7 +96,8 @@ Deno.test("people get the pool's mDNS name and a fallback, and scripts get the n
   const [client, remarks] = [{ url: `http://${host}` }, []];
   const terminal = { outputIsTerminal: true, remark: (text) => remarks.push(text) };
   assert.equal(sharedLinkIn(invitation, { client, terminal }), poolUrl + invitation.url);
-  assert.deepEqual(remarks, [`if a device cannot find office.local:8080, use ${host}`]);
+  assert.equal(remarks[0], `if a device cannot find office.local:8080, use ${host}`);
+  assert.match(remarks[1], /works on this network only/);
   assert.equal(sharedLinkIn(invitation, { client, terminal: {} }), client.url + invitation.url);
   const proxied = await start({ ...lan, poolOrigin }, { host, "x-forwarded-for": "192.168.1.9" });
   assert.equal((await proxied.post("/api/users/anna/invitation")).poolAddress, undefined);
@@ -110,7 +114,6 @@ Deno.test("a drive gets the mDNS name only with HTTPS, and never loses HTTPS", (
   ];
   for (const [config, expected] of cases) {
     const request = new Request(`http://${host}/`);
-    const services = { config, status: () => ({ http: request.url }) };
-    assert.equal(deviceAddress(request, { services }).url, expected);
+    assert.equal(`${originsFor(request, config).device.url}/`, expected);
   }
 });

@@ -1,0 +1,23 @@
+// Says who can open an address, wherever the dashboard shows one to pass on.
+
+import type { LinkAddress } from "./file_view.ts";
+import { Glyph } from "./picture.tsx";
+
+/** One line, with the remedy if people elsewhere cannot open the address safely. */
+export function ReachNote({ url, reach }: LinkAddress) {
+  const isPublic = reach === "anyone";
+  if (isPublic && url.startsWith("https:")) {
+    return <p class="soft">This is a public address, for use from any network.</p>;
+  }
+  return (
+    <p class="line is-wanted">
+      <Glyph sign="looking" />
+      <span>
+        <b class="tone">
+          {isPublic ? "This public address has no HTTPS." : `This works on this ${reach} only.`}
+        </b>{" "}
+        An admin can change that under <a href="/ui/network">Network access</a>.
+      </span>
+    </p>
+  );
+}
