@@ -3,6 +3,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { conditionListsMax } from "../../../shared/base/request_limits.ts";
+import { withoutCodingSuffix } from "../http/conditions.ts";
 
 /** What one resource must be like. */
 interface Condition {
@@ -71,8 +72,10 @@ export function tokensIn(lists: readonly ConditionList[]): readonly string[] {
 
 /** Whether a resource meets all conditions of a list. @throws never */
 export function listHolds({ conditions }: ConditionList, { tokens, tag }: ResourceState): boolean {
+  // A compressing proxy alters tags. Weak comparison is allowed. Source: RFC 4918, 10.4.4
+  const isCurrent = (value: string) => withoutCodingSuffix(value.replace(/^W\//, "")) === tag;
   return conditions.every(({ isNegated, kind, value }) =>
-    isNegated !== (kind === "tag" ? value === tag : tokens.includes(value))
+    isNegated !== (kind === "tag" ? isCurrent(value) : tokens.includes(value))
   );
 }
 

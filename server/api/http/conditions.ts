@@ -6,6 +6,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { asCid } from "../../../shared/base/ids.ts";
 import type { KnownFile, WriteCondition } from "../../engine/files/pool.ts";
 import type { KeyCondition, KeyVersion } from "../../engine/files/keys/keys.ts";
+import { isProxied } from "../../platform/net/loopback.ts";
 
 /** A CID as an entity tag. @throws never */
 export function etagOf(cid: string): string {
@@ -68,6 +69,22 @@ function parseTags(header: string): string[] {
     .map((tag) => /^(\*|(W\/)?".*")$/.test(tag) ? tag : etagOf(tag));
 }
 
+/** Removes the suffix that Apache and Caddy add to the entity tag of a response they compress. */
+export function withoutCodingSuffix(tags: string): string {
+  return tags.replace(/-(?:gzip|br|zstd|deflate)(?="|$)/g, "");
+}
+
+/**
+ * Returns If-Match without the changes that a compressing proxy makes to entity tags. Such a tag
+ * still names one version, but not the bytes that a range refers to.
+ */
+export function readIfMatch(headers: Headers): string | null {
+  const header = headers.get("if-match");
+  if (header === null || headers.has("range")) return header;
+  // nginx marks the tag as weak instead of adding a suffix.
+  return withoutCodingSuffix(isProxied(headers.keys()) ? header.replaceAll('W/"', '"') : header);
+}
+
 /**
  * Evaluates the preconditions that apply to all methods, in the order of RFC 9110, 13.2.2.
  * @param current undefined if the resource does not exist
@@ -77,10 +94,11 @@ function failedHeader(
   headers: Headers,
   current: Validators | undefined,
 ): typeof writeHeaders[number] | undefined {
-  const [match, none] = [headers.get("if-match"), headers.get("if-none-match")];
+  const match = readIfMatch(headers);
+  const none = headers.get("if-none-match");
   if (current === undefined) return match === null ? undefined : "if-match";
   const { etag = "", dates } = current;
-  const opaque = (tag: string) => tag.replace(/^W\//, "");
+  const opaque = (tag: string) => withoutCodingSuffix(tag.replace(/^W\//, ""));
   const matchesStrongly = (tag: string) => tag === "*" || tag === etag && tag === opaque(tag);
   const matchesWeakly = (tag: string) => tag === "*" || opaque(tag) === opaque(etag);
   if (match !== null && !parseTags(match).some(matchesStrongly)) return "if-match";
@@ -133,7 +151,8 @@ export function writeCondition(
 ): WriteCondition | undefined {
   if (!writeHeaders.some((name) => headers.has(name))) return undefined;
   // The engine can check the two common forms earlier, and knows that "absent" replaces nothing.
-  const [match, none] = [headers.get("if-match"), headers.get("if-none-match")];
+  const match = readIfMatch(headers);
+  const none = headers.get("if-none-match");
   if (match === null && none === "*") return { kind: "absent" };
   const cid = none === null ? /^"(\w+)"$/.exec(match ?? "")?.[1] : undefined;
   if (cid !== undefined) return { kind: "matches", cids: [asCid(cid)] };

@@ -4,6 +4,7 @@
 
 import { hasCode } from "../../../shared/base/errors.ts";
 import type { FileInfo, WriteCondition } from "../../engine/files/pool.ts";
+import { withoutCodingSuffix } from "../http/conditions.ts";
 import { type Tagged, tagOf } from "./object_headers.ts";
 import { noKey, S3Error } from "./s3_error.ts";
 import type { S3Request } from "./s3_request.ts";
@@ -11,7 +12,7 @@ import { headerOf, type WireRequest } from "./signature.ts";
 
 /** Whether a list of ETags, with or without quotes, has that of a file. `*` has all. */
 export function hasTag(list: string, file: Tagged): boolean {
-  const tags = list.split(",").map((tag) => bareTag(tag));
+  const tags = list.split(",").map((tag) => withoutCodingSuffix(bareTag(tag)));
   return tags.includes("*") || tags.includes(tagOf(file));
 }
 

@@ -6,6 +6,7 @@ import { addressesHeader } from "../../../shared/api/pool_addresses.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { answerLogin, type LoginDesk } from "../../api/app/login.ts";
 import { isOwnPage } from "../../api/http/auth.ts";
+import { readIfMatch } from "../../api/http/conditions.ts";
 import { urlOf } from "../../api/http/plain_request.ts";
 import { jsonResponse } from "../../api/http/responses.ts";
 import {
@@ -62,6 +63,9 @@ export async function answerAtEntrance(
   if (isOwnPage({ method, url, headers, now: desk.now() })) {
     headers.set("sec-fetch-site", "same-origin");
   } else headers.delete("sec-fetch-site");
+  // The node cannot tell whether a proxy in front of this gateway has weakened the tag.
+  const ifMatch = readIfMatch(headers);
+  if (ifMatch !== null) headers.set("if-match", ifMatch);
   if (isData) return await pass(undefined, request);
   const origin = ownOrigin(request, desk.config);
   const poolCa = ownPoolCa(url.host, headers, desk.config);
