@@ -71,6 +71,8 @@ export interface HttpServerOptions {
   readonly tls?: TlsSource | undefined;
   /** Serves both plain HTTP and TLS, with a certificate from the pool. */
   readonly https?: ManagedHttps | undefined;
+  /** The addresses and ranges whose connections start with a PROXY protocol header. */
+  readonly proxyProtocol?: readonly string[] | undefined;
   /** Other limits, for tests. */
   readonly limits?: Partial<HttpLimits>;
 }

@@ -8,6 +8,7 @@ import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { httpStopGraceMs } from "../../../shared/base/limits.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { ManagedHttps } from "./managed_https.ts";
+import { acceptProxyProtocol } from "./proxy_protocol.ts";
 import { acceptTls } from "./tls_detection.ts";
 
 interface PortOptions {
@@ -15,6 +16,7 @@ interface PortOptions {
   readonly port: number;
   readonly log: Log;
   readonly https?: ManagedHttps | undefined;
+  readonly proxyProtocol?: readonly string[] | undefined;
 }
 
 /**
@@ -25,9 +27,12 @@ export function managePorts(
   node: HttpServer,
   options: PortOptions,
 ): { start(): Promise<number>; stop(): Promise<void> } {
-  const { https, log } = options;
+  const { https, log, proxyProtocol: proxies = [] } = options;
+  const timeoutMs = node.headersTimeout;
+  const publicPorts = https?.publicPorts ?? [];
+  let closeProxied: (() => void) | undefined;
   const closePending = https &&
-    acceptTls(node, { pair: () => https.certificate.pair, timeoutMs: node.headersTimeout });
+    acceptTls(node, { pair: () => https.certificate.pair, timeoutMs });
   const servers: Server[] = [node];
   const listenPublicly = async (host: string, port: number) => {
     const server = createServer({ allowHalfOpen: true, noDelay: true });
@@ -39,8 +44,11 @@ export function managePorts(
   return {
     async start() {
       await https?.certificate.load();
+      if (proxies.length > 0) {
+        closeProxied ??= acceptProxyProtocol(node, { proxies, publicPorts, timeoutMs, log });
+      }
       const mainPort = await listen(node, options);
-      for (const port of https?.publicPorts ?? []) {
+      for (const port of publicPorts) {
         if (https?.publicHost !== undefined) await listenPublicly(https.publicHost, port);
         // Listen on "::" for both IPv6 and IPv4. On a machine without IPv6, fall back to IPv4.
         else await listenPublicly("::", port).catch(() => listenPublicly("0.0.0.0", port));
@@ -52,6 +60,7 @@ export function managePorts(
       const timer = setTimeout(() => node.closeAllConnections(), httpStopGraceMs);
       const closed = servers.map((server) => new Promise((resolve) => server.close(resolve)));
       closePending?.();
+      closeProxied?.();
       node.closeIdleConnections();
       await Promise.all(closed);
       clearTimeout(timer);

@@ -50,6 +50,8 @@ export interface OwnRoutes {
 export interface GatewayOptions
   extends Omit<HttpConfig, "version" | "loopback" | "tls">, S3Domains {
   readonly host: string;
+  /** The addresses and ranges whose connections start with a PROXY protocol header. */
+  readonly proxyProtocol?: readonly string[] | undefined;
   readonly lineHost: string;
   readonly linePort: number;
   /** The line protocol also needs AUTH on loopback. */
@@ -114,6 +116,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     s3,
     tls,
     https,
+    proxyProtocol: options.proxyProtocol,
     onWritten: freeBehind,
   });
   const line = createLineServer({

@@ -30,7 +30,7 @@ const help = `Usage: deno task gateway [--port 8000] [--nodes URL,URL] [flags]
   --token, --token-file: the nodes' token (default: from a node under data/)
   --host, --line-host, --line-auth, --allow-host, --trusted-proxy, --advertise, --public,
   --https, --https-lan, --https-port, --redirect-port, --acme-directory, --acme-email,
-  --secret, --tls-cert, --tls-key, --log, --log-level, --config: as for a node`;
+  --proxy-protocol, --secret, --tls-cert, --tls-key, --log, --log-level, --config: as for a node`;
 
 /** Runs a gateway until it is told to stop. @returns the exit code; never throws */
 export async function runGatewayProcess(
@@ -134,6 +134,7 @@ export async function startSeated(
       },
       readToken: config.readToken,
       trustedProxies: config.trustedProxies,
+      proxyProtocol: config.proxyProtocol,
       allowHosts: config.allowHosts,
       s3Domains: config.s3Domains,
       siteDomains: config.siteDomains,

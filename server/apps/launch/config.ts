@@ -14,6 +14,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { escaped, withoutSecrets } from "../../../shared/base/visible.ts";
 import { trimmed, unquoted } from "../../../shared/base/pasted.ts";
 import { decodeInvite, isInvite } from "../../../shared/peer/invite.ts";
+import { isLoopback } from "../../platform/net/loopback.ts";
 import { type Flags, hint, readArguments } from "../../platform/program/flags.ts";
 import { helpRows } from "./help_layout.ts";
 import { environmentName, type Setting, type SettingKey, settingTable } from "./setting_table.ts";
@@ -295,6 +296,11 @@ function checkTogether(config: Config): void {
   }
   if ([config.https.length > 0, config.httpsLan, config.tlsCert].filter(Boolean).length > 1) {
     throw badUse("Cannot serve HTTPS: use only one of https, https-lan and tls-cert", "https");
+  }
+  const tunnel = config.proxyProtocol.find((range) => isLoopback(range.replace(/\/\d+$/, "")));
+  if (tunnel !== undefined && config.https.length === 0) {
+    const reason = "on this machine, it applies only to the ports of --https";
+    throw badUse(`Cannot use --proxy-protocol ${tunnel}: ${reason}`, tunnel);
   }
   const local = config.https.find(isPrivateName);
   if (local !== undefined && config.acmeDirectory === settingTable.acmeDirectory.fallback) {

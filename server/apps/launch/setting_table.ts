@@ -374,9 +374,14 @@ export const settingTable = {
     allowed: "IP addresses or ranges such as 172.17.0.0/16, separated by commas",
     readItem: readAddressRange,
   }),
+  proxyProtocol: list("proxy-protocol", {
+    help: "TCP proxies and tunnels that must send a PROXY protocol header",
+    allowed: "IP addresses or ranges such as 127.0.0.1, separated by commas",
+    readItem: readAddressRange,
+  }),
   advertise: list("advertise", {
     help: "URLs or multiaddrs at which others reach this node",
-    allowed: "URLs (http://...) or multiaddrs (/ip4/...) separated by commas",
+    allowed: "URLs (http://...) without a path, or multiaddrs (/ip4/...), separated by commas",
     readItem: readAddress,
   }),
   public: toggle("public", "allow reading by CID without a token"),

@@ -334,6 +334,7 @@ function makeHttp(
         domains: config,
         answer: (request) => s3?.(request) ?? Promise.resolve(startingAnswer(request.target)),
       },
+      proxyProtocol: config.proxyProtocol,
       tls: tlsOf(config),
       https: managedHttpsOf({ ...config, allowHosts }, {
         folder: seat.lock.folder,
