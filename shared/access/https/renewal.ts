@@ -92,7 +92,9 @@ export function nextCheckTime(
 ): number {
   const { now, checkedAt = null, checkAfterMs = 6 * hourMs } = check;
   const waitMs = Math.min(retryMsMax, Math.max(checkMsMin, checkAfterMs));
-  return Math.max(blockedUntil(state, now), after(checkedAt, waitMs, now));
+  const checkAt = Math.max(blockedUntil(state, now), after(checkedAt, waitMs, now));
+  // Clients must not ask about an expired certificate. Source: RFC 9773, 4.3
+  return Math.max(checkAt, now) > (state.validity?.to ?? Infinity) ? Infinity : checkAt;
 }
 
 /**

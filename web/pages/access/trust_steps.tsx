@@ -97,20 +97,33 @@ const phones: readonly SystemSteps[] = [{
   ],
 }];
 
-/** The command that verifies the CA and saves it as skyring-ca.pem in the user's home folder. */
+/**
+ * The command that verifies the CA and saves it for npm, as skyring-npm.pem in the home folder.
+ * That file also gets the certificates of NODE_EXTRA_CA_CERTS, which a company's proxy may need.
+ */
 export function caDownloadCommand(ca: PoolCaView, system: string): string {
-  return computers(ca).find(({ label }) => label.toLowerCase() === system)?.steps[0]?.[1] ?? "";
+  const download = computers(ca).find(({ label }) => label.toLowerCase() === system)?.steps[0]?.[1];
+  // Node.js converts the file on Windows, because security software flags `certutil -encode`.
+  const script = "const extra=process.env.NODE_EXTRA_CA_CERTS,home=os.homedir();" +
+    "fs.writeFileSync(home+'/skyring-npm.pem'," +
+    "new(require('crypto').X509Certificate)(fs.readFileSync(home+'/skyring-ca.cer'))+" +
+    "(extra?fs.readFileSync(extra):''))";
+  const combine = system === "windows"
+    ? `node -e "${script}"`
+    // Unlike cat, awk skips an empty argument.
+    : 'awk 1 ~/skyring-ca.pem "$NODE_EXTRA_CA_CERTS" > ~/skyring-npm.pem';
+  return `${download} && ${combine}`;
 }
 
 /** Makes an npm command trust that file. With --cafile, npm would no longer trust its registry. */
 export function withPoolCa(command: string, system: string): string {
   return system === "windows"
-    ? `set "NODE_EXTRA_CA_CERTS=%USERPROFILE%\\skyring-ca.pem" && ${command}`
-    : `env NODE_EXTRA_CA_CERTS="$HOME/skyring-ca.pem" ${command}`;
+    ? `set "NODE_EXTRA_CA_CERTS=%USERPROFILE%\\skyring-npm.pem" && ${command}`
+    : `env NODE_EXTRA_CA_CERTS="$HOME/skyring-npm.pem" ${command}`;
 }
 
 /**
- * Returns the steps to trust the CA on each desktop system. The first command writes a PEM file
+ * Returns the steps to trust the CA on each desktop system. The first command saves a copy
  * only if the fingerprint matches, and later commands use only that verified file.
  */
 function computers({ fingerprint, downloadUrl }: PoolCaView): readonly SystemSteps[] {
@@ -122,7 +135,7 @@ function computers({ fingerprint, downloadUrl }: PoolCaView): readonly SystemSte
       `curl -fsSO ${shellWord(downloadUrl)} && echo '${hash} *skyring-ca.crt' | ${checker} -c && ` +
       "openssl x509 -inform der -in skyring-ca.crt -out ~/skyring-ca.pem",
     ] as const;
-  const pem = "%USERPROFILE%\\skyring-ca.pem";
+  const verified = "%USERPROFILE%\\skyring-ca.cer";
   return [{
     label: "Windows",
     agents: /Windows/,
@@ -130,9 +143,9 @@ function computers({ fingerprint, downloadUrl }: PoolCaView): readonly SystemSte
       [
         `In Command Prompt (not PowerShell), ${verify}`,
         `curl -fsSO "${downloadUrl}" && certutil -hashfile skyring-ca.crt SHA256 | ` +
-        `find "${hash}" && certutil -f -encode skyring-ca.crt "${pem}"`,
+        `find "${hash}" && copy /y skyring-ca.crt "${verified}"`,
       ],
-      ["Let browsers and network drives trust it:", `certutil -user -addstore Root "${pem}"`],
+      ["Let browsers and network drives trust it:", `certutil -user -addstore Root "${verified}"`],
       ["With curl, add --ssl-revoke-best-effort, because this CA has no revocation list."],
     ],
   }, {
