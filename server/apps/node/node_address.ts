@@ -37,6 +37,7 @@ import type { NodeEngines } from "./node_engines.ts";
 
 /** How long a new name must go undisputed, since a busy owner may miss the probes. */
 const storeDelayMs = 4_000;
+const interfaceCheckMs = 10_000;
 
 type AddressParts = CommonParts & { readonly engines: NodeEngines };
 
@@ -50,6 +51,8 @@ export class NodeAddress {
   /** The inputs from which the responders were created, as JSON. */
   #inputs = "";
   #name: string | undefined;
+  /** When the interfaces were last read, and the multiaddrs that the node had then. */
+  #lastCheck = { at: -Infinity, addresses: "" };
   #suffix = "";
   #storeAt: number | undefined;
 
@@ -92,7 +95,9 @@ export class NodeAddress {
     const stored = this.pool.stored().lan;
     const lan = stored ?? this.#proposal();
     const name = member && lan?.port === seat.port ? lan.name : undefined;
-    const inputs = JSON.stringify([name, readOnly, roster?.lineage, addresses]);
+    this.#checkInterfaces(addresses);
+    const places = onePerSubnet(this.#interfaces);
+    const inputs = JSON.stringify([name, readOnly, roster?.lineage, places]);
     if (inputs === this.#inputs) {
       if (stored === undefined && lan !== undefined && !readOnly) this.#settle(lan);
       return;
@@ -100,15 +105,39 @@ export class NodeAddress {
     this.#inputs = inputs;
     this.#name = name;
     this.#storeAt = undefined;
-    this.#interfaces = lanInterfaces().filter(({ ip }) => hostsOf(addresses).includes(ip));
     // New responders probe first, so a node that regains its quorum yields to its successor.
     void this.#stopResponders();
     const priority = priorityOf({ hasQuorum: !readOnly, hasHttps: config.httpsLan });
-    this.#responders = name === undefined
-      ? []
-      : onePerSubnet(this.#interfaces).map((place) =>
-        new NameResponder({ ...place, name, pool: this.#poolTag(), priority, log })
-      );
+    this.#responders = name === undefined ? [] : places.map((place) =>
+      new NameResponder({
+        ...place,
+        // Deno does not report on which interface an IPv6 query arrived.
+        ipv6Zone: places.length === 1 ? place.ipv6Zone : undefined,
+        name,
+        pool: this.#poolTag(),
+        priority,
+        isMemberAddress: (ip) => this.#isMemberAddress(ip),
+        log,
+      })
+    );
+  }
+
+  /** An interface can be disabled or recreated without any change to the node's addresses. */
+  #checkInterfaces(addresses: readonly string[]): void {
+    const check = { at: performance.now(), addresses: addresses.join() };
+    const isDue = check.at - this.#lastCheck.at >= interfaceCheckMs;
+    if (!isDue && check.addresses === this.#lastCheck.addresses) return;
+    this.#lastCheck = check;
+    this.#interfaces = lanInterfaces().filter(({ ip }) => hostsOf(addresses).includes(ip));
+    this.#responders.forEach((responder) => responder.checkSocket());
+  }
+
+  /** Includes offline members, whose records a reflector may still have in its cache. */
+  #isMemberAddress(ip: string): boolean {
+    const { netmap } = this.#parts.network;
+    return (netmap.roster()?.members ?? []).some(({ id }) =>
+      hostsOf(netmap.profileOf(id)?.addresses ?? []).includes(ip)
+    );
   }
 
   /** See `HttpConfig.poolOrigin`. */

@@ -7,6 +7,11 @@ import { isLoopback } from "./loopback.ts";
 const lanRanges = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16"];
 /** Bridges that lead only to this machine's containers and virtual machines. */
 const internalBridge = /^(docker|podman|cni|virbr|lx[cd]br|br-[\da-f]{12}$)/;
+/** The same for WSL, Hyper-V, VirtualBox and VMware. */
+const hostOnlyAdapter =
+  /^(vEthernet \((WSL|Default Switch)|vboxnet|VirtualBox|vmnet|VMware Network)/;
+/** Windows may give VirtualBox's adapter a generic name, such as "Ethernet 2". */
+const virtualBoxMac = /^0a:00:27:/;
 /** IP tunnels, such as those of WireGuard and OpenVPN, have no hardware address. */
 const tunnelMac = "00:00:00:00:00:00";
 
@@ -14,6 +19,8 @@ const tunnelMac = "00:00:00:00:00:00";
 export interface LanInterface {
   readonly ip: string;
   readonly cidr: string;
+  /** The zone of its link-local IPv6 address, if it has one. */
+  readonly ipv6Zone?: string | undefined;
 }
 
 /** The host that a visitor used, and the visitor's IP address. */
@@ -24,17 +31,28 @@ export interface DirectVisit {
 
 /** This machine's interfaces on private networks, without VPNs and internal bridges. */
 export function lanInterfaces(all = networkInterfaces()): LanInterface[] {
-  return Object.entries(all)
-    .flatMap(([name, addresses = []]) => internalBridge.test(name) ? [] : addresses)
-    .filter(({ address, mac }) => mac !== tunnelMac && isInRanges(address, lanRanges))
-    .flatMap(({ address: ip, cidr }) => cidr && !cidr.endsWith("/32") ? [{ ip, cidr }] : []);
+  return Object.entries(all).flatMap(([label, addresses = []]) => {
+    // An alias such as eth0:1 is listed without its interface's hardware address.
+    const name = label.replace(/:\w+$/, "");
+    const siblings = all[name] ?? addresses;
+    const mac = siblings[0]?.mac ?? tunnelMac;
+    if (internalBridge.test(name) || hostOnlyAdapter.test(name)) return [];
+    if (mac === tunnelMac || virtualBoxMac.test(mac)) return [];
+    const linkLocal = siblings.find(({ address }) => address.startsWith("fe80:"));
+    const ipv6Zone = linkLocal && (Deno.build.os === "windows" ? String(linkLocal.scopeid) : name);
+    return addresses.flatMap(({ address: ip, cidr }) =>
+      cidr && !cidr.endsWith("/32") && isInRanges(ip, lanRanges) ? [{ ip, cidr, ipv6Zone }] : []
+    );
+  });
 }
 
-/** Keeps the first interface of each subnet, so that a node cannot be its own standby. */
+/** Keeps one interface of each subnet, so that a node cannot be its own standby. */
 export function onePerSubnet(interfaces: readonly LanInterface[]): LanInterface[] {
-  return interfaces.filter((one) =>
-    one === interfaces.find(({ cidr }) => isInRanges(one.ip, [cidr]))
-  );
+  return interfaces.filter((one) => {
+    const candidates = interfaces.filter(({ cidr }) => isInRanges(one.ip, [cidr]));
+    // Deno also lists disabled interfaces. They keep their IPv4 address, but lose the IPv6 one.
+    return one === (candidates.find(({ ipv6Zone }) => ipv6Zone !== undefined) ?? candidates[0]);
+  });
 }
 
 /** Whether a visitor came without a router, VPN or forwarded port, none of which mDNS crosses. */

@@ -1,7 +1,7 @@
 // An mDNS socket for one network interface. By itself, the library sends on only one interface,
 // and polls for new ones.
 
-import { createSocket, type RemoteInfo } from "node:dgram";
+import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
 // @ts-types="@types/multicast-dns"
 import multicastDns from "multicast-dns";
 import { isInRanges } from "./address_ranges.ts";
@@ -10,44 +10,90 @@ import type { LanInterface } from "./lan_interfaces.ts";
 /** Queries from any other port come from simple resolvers, which need a unicast response. */
 export const mdnsPort = 5353;
 const multicastGroup = "224.0.0.251";
+const ipv6Group = "ff02::fb";
 
 export type MdnsQuery = multicastDns.QueryPacket;
 export type MdnsResponse = multicastDns.ResponseOutgoingPacket;
-export type MdnsSocket = Pick<multicastDns.MulticastDNS, "query" | "respond" | "destroy">;
+
+/** Sends on one interface. */
+export interface MdnsSocket {
+  query(questions: multicastDns.QueryOutgoingPacket["questions"]): void;
+  /** Without `to`, the response is multicast. */
+  respond(response: MdnsResponse, to?: RemoteInfo): void;
+  /** Whether the interface was recreated. The socket must then be replaced. */
+  isOrphaned(): boolean;
+  destroy(onClosed?: () => void): void;
+}
 
 interface NameListener {
   readonly name: string;
   onQuery(query: MdnsQuery, from: RemoteInfo): void;
-  onRecords(records: MdnsResponse["answers"]): void;
+  onRecords(records: MdnsResponse["answers"], from: RemoteInfo): void;
   onError(error: unknown): void;
 }
 
 /** Reports the questions and records for one name that come from the interface's subnet. */
-export function openMdnsSocket({ ip, cidr }: LanInterface, listener: NameListener): MdnsSocket {
+export function openMdnsSocket(
+  { ip, cidr, ipv6Zone }: LanInterface,
+  listener: NameListener,
+): MdnsSocket {
   const socket = createSocket({ type: "udp4", reuseAddr: true });
+  const ipv4 = joinGroup(socket, { ...listener, group: multicastGroup, local: ip, cidr });
+  ipv4.on("response", ({ answers = [], additionals = [] }, from) => {
+    const records = [...answers, ...additionals]
+      .filter(({ name }) => name.toLowerCase() === listener.name);
+    if (records.length === 0 || from.port !== mdnsPort) return;
+    if (isInRanges(from.address, [cidr])) listener.onRecords(records, from);
+  });
+  // Android also asks over IPv6, and waits for that response. Nodes compare claims only over IPv4.
+  const ipv6 = ipv6Zone === undefined ? undefined : joinGroup(
+    createSocket({ type: "udp6", reuseAddr: true, ipv6Only: true }),
+    // Errors are ignored, because the name still resolves without IPv6.
+    { ...listener, onError() {}, group: ipv6Group, local: `::%${ipv6Zone}`, cidr: "fe80::/10" },
+  );
+  return {
+    query: (questions) => ipv4.query(questions),
+    respond(response, to) {
+      if (to?.family !== "IPv6") ipv4.respond(response, to);
+      if (to?.family !== "IPv4") ipv6?.respond(response, to);
+    },
+    isOrphaned() {
+      try {
+        socket.addMembership(multicastGroup, ip);
+        return true;
+      } catch {
+        return false; // Joining fails while the earlier membership exists.
+      }
+    },
+    destroy(onClosed) {
+      ipv6?.destroy();
+      ipv4.destroy(onClosed);
+    },
+  };
+}
+
+/** Joins `group` on the interface `local`, and reports the queries that come from `cidr`. */
+function joinGroup(
+  socket: Socket,
+  { group, local, cidr, ...listener }: NameListener & Record<"group" | "local" | "cidr", string>,
+): multicastDns.MulticastDNS {
   socket.once("listening", () => {
     try {
-      socket.addMembership(multicastGroup, ip);
-      socket.setMulticastInterface(ip);
+      socket.addMembership(group, local);
+      socket.setMulticastInterface(local);
       socket.setMulticastTTL(255);
       socket.setMulticastLoopback(true);
     } catch (error) {
       listener.onError(error);
     }
   });
-  const hasName = ({ name }: { readonly name: string }) => name.toLowerCase() === listener.name;
-  const mdns = multicastDns({ socket, multicast: false });
+  const mdns = multicastDns({ socket, ip: group, multicast: false });
   mdns.on("error", listener.onError);
   mdns.on("query", (query, from) => {
     // A unicast response repeats the questions, so more than one would amplify traffic.
-    const questions = query.questions?.filter(hasName).slice(0, 1) ?? [];
-    if (questions.length === 0 || from.port === 0 || !isInRanges(from.address, [cidr])) return;
-    listener.onQuery({ ...query, questions }, from);
-  });
-  mdns.on("response", ({ answers = [], additionals = [] }, from) => {
-    const records = [...answers, ...additionals].filter(hasName);
-    if (records.length === 0 || from.port !== mdnsPort) return;
-    if (isInRanges(from.address, [cidr])) listener.onRecords(records);
+    const question = query.questions?.find(({ name }) => name.toLowerCase() === listener.name);
+    if (question === undefined || from.port === 0 || !isInRanges(from.address, [cidr])) return;
+    listener.onQuery({ ...query, questions: [question] }, from);
   });
   return mdns;
 }

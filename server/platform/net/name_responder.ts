@@ -5,7 +5,11 @@
 // Source: RFC 6762, sections 6 to 10
 
 import type { RemoteInfo } from "node:dgram";
-import { type ClaimState, resolveClaim } from "../../../shared/cluster/membership/name_claim.ts";
+import {
+  type Claimant,
+  type ClaimState,
+  resolveClaim,
+} from "../../../shared/cluster/membership/name_claim.ts";
 import type { Log } from "../work/log.ts";
 import type { LanInterface } from "./lan_interfaces.ts";
 import {
@@ -27,34 +31,42 @@ const announcementCount = 3;
 const announcementMs = 1_200;
 /** Limits the rate of multicast responses, but lets each probe have one. */
 const responseGapMs = 200;
+/** The wait for the TXT record of a reflected address. It ends before the remaining probes do. */
+const identifyMs = 600;
 
 interface ResponderOptions extends LanInterface {
   readonly name: string;
   readonly pool: string;
   readonly priority: number;
+  readonly isMemberAddress: (ip: string) => boolean;
   readonly log: Log;
 }
 
 /** Starts probing when it is created. */
 export class NameResponder {
   readonly #options: ResponderOptions;
+  readonly #openSocket: () => MdnsSocket;
   #socket: MdnsSocket | undefined;
   #state: ClaimState | undefined;
   /** The next probe or announcement. */
   #timer: ReturnType<typeof setTimeout> | undefined;
   #respondedAt = -Infinity;
+  /** A reflected address whose TXT record has been requested. */
+  #unidentified: { readonly ip: string; readonly timer: ReturnType<typeof setTimeout> } | undefined;
 
   constructor(options: ResponderOptions, open: typeof openMdnsSocket = openMdnsSocket) {
     this.#options = options;
-    this.#socket = open(options, {
-      name: options.name,
-      onQuery: (query, from) => this.#onQuery(query, from),
-      onRecords: (records) => this.#onRecords(records),
-      onError: (error) => {
-        options.log.warn("mdns_name_failed", { ip: options.ip, error });
-        void this.stop();
-      },
-    });
+    this.#openSocket = () =>
+      open(options, {
+        name: options.name,
+        onQuery: (query, from) => this.#onQuery(query, from),
+        onRecords: (records, from) => this.#onRecords(records, from),
+        onError: (error) => {
+          options.log.warn("mdns_name_failed", { ip: options.ip, error });
+          void this.stop();
+        },
+      });
+    this.#socket = this.#openSocket();
     this.probe();
   }
 
@@ -69,10 +81,20 @@ export class NameResponder {
     this.#probe(probeCount, this.#state === "conflict" ? conflictProbeMs : probeMs);
   }
 
+  /** Replaces the socket if its interface was recreated, even with the same address. */
+  checkSocket(): void {
+    if (!this.#socket?.isOrphaned()) return;
+    this.#socket.destroy();
+    this.#socket = this.#openSocket();
+    if (this.#state === "answering") this.#announce(announcementCount);
+    else this.probe();
+  }
+
   stop(): Promise<void> {
     const socket = this.#socket;
     this.#socket = undefined;
     clearTimeout(this.#timer);
+    this.#stopIdentifying();
     return new Promise((resolve) => socket ? socket.destroy(resolve) : resolve());
   }
 
@@ -101,13 +123,43 @@ export class NameResponder {
     this.#multicast();
   }
 
-  #onRecords(records: MdnsResponse["answers"]): void {
+  #onRecords(records: MdnsResponse["answers"], from: RemoteInfo): void {
     const [ip] = records.flatMap((one) => one.type === "A" && one.ttl !== 0 ? [one.data] : []);
     const [text = ""] = records.flatMap((one) => one.type === "TXT" ? [String(one.data)] : []);
     const [, pool, priority] = /^skyring=(\w+),priority=(\d+)$/.exec(text) ?? [];
+    if (ip === undefined) return;
+    if (pool === undefined && from.address !== ip) return this.#identify(ip);
+    if (ip === this.#unidentified?.ip) this.#stopIdentifying();
+    if (ip === this.#options.ip && pool === this.#options.pool) return;
+    this.#onClaim({ ip, pool, priority: Number(priority) });
+  }
+
+  /**
+   * Finds out whether a reflected address is a stranger's. A reflector answers from its cache with
+   * only the requested record type, even for a node that has just failed.
+   */
+  #identify(ip: string): void {
+    const { name, isMemberAddress } = this.#options;
+    if (ip === this.#options.ip || isMemberAddress(ip) || this.#unidentified !== undefined) return;
+    const stranger = { ip, pool: undefined, priority: 0 };
+    // Asking again would only trigger another response, and so on without end.
+    if (this.#state === "conflict") return this.#onClaim(stranger);
+    const timer = setTimeout(() => {
+      this.#stopIdentifying();
+      this.#onClaim(stranger);
+    }, identifyMs);
+    this.#unidentified = { ip, timer };
+    this.#socket?.query([{ name, type: "A" }, { name, type: "TXT" }]);
+  }
+
+  #stopIdentifying(): void {
+    clearTimeout(this.#unidentified?.timer);
+    this.#unidentified = undefined;
+  }
+
+  #onClaim(other: Claimant): void {
     const self = { ...this.#options, isAnswering: this.#state === "answering" };
-    if (ip === undefined || ip === self.ip && pool === self.pool) return;
-    const next = resolveClaim(self, { ip, pool, priority: Number(priority) });
+    const next = resolveClaim(self, other);
     if (next !== "answering") this.#enter(next);
     else if (self.isAnswering) this.#announce(announcementCount);
     // Two responders that collide both withdraw, so one of them must take the name back quickly.

@@ -116,7 +116,7 @@ function Drive({ url, name }: DevicesView) {
 }
 
 /** rclone names its cache after the remote. With a saved remote, unsent edits survive a restart. */
-function CachedDrive({ url, name, made, ca, userAgent }: DevicesView) {
+function CachedDrive({ url, fallbackUrl, name, made, ca, userAgent }: DevicesView) {
   const isWindows = /Windows/.test(userAgent);
   const settings = [`url=${url}dav/`, `user=${name}`].map(isWindows ? windowsWord : shellWord);
   const create = `rclone config create skyring-drive webdav vendor=owncloud ${settings.join(" ")}`;
@@ -141,6 +141,16 @@ function CachedDrive({ url, name, made, ca, userAgent }: DevicesView) {
           {isWindows ? "Command Prompt" : "a terminal"}, give it the key's secret:
           <Command text={configure} />
         </li>
+        {fallbackUrl && fallbackUrl !== url && !isWindows && (
+          <li>
+            On Linux, use your distribution's package, because the build from rclone.org cannot
+            resolve .local names. If rclone reports a failed lookup, switch to one machine's
+            address:
+            <Command
+              text={`rclone config update skyring-drive ${shellWord(`url=${fallbackUrl}dav/`)}`}
+            />
+          </li>
+        )}
         {ca && <li>Follow the steps under "Trust this pool's certificate".</li>}
         <li>
           Mount the drive until you press Ctrl-C. Files are downloaded when you open them. The cache
