@@ -55,6 +55,9 @@ export const deviceLoginAnswer = answer(
     deviceCode: v.pipe(text, v.description("The secret with which the computer polls")),
     userCode: v.pipe(text, v.description("The code that the user enters at `url`")),
     url: v.pipe(text, v.startsWith("/")),
+    shortUrl: v.optional(
+      v.pipe(text, v.startsWith("/"), v.description("A page that finds the request by its code")),
+    ),
     expiresInMs: count,
   }),
 );

@@ -356,7 +356,10 @@ function tokenServices(
 }
 
 /** Stubs for the services that need a real node, which this fixture does not run. */
-const absentServices: Pick<Services, "callNode" | "thumbnails" | "fingers" | "poolSettings"> = {
+const absentServices: Pick<
+  Services,
+  "callNode" | "findRemoteDevice" | "thumbnails" | "fingers" | "poolSettings"
+> = {
   poolSettings: {
     get: () => 3,
     list: () =>
@@ -364,6 +367,7 @@ const absentServices: Pick<Services, "callNode" | "thumbnails" | "fingers" | "po
     change: () => Promise.resolve(),
   },
   callNode: () => Promise.reject(new SkyringError("not_found", "Cannot find that node")),
+  findRemoteDevice: () => Promise.resolve(undefined),
   thumbnails: { of: () => Promise.resolve(undefined) },
   fingers: () => Promise.resolve(null),
 };

@@ -74,7 +74,7 @@ function dataOf(members: Readonly<Record<string, unknown>>): ErrorData {
   return data;
 }
 
-/** What helps when Deno or Node.js refuses a certificate. */
+/** What helps when Deno or Node.js refuses a certificate or a redirect. */
 const cures: readonly (readonly [RegExp, string])[] = [
   [
     /UnknownIssuer|unable to (verify|get)|self-signed/,
@@ -85,6 +85,7 @@ const cures: readonly (readonly [RegExp, string])[] = [
     /CaUsedAsEndEntity/,
     "its certificate is a CA certificate; create one with basicConstraints=CA:FALSE",
   ],
+  [/(encountered|unexpected) redirect/i, "it redirects; use the final URL, usually with https://"],
 ];
 
 /** The error of a request that got no answer from `base`. @throws never */

@@ -6,6 +6,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import type { NodeSnapshot, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { PoolHistory } from "../../../shared/cluster/membership/pool_history.ts";
 import type { Ticket } from "../../../shared/peer/admission.ts";
+import type { FindDevice } from "../../engine/access/people/device_logins.ts";
 import type { Sets } from "../../engine/files/sets/set_service.ts";
 import type { HealLine } from "../../engine/upkeep/replication/heal.ts";
 import type { OfflineBlock } from "../../engine/upkeep/replication/offline_blocks.ts";
@@ -193,6 +194,7 @@ export interface Services {
    * Sends a request to any node of the pool, to read its log or manage its settings and backups.
    */
   readonly callNode: CallNode;
+  readonly findRemoteDevice: FindDevice;
   readonly policies: Policies;
   readonly voters: Voters;
   readonly certificates: Pick<PoolCertificates, "request" | "list" | "change">;

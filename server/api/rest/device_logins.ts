@@ -24,7 +24,12 @@ export function routeDeviceLogins(app: App, services: Services): void {
       const from = addressOf(raw, { config: services.config, connection });
       const { computer } = await readJson(raw, startShape);
       const { request, ...codes } = startDeviceLogin(services, { computer, from });
-      return jsonResponse({ ...codes, url: `/ui/connect?${new URLSearchParams(request)}` });
+      const shortUrl = "/ui/connect";
+      return jsonResponse({
+        ...codes,
+        shortUrl,
+        url: `${shortUrl}?${new URLSearchParams(request)}`,
+      });
     },
   });
   route(app, "POST /api/device-logins/poll", {

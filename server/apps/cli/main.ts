@@ -72,7 +72,7 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
     });
     return code ?? exitCodes.done;
   } catch (error) {
-    const isGuessed = advice !== undefined && hasCode(error, "unreachable");
+    const isGuessed = !verb.choosesNodes && advice !== undefined && hasCode(error, "unreachable");
     throw isGuessed
       ? new Error(`Cannot reach ${urls.join(", ")}: ${advice}`, { cause: error })
       : error;

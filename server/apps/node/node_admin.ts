@@ -49,6 +49,7 @@ export function makeAdmin(
     nodes: view.nodes,
     handlers: {
       "login.redeem": ({ code }) => parts.codes.take(code, [tokens.own, ...tokens.others]),
+      "device.find": ({ code }) => parts.engines.accounts.deviceRequests.get(code) ?? null,
       "log.read": (filter) => log.read(filter),
       "settings.read": () => settings.list(live),
       "settings.own": () => Object.fromEntries(poolFlags.map((flag) => [flag, live.own(flag)])),

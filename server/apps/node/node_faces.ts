@@ -1,7 +1,7 @@
 // Makes the HTTP app and the line protocol of a node over its parts.
 
 import type { PoolHistory } from "../../../shared/cluster/membership/pool_history.ts";
-import { isRefusal } from "../../../shared/base/errors.ts";
+import { isRefusal, undefinedIf } from "../../../shared/base/errors.ts";
 import { asNodeId } from "../../../shared/base/ids.ts";
 import {
   addressesToInvite,
@@ -95,11 +95,26 @@ export function makeApp(
     findJob: actions.job,
   });
   const poolSettings = makePoolSettings(options, options.callNode);
-  const services: Services = { ...makeServices(options), operations, undoFor, poolSettings };
+  const services: Services = {
+    ...makeServices(options),
+    operations,
+    undoFor,
+    poolSettings,
+    findRemoteDevice: (code) => findRemoteDevice(options, code),
+  };
   const app = createApp(
     config.allowDespiteLock ? services : { ...services, ...guardedOrders(services) },
   );
   return { app, startCommandSweep: () => sweepCommands(options, services) };
+}
+
+async function findRemoteDevice(
+  { network, callNode }: NodeFacesOptions,
+  code: string,
+): ReturnType<Services["findRemoteDevice"]> {
+  const calls = network.netmap.aliveOthers().map((id) => callNode(id, "device.find", { code }));
+  const found = await Promise.all(calls.map((call) => undefinedIf(isRefusal, call)));
+  return found.find(Boolean) ?? undefined;
 }
 
 function sweepCommands({ workers, network, engines }: NodeFacesOptions, services: Services): void {
@@ -121,7 +136,7 @@ function sweepCommands({ workers, network, engines }: NodeFacesOptions, services
 
 function makeServices(
   options: NodeFacesOptions,
-): Omit<Services, "operations" | "undoFor" | "poolSettings"> {
+): Omit<Services, "operations" | "undoFor" | "poolSettings" | "findRemoteDevice"> {
   const { config, seat, log, disk, network, engines, workers, view, events } = options;
   return {
     caller: tokenHolder,

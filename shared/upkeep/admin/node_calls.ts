@@ -18,6 +18,12 @@ const draft = v.object({ draft: text, target: text, recoveryFile: text, notes: v
 export const nodeCalls = {
   /** Uses up a login code. It changes no setting, so `--control self` allows it. */
   "login.redeem": { isRead: true, input: v.object({ code: text }), output: flag },
+  /** Finds a request of `skyring connect` by its user code. */
+  "device.find": {
+    isRead: true,
+    input: v.object({ code: text }),
+    output: v.nullable(v.object({ computer: text, from: text, id: text })),
+  },
   "log.read": {
     isRead: true,
     input: v.object({ level, words: v.array(text) }),

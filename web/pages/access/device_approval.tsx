@@ -8,6 +8,7 @@ import { TextNotice } from "../base/picture.tsx";
 
 interface ApprovalView extends FormOutcome {
   readonly request: DeviceRequest;
+  readonly code: string;
   readonly state: DeviceLoginState["state"];
   /** Undefined for the admin token. */
   readonly user: string | undefined;
@@ -24,14 +25,24 @@ export function ApprovalPage({ view, frame }: PageProps<ApprovalView>) {
   );
 }
 
-function Question({ request, state, user }: ApprovalView) {
+function Question({ request, code, state, user }: ApprovalView) {
+  if (user === undefined) {
+    return <p>The admin token has no files to sync. Log in as a user, and open this link again.</p>;
+  }
+  if (request.id === "") {
+    return (
+      <form method="post" action="/ui/connect" class="stack">
+        <CodeField code="" />
+        <div class="tools">
+          <button type="submit" class="btn btn-main">Continue</button>
+        </div>
+      </form>
+    );
+  }
   if (state === "expired") {
     return <p>This link has expired or is incomplete. Run the command again.</p>;
   }
   if (state !== "pending") return <p>This link has already been used: the request was {state}.</p>;
-  if (user === undefined) {
-    return <p>The admin token has no files to sync. Log in as a user, and open this link again.</p>;
-  }
   return (
     <form method="post" action="/ui/connect" class="stack">
       <p>
@@ -43,13 +54,25 @@ function Question({ request, state, user }: ApprovalView) {
         They could then read and delete your files. Continue only if you ran the command yourself.
       </TextNotice>
       <Hidden {...request} />
-      <div class="fields">
-        <TextField label="Code from your terminal" name="code" placeholder="XXXX-XXXX" required />
-      </div>
+      <CodeField code={code} />
       <div class="tools">
         <button type="submit" class="btn btn-main">Approve</button>
         <button type="submit" class="btn" name="deny" value="1" formnovalidate>Deny</button>
       </div>
     </form>
+  );
+}
+
+function CodeField({ code }: Pick<ApprovalView, "code">) {
+  return (
+    <div class="fields">
+      <TextField
+        label="Code from your terminal"
+        name="code"
+        value={code}
+        placeholder="XXXX-XXXX"
+        required
+      />
+    </div>
   );
 }

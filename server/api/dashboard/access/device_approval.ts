@@ -4,6 +4,7 @@ import type { DeviceRequest } from "../../../../shared/api/login_answers.ts";
 import { ApprovalPage } from "../../../../web/pages/access/device_approval.tsx";
 import {
   decideDeviceLogin,
+  findDeviceLogin,
   readRequestState,
 } from "../../../engine/access/people/device_logins.ts";
 import type { App } from "../../app/routes.ts";
@@ -13,7 +14,7 @@ import type { Ui } from "../base/page_routes.ts";
 /** Adds the page and its form. */
 export function routeDeviceApproval(app: App, ui: Ui): void {
   const { services } = ui;
-  const { form } = formPage(app, {
+  const { form, show } = formPage<DeviceRequest>(app, {
     ui,
     path: "/ui/connect",
     access: "member",
@@ -21,14 +22,22 @@ export function routeDeviceApproval(app: App, ui: Ui): void {
       approved: "Approved. Return to the terminal, where the setup continues.",
       denied: "Denied. The computer has no access.",
     },
-    async render({ frame, outcome, ...asked }) {
-      const request = requestIn(asked);
+    async render({ frame, outcome, secret: found, ...asked }) {
+      const request = found ?? requestIn(asked);
+      // Only a code that the user has just typed is filled in, never one from a link.
+      const code = found === null ? "" : fieldOf(asked, "code");
       const state = await readRequestState(services, request.id);
-      const view = { ...outcome, request, state, user: services.caller.name };
+      const view = { ...outcome, request, code, state, user: services.caller.name };
       return ApprovalPage({ frame, view });
     },
   });
   form("/ui/connect", async (asked) => {
+    if (!asked.fields.has("id")) {
+      return await show(
+        asked,
+        await findDeviceLogin(services, fieldOf(asked, "code").slice(0, 32)),
+      );
+    }
     const code = asked.fields.has("deny") ? undefined : fieldOf(asked, "code");
     await decideDeviceLogin(services, { ...requestIn(asked), code });
     return `/ui/connect?done=${code === undefined ? "denied" : "approved"}`;

@@ -3,7 +3,7 @@
 import { spawn } from "node:child_process";
 import { hostname } from "node:os";
 import { deviceLoginAnswer, deviceStateAnswer } from "../../../../shared/api/login_answers.ts";
-import { hasCode, isRefusal } from "../../../../shared/base/errors.ts";
+import { isRefusal, isSkyringError, SkyringError } from "../../../../shared/base/errors.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
@@ -19,16 +19,24 @@ export async function obtainKey(command: Command, origin: string): Promise<strin
   const post = (path: string, json: object) =>
     client.json("POST", `/api/device-logins${path}`, { json, quietMs, isRepeatable: true });
   const started = await post("", { computer: hostname().slice(0, 64) }).catch((error) => {
+    if (!isSkyringError(error) || "base" in error.data) throw error;
+    if (error.code !== "unauthorized") {
+      const text = `Cannot connect to ${origin}. ${error.message}`;
+      throw new SkyringError(error.code, text, { cause: error, data: error.data });
+    }
     // Up to 0.7.0, this path requires a token, like any unknown one.
-    if (!hasCode(error, "unauthorized")) throw error;
     const advice = 'upgrade it, or create a key under "Connect a device" and run skyring login URL';
     throw new Error(`Cannot connect: ${origin} is older than 0.8.0; ${advice}`);
   });
-  const { deviceCode, userCode, url, expiresInMs } = readShape(deviceLoginAnswer, started);
+  const { deviceCode, userCode, url, shortUrl, expiresInMs } = readShape(
+    deviceLoginAnswer,
+    started,
+  );
   const { href } = new URL(origin + url);
   terminal.complain(
-    `Your code is ${printable(userCode)}. Enter it on this page, from any device:\n\n  ${href}\n\n`,
+    `Your code is ${printable(userCode)}\nEnter it on this page:\n\n  ${href}\n\n`,
   );
+  if (shortUrl) terminal.complain(`On another device, open ${new URL(origin + shortUrl)}\n\n`);
   if (!flags.has("no-browser")) openBrowser(href);
   for (const deadline = now() + expiresInMs; now() < deadline;) {
     await waitFor(pollMs, signal);

@@ -2,6 +2,7 @@
 // as a service. It keeps a working login, so it can be repeated after any step has failed.
 
 import { createHash, X509Certificate } from "node:crypto";
+import { withScheme } from "../../../../shared/access/address/origins.ts";
 import { keyIdIn } from "../../../../shared/access/people/account_forms.ts";
 import { hasCode, undefinedIf } from "../../../../shared/base/errors.ts";
 import { SkyringClient } from "../../../../web/client/skyring_client.ts";
@@ -18,13 +19,14 @@ import {
   pathPlaces,
   programFile,
 } from "../../../platform/program/program.ts";
-import { readPath } from "../../../platform/program/typed_values.ts";
+import { itemsOf, readPath } from "../../../platform/program/typed_values.ts";
 import { fetchCaller } from "../../../sync/computer/pool_updates.ts";
 import { openRoot } from "../../../sync/computer/whole_view.ts";
 import { requireItsDisk } from "../../../sync/sync_root.ts";
 import { startDeno } from "../../launch/deno_program.ts";
 import { obtainKey } from "../base/browser_approval.ts";
 import { acceptChains, answeringFirst, originsOf } from "../base/node_choice.ts";
+import { pathIn, resolveOrigin } from "../base/typed_address.ts";
 import { loginVerb } from "./login_verbs.ts";
 
 /** The `connect` command. */
@@ -46,12 +48,13 @@ export const connectVerb: Verb = {
 };
 
 async function connect(command: Command): Promise<ExitCode | void> {
-  const { args: { operands, flags }, terminal, signal } = command;
+  const { args: { flags }, terminal, signal } = command;
   const unused = ["node", "token", "hide-names"].find((flag) => flags.has(flag));
   if (unused) throw misuse(`Cannot use --${unused} with connect: use skyring login and sync`);
   const root = readPath(flags.get("folder") ?? "~/Skyring", pathPlaces());
   if ("doubt" in root) throw misuse(`Cannot use --folder: ${root.doubt}`);
-  const [typed, fingerprint] = [originsOf(operands.join()), flags.get("ca")];
+  const typed = await readOperands(command);
+  const fingerprint = flags.get("ca");
   const ca = fingerprint === undefined ? undefined : await fetchCa(typed, { fingerprint, signal });
   if (ca !== undefined) acceptChains([ca]);
   const secured = typed.map((url) => ca === undefined ? url : withScheme(url, "https"));
@@ -68,6 +71,20 @@ async function connect(command: Command): Promise<ExitCode | void> {
   requireItsDisk(root.path);
   openRoot(root.path, caller);
   return await installSync(command, root.path);
+}
+
+/** Returns the origins of the typed addresses. @throws {SkyringError} bad_setting */
+async function readOperands(command: Command): Promise<string[]> {
+  const { args: { operands, flags }, terminal } = command;
+  const origins = originsOf(operands.join());
+  const addresses = itemsOf(operands.join());
+  // A path is no error, because the URL of any dashboard page identifies the pool.
+  for (const path of addresses.map(pathIn).filter(Boolean)) {
+    terminal.warn(`ignoring the path ${path}: Skyring cannot be served under a sub-path`);
+  }
+  const saved = flags.has("force") ? undefined : readLogin(homeFolder());
+  if (flags.has("ca") || origins.some((url) => saved?.urls.includes(url))) return origins;
+  return [...new Set(await Promise.all(addresses.map((one) => resolveOrigin(one, command))))];
 }
 
 /** Downloads the pool CA over HTTP, and verifies it. @returns its PEM text */
@@ -87,12 +104,6 @@ async function fetchCa(
   }
   const advice = 'copy the command from "Connect a device" again, or ask your admin';
   throw new Error(`Cannot trust ${plain[0]}: it has no pool CA with this fingerprint; ${advice}`);
-}
-
-/** With --https-lan, one port serves both schemes. */
-function withScheme(url: string, scheme: "http" | "https"): string {
-  const { hostname, port, protocol } = new URL(url);
-  return new URL(`${scheme}://${hostname}:${port || (protocol === "https:" ? 443 : 80)}`).origin;
 }
 
 /**

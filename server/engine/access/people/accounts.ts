@@ -4,7 +4,9 @@
 // store it; a slower node receives it later. A restarted node rejects users until it has caught up.
 
 import { keysPauseAt } from "../../../../shared/access/people/sso.ts";
+import type { DeviceRequest } from "../../../../shared/api/login_answers.ts";
 import type { VisitorAnswer, VisitorQuestion } from "../../../../shared/api/people_answers.ts";
+import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { type LoginOrigin, Logins, tokenOwner } from "../auth/logins.ts";
 import { isSame } from "../auth/signing.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
@@ -105,6 +107,8 @@ export class Accounts implements Visitors {
   readonly tabLogins: TabLogins;
   /** Limits each user's wrong codes on the page that approves a computer. */
   readonly deviceAttempts: Attempts = new Attempts("code");
+  /** The latest requests of `skyring connect` at this node, by user code. */
+  readonly deviceRequests: RecentMap<string, DeviceRequest> = new RecentMap(256);
   #known: { readonly directory: Promise<Directory>; readonly cleared: number } | undefined;
   readonly #startedAt: number;
   #displayNames: ReadonlyMap<string, string> = new Map();

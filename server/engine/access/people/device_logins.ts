@@ -5,7 +5,8 @@
 //   user code     MAC of the link's fields        typed in, so a link alone approves nothing
 //
 // Nothing is stored until a user decides. So each step can reach a different node, and requests
-// without a login use neither storage nor memory.
+// without a login use no storage. A node remembers its latest requests only so that a user can find
+// one by its code, instead of typing the link.
 
 import { Buffer } from "node:buffer";
 import * as v from "valibot";
@@ -32,6 +33,9 @@ const decisionRecords = {
   isUrgent: true,
 } as const;
 
+/** Asks the online nodes for the request that has this user code. */
+export type FindDevice = (code: string) => Promise<DeviceRequest | undefined>;
+
 type Decision = v.InferOutput<typeof decisionRecords.shape>;
 type DevicePorts = PeoplePorts & { readonly shareKey: () => Uint8Array };
 
@@ -42,8 +46,28 @@ export function startDeviceLogin(
 ): { request: DeviceRequest; deviceCode: string; userCode: string; expiresInMs: number } {
   const deviceCode = `${(ports.now() + lifetimeMs).toString(36)}.${randomId()}`;
   const request = { computer: checkedLabel(computer), from, id: idOf(deviceCode) };
-  const userCode = userCodeOf(request, ports).replace(/^..../, "$&-");
+  const code = userCodeOf(request, ports);
+  ports.accounts.deviceRequests.set(code, request);
+  const userCode = code.replace(/^..../, "$&-");
   return { request, deviceCode, userCode, expiresInMs: lifetimeMs };
+}
+
+/** Finds the request with the code that the caller typed. @throws {SkyringError} not_found, busy */
+export async function findDeviceLogin(
+  ports: DevicePorts & { readonly findRemoteDevice: FindDevice },
+  typed: string,
+): Promise<DeviceRequest> {
+  const { deviceAttempts, deviceRequests } = ports.accounts;
+  const code = normalizeCode(typed);
+  const attempt = { client: accountNameOf(ports.caller), target: "" };
+  deviceAttempts.begin(attempt, ports.now());
+  const request = deviceRequests.get(code) ?? await ports.findRemoteDevice(code);
+  if (request === undefined) {
+    const text = "Cannot find this code: check it, or open the full link from the terminal";
+    throw new SkyringError("not_found", text);
+  }
+  deviceAttempts.succeeded(attempt);
+  return request;
 }
 
 /** Reports the decision. A response can be lost, so it repeats the key until that has been used. */
@@ -93,7 +117,7 @@ export async function decideDeviceLogin(
 ): Promise<void> {
   const { own, accounts: { deviceAttempts }, now } = ports;
   const user = accountNameOf(ports.caller);
-  const typed = code?.toUpperCase().replace(/[\s-]/g, "");
+  const typed = code === undefined ? undefined : normalizeCode(code);
   const approves = typed !== undefined;
   if (!isCurrentId(request.id, now())) {
     throw new SkyringError("bad_request", "Cannot use this request: it has expired");
@@ -146,6 +170,10 @@ async function storeDecision(
   await own.change(decisionRecords, { id, edit: (stored) => first = stored ?? proposed });
   if (key && first.keyId !== key.id) await revokeUserKey(ports, { name: user, id: key.id });
   return first;
+}
+
+function normalizeCode(typed: string): string {
+  return typed.toUpperCase().replace(/[\s.-]/g, "");
 }
 
 function idOf(deviceCode: string): string {
