@@ -7,6 +7,7 @@ import { contentHeaders, isPlayedType, typeOfName } from "../../shared/files/med
 import { OfflineStore } from "../tab/offline_store.ts";
 import { blobOf, canWorkerStream } from "./file_response.ts";
 import { isMarked } from "./listing.ts";
+import { labelKeptRows, showSessionEnd } from "./page_hints.ts";
 import { listMarkup, panelMarkup } from "./panel.ts";
 import { checkSession } from "./session.ts";
 import { joinTabs } from "./tabs.ts";
@@ -32,6 +33,8 @@ const takeOver = joinTabs(store, {
   onEmpty: uninstall,
   onReport(report) {
     if (report.t === "status") find("[role=status]").textContent = report.text;
+    if (report.t === "session") showSessionEnd(report.leftMs);
+    if (report.t === "changed") updateHints().catch(showError);
     if (report.t === "changed" || Date.now() - shown.at > renderMs) render().catch(showError);
   },
 });
@@ -41,7 +44,12 @@ dialog?.addEventListener("close", () => player.pause());
 // A new worker means that the pool is reachable, and that this copy of the page is outdated.
 if (!dialog) workers?.addEventListener("controllerchange", () => location.reload());
 if (localStorage.getItem(flagKey) !== null) void install();
-void takeOver();
+document.addEventListener("skyring-unreachable", (event) => {
+  if (event instanceof CustomEvent) openInsteadOf(event.detail).catch(showError);
+});
+const handedOver = new RegExp(`(?:^|; )${flagKey}=([^;]*)`).exec(document.cookie)?.[1];
+if (handedOver === undefined) void takeOver();
+else takeOver(() => adoptSelection(new URLSearchParams(handedOver))).catch(showError);
 Object.assign(globalThis, { skyringOffline: { open, removeAll: () => takeOver(uninstall) } });
 
 function createDialog(): HTMLDialogElement {
@@ -69,7 +77,8 @@ async function render(): Promise<void> {
 }
 
 /** Shows the list. Unless `name` is empty, it also starts to keep that file or folder. */
-function open(name: string): void {
+function open(name: string, filterText = ""): void {
+  filter.value = filterText;
   dialog?.close();
   document.body.append(panel);
   dialog?.showModal();
@@ -79,8 +88,30 @@ function open(name: string): void {
   else takeOver(() => keep(name)).catch(showFailure);
 }
 
+/** Shows the kept copies of a folder or file whose page could not be loaded. */
+async function openInsteadOf({ searchParams }: URL): Promise<void> {
+  const name = searchParams.get("prefix") ?? searchParams.get("name") ?? "";
+  const state = await store.state();
+  if (state !== undefined) open("", isMarked(name, state.marks) ? name : "");
+}
+
+async function updateHints(): Promise<void> {
+  const state = await store.state();
+  labelKeptRows(state?.marks ?? []);
+  if (state === undefined || state.isLoggedOut) showSessionEnd(Infinity);
+}
+
+/** Keeps what this user kept over HTTP, before web/static/https_switch.js moved the browser. */
+async function adoptSelection(selection: URLSearchParams): Promise<void> {
+  const { owner } = await checkSession(store);
+  if (owner === selection.get("owner")) {
+    for (const name of selection.getAll("name")) await keep(name);
+  }
+  document.cookie = `${flagKey}=; Max-Age=0; Path=/`;
+}
+
 async function keep(name: string): Promise<void> {
-  const owner = await checkSession(store);
+  const { owner } = await checkSession(store);
   const secret = toHex(crypto.getRandomValues(new Uint8Array(16)));
   await store.change(({ marks }) =>
     isMarked(name, marks) ? {} : {

@@ -1,7 +1,7 @@
 // Offline files are removed as soon as a node reports that their owner is not logged in. The marks
 // stay until another user logs in, so that the owner's next login downloads the files again.
 
-import { backgroundHeader } from "../../shared/access/people/session_rules.ts";
+import { backgroundHeader, sessionLeftHeader } from "../../shared/access/people/session_rules.ts";
 import { fieldsOf } from "../../shared/api/fields.ts";
 import { callerAnswer } from "../../shared/api/people_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
@@ -21,8 +21,14 @@ export async function fetchCaller(): Promise<Response | undefined> {
   return response?.headers.has("skyring-version") && response.status < 500 ? response : undefined;
 }
 
-/** Applies the rule above, and returns the user's ID. @throws unless somebody is logged in */
-export async function checkSession(store: OfflineStore): Promise<string> {
+/** The logged-in user's ID, and the time until the session expires (Infinity if unknown). */
+interface Session {
+  readonly owner: string;
+  readonly leftMs: number;
+}
+
+/** Removes the files if their owner is not logged in. @throws unless somebody is logged in */
+export async function checkSession(store: OfflineStore): Promise<Session> {
   const state = await store.state();
   const response = await fetchCaller();
   if (response?.status === 401) {
@@ -36,8 +42,12 @@ export async function checkSession(store: OfflineStore): Promise<string> {
     throw new SkyringError("unreachable", "The pool is not reachable, so files may be out of date");
   }
   const { id = "" } = readShape(callerShape, await response.json());
-  if (state === undefined) return id;
+  const session = {
+    owner: id,
+    leftMs: Number(response.headers.get(sessionLeftHeader) ?? Infinity),
+  };
+  if (state === undefined) return session;
   if (state.owner !== id) await store.clear();
   else if (state.isLoggedOut) await store.change(() => ({ isLoggedOut: false }));
-  return id;
+  return session;
 }

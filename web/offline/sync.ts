@@ -15,6 +15,9 @@ const pauses = { firstMs: 1_000, maxMs: 30_000 } as const;
 
 /** What the loop tells all tabs. `changed` means that they should read the store again. */
 export type SyncReport = { readonly t: "changed" } | {
+  readonly t: "session";
+  readonly leftMs: number;
+} | {
   readonly t: "status";
   readonly text: string;
 };
@@ -29,7 +32,7 @@ export async function syncFiles(
   let isComplete = false;
   for (let failures = 0; !node.signal?.aborted;) {
     try {
-      await checkSession(store);
+      report({ t: "session", leftMs: (await checkSession(store)).leftMs });
       const state = await store.state();
       if (state === undefined) break;
       const { isStale, hasChanged } = await refreshRecords(ports, state);

@@ -19,7 +19,8 @@
 
   function keepsFiles() {
     try {
-      return localStorage.getItem("skyring-offline") !== null;
+      return localStorage.getItem("skyring-offline") !== null ||
+        document.cookie.includes("skyring-offline=");
     } catch {
       return false; // The browser blocks storage for this site.
     }

@@ -6,6 +6,12 @@
   const isUploading = () => document.querySelector("#uploads[data-open]") !== null;
   const root = document.documentElement;
   const isKept = () => isUploading() || root.hasAttribute("data-seeding");
+  /** Without a service worker, a failed navigation would also take away the offline files. */
+  const needsThisTab = () =>
+    isKept() || root.hasAttribute("data-keeps-files") && !navigator.serviceWorker?.controller;
+  /** @param {URL} detail */
+  const reportUnreachable = (detail) =>
+    document.dispatchEvent(new CustomEvent("skyring-unreachable", { detail }));
   const here = () => location.pathname + location.search;
   /** The address whose content is shown. Places inside a page have the same one. */
   let shown = here();
@@ -26,11 +32,17 @@
   /** @param {URL} url @param {RequestInit & { isBack?: boolean, form?: HTMLFormElement }} [options] */
   async function visit(url, { isBack = false, form, ...init } = {}) {
     const number = ++visits;
+    // A request to a machine that is switched off can take minutes to fail.
+    const isCut = document.body.classList.contains("is-cut");
+    if (isCut) reportUnreachable(url);
     const asked = fetch(url, { ...init, headers: { accept: "text/html" } });
     const answer = await asked.catch(() => undefined);
     const text = await answer?.text().catch(() => undefined);
-    // A notice tells when the node does not answer.
-    if (answer === undefined || text === undefined || number !== visits) return;
+    if (number !== visits) return;
+    if (answer === undefined || text === undefined) {
+      if (!isCut) reportUnreachable(url);
+      return;
+    }
     const next = new DOMParser().parseFromString(text, "text/html");
     // The login form has no place for uploads. The browser asks before it leaves them.
     const isUpgraded = init.method === undefined && assetsOf(next) !== assetsOf(document);
@@ -105,7 +117,7 @@
     const link = event.target instanceof Element ? event.target.closest("a[href]") : null;
     const isPlain = event.button === 0 &&
       !(event.ctrlKey || event.metaKey || event.shiftKey || event.altKey);
-    if (link === null || event.defaultPrevented || !isPlain || !isKept()) return;
+    if (link === null || event.defaultPrevented || !isPlain || !needsThisTab()) return;
     const url = new URL(link.getAttribute("href") ?? "", document.baseURI);
     const isHere = url.pathname + url.search === here();
     if (link.matches("[target], [download]") || (isHere && url.hash !== "")) return;
@@ -119,7 +131,7 @@
 
   document.addEventListener("submit", (event) => {
     const { target: form, submitter } = event;
-    if (!(form instanceof HTMLFormElement) || event.defaultPrevented || !isKept()) return;
+    if (!(form instanceof HTMLFormElement) || event.defaultPrevented || !needsThisTab()) return;
     const given = submitter?.getAttribute("formaction") ?? form.getAttribute("action") ?? "";
     const url = new URL(given, document.baseURI);
     if (url.pathname === "/logout") return; // the browser asks before it ends the uploads
@@ -138,7 +150,7 @@
 
   addEventListener("popstate", () => {
     if (here() === shown) return;
-    if (isKept()) visit(new URL(location.href), { isBack: true });
+    if (needsThisTab()) visit(new URL(location.href), { isBack: true });
     else location.reload();
   });
 })();

@@ -2,6 +2,7 @@
 // gateway has no records.
 
 import * as v from "valibot";
+import { sessionLeftHeader } from "../../../shared/access/people/session_rules.ts";
 import { text } from "../../../shared/api/fields.ts";
 import {
   callerAnswer,
@@ -9,10 +10,13 @@ import {
   visitorQuestionShape,
 } from "../../../shared/api/people_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
+import { expiryOfSession } from "../../engine/access/auth/credentials.ts";
 import { changePassword } from "../../engine/access/people/invitations.ts";
 import { changeUser } from "../../engine/access/people/users.ts";
+import { adminTokens } from "../http/auth.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
+import { tokenSessionsIn } from "../http/session.ts";
 import { type App, route, routeAction } from "./routes.ts";
 import type { Services } from "./services.ts";
 import { codeField, revokeKeysField } from "../../../shared/api/login_answers.ts";
@@ -34,7 +38,7 @@ export function routeCallers(app: App, services: Services): void {
     summary: "The caller and their permissions",
     access: "member",
     gives: callerAnswer,
-    handle: () => jsonResponse(caller),
+    handle: ({ req }) => jsonResponse(caller, { headers: sessionHeaders(req.raw, services) }),
   });
   routeAction(app, "PATCH /api/me", {
     summary: "Changes the caller's display name",
@@ -80,4 +84,14 @@ export function routeCallers(app: App, services: Services): void {
       });
     },
   });
+}
+
+function sessionHeaders({ headers }: Request, services: Services): Record<string, string> {
+  const { caller: { sessionId }, config } = services;
+  const now = services.now();
+  const ids = sessionId
+    ? [sessionId]
+    : tokenSessionsIn(headers, { tokens: adminTokens(config), now });
+  if (ids.length === 0) return {};
+  return { [sessionLeftHeader]: String(Math.max(...ids.map(expiryOfSession)) - now) };
 }

@@ -17,6 +17,7 @@ import { adminTokens, isSecure, placeOf } from "../http/auth.ts";
 import type { PoolCodes } from "../http/login_codes.ts";
 import { parseBody, readSmall } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse, textResponse } from "../http/responses.ts";
+import { allowHttpsProbe } from "./page_answer.ts";
 import { type App, route } from "./routes.ts";
 import type { HttpConfig } from "../http/auth.ts";
 import {
@@ -168,7 +169,8 @@ export async function loginPage(
   const next = request.method === "GET" && status === 401 ? ownPath(pathname + search) : target;
   const ways = await undefinedIf("not_ready", accounts.waysIn());
   const trust = httpsOffer(next, request, config);
-  return lonePage(LoginPage({ refused, onward, next, trust, ...ways }), status);
+  const page = lonePage(LoginPage({ refused, onward, next, trust, ...ways }), status);
+  return allowHttpsProbe(page, trust);
 }
 
 /** Gives an edited text back to its author, whose login has ended; undefined for a bad form. */

@@ -40,6 +40,18 @@ export function uiResponse(
   return compressed(bytes, { request, status, headers });
 }
 
+/** Lets a page's script test whether the browser trusts the server at `trust.url`. */
+export function allowHttpsProbe(
+  page: Response,
+  trust: { readonly url: string } | undefined,
+): Response {
+  if (trust === undefined) return page;
+  const strict = page.headers.get("content-security-policy") ?? "";
+  const sources = `connect-src 'self' ${trust.url}health`;
+  page.headers.set("content-security-policy", strict.replace("connect-src 'self'", sources));
+  return page;
+}
+
 /** A whole body, compressed if the client accepts it. @throws never */
 export function compressed(
   bytes: Uint8Array,

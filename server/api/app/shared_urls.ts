@@ -10,10 +10,15 @@ import { poolCaPath } from "../http/managed_https.ts";
 import { peerOf } from "../http/plain_request.ts";
 import { gatewayHeader, readWord, visitedOrigin } from "./gateway_word.ts";
 
+/** A list of links needs the same origins for every row. */
+const chosen = new WeakMap<Request, Origins>();
+
 /** The origins to hand out in response to a request. */
 export function originsFor(request: Request, config: HttpConfig): Origins {
+  const known = chosen.get(request);
+  if (known !== undefined) return known;
   const gateway = readWord(request.headers, config);
-  return chooseOrigins({
+  const origins = chooseOrigins({
     visited: visitedOrigin(request, config),
     advertised: gateway?.httpsOrigin ?? URL.parse(config.publicUrl ?? "")?.origin,
     node: URL.parse(config.nodeUrl?.() ?? "")?.origin,
@@ -22,6 +27,8 @@ export function originsFor(request: Request, config: HttpConfig): Origins {
     pool: poolOriginFor(request, config),
     fingerprintAt: (origin) => fingerprintAt(origin, request, config),
   });
+  chosen.set(request, origins);
+  return origins;
 }
 
 /** A link or invitation as the dashboard shows it. */

@@ -10,6 +10,7 @@ import icon from "../../../web/static/icon.svg" with { type: "text" };
 import list from "../../../web/static/list.js" with { type: "text" };
 import live from "../../../web/static/live.js" with { type: "text" };
 import offlineLoader from "../../../web/static/offline_loader.js" with { type: "text" };
+import httpsSwitch from "../../../web/static/https_switch.js" with { type: "text" };
 import offlineLogout from "../../../web/static/offline_logout.js" with { type: "text" };
 import photos from "../../../web/static/photos.js" with { type: "text" };
 import rowMenu from "../../../web/static/row_menu.js" with { type: "text" };
@@ -45,7 +46,7 @@ const assets: ReadonlyMap<string, Asset> = new Map([
     "files.js",
     asset(
       [fileField, find, list, rowMenu, senderScript(), upload, photos, seed, slider, times, visit]
-        .concat(offlineLoader).join("\n"),
+        .concat(offlineLoader, httpsSwitch).join("\n"),
       script,
     ),
   ],
@@ -57,8 +58,11 @@ export const styleHash = `sha256-${createHash("sha256").update(style).digest("ba
 
 /** Allows the login form's inline script in a Content-Security-Policy. */
 export const loginScriptHash = `sha256-${
-  createHash("sha256").update(offlineLogout).digest("base64")
+  createHash("sha256").update(offlineLogout + httpsSwitch).digest("base64")
 }`;
+
+/** The script that moves a browser to HTTPS, for a page that contains it. */
+export const httpsSwitchScript: string = httpsSwitch;
 
 /** The script of the grid of pictures, for a page that contains it. */
 export const viewerScript: string = photos;

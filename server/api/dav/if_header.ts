@@ -72,10 +72,8 @@ export function tokensIn(lists: readonly ConditionList[]): readonly string[] {
 
 /** Whether a resource meets all conditions of a list. @throws never */
 export function listHolds({ conditions }: ConditionList, { tokens, tag }: ResourceState): boolean {
-  // A compressing proxy alters tags. Weak comparison is allowed. Source: RFC 4918, 10.4.4
-  const isCurrent = (value: string) => withoutCodingSuffix(value.replace(/^W\//, "")) === tag;
   return conditions.every(({ isNegated, kind, value }) =>
-    isNegated !== (kind === "tag" ? isCurrent(value) : tokens.includes(value))
+    isNegated !== (kind === "tag" ? withoutCodingSuffix(value) === tag : tokens.includes(value))
   );
 }
 

@@ -10,7 +10,7 @@ import { typeOf } from "../http/requests.ts";
 import { wantsPage } from "./link_request.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
 import { httpsOffer } from "../app/shared_urls.ts";
-import { type LinkVisit, visitorPage } from "./link_visit.ts";
+import { type LinkVisit, passwordPage } from "./link_visit.ts";
 import { seeOther } from "../app/page_answer.ts";
 import { readForm } from "../app/form_fields.ts";
 import { logLogin } from "../../engine/access/auth/login_log.ts";
@@ -37,7 +37,7 @@ export async function answerLocked(
   const form = (refused: "wrong" | "busy" | null): Response => {
     const trust = httpsOffer(new URL(request.url).pathname, request, services.config);
     const status = refused === "busy" ? 429 : 401;
-    return visitorPage(LinkPasswordPage({ refused, trust }), { status });
+    return passwordPage(LinkPasswordPage({ refused, trust }), { status, trust });
   };
   if (request.method === "POST" && typeOf(request) === "application/x-www-form-urlencoded") {
     try {

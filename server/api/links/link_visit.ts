@@ -1,12 +1,13 @@
 // A request for a link that works, and the frame of the pages that its visitors get.
 
 import { createHash } from "node:crypto";
+import type { TrustView } from "../../../web/pages/access/trust_steps.tsx";
 import type { LinkPorts } from "../../engine/access/links/link_records.ts";
 import type { OpenLink } from "../../engine/access/links/open_link.ts";
 import { bytesResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
-import { styleHash, timesScript } from "../app/static_files.ts";
-import { compressed } from "../app/page_answer.ts";
+import { httpsSwitchScript, styleHash, timesScript } from "../app/static_files.ts";
+import { allowHttpsProbe, compressed } from "../app/page_answer.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 
@@ -63,4 +64,15 @@ export function visitorPage(
     },
   };
   return request ? compressed(bytes, { ...answer, request }) : bytesResponse(bytes, answer);
+}
+
+/** A visitor's page with a password form. With `trust`, it moves to HTTPS if the browser can. */
+export function passwordPage(
+  html: unknown,
+  { status, trust }: { readonly status: number; readonly trust: TrustView | undefined },
+): Response {
+  const script = httpsSwitchScript;
+  if (trust === undefined) return visitorPage(html, { status });
+  const withScript = String(html).replace("</body>", () => `<script>${script}</script></body>`);
+  return allowHttpsProbe(visitorPage(withScript, { status, script }), trust);
 }

@@ -97,7 +97,7 @@ export class NodeAddress {
     const name = member && lan?.port === seat.port ? lan.name : undefined;
     this.#checkInterfaces(addresses);
     const places = onePerSubnet(this.#interfaces);
-    const inputs = JSON.stringify([name, readOnly, roster?.lineage, places]);
+    const inputs = JSON.stringify([name, readOnly, roster?.lineage, addresses, places]);
     if (inputs === this.#inputs) {
       if (stored === undefined && lan !== undefined && !readOnly) this.#settle(lan);
       return;

@@ -34,7 +34,7 @@ import type { NodeTokens } from "./node_tokens.ts";
 import { SumThreads } from "../../api/s3/sum_threads.ts";
 import type { Thumbnails } from "../../engine/files/thumbnails/thumbnails.ts";
 import type { NodeView } from "./node_view.ts";
-import { isHttpHost } from "../../platform/net/http_address.ts";
+import { httpForOthers, isHttpHost } from "../../platform/net/http_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import type { NodeHealth } from "./node_health.ts";
 import { withAudit } from "../../engine/access/people/pending_commands.ts";
@@ -252,7 +252,7 @@ function makeCodes({ config, codes, tokens, view, callNode }: NodeFacesOptions):
 }
 
 function httpConfigOf(
-  { config, seat, tokens, network, view, address }: NodeFacesOptions,
+  { config, seat, tokens, network, http, address }: NodeFacesOptions,
 ): Services["config"] {
   return {
     version,
@@ -270,7 +270,10 @@ function httpConfigOf(
     tls: config.tlsCert !== undefined,
     isPublic: config.public,
     publicUrl: network.http.https?.publicUrl ?? publicUrlOf(config),
-    nodeUrl: () => view.status().http,
+    nodeUrl() {
+      const url = http();
+      return url && httpForOthers({ http: url, addresses: network.host.addresses() });
+    },
     hasLanHttps: config.httpsLan,
     poolOrigin: (visit) => address.originFor(visit),
     poolCaFor: network.http.https?.certificate.poolCaFor,

@@ -15,6 +15,7 @@ import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Section } from "../base/picture.tsx";
 import { KeyFields, KeyLevels, KeyTable, shownUserKey } from "./key_parts.tsx";
 import { LoginTable } from "./logins.tsx";
+import { PasswordGate, type TrustView } from "./trust_steps.tsx";
 import { type NewUserKey, NewUserKeyBox } from "./user_keys.tsx";
 import { RevokeKeysField } from "./login_controls.tsx";
 import { ConfirmationFields, SecondFactorSection } from "./second_factor.tsx";
@@ -29,6 +30,7 @@ interface AccountView extends FormOutcome {
   /** The logins of this browser. */
   readonly ownIds: readonly string[];
   readonly sso: { readonly label: string; readonly passwords: boolean } | undefined;
+  readonly trust?: TrustView | undefined;
   readonly made: NewUserKey | null;
 }
 
@@ -72,10 +74,10 @@ export function AccountPage({ view, frame }: PageProps<AccountView>) {
         </Section>
       )}
       {user.hasPassword && view.sso?.passwords !== false && (
-        <>
+        <PasswordGate trust={view.trust}>
           <SecondFactorSection user={user} />
           <Password user={user} />
-        </>
+        </PasswordGate>
       )}
     </Page>
   );

@@ -7,7 +7,7 @@ import {
 import { InputField } from "../base/fields.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Outcome } from "../base/outcome.tsx";
-import { type TrustView, UnencryptedWarning } from "./trust_steps.tsx";
+import { PasswordGate, type TrustView } from "./trust_steps.tsx";
 
 /** The whole document. `name` is null if the invitation does not work. */
 export function InvitationPage({ name, displayName, refusal, trust }: {
@@ -36,13 +36,14 @@ export function InvitationPage({ name, displayName, refusal, trust }: {
   return (
     <LoneBox title="Invitation" heading={`Welcome, ${name}. Choose a password.`}>
       <Outcome told={null} refusal={refusal} />
-      {trust && <UnencryptedWarning {...trust} />}
-      <p class="soft">You will log in with the name {name} and this password.</p>
-      <form method="post">
-        <DisplayNameField label="Display name (optional)" value={displayName} />
-        <NewPassword name={name} />
-        <button type="submit" class="btn btn-main">Save and log in</button>
-      </form>
+      <PasswordGate trust={trust} isChosen={refusal !== null}>
+        <p class="soft">You will log in with the name {name} and this password.</p>
+        <form method="post">
+          <DisplayNameField label="Display name (optional)" value={displayName} />
+          <NewPassword name={name} />
+          <button type="submit" class="btn btn-main">Save and log in</button>
+        </form>
+      </PasswordGate>
     </LoneBox>
   );
 }

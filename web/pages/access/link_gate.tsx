@@ -4,7 +4,7 @@ import { raw } from "hono/html";
 import { InputField } from "../base/fields.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Refusal } from "../base/picture.tsx";
-import { type TrustView, UnencryptedWarning } from "./trust_steps.tsx";
+import { PasswordGate, type TrustView } from "./trust_steps.tsx";
 
 const askAgain = "Ask the sender for a new link.";
 const failures = {
@@ -59,18 +59,19 @@ export function LinkPasswordPage({ refused, trust }: {
   return (
     <LoneBox title="Link" heading="This link needs a password.">
       <Refusal text={refused && refusals[refused]} />
-      {trust && <UnencryptedWarning {...trust} />}
-      <form method="post">
-        <InputField
-          label="Password"
-          type="password"
-          name="password"
-          autocomplete="off"
-          required
-          autofocus
-        />
-        <button type="submit" class="btn btn-main">Open</button>
-      </form>
+      <PasswordGate trust={trust} isChosen={refused !== null}>
+        <form method="post">
+          <InputField
+            label="Password"
+            type="password"
+            name="password"
+            autocomplete="off"
+            required
+            autofocus
+          />
+          <button type="submit" class="btn btn-main">Open</button>
+        </form>
+      </PasswordGate>
     </LoneBox>
   );
 }

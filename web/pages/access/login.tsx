@@ -2,12 +2,13 @@
 // the style sheet, because no other address answers without a token.
 
 import { raw } from "hono/html";
+import httpsSwitch from "../../static/https_switch.js" with { type: "text" };
 import offlineLogout from "../../static/offline_logout.js" with { type: "text" };
 import { ssoPath } from "../../../shared/access/people/sso.ts";
 import { InputField } from "../base/fields.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
 import { Command, Notice } from "../base/picture.tsx";
-import { type TrustView, UnencryptedWarning } from "./trust_steps.tsx";
+import { PasswordGate, type TrustView } from "./trust_steps.tsx";
 
 /** Why the login form is shown again. */
 export type LoginRefusal = keyof typeof refusals;
@@ -49,32 +50,33 @@ export function LoginPage(
           </p>
         </Notice>
       )}
-      {trust && <UnencryptedWarning {...trust} />}
-      {/* A link, because the page's policy lets no form lead to another site. */}
-      {sso && (
-        <a
-          class="btn btn-main"
-          href={next === "/" ? ssoPath : `${ssoPath}?${new URLSearchParams({ next })}`}
-        >
-          Log in with {sso.label}
-        </a>
-      )}
-      {hasUsers && !sso && <PasswordForm next={next} />}
-      {hasUsers && sso?.passwords && (
-        <details open={refused !== null && !["token", "address", "logout"].includes(refused)}>
-          <summary>Log in with a password</summary>
-          <PasswordForm next={next} />
-        </details>
-      )}
-      {hasPeople
-        ? (
-          <details open={refused === "token"}>
-            <summary>Log in with the admin token</summary>
-            <TokenForm next={next} hasFocus={refused === "token"} />
+      <PasswordGate trust={trust} isChosen={refused === "password" || refused === "token"}>
+        {/* A link, because the page's policy lets no form lead to another site. */}
+        {sso && (
+          <a
+            class="btn btn-main"
+            href={next === "/" ? ssoPath : `${ssoPath}?${new URLSearchParams({ next })}`}
+          >
+            Log in with {sso.label}
+          </a>
+        )}
+        {hasUsers && !sso && <PasswordForm next={next} />}
+        {hasUsers && sso?.passwords && (
+          <details open={refused !== null && !["token", "address", "logout"].includes(refused)}>
+            <summary>Log in with a password</summary>
+            <PasswordForm next={next} />
           </details>
-        )
-        : <TokenForm next={next} hasFocus />}
-      <script>{raw(offlineLogout)}</script>
+        )}
+        {hasPeople
+          ? (
+            <details open={refused === "token"}>
+              <summary>Log in with the admin token</summary>
+              <TokenForm next={next} hasFocus={refused === "token"} />
+            </details>
+          )
+          : <TokenForm next={next} hasFocus />}
+      </PasswordGate>
+      <script>{raw(offlineLogout + httpsSwitch)}</script>
     </LoneBox>
   );
 }

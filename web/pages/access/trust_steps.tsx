@@ -1,5 +1,6 @@
 // The steps that make a device trust the pool CA, for "Connect a device" and password forms.
 
+import type { Child } from "hono/jsx";
 import { shellWord } from "../../../shared/base/shell.ts";
 import { Command, Section, TextNotice } from "../base/picture.tsx";
 
@@ -62,10 +63,16 @@ export function TrustSteps({ ca, url, userAgent, path = "ui/devices" }: TrustVie
   );
 }
 
-/** Warns that a form would send its password over HTTP, and shows how to switch to HTTPS. */
-export function UnencryptedWarning(trust: TrustView) {
+/** Hides password forms behind an explicit choice, if they would use HTTP although HTTPS exists. */
+export function PasswordGate({ trust, isChosen = false, children }: {
+  readonly trust: TrustView | undefined;
+  /** Whether the visitor has just submitted the form over HTTP. */
+  readonly isChosen?: boolean;
+  readonly children?: Child;
+}) {
+  if (trust === undefined) return <>{children}</>;
   return (
-    <>
+    <div class="password-gate" data-https={trust.url + (trust.path ?? "")}>
       <TextNotice sign="dead" tone="risk">
         <b>This connection is not encrypted.</b>{" "}
         Others on this network could read a password that you enter here.
@@ -74,7 +81,11 @@ export function UnencryptedWarning(trust: TrustView) {
         <summary>Switch to HTTPS first</summary>
         <TrustSteps {...trust} />
       </details>
-    </>
+      <details open={isChosen}>
+        <summary>Continue without encryption</summary>
+        <div class="password-gate">{children}</div>
+      </details>
+    </div>
   );
 }
 

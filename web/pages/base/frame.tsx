@@ -62,6 +62,10 @@ export interface FrameView {
   readonly waitingComputers?: readonly { readonly id: string; readonly name: string }[] | undefined;
   /** The address of this page; a form returns to it. */
   readonly here: string;
+  /** The HTTPS base URL to which this page moves, if the browser trusts the pool CA. */
+  readonly https?: { readonly url: string } | undefined;
+  /** True over HTTP from another machine, where browsers allow no service worker. */
+  readonly isInsecure?: boolean;
   /** Addresses of scripts and style, with the hash of their content. */
   readonly assets: {
     readonly style: string;
@@ -152,7 +156,10 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
             </script>
           ))}
         </head>
-        <body data-offline-script={view.assets.offline}>
+        <body
+          data-offline-script={view.assets.offline}
+          data-https={view.https ? view.https.url + view.here.slice(1) : ""}
+        >
           <a class="skip" href="#main">Skip to content</a>
           <Top view={view} page={page} />
           <Group view={view} page={page} />

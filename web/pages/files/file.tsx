@@ -6,7 +6,7 @@ import { folderOf } from "../../../shared/base/name.ts";
 import { formatBinarySize, formatSize } from "../../../shared/base/units.ts";
 import { agreeing } from "../../../shared/base/plurals.ts";
 import { dag, dagLevels } from "../../charts/dag.ts";
-import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
+import { type FrameView, Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { editHref } from "./edit.tsx";
 import { holdersFor } from "./file_holders.ts";
 import { FileSheets } from "./file_sheets.tsx";
@@ -74,7 +74,7 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
               </Details>
             )
             : <About view={view} />}
-          {frame.assets.offline && <KeepInTab name={file.name} canSeed={frame.canSeed} />}
+          {frame.assets.offline && <KeepInTab name={file.name} frame={frame} />}
           {view.decryptScript !== null && (
             <DecryptBox name={file.name} script={view.decryptScript} />
           )}
@@ -95,10 +95,15 @@ function isShownFirst({ file, preview, copiesKnown }: FileView): boolean {
   return preview !== "none" && isRead && file.blocks <= fewBlocks;
 }
 
-function KeepInTab({ name, canSeed }: { readonly name: string; readonly canSeed: boolean }) {
+function KeepInTab({ name, frame }: { readonly name: string; readonly frame: FrameView }) {
+  const { canSeed, isInsecure } = frame;
   return (
     <Fact title="In this browser">
-      <p>A copy in this browser stays available when the pool is unreachable.</p>
+      <p>
+        {isInsecure
+          ? "Without HTTPS, you can use a copy in this browser offline only while a tab of this pool stays open."
+          : "A copy in this browser stays available when the pool is unreachable."}
+      </p>
       <p class="acts">
         <button class="btn needs-script" type="button" data-offline={name}>
           Keep in this browser

@@ -38,7 +38,7 @@ export function RowMenuPage({ view, frame }: PageProps<RowMenuView>) {
         </a>
         {frame.assets.offline && (
           <button type="button" class="needs-script" data-offline={name}>
-            Keep in this browser
+            Keep in this browser{frame.isInsecure && " (needs an open tab)"}
           </button>
         )}
         {mayChange && (

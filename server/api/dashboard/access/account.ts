@@ -29,7 +29,7 @@ import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { httpsOffer } from "../../app/shared_urls.ts";
 import { type Asked, fieldOf, type FormPage, formPage } from "../base/form_page.ts";
-import { visitorPage } from "../../links/link_visit.ts";
+import { passwordPage, visitorPage } from "../../links/link_visit.ts";
 import { challengePage, loggedIn, recoveryCodesPage } from "../../app/login.ts";
 import { readForm } from "../../app/form_fields.ts";
 import type { Ui } from "../base/page_routes.ts";
@@ -76,9 +76,10 @@ export function routeAccountPage(app: App, ui: Ui): void {
       ]);
       const view = { ...outcome, now: now(), user, keys, made, grants: caller.grants };
       const ownIds = userSessionsIn(request.headers).map(sessionIdIn);
+      const trust = httpsOffer("/ui/account", request, services.config);
       return AccountPage({
         frame,
-        view: { ...view, logins, ownIds, sso: (await services.accounts.waysIn()).sso },
+        view: { ...view, logins, ownIds, trust, sso: (await services.accounts.waysIn()).sso },
       });
     },
   });
@@ -191,7 +192,7 @@ export function routeInvitation(app: App, services: Services): void {
     const status = name === null ? 404 : error === undefined ? 200 : statusOf(error.code);
     const trust = httpsOffer(`/invitation/${code}`, request, services.config);
     const html = InvitationPage({ name, displayName, refusal, trust });
-    return visitorPage(html, { status });
+    return passwordPage(html, { status, trust });
   };
   openTo(app, "public").get(
     "/invitation/:code{.*}",

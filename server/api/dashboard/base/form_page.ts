@@ -10,7 +10,7 @@ import {
 import type { Connection } from "../../http/http_sockets.ts";
 import { statusOf } from "../../http/problems.ts";
 import { type App, openTo, type RouteAccess } from "../../app/routes.ts";
-import { seeOther, uiResponse } from "../../app/page_answer.ts";
+import { allowHttpsProbe, seeOther, uiResponse } from "../../app/page_answer.ts";
 import { readForm } from "../../app/form_fields.ts";
 import { frameFor, type Ui } from "./page_routes.ts";
 
@@ -62,7 +62,8 @@ export function formPage<Secret = never>(
       outcome: { ...outcome, pendingChange: pendingChangeOf(asked, back) },
       secret: secret ?? null,
     });
-    return uiResponse(String(await html), { request, status: error ? statusOf(error.code) : 200 });
+    const status = error ? statusOf(error.code) : 200;
+    return allowHttpsProbe(uiResponse(String(await html), { request, status }), frame.https);
   };
   openTo(app, access).get(
     path,

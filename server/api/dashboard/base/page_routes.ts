@@ -1,5 +1,6 @@
 // How a route of the dashboard answers: with a whole page, a live part of it, or an error page.
 
+import { reachOf } from "../../../../shared/access/address/reach.ts";
 import {
   isRefusal,
   isSkyringError,
@@ -15,11 +16,13 @@ import {
 } from "../../../../web/pages/base/frame.tsx";
 import { countUnseenUploads, unseenShares } from "../../../engine/access/people/user_activity.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
+import { visitedOrigin } from "../../app/gateway_word.ts";
+import { httpsOffer } from "../../app/shared_urls.ts";
 import { statusOf } from "../../http/problems.ts";
 import { type App, openTo, type RouteAccess } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import type { FileViews } from "../views/file_views.ts";
-import { uiResponse } from "../../app/page_answer.ts";
+import { allowHttpsProbe, uiResponse } from "../../app/page_answer.ts";
 import type { Views } from "../views/pool_views.ts";
 import { waitingComputers } from "../../../engine/team/computers/computer_list.ts";
 
@@ -81,12 +84,20 @@ export async function page(
   request: Request,
   make: (frame: ReturnType<Views["frame"]>) => Markup,
 ): Promise<Response> {
-  return uiResponse(String(await make(await frameFor(ui, request))), { request });
+  const frame = await frameFor(ui, request);
+  return allowHttpsProbe(uiResponse(String(await make(frame)), { request }), frame.https);
 }
 
 /** The frame of a page, with a member's counts of new shares and of uploads through links. */
 export async function frameFor({ services, views }: Ui, request: Request): Promise<FrameView> {
-  const frame = { ...views.frame(request), waitingComputers: waitingComputers(services) };
+  const visited = visitedOrigin(request, services.config);
+  const frame = {
+    ...views.frame(request),
+    waitingComputers: waitingComputers(services),
+    // The response to a form must stay open, because it may show a secret only once.
+    https: request.method === "GET" ? httpsOffer("/", request, services.config) : undefined,
+    isInsecure: visited.startsWith("http:") && reachOf(visited) !== "machine",
+  };
   if (!frame.user?.isMember) return frame;
   const countUploads = async () =>
     await countUnseenUploads(services, (await services.pool.recent([""], "link uploads")).items);

@@ -146,7 +146,10 @@ Deno.test("a link that is made through a gateway begins with the gateway's origi
 });
 
 Deno.test("a new link has the gateway's HTTPS name, or else the node's LAN address", async () => {
-  const { ask, pool } = createFixture({ lanUrl: () => "http://192.168.1.2:8080" });
+  const { ask, pool } = createFixture({
+    hasLanHttps: true,
+    nodeUrl: () => "http://192.168.1.2:8080",
+  });
   await pool.push(new Blob(["a"]).stream(), { name: "a.txt" });
   const originOf = async (path: string, more = {}) => {
     const body = JSON.stringify({ name: "a.txt", expires: now + 1_000 });
