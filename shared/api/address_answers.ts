@@ -20,3 +20,19 @@ export const addressAnswer = answer(
 );
 
 export type AddressStatus = v.InferOutput<typeof addressAnswer>;
+
+/** How a request arrived at a node. */
+export const echoAnswer = answer(
+  "AddressEcho",
+  v.object({
+    proof: v.pipe(text, v.description("Lets another node recognize its own pool")),
+    origin: v.pipe(text, v.description("The origin that the visitor seems to have used")),
+    seesVisitor: v.pipe(v.boolean(), v.description("False if a proxy hides the visitor's address")),
+  }),
+);
+
+/** One result of checking a public name. */
+export interface AddressFinding {
+  readonly state: "passed" | "failed" | "unknown";
+  readonly text: string;
+}

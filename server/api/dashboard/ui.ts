@@ -27,6 +27,7 @@ import { routeFilePages } from "./files/file_pages.ts";
 import { createFileViews } from "./views/file_views.ts";
 import { routeKeyPages } from "./data/keys.ts";
 import { routeLinkPage } from "./access/links.ts";
+import { routeNetworkAccess } from "./pool/network_access.ts";
 import { routeNodePages } from "./pool/nodes.ts";
 import { routeOrders } from "./pool/orders.ts";
 import { routeWanted } from "./pool/wanted.ts";
@@ -80,6 +81,7 @@ export function routeUi(
   routeRingPage(pages, ui);
   routeNodePages(pages, ui);
   routeNodeUpkeep(pages, ui);
+  routeNetworkAccess(pages, ui);
   routeAddDisk(pages, ui);
   routeAddMachine(pages, ui);
   routeSetPages(pages, ui);

@@ -271,6 +271,7 @@ function isOpen(question: AccessQuestion, config: HttpConfig): boolean {
   if (path === ssoPath || path === ssoCallbackPath) return method === "GET";
   if (path === "/ui/offline/worker.js") return !changes(method);
   if (/^\/api\/device-logins(\/poll)?$/.test(path)) return method === "POST";
+  if (path === "/api/address/echo") return !changes(method);
   if (path === "/login" || path === "/logout") return true;
   if (path === "/" && method === "GET" && question.url.searchParams.has("token")) return true;
   return !changes(method) && isPublicPath(path, config);

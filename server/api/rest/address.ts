@@ -1,7 +1,11 @@
 // /api/address: the address that the pool uses in links, invitations and device setup.
 
-import { addressAnswer, addressBody } from "../../../shared/api/address_answers.ts";
+import { addressAnswer, addressBody, echoAnswer } from "../../../shared/api/address_answers.ts";
+import { text } from "../../../shared/api/fields.ts";
+import { echoProof } from "../../engine/access/address/address_check.ts";
 import { withAudit } from "../../engine/access/people/pending_commands.ts";
+import { isLoopback } from "../../platform/net/loopback.ts";
+import { addressOf, visitedOrigin } from "../app/gateway_word.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { readJson } from "../http/requests.ts";
@@ -13,6 +17,21 @@ export function routeAddress(app: App, services: Services): void {
     summary: "The pool's address, and the nodes that answer its mDNS name",
     gives: addressAnswer,
     handle: () => jsonResponse(services.address.status()),
+  });
+  route(app, "GET /api/address/echo", {
+    summary: "How this request arrived, for checking a proxy or tunnel",
+    access: "public",
+    query: { nonce: text },
+    gives: echoAnswer,
+    handle: ({ req, env: connection }) => {
+      const visitor = addressOf(req.raw, { config: services.config, connection });
+      const forwardedFor = req.header("x-forwarded-for") ?? visitor;
+      return jsonResponse({
+        proof: echoProof(req.query("nonce") ?? "", services),
+        origin: visitedOrigin(req.raw, services.config),
+        seesVisitor: !isLoopback(visitor) && forwardedFor.includes(visitor),
+      });
+    },
   });
   route(app, "PUT /api/address", {
     summary: "Sets the pool's address to a URL or NAME.local; null removes the URL",

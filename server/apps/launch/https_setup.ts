@@ -62,6 +62,13 @@ export function managedHttpsOf(config: Config, { folder, port, ownsPublicPorts, 
   return { certificate, publicUrl, publicPorts: [...ports], publicHost };
 }
 
+/** The flag with which a server serves HTTPS, if any. */
+export function httpsModeOf(config: Config): "https" | "https-lan" | "tls-cert" | null {
+  if (config.https.length > 0) return "https";
+  if (config.httpsLan) return "https-lan";
+  return config.tlsCert === undefined ? null : "tls-cert";
+}
+
 /**
  * Whether this node opens ports 80 and 443. In a cluster, the gateway opens them instead. With
  * several disks, only the first disk's node does.

@@ -1,8 +1,9 @@
-// Records how a machine's nodes were started, and derives the command that adds a disk to them.
+// Records how a machine's nodes were started, and derives commands that change that start.
 // The record has no secrets, because the dashboard shows it. Node.js runs this file, too.
 
 import { isAbsolute, relative, resolve, sep } from "node:path";
 import process from "node:process";
+import type { FlagChange } from "../../../shared/access/address/recipes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { shellCommand, shellWord } from "../../../shared/base/shell.ts";
 import { controlCharacter } from "../../../shared/base/visible.ts";
@@ -11,6 +12,7 @@ import {
   settingCharactersMax,
 } from "../../../shared/upkeep/admin/control_message.ts";
 import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
+import { isLoopback } from "../../platform/net/loopback.ts";
 import { homeFolder, pathPlaces } from "../../platform/program/program.ts";
 import { readPath } from "../../platform/program/typed_values.ts";
 import { commandLine, type Config } from "./config.ts";
@@ -22,11 +24,11 @@ export const startVariable = "SKYRING_START";
 /** The flags of `service install` that identify an installed service, separated by commas. */
 export const serviceVariable = "SKYRING_SERVICE_FLAGS";
 
-type DiskCommand = CallOutput<"disk.command">;
+type StartCommand = CallOutput<"disk.command">;
 
 /** What is needed to repeat a start. */
-export interface Start extends Pick<DiskCommand, "variables"> {
-  readonly kind: DiskCommand["kind"] | "cluster";
+export interface Start extends Pick<StartCommand, "variables"> {
+  readonly kind: StartCommand["kind"] | "cluster";
   /** All flags except --data. */
   readonly flags: readonly string[];
   /** Empty if the node uses its default folder. */
@@ -85,15 +87,36 @@ export function startOf(config: Config, environment: Environment = process.env):
 export function commandWithDisk(
   start: Start,
   { current, added }: { readonly current: string; readonly added: string },
-): DiskCommand {
-  const { kind, flags, variables, home } = start;
+): StartCommand {
+  const { kind } = start;
   const disks = start.disks.length > 0 ? start.disks : [current];
   if (kind === "cluster") {
     const text = 'Cannot add a disk to a cluster: use "Add a machine" to run a node on that disk';
     throw new SkyringError("bad_setting", text);
   }
   requireNewFolder(added, disks);
-  const data = [...disks, resolve(added)].map((disk) => `--data=${disk}`);
+  return commandOf({ ...start, kind, disks: [...disks, resolve(added)] });
+}
+
+/** The command that starts the same nodes with other flags; null for a cluster. */
+export function commandWithFlags(start: Start, { add, remove }: FlagChange): StartCommand | null {
+  const { kind } = start;
+  if (kind === "cluster") return null;
+  const nameOf = (flag: string): string => flag.replace(/^--|=.*/gs, "");
+  // An admin who chose one network interface must not have the node opened on all of them.
+  const keepsHost = start.flags.some((flag) =>
+    nameOf(flag) === "host" && !isLoopback(flag.slice("--host=".length))
+  );
+  const added = add.filter((flag) => !keepsHost || nameOf(flag) !== "host");
+  const replaced = [...remove, ...added.map(nameOf)];
+  const kept = start.flags.filter((flag) => !replaced.includes(nameOf(flag)));
+  return commandOf({ ...start, kind, flags: [...kept, ...added] });
+}
+
+function commandOf(
+  { kind, flags, disks, variables, home }: Start & Pick<StartCommand, "kind">,
+): StartCommand {
+  const data = disks.map((disk) => `--data=${disk}`);
   const command = shellCommand(programs[kind], [], [...flags, ...data]);
   if (kind === "container") return { kind, variables, command };
   if (process.platform === "win32") {

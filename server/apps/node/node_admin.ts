@@ -5,15 +5,17 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { routeCalls } from "../../engine/upkeep/admin/call_router.ts";
 import { runRestart } from "../../engine/upkeep/admin/restart_job.ts";
 import { poolNotifyUrl } from "../../engine/upkeep/health/notify_address.ts";
+import { localUrl } from "../../platform/net/http_address.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import type { RecentLog } from "../../platform/work/recent_log.ts";
 import { BackupSetup } from "../../backup/scheduled/backup_setup.ts";
 import { NodeBackups } from "../../backup/scheduled/node_backups.ts";
+import { httpsModeOf } from "../launch/https_setup.ts";
 import type { NodeFacesOptions } from "./node_faces.ts";
 import type { SavedSettings } from "./saved_settings.ts";
 import { assertLocksAllow, lossPortsOf } from "./node_settings.ts";
 import { poolFlags } from "../../../shared/upkeep/admin/pool_settings.ts";
-import { commandWithDisk, startOf } from "../launch/start_command.ts";
+import { commandWithDisk, commandWithFlags, startOf } from "../launch/start_command.ts";
 
 interface AdminParts extends Omit<NodeFacesOptions, "http" | "callNode"> {
   readonly log: RecentLog;
@@ -59,6 +61,11 @@ export function makeAdmin(
       },
       "disk.command": ({ folder }) =>
         commandWithDisk(startOf(config), { current: seat.lock.folder, added: folder }),
+      "https.command": (change) => ({
+        start: commandWithFlags(startOf(config), change),
+        mode: httpsModeOf(config),
+        localUrl: localUrl({ host: config.host, port: seat.port }),
+      }),
       "restart.state": () => ({
         bootId,
         isReady: view.ready().ready,

@@ -10,6 +10,12 @@ const plan = { id: text };
 /** The login for a backup target. `credentials` may have any format of `--secret-file`. */
 const login = { keyId: text, credentials: text };
 const draft = v.object({ draft: text, target: text, recoveryFile: text, notes: v.array(text) });
+const startCommand = v.object({
+  kind: v.picklist(["terminal", "service", "older service", "container"]),
+  command: text,
+  /** Environment variables that the admin must set first, since their values are not shown. */
+  variables: v.array(text),
+});
 
 /**
  * The input and output schemas of each remote call. A node started with `--control self` accepts
@@ -66,11 +72,19 @@ export const nodeCalls = {
   "disk.command": {
     isRead: true,
     input: v.object({ folder: v.pipe(text, v.maxLength(1_024)) }),
+    output: startCommand,
+  },
+  /** The command that restarts the nodes of this machine with other flags for HTTPS. */
+  "https.command": {
+    isRead: true,
+    input: v.object({ add: v.array(text), remove: v.array(text) }),
     output: v.object({
-      kind: v.picklist(["terminal", "service", "older service", "container"]),
-      command: text,
-      /** Environment variables that the admin must set first, since their values are not shown. */
-      variables: v.array(text),
+      /** Null in a cluster, whose nodes do not know its command. */
+      start: v.nullable(startCommand),
+      /** The flag with which the node serves HTTPS now. */
+      mode: v.nullable(v.picklist(["https", "https-lan", "tls-cert"])),
+      /** The node's URL on its own machine. */
+      localUrl: text,
     }),
   },
   "restart.state": {

@@ -19,6 +19,7 @@ const pages = [
   { page: "computers", href: "/ui/computers", name: "Computers", group: "People" },
   { page: "audit", href: "/ui/audit", name: "Audit log", group: "People" },
   { page: "nodes", href: "/ui/nodes", name: "Nodes", group: "Nodes" },
+  { page: "network", href: "/ui/network", name: "Network access", group: "Nodes" },
   { page: "policies", href: "/ui/policies", name: "Storage policies", group: "Nodes" },
   { page: "settings", href: "/ui/settings", name: "Settings", group: "Nodes" },
   { page: "jobs", href: "/ui/jobs", name: "Jobs", group: "Activity" },

@@ -6,9 +6,9 @@ import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import type { ColocationWarning } from "../../../shared/upkeep/admin/colocation_warning.ts";
 import { SelectField, TextField } from "../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
-import { Command, Refusal, Section, TextNotice } from "../base/picture.tsx";
-import { listed } from "../base/words.ts";
+import { Refusal, Section, TextNotice } from "../base/picture.tsx";
 import { ColocationNotice } from "./disk_notices.tsx";
+import { RestartCommand, restartSteps } from "./restart_command.tsx";
 
 /** How to add a disk of `bytes` to the machine of the node `name`. */
 export interface DiskPlan extends CallOutput<"disk.command"> {
@@ -23,16 +23,6 @@ interface AddDiskView {
   readonly plan: DiskPlan | null;
   readonly refusal: string | null;
 }
-
-const restartSteps: Readonly<Record<DiskPlan["kind"], string>> = {
-  terminal: "Stop the node, and from now on start it with this command:",
-  service: "This command updates the node's service and restarts it:",
-  "older service": "This node seems to run as a service, which the command updates. If you " +
-    "installed it with sudo, --run-as or --service, add those again. If it runs in a terminal, " +
-    'replace "service install" with "node":',
-  container: "Recreate the container with its present volumes and variables, a volume for the " +
-    "new folder, and this command after the image's name:",
-};
 
 /** Asks for the machine, folder and size, and then shows the steps. */
 export function AddDiskPage({ view, frame }: PageProps<AddDiskView>) {
@@ -80,7 +70,7 @@ export function AddDiskPage({ view, frame }: PageProps<AddDiskView>) {
 function Steps(
   { form: { node, folder }, plan }: Pick<AddDiskView, "form"> & { readonly plan: DiskPlan },
 ) {
-  const { name, kind, command, variables, bytes, warning } = plan;
+  const { name, kind, bytes, warning } = plan;
   return (
     <Section id="steps" title={`On ${name}'s machine`} look="block-s stack">
       {warning
@@ -102,15 +92,10 @@ function Steps(
       <p>
         <b>2. Restart with all folders.</b> The new folder alone would start a separate, empty pool.
         {" "}
+        {kind === "container" && "Add a volume for the new folder. "}
         {restartSteps[kind]}
       </p>
-      <Command text={command} />
-      {variables.length > 0 && (
-        <p>
-          First set {listed(variables)}{" "}
-          in the environment to what the node uses now. This page does not show secrets.
-        </p>
-      )}
+      <RestartCommand {...plan} />
       <p>
         <b>3. {kind === "container" ? "Publish" : "Open"} the next ports.</b>{" "}
         Each further disk adds 1 to every port number. With the default ports, the second uses 8081

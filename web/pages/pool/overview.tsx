@@ -1,6 +1,7 @@
 // The overview: the health of the pool in one sentence, the ring, and the facts behind it. Polls
 // keep all of it up to date.
 
+import type { Origins } from "../../../shared/access/address/origins.ts";
 import { describeBacklog } from "../../../shared/upkeep/health/zone_backlog.ts";
 import { formWords } from "../../../shared/upkeep/policies/form.ts";
 import type { PolicyPlan } from "../../../shared/upkeep/policies/plan.ts";
@@ -18,6 +19,7 @@ import { Drop, UploadButton } from "../files/drop.tsx";
 import { Frame, type FrameView, Live } from "../base/frame.tsx";
 import { freshMs, type Headline, tabsOf, takesChanges, wantedOf } from "./health.ts";
 import { centreOf, LastHour, PastRing } from "./last_hour.tsx";
+import { AccessReminder } from "./network_access.tsx";
 import { answers, nodeHref } from "./node_sign.ts";
 import { CodeHint } from "./policies.tsx";
 import { Command, Fact, Glyph, Legend, Picture, Section, TextNotice } from "../base/picture.tsx";
@@ -33,6 +35,7 @@ import { emptyPoolCode } from "../../../shared/upkeep/health/disk_advice.ts";
 interface Overview {
   readonly view: PoolView;
   readonly headline: Headline;
+  readonly origins?: Origins;
   readonly lacksBackup?: boolean;
   readonly spareSpace?: readonly SpareSpace[];
   /** The ring some minutes ago, which stands in the place of the present one. */
@@ -76,8 +79,17 @@ function FirstSteps({ view }: Pick<Overview, "view">) {
 
 /** The part that a poll replaces. */
 export function OverviewPart(
-  { view, headline, past, gain, lacksBackup, spareSpace = [], namedTabs = [], crowds = [] }:
-    Overview,
+  {
+    view,
+    headline,
+    past,
+    gain,
+    origins,
+    lacksBackup,
+    spareSpace = [],
+    namedTabs = [],
+    crowds = [],
+  }: Overview,
 ) {
   const stars = [
     ...crowds.map((visitors) => ({ name: "Crowd", visitors })),
@@ -106,6 +118,7 @@ export function OverviewPart(
       <div class="main">
         {view.files === 0 && <FirstSteps view={view} />}
         {lacksBackup && <BackupReminder />}
+        {origins && <AccessReminder origins={origins} />}
         <ProblemList
           problems={headline.others}
           accepted={view.health.accepted}

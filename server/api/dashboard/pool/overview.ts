@@ -9,6 +9,7 @@ import { nodeHref } from "../../../../web/pages/pool/node_sign.ts";
 import { OverviewPage, OverviewPart } from "../../../../web/pages/pool/overview.tsx";
 import { PeersPart } from "../../../../web/pages/pool/peers.tsx";
 import { WorkersPart } from "../../../../web/pages/pool/workers.tsx";
+import { originsFor } from "../../app/shared_urls.ts";
 import { queryInteger } from "../../http/requests.ts";
 import { type App, openTo, route } from "../../app/routes.ts";
 import { wordsOf } from "../../rest/file_views.ts";
@@ -38,6 +39,7 @@ export function routeOverview(app: App, ui: Ui): void {
     const lacksBackup = (view.files ?? 0) > 0 && needsBackupReminder(services.own);
     return {
       view,
+      origins: originsFor(request, services.config),
       lacksBackup,
       // The nodes of a cluster share one disk, so none of them can have all of its space.
       spareSpace: view.cluster === null ? spareSpaceOf(view.nodes) : [],

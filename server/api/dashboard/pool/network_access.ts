@@ -1,0 +1,93 @@
+// The routes of "Network access". They change only the pool's address: flags and proxies are set up
+// on the nodes' machines.
+
+import { reachOf } from "../../../../shared/access/address/reach.ts";
+import { type AccessWay, accessWays, flagsFor } from "../../../../shared/access/address/recipes.ts";
+import type { AddressFinding } from "../../../../shared/api/address_answers.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import { isGone, type NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
+import { NetworkAccessPage } from "../../../../web/pages/pool/network_access.tsx";
+import type { NodeSetup } from "../../../../web/pages/pool/network_steps.tsx";
+import { checkPublicName } from "../../../engine/access/address/address_check.ts";
+import { visitedOrigin } from "../../app/gateway_word.ts";
+import type { App } from "../../app/routes.ts";
+import type { Services } from "../../app/services.ts";
+import { originsFor, poolCaOf } from "../../app/shared_urls.ts";
+import { changeAddress } from "../../rest/address.ts";
+import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
+import { type Ui, unlessRefused } from "../base/page_routes.ts";
+
+const path = "/ui/network";
+const badName = "Cannot use that name: enter a public DNS name such as files.example.org, " +
+  "without a port or path";
+
+/** Adds the page and its forms. */
+export function routeNetworkAccess(app: App, ui: Ui): void {
+  const { services } = ui;
+  const { form, show } = formPage<readonly AddressFinding[]>(app, {
+    ui,
+    path,
+    done: { address: "Links, invitations and device setup now use this name." },
+    async render({ frame, outcome, secret: findings, ...asked }) {
+      const { request } = asked;
+      const origins = originsFor(request, services.config);
+      const nodes = services.nodes().filter(({ state }) => !isGone(state));
+      const way = accessWays.find((one) => one === fieldOf(asked, "way"));
+      const name = publicNameIn(asked);
+      const node = fieldOf(asked, "node") || services.status().id;
+      const lacksName = way !== undefined && way !== "lan" && name === undefined;
+      const affected = lacksName ? [] : nodes.filter(({ id }) => way === "lan" || id === node);
+      const setups = way === undefined ? [] : await Promise.all(
+        affected.map((one) => readSetup(one, { services, way, name: name ?? "" })),
+      );
+      const ca = poolCaOf(origins.server);
+      const userAgent = request.headers.get("user-agent") ?? "";
+      const view = {
+        ...outcome,
+        ...lacksName && { refusal: `${badName}.` },
+        origins,
+        choice: { way, node, name: name ?? fieldOf(asked, "name") },
+        nodes,
+        setups,
+        findings,
+        customUrl: services.address.status().customUrl,
+        hasSecret: services.hasSecret,
+        isEncrypted: visitedOrigin(request, services.config).startsWith("https:"),
+        trust: ca && { ca, userAgent, url: `${origins.server.url}/`, path: "ui/network?way=lan" },
+      };
+      return NetworkAccessPage({ frame, view });
+    },
+  });
+  form(`${path}/address`, async (asked) => {
+    const name = publicNameIn(asked);
+    if (name === undefined) throw new SkyringError("bad_setting", badName);
+    if (asked.fields.has("check")) return await show(asked, await checkPublicName(name, services));
+    await changeAddress(services, `https://${name}`);
+    return `${path}?${asked.fields}&done=address`;
+  });
+}
+
+/** The name goes into commands and configuration files, so only a plain DNS name is accepted. */
+function publicNameIn(asked: Asked): string | undefined {
+  const typed = fieldOf(asked, "name").replace(/^https?:\/\//i, "");
+  const url = URL.parse(`https://${typed}`);
+  if (url === null || url.href !== `https://${url.hostname}/`) return undefined;
+  const name = url.hostname.replace(/\.$/, "");
+  const isDnsName = name.length <= 253 && /^([a-z\d][a-z\d-]*\.)+[a-z][a-z\d-]*$/.test(name);
+  return isDnsName && reachOf(url.href) === "anyone" ? name : undefined;
+}
+
+async function readSetup(
+  node: NodeSnapshot,
+  { services, way, name }: {
+    readonly services: Services;
+    readonly way: AccessWay;
+    readonly name: string;
+  },
+): Promise<NodeSetup> {
+  const change = way === "proxy" ? { add: [], remove: [] } : flagsFor(way, name);
+  const current = node.state === "alive"
+    ? await unlessRefused(services.callNode(node.id, "https.command", change))
+    : undefined;
+  return { node, flags: change.add, current };
+}

@@ -1,0 +1,239 @@
+// "Network access": asks who should reach the pool, shows the steps, and checks the result.
+
+import type { Origins } from "../../../shared/access/address/origins.ts";
+import { isPublicHttps } from "../../../shared/access/address/reach.ts";
+import type { AccessWay } from "../../../shared/access/address/recipes.ts";
+import type { AddressFinding } from "../../../shared/api/address_answers.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
+import { qrCode } from "../../charts/qr_code.ts";
+import { TrustSteps, type TrustView } from "../access/trust_steps.tsx";
+import { Hidden, SelectField, TextField } from "../base/fields.tsx";
+import { Head, Page, type PageProps } from "../base/frame.tsx";
+import { type FormOutcome, Outcome } from "../base/outcome.tsx";
+import { Picture, Section, TextNotice } from "../base/picture.tsx";
+import {
+  LanRestarts,
+  type NodeSetup,
+  PortSteps,
+  ProxySteps,
+  TunnelSteps,
+} from "./network_steps.tsx";
+
+interface AccessView extends FormOutcome {
+  readonly origins: Origins;
+  readonly choice: {
+    readonly way: AccessWay | undefined;
+    readonly node: string;
+    readonly name: string;
+  };
+  readonly nodes: readonly NodeSnapshot[];
+  /** The nodes that the choice affects; none until it is complete. */
+  readonly setups: readonly NodeSetup[];
+  readonly findings: readonly AddressFinding[] | null;
+  readonly customUrl: string | null;
+  readonly hasSecret: boolean;
+  /** Whether this page was requested over HTTPS. */
+  readonly isEncrypted: boolean;
+  readonly trust: TrustView | undefined;
+}
+
+const ways = {
+  lan: ["This network", "HTTPS in your home, office or VPN. Needs no domain."],
+  port: ["The internet, through forwarded ports", "You can open ports 80 and 443."],
+  proxy: ["The internet, through your proxy", "Caddy, nginx or Apache already uses port 443."],
+  tunnel: ["The internet, through a tunnel", "You cannot open a port, but can rent a small host."],
+} as const;
+const publicSteps = { port: PortSteps, proxy: ProxySteps, tunnel: TunnelSteps };
+const findingLooks = {
+  passed: { label: "Passed", sign: "seeding", tone: "held" },
+  failed: { label: "Failed", sign: "dead", tone: "risk" },
+  unknown: { label: "Not confirmed", sign: "looking", tone: "wanted" },
+} as const;
+
+/** The whole page. */
+export function NetworkAccessPage({ view, frame }: PageProps<AccessView>) {
+  const { origins, choice: { way, name }, setups: [setup] } = view;
+  const Steps = way === undefined || way === "lan" ? undefined : publicSteps[way];
+  return (
+    <Page view={frame} title="Network access" page="network" look="narrow">
+      <Head
+        title="Who should reach this pool?"
+        says={`${describeAccess(origins)} They start with ${origins.link.url}.`}
+      />
+      <Outcome {...view} />
+      <Question {...view} />
+      {way && setup && (
+        <Section id="steps" title={ways[way][0]} look="block stack">
+          {!view.hasSecret && (
+            <TextNotice sign="looking" tone="wanted">
+              <b>This pool has no secret yet.</b> Starting its nodes with{" "}
+              <code>--host 0.0.0.0</code>{" "}
+              creates one, which invalidates existing links and generated S3 keys.
+              {Steps && " Do that before you share anything over the internet."}
+            </TextNotice>
+          )}
+          {Steps
+            ? (
+              <ol class="steps">
+                <Steps name={name} setup={setup} />
+                <FinalSteps {...view} />
+              </ol>
+            )
+            : <LanSteps {...view} />}
+        </Section>
+      )}
+    </Page>
+  );
+}
+
+/** Leads from the overview to the page, until links have a public HTTPS address. */
+export function AccessReminder({ origins }: Pick<AccessView, "origins">) {
+  const { link, device } = origins;
+  if (isPublicHttps(link.url)) return null;
+  const action = <a href="/ui/network">Set up network access</a>;
+  if (link.reach === "machine" || device.url.startsWith("https:")) {
+    return <p class="block-end">{describeAccess(origins)} {action}</p>;
+  }
+  return (
+    <div class="outcome">
+      <TextNotice sign="looking">
+        <b>{describeAccess(origins)}</b>{" "}
+        Without HTTPS, passwords are sent unencrypted, and offline files do not reopen. {action}
+      </TextNotice>
+    </div>
+  );
+}
+
+function describeAccess({ link: { reach } }: Origins): string {
+  return reach === "anyone" ? "Links use a public address." : `Links work on this ${reach} only.`;
+}
+
+function Question({ choice, nodes }: AccessView) {
+  return (
+    <form action="/ui/network#steps" class="stack access-ways">
+      <fieldset class="stack">
+        <legend class="sr">Who should reach this pool</legend>
+        {Object.entries(ways).map(([way, [label, hint]]) => (
+          <label class="check">
+            <input type="radio" name="way" value={way} checked={way === (choice.way ?? "lan")} />
+            <span>
+              <b>{label}.</b> <span class="soft">{hint}</span>
+            </span>
+          </label>
+        ))}
+      </fieldset>
+      <div class="fields">
+        <TextField
+          label="Your public DNS name"
+          name="name"
+          value={choice.name}
+          placeholder="files.example.org"
+        />
+        <SelectField
+          label="Node that serves it"
+          name="node"
+          value={choice.node}
+          options={nodes.map(({ id, name }) => [id, name] as const)}
+        />
+      </div>
+      <div class="acts">
+        <button type="submit" class="btn btn-main">Show the steps</button>
+      </div>
+    </form>
+  );
+}
+
+function LanSteps({ setups, trust, isEncrypted }: AccessView) {
+  const browser: AddressFinding = isEncrypted
+    ? { state: "passed", text: "This browser uses HTTPS." }
+    : { state: "unknown", text: "This browser still uses HTTP." };
+  return (
+    <>
+      <p>Restart one machine at a time, so that the pool stays available.</p>
+      <ol class="steps">
+        <LanRestarts setups={setups} />
+        <li>
+          <b>Trust the pool's certificate on each device.</b>{" "}
+          Its browser then moves to HTTPS by itself. Members see the steps when they log in; send
+          them the fingerprint that the node prints or logs.
+          {trust
+            ? (
+              <details class="configuration">
+                <summary>Steps for this device</summary>
+                <TrustSteps {...trust} />
+              </details>
+            )
+            : " Yours appear here after the restart."}
+        </li>
+        <li>
+          <b>Reload this page to check the result.</b>
+          <Findings findings={[...setups.map(checkNode), browser]} />
+        </li>
+      </ol>
+    </>
+  );
+}
+
+function checkNode({ node: { name }, current }: NodeSetup): AddressFinding {
+  if (current === undefined) {
+    return { state: "unknown", text: `${name} is offline, or needs an upgrade.` };
+  }
+  return current.mode === null
+    ? { state: "failed", text: `${name} has no HTTPS yet.` }
+    : { state: "passed", text: `${name} runs with --${current.mode}.` };
+}
+
+function FinalSteps({ choice: { way = "port", node, name }, customUrl, findings }: AccessView) {
+  const url = `https://${name}`;
+  const fields = <Hidden way={way} node={node} name={name} />;
+  return (
+    <>
+      <li>
+        <b>Make it the pool's address,</b>{" "}
+        so that every node accepts it and uses it in links. You can undo this under{" "}
+        <a href="/ui/settings#address">Settings</a>.
+        {customUrl === url
+          ? <Findings findings={[{ state: "passed", text: `The pool's address is ${url}.` }]} />
+          : (
+            <form method="post" action="/ui/network/address#check" class="findings">
+              {fields}
+              <button type="submit" class="btn">Use this name</button>
+            </form>
+          )}
+      </li>
+      <li id="check">
+        <b>Check the result</b> from inside the pool.
+        <form method="post" action="/ui/network/address#check" class="findings">
+          {fields}
+          <button type="submit" class="btn" name="check" value="1">Check now</button>
+        </form>
+        {findings && <Findings findings={findings} />}
+      </li>
+      <li>
+        <div class="with-qr">
+          <p>
+            <b>Try it from outside,</b>{" "}
+            which the pool cannot do itself. Turn off Wi-Fi on a phone, and open{" "}
+            <a href={url} class="said">{url}</a>. Log in, and upload a video to test large files.
+          </p>
+          <Picture svg={qrCode(url)} />
+        </div>
+      </li>
+    </>
+  );
+}
+
+function Findings({ findings }: { readonly findings: readonly AddressFinding[] }) {
+  return (
+    <div class="findings said">
+      {findings.map(({ state, text }) => {
+        const { label, ...look } = findingLooks[state];
+        return (
+          <TextNotice {...look}>
+            <b>{label}:</b> {text}
+          </TextNotice>
+        );
+      })}
+    </div>
+  );
+}

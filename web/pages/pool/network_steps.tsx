@@ -1,0 +1,162 @@
+// The steps on "Network access" that an admin takes outside the dashboard.
+
+import {
+  proxyConfigurations,
+  tunnelCommand,
+  tunnelConfiguration,
+} from "../../../shared/access/address/recipes.ts";
+import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
+import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
+import { Command } from "../base/picture.tsx";
+import { listed } from "../base/words.ts";
+import { RestartCommand, restartSteps } from "./restart_command.tsx";
+
+/** A node, and the flags that it needs. */
+export interface NodeSetup {
+  readonly node: NodeSnapshot;
+  readonly flags: readonly string[];
+  /** Undefined if the node is offline, or too old to report its command. */
+  readonly current: CallOutput<"https.command"> | undefined;
+}
+
+interface PublicSetup {
+  readonly name: string;
+  readonly setup: NodeSetup;
+}
+
+/** One step for each machine that has no HTTPS yet. The nodes of its disks share a command. */
+export function LanRestarts({ setups }: { readonly setups: readonly NodeSetup[] }) {
+  const machines = Map.groupBy(
+    setups.filter(({ current }) => !current?.mode),
+    ({ node, current }) => `${node.zone} ${current?.start?.command}`,
+  );
+  return (
+    <>
+      {[...machines.values()].map((group) =>
+        group[0] && (
+          <li>
+            <b>Restart {listed(group.map(({ node }) => node.name))}.</b> <Restart {...group[0]} />
+          </li>
+        )
+      )}
+    </>
+  );
+}
+
+/** The steps for forwarded ports, or a host with a public address. */
+export function PortSteps({ name, setup }: PublicSetup) {
+  return (
+    <>
+      <li>
+        <b>Point {name} at your public IP address.</b>{" "}
+        If that address changes, set up dynamic DNS on your router.
+      </li>
+      <li>
+        <b>Forward TCP ports 80 and 443</b> to{" "}
+        {setup.node.name}'s machine, and open them in its firewall. Do not forward the dashboard's
+        usual port, which accepts unencrypted logins.
+      </li>
+      <PublicRestart {...setup} />
+    </>
+  );
+}
+
+/** The steps for an existing web server. */
+export function ProxySteps({ name, setup: { node, current } }: PublicSetup) {
+  const target = URL.parse(current?.localUrl ?? node.http ?? "")?.host ?? "127.0.0.1:8080";
+  return (
+    <>
+      <li>
+        <b>Point {name} at the proxy's public IP address.</b>
+      </li>
+      <li>
+        <b>Add this site to the proxy</b> on{" "}
+        {node.name}'s machine, without caching, and reload it. Caddy obtains a certificate itself.
+        For the others, adjust the paths to yours.
+        {Object.entries(proxyConfigurations({ name, target })).map(([proxy, text]) => (
+          <details class="configuration">
+            <summary>{proxy}</summary>
+            {proxy === "Apache" && <Command text="sudo a2enmod ssl proxy_http headers" />}
+            <Command text={text} />
+          </details>
+        ))}
+        <p>
+          For a proxy on another machine or in a container, replace {target}{" "}
+          with the node's network address, and start the node with{" "}
+          <code>--host 0.0.0.0 --trusted-proxy PROXY_IP</code>.
+          {current?.mode === "tls-cert" &&
+            " Remove --tls-cert and --tls-key, because the proxy connects over HTTP."}
+        </p>
+      </li>
+    </>
+  );
+}
+
+/** The steps for an SSH tunnel to a rented host. */
+export function TunnelSteps({ name, setup }: PublicSetup) {
+  const { node, current } = setup;
+  const isOnLoopback = current === undefined ||
+    current.start?.kind !== "container" && new URL(current.localUrl).hostname === "127.0.0.1";
+  return (
+    <>
+      <li>
+        <b>Rent a small Linux host, and point {name} at its IPv4 address.</b>{" "}
+        It relays encrypted traffic, and stores no files or secrets. Create the user{" "}
+        <code>tunnel</code> there, and authorize the SSH key of {node.name}'s machine. Set{" "}
+        <code>ClientAliveInterval 15</code> in its{" "}
+        <code>sshd_config</code>, so that a broken tunnel can reconnect.
+      </li>
+      <li class="configuration">
+        <b>Install HAProxy there.</b> Append this to{" "}
+        <code>/etc/haproxy/haproxy.cfg</code>, and restart it:
+        <Command text={tunnelConfiguration} />
+      </li>
+      <li>
+        <b>Open the tunnel</b> on{" "}
+        {node.name}'s machine. Run it as a service that restarts whenever it exits:
+        <Command text={tunnelCommand(name)} />
+        {!isOnLoopback && (
+          <p>
+            This node is not on 127.0.0.1. Use its address in this command, and the address from
+            which the tunnel reaches it in <code>--proxy-protocol</code> below.
+          </p>
+        )}
+      </li>
+      <PublicRestart {...setup} />
+    </>
+  );
+}
+
+function PublicRestart(setup: NodeSetup) {
+  return (
+    <li>
+      <b>Restart {setup.node.name}.</b>{" "}
+      It accepts the terms of Let's Encrypt, and obtains a certificate. On Linux, only a system
+      service may open ports 80 and 443 by default. <Restart {...setup} />
+      {setup.current?.mode && setup.current.mode !== "https" && (
+        <p>
+          This replaces{" "}
+          <code>--{setup.current.mode}</code>, so devices that use this node over HTTPS must switch
+          to the new name.
+        </p>
+      )}
+    </li>
+  );
+}
+
+function Restart({ flags, current }: NodeSetup) {
+  if (current?.start) {
+    return (
+      <>
+        {restartSteps[current.start.kind]}
+        <RestartCommand {...current.start} />
+      </>
+    );
+  }
+  return (
+    <>
+      Add these flags to the {current ? "cluster's" : "usual"} command:
+      <Command text={flags.join(" ")} />
+    </>
+  );
+}
