@@ -43,10 +43,14 @@ export async function fillFolder(url: string): Promise<Map<string, Uint8Array>> 
 }
 
 /** Starts Chromium with a profile on disk. `plain.test` is this machine as an insecure origin. */
-export async function startChromium(profile: string, width: number): Promise<BrowserContext> {
+export async function startChromium(
+  profile: string,
+  width: number,
+  flags: string[] = [],
+): Promise<BrowserContext> {
   const context = await chromium.launchPersistentContext(profile, {
     executablePath: chromiumPath(),
-    args: [...launchFlags, "--host-resolver-rules=MAP plain.test 127.0.0.1"],
+    args: [...launchFlags, "--host-resolver-rules=MAP plain.test 127.0.0.1", ...flags],
     viewport: { width, height: 800 },
   });
   context.setDefaultTimeout(untilMsMax);

@@ -48,6 +48,8 @@ Deno.test({
       await lists(plain, /Up to date.*require HTTPS.*7 of 7 files/s);
       await plain.keyboard.press("Escape");
       await Promise.all(nodes.map((node) => node.stop()));
+      await plain.getByRole("link", { name: /^trip/ }).click();
+      await plain.locator(".offline").getByRole("button", { name: "Close" }).click();
       await plain.locator("#cut").getByText("Offline files").click();
       await assertSaves(plain, [...files].slice(0, 2));
     }

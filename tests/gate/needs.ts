@@ -41,6 +41,10 @@ export type Need =
   | "firefox-esr"
   | "nft"
   | "nginx"
+  | "apache2"
+  | "caddy"
+  | "haproxy"
+  | "sshd"
   | "unzip"
   | "python3"
   | "javac"
@@ -104,6 +108,10 @@ const remedies: Readonly<Record<Need, string>> = {
   glewlwyd: "the Debian package glewlwyd",
   nft: "the Debian package nftables",
   nginx: "the Debian package nginx-light",
+  apache2: "the Debian package apache2-bin",
+  caddy: "the Debian package caddy",
+  haproxy: "the Debian package haproxy",
+  sshd: "the Debian package openssh-server",
   javac: "the Debian package default-jdk-headless",
   joplin: "the npm package joplin",
   python3: "the Debian package python3",

@@ -170,3 +170,16 @@ Deno.test("connect handles an old node, a denial, a lost response and a saved lo
       home ? Deno.env.set("SKYRING_HOME", home) : Deno.env.delete("SKYRING_HOME")
     );
   }));
+
+Deno.test("the short link finds a request by its code, and still asks for approval", () =>
+  withOffice(async (office) => {
+    const started = await start(office);
+    const { shortUrl, userCode, url } = started;
+    const find = (code) => office.anna(`POST ${shortUrl}`, { body: new URLSearchParams({ code }) });
+    assert.match((await office.anna(`GET ${shortUrl}`)).text, /Code from your terminal/);
+    assert.equal((await find("AAAA-AAAA")).status, 404);
+    assert.match((await find(userCode)).text, RegExp(`desk</b>.*value="${userCode}"`, "s"));
+    assert.deepEqual(await poll(office, started), { state: "pending" });
+    const linked = await office.anna(`GET ${url}&code=${userCode}`);
+    assert.ok(!linked.text.includes(`value="${userCode}"`));
+  }));

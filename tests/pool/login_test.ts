@@ -106,6 +106,10 @@ async function approve({ pool, gateway }: Site): Promise<void> {
   const { headers } = await logIn(pool.node(1).url, { name: "ben", password });
   const cookie = headers.getSetCookie().map((line) => line.split(";")[0]).join("; ");
   const browser = asking(pool.node(1).url, { cookie, "sec-fetch-site": "same-origin" });
+  const found = await browser("POST /ui/connect", {
+    body: new URLSearchParams({ code: userCode }),
+  });
+  assert.match(found.text, /The computer <b>desk/);
   const body = new URL(`${url}&code=${userCode}`, gateway).searchParams;
   assert.equal((await browser("POST /ui/connect", { body })).status, 303);
   const secret = await until("the key", async () => (await poll(pool.node(2).url)).secret);

@@ -2,7 +2,7 @@
 
 import { addressAnswer, addressBody, echoAnswer } from "../../../shared/api/address_answers.ts";
 import { text } from "../../../shared/api/fields.ts";
-import { echoProof } from "../../engine/access/address/address_check.ts";
+import { echoProof } from "../../engine/access/https/address_check.ts";
 import { withAudit } from "../../engine/access/people/pending_commands.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { addressOf, visitedOrigin } from "../app/gateway_word.ts";

@@ -8,7 +8,7 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import { isGone, type NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { NetworkAccessPage } from "../../../../web/pages/pool/network_access.tsx";
 import type { NodeSetup } from "../../../../web/pages/pool/network_steps.tsx";
-import { checkPublicName } from "../../../engine/access/address/address_check.ts";
+import { checkPublicName } from "../../../engine/access/https/address_check.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";

@@ -4,10 +4,12 @@ import assert from "node:assert/strict";
 import { resolveConfig } from "../../../../../server/apps/launch/config.ts";
 import {
   commandWithDisk,
+  commandWithFlags,
   serviceVariable,
   startOf,
   startVariable,
 } from "../../../../../server/apps/launch/start_command.ts";
+import { flagsFor } from "../../../../../shared/access/address/recipes.ts";
 import { encodeInvite } from "../../../../../shared/peer/invite.ts";
 
 const secret = "s".repeat(32);
@@ -60,4 +62,18 @@ Deno.test("commandWithDisk() refuses relative and used folders", () => {
   for (const added of ["disk", "~/disk", "/a\n/b", "/default/", "/x/../default/blocks"]) {
     assert.throws(() => commandOf([], {}, added), /Cannot use that folder/, added);
   }
+});
+
+Deno.test("commandWithFlags() replaces conflicting flags, and keeps a chosen interface", () => {
+  for (
+    const [given, way, expected] of [
+      ["--host=127.0.0.1 --data=/a", "lan", "--host=0.0.0.0 --https-lan --data=/a"],
+      ["--host=10.0.0.2", "lan", "--host=10.0.0.2 --https-lan"],
+      ["--https-lan", "tunnel", "--https=a.example --proxy-protocol=127.0.0.1"],
+    ]
+  ) {
+    const { command } = commandWithFlags(startWith(given.split(" ")), flagsFor(way, "a.example"));
+    assert.equal(command, `deno task node ${expected}`);
+  }
+  assert.throws(() => startWith(["--proxy-protocol=127.0.0.1"]), /only to the ports of --https/);
 });

@@ -40,3 +40,14 @@ Deno.test("visitors behind a VPN, router or forwarded port are not on the LAN", 
     assert.equal(isLanVisit({ host, peer }, interfaces), expected, `${peer} at ${host}`);
   }
 });
+
+Deno.test("aliases count as LANs, unlike disabled interfaces and host-only adapters", () => {
+  const found = lanInterfaces({
+    disabled0: at("192.168.1.2"),
+    eth0: [...at("192.168.1.3"), ...at("fe80::3")],
+    "eth0:1": at("192.168.2.3", "00:00:00:00:00:00"),
+    "vEthernet (WSL)": at("172.20.0.1"),
+    "Ethernet 2": at("192.168.56.1", "0a:00:27:00:00:05"),
+  });
+  assert.deepEqual(onePerSubnet(found).map(({ ip }) => ip), ["192.168.1.3", "192.168.2.3"]);
+});

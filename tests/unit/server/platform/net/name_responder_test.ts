@@ -19,18 +19,31 @@ function createNetwork() {
       setTimeout(() => listeners.has(to) && deliver(listeners.get(to)), 5);
     }
   };
-  const query = (from = 0) => send(from, (to) => to.onQuery({ questions: [] }, { port: 5353 }));
+  /** The addresses that a reflector returns from its cache, without their TXT records. */
+  const cached = new Set<string>();
+  const query = (from = 0) => {
+    for (const data of cached) {
+      send(254, (to) => to.onRecords([{ type: "A", data, ttl: 10 }], { address: "10.0.0.254" }));
+    }
+    send(from, (to) => to.onQuery({ questions: [] }, { port: 5353 }));
+  };
+  const isMemberAddress = (ip) => ip === "10.0.1.1";
   const start = (host: number, { pool = "ours", priority = 2 } = {}) =>
-    new NameResponder({ name, ip: `10.0.0.${host}`, pool, priority, log }, (_, listener) => {
-      listeners.set(host, listener);
-      return {
-        query: () => query(host),
-        respond: ({ answers, additionals }) =>
-          send(host, (to) => to.onRecords([...answers, ...additionals])),
-        destroy: (done) => done(listeners.delete(host)),
-      };
-    });
-  return { start, query, unplugged, sent };
+    new NameResponder(
+      { name, ip: `10.0.0.${host}`, pool, priority, isMemberAddress, log },
+      (_, listener) => {
+        listeners.set(host, listener);
+        return {
+          query: () => query(host),
+          respond: ({ answers, additionals }) =>
+            send(host, (to) =>
+              to.onRecords([...answers, ...additionals], { address: `10.0.0.${host}` })),
+          destroy: (done) =>
+            done(listeners.delete(host)),
+        };
+      },
+    );
+  return { start, query, unplugged, sent, cached };
 }
 
 async function settle(responders: readonly NameResponder[]) {
@@ -98,4 +111,20 @@ simulatedTest("when the networks of two pools are joined, one keeps answering", 
   unplugged.clear();
   query();
   assert.deepEqual((await settle(nodes)).sort(), ["answering", "conflict"]);
+});
+
+simulatedTest("a reflected address is a conflict only if it is a stranger's", async () => {
+  for (const [ip, expected] of [["10.0.1.1", "answering"], ["10.0.1.99", "conflict"]]) {
+    const { start, cached, sent } = createNetwork();
+    cached.add(ip);
+    const responder = start(1);
+    assert.deepEqual(await settle([responder]), [expected]);
+    assert.ok(sent.packets < 12);
+    await responder.stop();
+  }
+  const { start, cached } = createNetwork();
+  const first = start(1);
+  await settle([]);
+  cached.add("10.0.0.1");
+  assert.deepEqual(await settle([first, start(2)]), ["answering", "standby"]);
 });

@@ -1,0 +1,155 @@
+// An office uses its pool from other networks, through each proxy and the tunnel of the manual.
+
+import assert from "node:assert/strict";
+import { chromium } from "playwright-core";
+import { browserOf, connectComputer, copied, mustRun } from "../e2e/device_steps.ts";
+import { until } from "../e2e/until.ts";
+import { needing } from "../gate/needs.ts";
+import { teamAt } from "../http/team.ts";
+import { testToken } from "../http/token_fetch.ts";
+import { launchOptions } from "../lab/classroom.ts";
+import { publicName, startProxy, startTunnel } from "../lab/fronts.ts";
+import { Lab } from "../lab/lab.ts";
+import { labSecret } from "../lab/lab_pool.ts";
+import { preparePebble, startPebble } from "../lab/pebble.ts";
+
+const origin = `https://${publicName}`;
+const password = "seven herons cross the weir";
+const skyring = "SKYRING_HOME=~ skyring";
+const node = `${skyring} node --host 0.0.0.0 --no-mdns --token=${testToken} ${labSecret}`;
+const needs = ["ip", "nft", "openssl", "curl", "npm", "chromium"];
+
+for (const [kind, program] of [["nginx", "nginx"], ["Apache", "apache2"], ["Caddy", "caddy"]]) {
+  Deno.test(needing([...needs, program], `an office works behind ${kind}`), async () => {
+    await using lab = new Lab();
+    const server = await lab.host("server");
+    await server.setHostEntry(publicName, server.address);
+    const ca = await startProxy(server, kind);
+    const { output } = server.start(
+      `NODE_EXTRA_CA_CERTS=${ca} ${node} --allow-host ${publicName} --advertise ${origin}`,
+    );
+    await useFromOutside(lab, { server, front: server, ca, output });
+  });
+}
+
+Deno.test(
+  needing([...needs, "sshd", "haproxy", "pebble"], "an office works through a tunnel"),
+  async () => {
+    await using lab = new Lab();
+    const rented = await lab.host("rented");
+    const authority = await lab.host("authority");
+    const home = await lab.host("home", { behind: await lab.router("router") });
+    await home.setHostEntry(publicName, rented.address);
+    const variables = await preparePebble(authority);
+    const { rootFile: ca } = await startPebble(authority, { server: rented, validSeconds: 86_400 });
+    await mustRun(authority, `cat api.pem ${ca} > ${home.home}/roots.pem`);
+    await startTunnel({ home, rented });
+    const flags = `--https ${publicName} --proxy-protocol 127.0.0.1`;
+    const { output } = home.start(`${variables} NODE_EXTRA_CA_CERTS=~/roots.pem ${node} ${flags}`);
+    await useFromOutside(lab, { server: home, front: rented, ca, output });
+  },
+);
+
+Deno.test(
+  needing(["ip", "nft", "openssl", "nginx"], "a node behind one HTTPS port joins a home"),
+  async () => {
+    await using lab = new Lab();
+    const cloud = await lab.host("cloud");
+    const home = await lab.host("home", { behind: await lab.router("router") });
+    await home.setHostEntry(publicName, cloud.address);
+    const trusting = `NODE_EXTRA_CA_CERTS=${await startProxy(cloud, "nginx")}`;
+    const firewall = "type filter hook input priority 0; iif eth0 tcp dport != 443 drop;";
+    await cloud.must(["nft", `table ip platform { chain in { ${firewall} }; }`]);
+    const adminAt = ({ reachedAt }) => teamAt(`http://${reachedAt}:8080`).admin;
+    const first = home.start(node);
+    await until(
+      "the file",
+      async () => (await adminAt(home)("PUT /api/files/a", { body: "a" })).status < 300,
+    );
+    const [invitation] = /sky1\w+/.exec(await mustRun(home, `${skyring} invite`));
+    const { output: detail } = cloud.start(
+      `${skyring} node --host 0.0.0.0 --port 8080 --advertise ${origin} --join ${invitation}`,
+    );
+    await until("/health", async () => (await adminAt(cloud)("GET /health")).status === 200, {
+      detail,
+    });
+    await first.stop();
+    home.start(`${trusting} ${node} --join ${origin}`);
+    await until("the join", async () => (await adminAt(cloud)("GET /api/files/a")).text === "a", {
+      detail,
+      everyMs: 1_000,
+    });
+  },
+);
+
+async function useFromOutside(lab, { server, front, ca, output: detail }) {
+  const host = await lab.host("laptop", { behind: await lab.router("hotel") });
+  const customer = await lab.host("customer", { behind: await lab.router("firm") });
+  await host.setHostEntry(publicName, front.address);
+  const trust = `export CURL_CA_BUNDLE=${ca} NODE_EXTRA_CA_CERTS=${ca}`;
+  const visit = { host, origin, trust, adminUrl: `http://${server.reachedAt}:8080` };
+  const run = (line) => mustRun(host, `${trust}; ${line}`);
+  const browse = browserOf(visit);
+  await until("the pool", () => run(`curl -fsS ${origin}/ready`), { detail, everyMs: 1_000 });
+
+  await browse("/login", { token: testToken });
+  const checked = await browse("/ui/network/address", {
+    way: "proxy",
+    name: publicName,
+    check: "1",
+  });
+  assert.equal(checked.match(/Passed:/g)?.length, 4, checked.split("Check now")[1]);
+  await teamAt(visit.adminUrl).admin("POST /api/users", { body: { name: "anna" } });
+  const invitation = new URL(
+    copied(await browse("/ui/person/invite", { name: "anna" }), /\/invitation\//),
+  );
+  assert.equal(invitation.origin, origin);
+  assert.match(await browse(invitation.pathname, { password, again: password }), /My files/);
+
+  const untrusting = await host.run(`skyring connect --no-sync ${publicName}/files/`);
+  assert.match(untrusting.text, /path \/files\/.*Cannot reach https:\/\/files.*certificate/s);
+  await connectComputer(visit);
+  await useDrive(run, await browse("/ui/devices", { label: "Drive" }));
+
+  const page = await browse("/ui/share", { name: "anna/to do.txt", days: "1", password });
+  const link = copied(page, /\/s\//);
+  assert.equal(new URL(link).origin, origin);
+  const typo = "curl -so /dev/null -w '%{http_code} ' -H 'Accept: text/html' -d password=typo";
+  assert.match(await run(`for try in $(seq 8); do ${typo} ${link}; done`), /^401 .*429/);
+  await openLink(customer, { link, front });
+}
+
+async function useDrive(run, page) {
+  const drive = copied(page, /^https:.*\/dav\/$/);
+  const curl = `curl -sS -u anna:${copied(page, /^sky_/)}`;
+  const file = `${drive}anna/to%20do.txt`;
+  await run(`seq 2000 > list; ${curl} -fT list ${file}`);
+  const [, tag] = /^etag: (.*)/im.exec(await run(`${curl} --compressed -D - -o read ${file}`));
+  const save = `${curl} -o /dev/null -w '%{http_code}' -H 'If-Match: ${tag}' -T list ${file}`;
+  assert.equal(await run(`echo done > list; ${save}`), "204");
+  assert.equal(await run(`echo outdated > list; ${save}`), "412");
+  await run(`head -c 300MB /dev/urandom > video; ${curl} -fT video ${drive}anna/video`);
+  await run(`${curl} -f ${drive}anna/video | cmp - video`);
+}
+
+async function openLink(customer, { link, front }) {
+  const options = launchOptions(customer);
+  options.args.push(
+    `--host-resolver-rules=MAP ${publicName} ${front.address}`,
+    "--ignore-certificate-errors",
+  );
+  await using browser = await chromium.launch(options);
+  const page = await browser.newPage();
+  await page.goto(link);
+  await page.fill("[name=password]", password);
+  await page.getByRole("button", { name: "Open" }).click();
+  const [download] = await Promise.all([
+    page.waitForEvent("download"),
+    page.getByRole("link", { name: /^Download/ }).click(),
+  ]);
+  assert.equal(await Deno.readTextFile(await download.path()), "done\n");
+  await page.goto(`${origin}/login`);
+  const opensSocket = `new Promise((resolve) => Object.assign(new WebSocket("wss://${publicName}/"),
+    { onopen: () => resolve(true), onerror: () => resolve(false) }))`;
+  assert.ok(await page.evaluate(opensSocket));
+}
