@@ -43,7 +43,8 @@ Deno.test({
     await page.goto(plain, { waitUntil: "commit" });
     await until(
       "the dashboard over HTTPS",
-      async () => page.url().startsWith("https:") && await page.evaluate(isLabelled),
+      async () =>
+        page.url().startsWith("https:") && await page.evaluate(isLabelled).catch(() => false),
       { detail: () => page.url() },
     );
     await page.locator("main").getByText("Offline files").click();

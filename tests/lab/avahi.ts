@@ -5,10 +5,11 @@ import { until } from "../e2e/until.ts";
 import type { LabHost } from "./lab_host.ts";
 
 /** Starts Avahi as NAME.local. @returns a shell prefix for programs that resolve names with it */
-export async function startAvahi(host: LabHost, name: string): Promise<string> {
+export async function startAvahi(host: LabHost, name: string, moreSettings = ""): Promise<string> {
   await Deno.writeTextFile(
     join(host.home, "avahi.conf"),
-    `[server]\nhost-name=${name}\nenable-dbus=no\nuse-ipv6=no\n[wide-area]\nenable-wide-area=no\n`,
+    `[server]\nhost-name=${name}\nenable-dbus=no\nuse-ipv6=no\n[wide-area]\nenable-wide-area=no\n` +
+      moreSettings,
   );
   const { output } = host.start(
     "echo $$ && mount -t tmpfs lab /run && " +

@@ -90,7 +90,8 @@ async function useFromOutside(lab, { server, front, ca, output: detail }) {
   const visit = { host, origin, trust, adminUrl: `http://${server.reachedAt}:8080` };
   const run = (line) => mustRun(host, `${trust}; ${line}`);
   const browse = browserOf(visit);
-  await until("the pool", () => run(`curl -fsS ${origin}/ready`), { detail, everyMs: 1_000 });
+  const isReady = async () => (await host.run(`${trust}; curl -fs ${origin}/ready`)).code === 0;
+  await until("the pool", isReady, { detail, everyMs: 1_000 });
 
   await browse("/login", { token: testToken });
   const checked = await browse("/ui/network/address", {
