@@ -80,7 +80,12 @@ async function readSteps(page, url) {
   await page.goto(url);
   await follow(page.getByRole("link", { name: "Set up network access" }));
   await follow(page.getByRole("button", { name: "Show the steps" }));
-  await seen(page, "the node's state", "main", /runs with --https-lan/);
+  await seen(
+    page,
+    "the node's state",
+    "main",
+    /--host=0\.0\.0\.0 --https-lan.*only from its own machine/s,
+  );
   await shoot(page, "https-lan");
   await page.getByLabel("through a tunnel").check();
   await page.getByLabel("Your public DNS name").fill("files.example.org");

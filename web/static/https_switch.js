@@ -47,7 +47,8 @@
 
   const target = document.querySelector("[data-https]")?.getAttribute("data-https");
   if (!target) return;
-  await fetch(new URL("/health", target), { mode: "no-cors", cache: "no-store" });
+  // Most other responses forbid requests from another origin, which includes another scheme.
+  await fetch(new URL("/skyring-ca.crt", target), { mode: "no-cors", cache: "no-store" });
   await handOverOfflineFiles();
   location.replace(target + arrivalHash);
 })().catch(() => undefined); // Usually the browser does not trust the CA. The page stays on HTTP.

@@ -7,6 +7,7 @@
 import { createHash } from "node:crypto";
 import { gzipSync } from "node:zlib";
 import { acceptsEncoding } from "../http/compression.ts";
+import { poolCaPath } from "../http/managed_https.ts";
 import { bytesResponse } from "../http/responses.ts";
 import { isNotModified } from "../http/conditions.ts";
 
@@ -47,7 +48,7 @@ export function allowHttpsProbe(
 ): Response {
   if (trust === undefined) return page;
   const strict = page.headers.get("content-security-policy") ?? "";
-  const sources = `connect-src 'self' ${trust.url}health`;
+  const sources = `connect-src 'self' ${new URL(poolCaPath, trust.url)}`;
   page.headers.set("content-security-policy", strict.replace("connect-src 'self'", sources));
   return page;
 }

@@ -107,8 +107,9 @@ export function commandWithFlags(start: Start, { add, remove }: FlagChange): Sta
   const keepsHost = start.flags.some((flag) =>
     nameOf(flag) === "host" && !isLoopback(flag.slice("--host=".length))
   );
-  const added = add.filter((flag) => !keepsHost || nameOf(flag) !== "host");
-  const replaced = [...remove, ...added.map(nameOf)];
+  const mayChange = (flag: string): boolean => !keepsHost || nameOf(flag) !== "host";
+  const added = add.filter(mayChange);
+  const replaced = [...remove.filter(mayChange), ...added.map(nameOf)];
   const kept = start.flags.filter((flag) => !replaced.includes(nameOf(flag)));
   return commandOf({ ...start, kind, flags: [...kept, ...added] });
 }

@@ -16,10 +16,11 @@ export interface FlagChange {
 export function flagsFor(way: Exclude<AccessWay, "proxy">, name: string): FlagChange {
   const remove = ["https", "https-lan", "tls-cert", "tls-key", "proxy-protocol"];
   if (way === "lan") return { add: ["--host=0.0.0.0", "--https-lan"], remove };
-  return {
-    add: [`--https=${name}`, ...way === "tunnel" ? ["--proxy-protocol=127.0.0.1"] : []],
-    remove: [...remove, "https-port", "redirect-port"],
-  };
+  remove.push("https-port", "redirect-port");
+  return way === "tunnel"
+    ? { add: [`--https=${name}`, "--proxy-protocol=127.0.0.1"], remove }
+    // An explicit loopback host would also apply to ports 80 and 443.
+    : { add: [`--https=${name}`], remove: [...remove, "host"] };
 }
 
 /** The configuration of each reverse proxy. `target` is the node's host and port. */

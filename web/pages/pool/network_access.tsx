@@ -12,6 +12,7 @@ import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Picture, Section, TextNotice } from "../base/picture.tsx";
 import {
+  checkLanSetup,
   LanRestarts,
   type NodeSetup,
   PortSteps,
@@ -111,7 +112,7 @@ function describeAccess({ link: { reach } }: Origins): string {
 function Question({ choice, nodes }: AccessView) {
   return (
     <form action="/ui/network#steps" class="stack access-ways">
-      <fieldset class="stack">
+      <fieldset>
         <legend class="sr">Who should reach this pool</legend>
         {Object.entries(ways).map(([way, [label, hint]]) => (
           <label class="check">
@@ -167,20 +168,11 @@ function LanSteps({ setups, trust, isEncrypted }: AccessView) {
         </li>
         <li>
           <b>Reload this page to check the result.</b>
-          <Findings findings={[...setups.map(checkNode), browser]} />
+          <Findings findings={[...setups.map(checkLanSetup), browser]} />
         </li>
       </ol>
     </>
   );
-}
-
-function checkNode({ node: { name }, current }: NodeSetup): AddressFinding {
-  if (current === undefined) {
-    return { state: "unknown", text: `${name} is offline, or needs an upgrade.` };
-  }
-  return current.mode === null
-    ? { state: "failed", text: `${name} has no HTTPS yet.` }
-    : { state: "passed", text: `${name} runs with --${current.mode}.` };
 }
 
 function FinalSteps({ choice: { way = "port", node, name }, customUrl, findings }: AccessView) {

@@ -1,10 +1,12 @@
 // The steps on "Network access" that an admin takes outside the dashboard.
 
+import { reachOf } from "../../../shared/access/address/reach.ts";
 import {
   proxyConfigurations,
   tunnelCommand,
   tunnelConfiguration,
 } from "../../../shared/access/address/recipes.ts";
+import type { AddressFinding } from "../../../shared/api/address_answers.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { Command } from "../base/picture.tsx";
@@ -24,10 +26,22 @@ interface PublicSetup {
   readonly setup: NodeSetup;
 }
 
+/** Whether a node serves HTTPS to other machines. */
+export function checkLanSetup({ node: { name, http }, current }: NodeSetup): AddressFinding {
+  if (current === undefined) {
+    return { state: "unknown", text: `${name} is offline, or needs an upgrade.` };
+  }
+  const { mode, localUrl } = current;
+  if (mode === null) return { state: "failed", text: `${name} has no HTTPS yet.` };
+  return mode !== "https" && reachOf(http ?? localUrl) === "machine"
+    ? { state: "failed", text: `${name} accepts connections only from its own machine.` }
+    : { state: "passed", text: `${name} runs with --${mode}.` };
+}
+
 /** One step for each machine that has no HTTPS yet. The nodes of its disks share a command. */
 export function LanRestarts({ setups }: { readonly setups: readonly NodeSetup[] }) {
   const machines = Map.groupBy(
-    setups.filter(({ current }) => !current?.mode),
+    setups.filter((setup) => checkLanSetup(setup).state !== "passed"),
     ({ node, current }) => `${node.zone} ${current?.start?.command}`,
   );
   return (
@@ -109,7 +123,7 @@ export function TunnelSteps({ name, setup }: PublicSetup) {
       <li class="configuration">
         <b>Install HAProxy there.</b> Append this to{" "}
         <code>/etc/haproxy/haproxy.cfg</code>, and restart it:
-        <Command text={tunnelConfiguration} />
+        <Command text={`${tunnelConfiguration}\n`} />
       </li>
       <li>
         <b>Open the tunnel</b> on{" "}

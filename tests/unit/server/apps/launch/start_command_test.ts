@@ -69,6 +69,8 @@ Deno.test("commandWithFlags() replaces conflicting flags, and keeps a chosen int
     const [given, way, expected] of [
       ["--host=127.0.0.1 --data=/a", "lan", "--host=0.0.0.0 --https-lan --data=/a"],
       ["--host=10.0.0.2", "lan", "--host=10.0.0.2 --https-lan"],
+      ["--host=127.0.0.1", "port", "--https=a.example"],
+      ["--host=0.0.0.0", "port", "--host=0.0.0.0 --https=a.example"],
       ["--https-lan", "tunnel", "--https=a.example --proxy-protocol=127.0.0.1"],
     ]
   ) {
