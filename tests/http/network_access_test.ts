@@ -51,9 +51,12 @@ function connect({ url, config = {}, headers = {}, hasGateway = false }) {
       caller: tokenHolder,
       client: "127.0.0.1",
       cluster: null,
-      pass(word = "", request) {
+      pass(word, request) {
         const passed = [...request.headers].filter(([key]) => !/^(host|x-forwarded)/.test(key));
-        return askAsStranger(lan + path, { ...init, headers: [...passed, [gatewayHeader, word]] });
+        return askAsStranger(lan + path, {
+          ...init,
+          headers: [...passed, [gatewayHeader, word ?? ""]],
+        });
       },
     });
   };

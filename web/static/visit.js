@@ -9,6 +9,7 @@
   /** Without a service worker, a failed navigation would also take away the offline files. */
   const needsThisTab = () =>
     isKept() || root.hasAttribute("data-keeps-files") && !navigator.serviceWorker?.controller;
+  const isCut = () => document.body.classList.contains("is-cut");
   /** @param {URL} detail */
   const reportUnreachable = (detail) =>
     document.dispatchEvent(new CustomEvent("skyring-unreachable", { detail }));
@@ -21,7 +22,8 @@
   /** @param {URL} url */
   const isPage = ({ pathname }) =>
     pathname === "/" || pathname === "/api/docs" ||
-    (pathname.startsWith("/ui/") && !/^\/ui\/(files\/archive$|preview\/)|\.svg$/.test(pathname));
+    (pathname.startsWith("/ui/") &&
+      !/^\/ui\/(files\/archive$|preview\/|(account\/)?sso\b)|\.svg$/.test(pathname));
   const common = /\/static\/(style\.css|htmx\.js|live\.js|files\.js)/;
   /** Changes when the node is upgraded. @param {Document} page */
   const assetsOf = (page) =>
@@ -33,14 +35,14 @@
   async function visit(url, { isBack = false, form, ...init } = {}) {
     const number = ++visits;
     // A request to a machine that is switched off can take minutes to fail.
-    const isCut = document.body.classList.contains("is-cut");
-    if (isCut) reportUnreachable(url);
+    const wasCut = isCut();
+    if (wasCut) reportUnreachable(url);
     const asked = fetch(url, { ...init, headers: { accept: "text/html" } });
     const answer = await asked.catch(() => undefined);
     const text = await answer?.text().catch(() => undefined);
     if (number !== visits) return;
     if (answer === undefined || text === undefined) {
-      if (!isCut) reportUnreachable(url);
+      if (!wasCut) reportUnreachable(url);
       return;
     }
     const next = new DOMParser().parseFromString(text, "text/html");
@@ -131,7 +133,9 @@
 
   document.addEventListener("submit", (event) => {
     const { target: form, submitter } = event;
-    if (!(form instanceof HTMLFormElement) || event.defaultPrevented || !needsThisTab()) return;
+    if (!(form instanceof HTMLFormElement) || event.defaultPrevented) return;
+    const protectsTab = needsThisTab() && (form.method === "get" || isCut());
+    if (!isKept() && !protectsTab) return;
     const given = submitter?.getAttribute("formaction") ?? form.getAttribute("action") ?? "";
     const url = new URL(given, document.baseURI);
     if (url.pathname === "/logout") return; // the browser asks before it ends the uploads

@@ -1,7 +1,8 @@
-// Collects the facts of a request for chooseOrigins(), and formats its choice for pages and the API.
+// Collects a request's facts for chooseOrigins(), and formats its choice for pages and the API.
 
 import { chooseOrigins, type Origins, withScheme } from "../../../shared/access/address/origins.ts";
 import { reachOf } from "../../../shared/access/address/reach.ts";
+import type { Caller } from "../../../shared/access/people/rights.ts";
 import type { PoolCaView, TrustView } from "../../../web/pages/access/trust_steps.tsx";
 import type { LinkAddress } from "../../../web/pages/base/file_view.ts";
 import { isProxied } from "../../platform/net/loopback.ts";
@@ -32,27 +33,33 @@ export function originsFor(request: Request, config: HttpConfig): Origins {
 }
 
 /** A link or invitation as the dashboard shows it. */
-export function linkAddress(path: string, request: Request, config: HttpConfig): LinkAddress {
+export function linkAddress(
+  path: string,
+  request: Request,
+  { config, caller }: { readonly config: HttpConfig; readonly caller: Caller },
+): LinkAddress {
   const { link, linkFallback } = originsFor(request, config);
   return {
     url: new URL(path, link.url).href,
     reach: link.reach,
+    isAdmin: caller.role === "admin",
     fallbackUrl: linkFallback && new URL(path, linkFallback).href,
   };
 }
 
-/** A link or invitation as the API returns it. `poolAddress` is the URL that the dashboard shows. */
+/** A link or invitation as the API returns it. `poolAddress` is what the dashboard shows. */
 export function linkFields(
   path: string,
   request: Request,
   config: HttpConfig,
 ): { url: string; address?: string; poolAddress?: string } {
-  const { link, linkFallback, script } = originsFor(request, config);
-  // Any other origin is derived from Host, which a proxy may have replaced.
-  const isConfigured = linkFallback !== undefined || link.url === script;
+  const { link, script } = originsFor(request, config);
+  const hasPoolAddress = poolOriginFor(request, config) !== undefined;
+  // Other choices depend on Host, which a proxy may have replaced. The client's own URL is safer.
+  const replacesVisited = link.url === script && script !== visitedOrigin(request, config);
   return {
     ...placeOf(path, { publicUrl: script }),
-    ...isConfigured && { poolAddress: new URL(path, link.url).href },
+    ...(hasPoolAddress || replacesVisited) && { poolAddress: new URL(path, link.url).href },
   };
 }
 

@@ -1,4 +1,4 @@
-// Gives a connection from a TCP proxy or tunnel its visitor's address, before anything else sees it.
+// Gives a connection from a TCP proxy or tunnel its visitor's address, before the server sees it.
 // Limits on guesses and connections then apply to each visitor, instead of to all of them together.
 //
 // The header is required, never detected. If it were optional, a visitor could send one through a
@@ -71,7 +71,7 @@ function isFromProxy(
   return isInRanges(remoteAddress, proxies);
 }
 
-/** Calls `onHeader` with the source ("" if none) and the bytes that follow, or closes the socket. */
+/** Calls `onHeader` with the source ("" if none) and the remaining bytes, or closes the socket. */
 function readHeader(
   socket: Socket,
   { timeoutMs, log }: ProxyOptions,

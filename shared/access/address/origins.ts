@@ -87,7 +87,7 @@ function guestOrigin({ visited, advertised, fingerprintAt }: OriginFacts): strin
   return fingerprintAt(visited) === undefined ? undefined : withScheme(visited, "http");
 }
 
-/** Keeps the visited origin, which is known to work, unless the server's own reaches more people. */
+/** Keeps the visited origin, which is known to work, unless the server's own has more reach. */
 function entryOrigin(visited: string, { advertised, node, pool }: OriginFacts): string {
   const own = advertised ?? node;
   if (own === undefined || reachOf(own) === "machine" || isPublicHttps(visited)) return visited;

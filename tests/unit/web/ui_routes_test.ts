@@ -30,6 +30,7 @@ const pages = [
   "/ui/audit",
   "/ui/buckets",
   "/ui/policies",
+  "/ui/network",
   "/ui/access",
   "/ui/ring",
   "/ui/backup",

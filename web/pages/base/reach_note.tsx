@@ -4,7 +4,7 @@ import type { LinkAddress } from "./file_view.ts";
 import { Glyph } from "./picture.tsx";
 
 /** One line, with the remedy if people elsewhere cannot open the address safely. */
-export function ReachNote({ url, reach }: LinkAddress) {
+export function ReachNote({ url, reach, isAdmin }: LinkAddress) {
   const isPublic = reach === "anyone";
   if (isPublic && url.startsWith("https:")) {
     return <p class="soft">This is a public address, for use from any network.</p>;
@@ -16,7 +16,7 @@ export function ReachNote({ url, reach }: LinkAddress) {
         <b class="tone">
           {isPublic ? "This public address has no HTTPS." : `This works on this ${reach} only.`}
         </b>{" "}
-        An admin can change that under <a href="/ui/network">Network access</a>.
+        {isAdmin ? <a href="/ui/network">Set up network access</a> : "An admin can change that."}
       </span>
     </p>
   );

@@ -159,7 +159,7 @@ export function ShareAddress({ share }: { readonly share: ShareLink }) {
 }
 
 /** An address to pass on, as text and as a QR code. `children` say what it does. */
-export function Address({ url, fallbackUrl, reach, label, children }:
+export function Address({ url, fallbackUrl, reach, isAdmin, label, children }:
   & LinkAddress
   & { readonly label: string; readonly children?: Child }) {
   return (
@@ -170,7 +170,7 @@ export function Address({ url, fallbackUrl, reach, label, children }:
           <input class="input" readonly aria-label={label} value={url} />
           <button class="btn" type="button" data-copy={url} hidden>Copy</button>
         </div>
-        <ReachNote url={url} reach={reach} />
+        <ReachNote url={url} reach={reach} isAdmin={isAdmin} />
         {fallbackUrl && (
           <details class="block-s">
             <summary>If a device cannot open this link</summary>

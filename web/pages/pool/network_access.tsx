@@ -99,7 +99,8 @@ export function AccessReminder({ origins }: Pick<AccessView, "origins">) {
     <div class="outcome">
       <TextNotice sign="looking">
         <b>{describeAccess(origins)}</b>{" "}
-        Without HTTPS, passwords are sent unencrypted, and offline files do not reopen. {action}
+        Without HTTPS, passwords are sent unencrypted, offline files do not reopen, and drives may
+        depend on one machine. {action}
       </TextNotice>
     </div>
   );

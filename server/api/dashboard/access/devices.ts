@@ -28,6 +28,7 @@ export function routeDevicesPage(app: App, ui: Ui): void {
       const address = {
         url: `${device.url}/`,
         reach: device.reach,
+        isAdmin: services.caller.role === "admin",
         browserUrl: `${browser.url}/`,
         fallbackUrl: fallback && `${fallback.url}/`,
         // A device that cannot resolve the pool's name must still be able to download the CA.

@@ -125,7 +125,7 @@ function withAddress(
   return {
     ...link,
     share: {
-      ...linkAddress(url, request, ui.services.config),
+      ...linkAddress(url, request, ui.services),
       kind,
       hasPassword,
       crowd,

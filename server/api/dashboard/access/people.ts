@@ -154,7 +154,7 @@ function routePerson(app: App, ui: Ui): (asked: Asked) => Promise<Response> {
       revokeSessions: asked.fields.has("revokeSessions"),
       revokeKeys: asked.fields.has("revokeKeys"),
     });
-    return await show(asked, { ...linkAddress(path, asked.request, ui.services.config), expires });
+    return await show(asked, { ...linkAddress(path, asked.request, ui.services), expires });
   };
   form("/ui/person/invite", invite);
   form("/ui/person", (asked) => saveUser(services, asked));
