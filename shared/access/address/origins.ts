@@ -6,6 +6,7 @@
 // could answer that name and receive the key.
 
 import { isPublicHttps, type Reach, reachOf } from "./reach.ts";
+import { parseUrl } from "./url_parts.ts";
 
 /** What a server knows about one visit. All URLs are origins. */
 export interface OriginFacts {
@@ -57,8 +58,8 @@ export function chooseOrigins(facts: OriginFacts): Origins {
   const server = preferHttps(entry, facts);
   const link = withReach(pool?.url ?? entry);
   // This server's certificate says nothing about a proxy or gateway at another address.
-  const { host, port } = new URL(link.url);
-  const sharesCa = needsMdns || host === new URL(server.url).host || port === String(facts.port);
+  const { host, port } = parseUrl(link.url);
+  const sharesCa = needsMdns || host === parseUrl(server.url).host || port === String(facts.port);
   const secured = sharesCa ? preferHttps(link.url, facts) : link;
   const isSafeForKeys = secured.url.startsWith("https:") ||
     !needsMdns && server.url.startsWith("http:");
@@ -76,8 +77,8 @@ export function chooseOrigins(facts: OriginFacts): Origins {
 
 /** Changes an origin's scheme but not its port: with --https-lan, one port serves both schemes. */
 export function withScheme(url: string, scheme: "http" | "https"): string {
-  const { hostname, port, protocol } = new URL(url);
-  return new URL(`${scheme}://${hostname}:${port || (protocol === "https:" ? 443 : 80)}`).origin;
+  const { hostname, port, protocol } = parseUrl(url);
+  return parseUrl(`${scheme}://${hostname}:${port || (protocol === "https:" ? 443 : 80)}`).origin;
 }
 
 /** The HTTP version of the visited origin, if only devices with the pool CA can open that. */
@@ -92,7 +93,7 @@ function entryOrigin(visited: string, { advertised, node, pool }: OriginFacts): 
   const own = advertised ?? node;
   if (own === undefined || reachOf(own) === "machine" || isPublicHttps(visited)) return visited;
   if (advertised !== undefined && isPublicHttps(advertised)) return advertised;
-  const usesMdns = pool?.needsMdns && new URL(pool.url).hostname === new URL(visited).hostname;
+  const usesMdns = pool?.needsMdns && parseUrl(pool.url).hostname === parseUrl(visited).hostname;
   return usesMdns || reachOf(visited) === "machine" ? own : visited;
 }
 

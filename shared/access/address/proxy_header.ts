@@ -1,6 +1,8 @@
 // Parses the header with which a TCP proxy reports its client's address.
 // Source: HAProxy's "The PROXY protocol", 2.1 (text) and 2.2 (binary)
 
+import { parseUrl } from "./url_parts.ts";
+
 /** A complete header. `source` is undefined for the proxy's own connections, such as its checks. */
 export interface ProxyHeader {
   readonly bytes: number;
@@ -57,6 +59,6 @@ function parseBinary(received: Uint8Array): Parsed {
   const full = groups.map((group) => group.toString(16)).join(":");
   const source = full.startsWith("0:0:0:0:0:ffff:")
     ? address.subarray(12).join(".")
-    : new URL(`http://[${full}]`).hostname.slice(1, -1);
+    : parseUrl(`http://[${full}]`).hostname.slice(1, -1);
   return { bytes, source };
 }

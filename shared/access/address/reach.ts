@@ -1,5 +1,7 @@
 // Who can open a URL, judged by its host alone. A public name may still be blocked by a firewall.
 
+import { parseUrl } from "./url_parts.ts";
+
 /** From the smallest audience to the largest. */
 export const reaches = ["machine", "network", "anyone"] as const;
 
@@ -17,7 +19,7 @@ const privateHosts = [
 
 /** Classifies a valid URL. */
 export function reachOf(url: string): Reach {
-  const host = new URL(url).hostname.replace(/\.$/, "");
+  const host = parseUrl(url).hostname.replace(/\.$/, "");
   if (loopbackHost.test(host)) return "machine";
   return privateHosts.some((pattern) => pattern.test(host)) ? "network" : "anyone";
 }
