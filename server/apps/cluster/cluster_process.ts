@@ -73,7 +73,11 @@ export async function runClusterProcess(
   if (args.includes("--help") || args.includes("-h")) {
     console.log(
       "Usage: deno task cluster [--nodes 5] [--base-port 7000] [--gateway-port 8000]\n" +
-        "                         [--wipe] [node flags]\n\n" +
+        "                         [--wipe] [node flags]\n" +
+        "  --nodes N            number of nodes\n" +
+        "  --base-port PORT     first node's HTTP port; each further node adds 2\n" +
+        "  --gateway-port PORT  HTTP port of the gateway\n" +
+        "  --wipe               permanently deletes the nodes' data before they start\n\n" +
         settingsHelp(),
     );
     return 0;

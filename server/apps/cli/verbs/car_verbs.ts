@@ -78,8 +78,8 @@ export const importVerb: Verb = {
   details: "Files from a CAR keep their CIDs.",
   examples: ["import site.car", "import site.car www", "import --id admin http://minio:9000"],
   operands: [1, 2],
-  flags: { force: "switch" },
   flagHelp: {
+    "--force": "overwrites existing files with those of a CAR",
     "--id ID": "source access key with full read permission",
     "--secret-file FILE": "the key's secret, or the provider's credentials file (default: prompt)",
     "--region NAME": "source region (default: the one that the source reports)",

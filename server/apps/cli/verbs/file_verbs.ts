@@ -243,7 +243,11 @@ export const cpVerb: Verb = {
   help: "copies a file or a folder without using extra space",
   examples: ["cp photo.jpg Pictures/copy.jpg", "cp -r Pictures Pictures-2026"],
   operands: [2, 2],
-  flags: { force: "switch", recursive: "switch" },
+  flags: { recursive: "switch" },
+  flagHelp: {
+    "-r": "copies a folder",
+    "--force": "overwrites an existing file, or merges two folders",
+  },
   run: cp,
 };
 
@@ -266,7 +270,7 @@ export const linkVerb: Verb = {
   help: "assigns a name to a CID",
   examples: ["link bafkrei... restored.txt"],
   operands: [2, 2],
-  flags: { force: "switch" },
+  flagHelp: { "--force": "overwrites an existing file" },
   run: link,
 };
 

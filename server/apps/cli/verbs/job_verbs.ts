@@ -44,7 +44,7 @@ export const jobsVerb: Verb = {
   help: "lists background jobs, shows one, or cancels it",
   examples: ["jobs"],
   operands: [0, 1],
-  flags: { cancel: "switch" },
+  flagHelp: { "--cancel": "cancels the job with this ID" },
   run: jobs,
 };
 

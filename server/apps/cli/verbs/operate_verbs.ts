@@ -24,7 +24,13 @@ type Plan = v.InferOutput<typeof planSchema>;
 
 const forgottenSchema = fieldsOf(forgottenAnswer, ["done", "forced", "mayBeLost"]);
 
-const orderFlags = { "dry-run": "switch", "force": "switch", "detach": "switch" } as const;
+const dryRunHelp = { "--dry-run": "shows the plan and changes nothing" };
+
+const handOverHelp = {
+  ...dryRunHelp,
+  "--force": "accepts too few copies or too little space, as long as no block is lost",
+  "--detach": "prints the job's ID without waiting for it",
+};
 
 /** The verb `leave`. */
 export const leaveVerb: Verb = {
@@ -33,8 +39,10 @@ export const leaveVerb: Verb = {
   help: "moves a node's blocks to other nodes, then removes the node",
   examples: ["leave --dry-run node-3", "leave node-3"],
   operands: [1, 1],
-  flags: { ...orderFlags, erase: "switch" },
-  flagHelp: { "--erase": "then deletes the node's data and credentials, and prevents rejoining" },
+  flagHelp: {
+    ...handOverHelp,
+    "--erase": "then deletes the node's data and credentials, and prevents rejoining",
+  },
   run: leave,
 };
 
@@ -84,7 +92,7 @@ export const resizeVerb: Verb = {
   help: "changes a node's storage capacity",
   examples: ["resize node-3 50GiB"],
   operands: [2, 2],
-  flags: orderFlags,
+  flagHelp: handOverHelp,
   run: resize,
 };
 
@@ -109,10 +117,13 @@ async function resize(command: Command): Promise<void> {
 export const forgetVerb: Verb = {
   group: "Nodes",
   usage: "forget [--dry-run] [--force] NODE",
-  help: "removes a permanently lost node; --force continues even if files would be lost",
+  help: "removes a permanently lost node",
   examples: ["forget --dry-run node-3"],
   operands: [1, 1],
-  flags: { "dry-run": "switch", "force": "switch" },
+  flagHelp: {
+    "--dry-run": "lists the files that would be lost, and changes nothing",
+    "--force": "continues even if files would be lost, or the pool has no quorum",
+  },
   run: forget,
 };
 

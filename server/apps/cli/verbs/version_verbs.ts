@@ -168,8 +168,10 @@ export const trashVerb: Verb = {
   help: "lists deleted files, restores them, or deletes them permanently",
   examples: ["trash", "trash --restore Pictures"],
   operands: [0, 1],
-  flags: { restore: "switch", empty: "switch", force: "switch" },
   flagHelp: {
+    "--restore": "restores the deleted files in FOLDER, or in all folders",
+    "--empty": "permanently deletes them",
+    "--force": "with --empty: skips the confirmation",
     "--yes": "with --restore: restores files even if that exposes them through a link or public " +
       "access that was added after their deletion",
   },
