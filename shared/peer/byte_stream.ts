@@ -14,3 +14,15 @@ export function streamOf(source: AsyncIterable<Uint8Array>): ReadableStream<Uint
     },
   }, { highWaterMark: 0 });
 }
+
+/**
+ * Wraps a body so that workerd sends its Content-Length, which it omits for any other stream.
+ * Returns undefined on other runtimes.
+ */
+export function withFixedLength(
+  body: ReadableStream<Uint8Array>,
+  length: number,
+): ReadableStream<Uint8Array> | undefined {
+  const FixedLengthStream = Reflect.get(globalThis, "FixedLengthStream");
+  return FixedLengthStream && body.pipeThrough(new FixedLengthStream(length));
+}

@@ -14,6 +14,7 @@ import { labelRequest } from "./pending_probe.ts";
 import { livenessOf, type QuietWatch, startWatch, untilAborted } from "./quiet_watch.ts";
 import { BodyFailure, bytesIn, type Progress, sendBody, type SentBody } from "./sent_body.ts";
 import { cutMsMin } from "./upload_window.ts";
+import { redirect } from "./fetch_rules.ts";
 
 /** How long a node may be silent before the next one is asked, in milliseconds. */
 const readQuietMs = 30_000;
@@ -291,7 +292,7 @@ function send(request: Request, { base, watch, mayFailOver }: {
     ...request.headers,
   };
   // A browser would keep whole files in its cache, and mix parts of answers.
-  const rules = { redirect: "error", cache: "no-store" } as const;
+  const rules = { redirect, cache: "no-store" } as const;
   const init = { method, headers, signal: watch.signal, ...rules };
   if (body === undefined) {
     const text = json === undefined ? null : JSON.stringify(json);

@@ -1,6 +1,7 @@
 // Asks a node whether it is still working on a request (shared/api/pending_request.ts).
 
 import { pendingHeader, requestIdHeader } from "../../shared/api/pending_request.ts";
+import { redirect } from "./fetch_rules.ts";
 
 /** Resolves with true if the node is still working on the request. @throws never */
 export type PendingProbe = (signal: AbortSignal) => Promise<boolean>;
@@ -20,7 +21,7 @@ export function labelRequest(
   const id = Math.random().toString(36).slice(2);
   const isPending: PendingProbe = async (signal) => {
     try {
-      const rules = { redirect: "error", cache: "no-store" } as const;
+      const rules = { redirect, cache: "no-store" } as const;
       const response = await fetch(`${base}/health`, {
         ...rules,
         headers: { [pendingHeader]: id },

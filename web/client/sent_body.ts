@@ -9,6 +9,8 @@ import { joined } from "../../shared/base/bytes.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { isBrowser, uploadBlob } from "./browser_upload.ts";
 import { blobStream } from "./blob_stream.ts";
+import { redirect } from "./fetch_rules.ts";
+import { withFixedLength } from "../../shared/peer/byte_stream.ts";
 
 /** Anything with bytes: a text, bytes, a Blob or File, a stream, or an object like a Blob. */
 export type Content = string | Uint8Array | AsyncIterable<Uint8Array> | BlobLike;
@@ -176,10 +178,12 @@ export async function sendBody(url: string, sending: Sending): Promise<Response>
       return await uploadBlob(url, { ...sending, blob });
     }
     const { method, headers, signal, content: { size } } = sending;
-    const body = size === undefined ? stream : new StreamBlob(size, stream);
+    const body = size === undefined
+      ? stream
+      : withFixedLength(stream, size) ?? new StreamBlob(size, stream);
     // The types of browsers do not know `duplex`, which Node.js needs for streams.
     const more: { duplex: "half" } = { duplex: "half" };
-    return await fetch(url, { method, headers, signal, body, redirect: "error", ...more });
+    return await fetch(url, { method, headers, signal, body, redirect, ...more });
   } catch (error) {
     if ("cause" in failed) throw new BodyFailure("Cannot read the body", failed);
     throw error;
