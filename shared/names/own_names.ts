@@ -47,6 +47,9 @@ export const addressFolder = `${ownFolders.records}address/` as const;
 /** The folder of the records of links. */
 export const linkFolder = `${ownFolders.records}links/` as const;
 
+/** The folder of the hashes of edge keys. */
+export const edgeKeyFolder = `${ownFolders.secret}edge-keys/` as const;
+
 /** The folder of the records of folder renames. */
 export const renameFolder = `${ownFolders.records}renames/` as const;
 

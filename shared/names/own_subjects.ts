@@ -3,6 +3,7 @@
 import * as v from "valibot";
 import {
   accountFolder,
+  edgeKeyFolder,
   loginPolicyFolder,
   notifyFolder,
   ownFolders,
@@ -16,6 +17,7 @@ import {
 const nouns: readonly (readonly [folder: string, noun: string])[] = [
   [ownFolders.access, "access key"],
   [`${ownFolders.secret}keys/`, "access key"],
+  [edgeKeyFolder, "edge key"],
   [`${ownFolders.records}buckets/`, "the settings of bucket"],
   [`${accountFolder}users/`, "user"],
   [`${accountFolder}groups/`, "group"],

@@ -265,6 +265,7 @@ export const unmeasured: Readonly<Record<string, RegExp>> = {
   "it reads no records": /\/(static|package|ipns|theme)\b/,
   "it reads and writes one internal record by its name":
     /\/(address|backups|records|repair|password|logout|second-factor)\b/,
+  "it reads only the records of edge keys": /\/edge\b/,
   "it is a measured upload in another encoding": /\/(imports|cars|upload)$|^POST \/s\/\*/,
   "it needs a hold, which the pool does not have":
     /^DELETE \/api\/holds|\/undo\/(accept|dismiss|revoke)/,

@@ -56,6 +56,7 @@ const pages = [
   ["jobs", "/ui/jobs"],
   ["bucket", "/ui/buckets?name=notes"],
   ["settings", "/ui/settings"],
+  ["edge", "/ui/edge"],
   ["maintenance", "/ui/maintenance"],
 ] as const;
 

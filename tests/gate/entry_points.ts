@@ -22,6 +22,8 @@ export const entryPoints: ReadonlySet<string> = new Set<string>([
   // Loaded by the client library when a program encrypts.
   "web/client/encryption.ts",
   "web/client/hidden_names.ts",
+  // Bundled for edge runtimes.
+  "web/edge/edge.ts",
   // Bundled for browsers.
   "web/tab/page.ts",
   "web/tab/worker.ts",

@@ -181,7 +181,9 @@ function isBarrel(source: Source): boolean {
 export function undocumentedExports(sources: readonly Source[]): Violation[] {
   const product = sources.filter((source) => !source.path.startsWith("tests/"));
   return everyNode(product, (source, node) => {
-    if (ts.isExportAssignment(node)) return "has a default export";
+    // Edge runtimes load a script by its default export.
+    const isEdgeEntry = source.path === "web/edge/edge.ts";
+    if (ts.isExportAssignment(node) && !isEdgeEntry) return "has a default export";
     if (!ts.isFunctionDeclaration(node) && !ts.isClassDeclaration(node)) return undefined;
     const kinds = (node.modifiers ?? []).map((modifier) => modifier.kind);
     if (!kinds.includes(ts.SyntaxKind.ExportKeyword)) return undefined;

@@ -28,6 +28,8 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["PUT /api/address", "/api/address", { address: "https://files.example.org" }],
   ["GET /api/address", "/api/address"],
   ["GET /api/address/echo", "/api/address/echo?nonce=1"],
+  ["POST /api/edge-keys", "/api/edge-keys", { name: "Workers" }],
+  ["GET /api/edge-keys", "/api/edge-keys"],
   ["PUT /api/repair/limit", "/api/repair/limit", { bytesPerSecond: 625_000 }],
   ["GET /api/settings", "/api/settings"],
   ["PUT /api/settings/{name}", "/api/settings/away", { value: "9d" }],

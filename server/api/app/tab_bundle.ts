@@ -15,7 +15,8 @@ export const bundlePath: string = fileURLToPath(
 );
 /**
  * The scripts of page and worker, the cipher that the worker loads later, decryption, the check of
- * proofs, uploads, the page of a crowd link, and offline files with their service worker.
+ * proofs, uploads, the page of a crowd link, offline files with their service worker, and the edge
+ * node.
  */
 export const bundleNames = [
   "page.js",
@@ -27,11 +28,13 @@ export const bundleNames = [
   "crowd.js",
   "offline.js",
   "service_worker.js",
+  "edge.js",
 ] as const;
 export type BundleName = typeof bundleNames[number];
 
 const folders: Readonly<Partial<Record<BundleName, string>>> = {
   "crowd.js": "crowd",
+  "edge.js": "edge",
   "offline.js": "offline",
   "service_worker.js": "offline",
 };

@@ -21,6 +21,7 @@ import { uiResponse } from "../app/page_answer.ts";
 import { routeCluster } from "./pool/cluster.ts";
 import { routeDocs } from "./data/api_docs.ts";
 import { routeBucketPages } from "./data/buckets.ts";
+import { routeEdgePage } from "./pool/edge_nodes.ts";
 import { routeEdit } from "./files/edit.ts";
 import { routeUiEvents } from "./events.ts";
 import { routeFilePages } from "./files/file_pages.ts";
@@ -84,6 +85,7 @@ export function routeUi(
   routeNetworkAccess(pages, ui);
   routeAddDisk(pages, ui);
   routeAddMachine(pages, ui);
+  routeEdgePage(pages, ui);
   routeSetPages(pages, ui);
   routeKeyPages(pages, ui);
   routeLinkPage(pages, ui);

@@ -204,7 +204,11 @@ export function originOf({ headers, url }: Pick<AccessQuestion, "headers" | "url
   return `${scheme}//${headers.get("host") ?? url.host}`.toLowerCase();
 }
 
-function checkHost(question: AccessQuestion, config: HttpConfig): void {
+/** Protects a listener on loopback from DNS rebinding. @throws {SkyringError} */
+export function checkHost(
+  question: Pick<AccessQuestion, "headers" | "url">,
+  config: Pick<HttpConfig, "loopback" | "allowHosts">,
+): void {
   const host = question.headers.get("host") ?? question.url.host;
   if (!isHost(host)) {
     throw new SkyringError("bad_request", "Cannot read Host: expected a single host name");
@@ -220,7 +224,7 @@ export function acceptsHost(name: string, { allowHosts }: Pick<HttpConfig, "allo
   return isLoopbackName(name) || allowHosts.includes(name);
 }
 
-function checkName(name: string, config: HttpConfig): void {
+function checkName(name: string, config: Pick<HttpConfig, "allowHosts">): void {
   if (acceptsHost(name, config)) return;
   throw new SkyringError("forbidden", `Cannot serve host ${name}: allow it with --allow-host`);
 }

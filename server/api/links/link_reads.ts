@@ -22,8 +22,9 @@ import { previewKind } from "../http/previews.ts";
 import { encodeCursor, pageLimitMax, pageOf, queryInteger } from "../http/requests.ts";
 import { hasTokenSession } from "../app/login.ts";
 import { answerCrowd, crowdScript, isCrowdRequest, noCrowd } from "./link_crowd.ts";
-import { isLinkVisit } from "./link_request.ts";
+import { isLinkVisit } from "../../../shared/peer/link_request.ts";
 import { archiveOf } from "../rest/archive.ts";
+import { sendBlockList, wantsBlockList } from "../rest/block_list.ts";
 import { sendFile } from "../rest/file_pull.ts";
 import { isFinderFile } from "../../../shared/files/file_kind.ts";
 import { thumbnailResponse } from "../rest/thumbnail.ts";
@@ -57,6 +58,9 @@ async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
   const name = lastPart(link.record?.fileId === undefined ? visit.name : file.info.name);
   if (searchParams.get("view") === "thumbnail") {
     return await thumbnailResponse(file, { request, thumbnails: visit.services.thumbnails });
+  }
+  if (wantsBlockList(searchParams)) {
+    return await sendBlockList(file, { query: searchParams, pool: visit.services.pool });
   }
   if (isCrowdRequest(request)) return await answerCrowd(visit, file.info);
   if (!isLinkVisit(request)) {

@@ -7,7 +7,7 @@ import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { LinkPasswordPage } from "../../../web/pages/access/link_gate.tsx";
 import { type LinkPasswords, passOf } from "../../engine/access/links/link_passwords.ts";
 import { typeOf } from "../http/requests.ts";
-import { wantsPage } from "./link_request.ts";
+import { wantsPage } from "../../../shared/peer/link_request.ts";
 import { visitedOrigin } from "../app/gateway_word.ts";
 import { httpsOffer } from "../app/shared_urls.ts";
 import { type LinkVisit, passwordPage } from "./link_visit.ts";

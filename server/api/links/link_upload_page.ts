@@ -11,7 +11,7 @@ import { chunksOf } from "../http/plain_request.ts";
 import { statusOf } from "../http/problems.ts";
 import { contentLength } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
-import { wantsPage } from "./link_request.ts";
+import { wantsPage } from "../../../shared/peer/link_request.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
 import { senderScript } from "../app/tab_bundle.ts";
 

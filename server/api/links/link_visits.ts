@@ -17,8 +17,8 @@ import { inOtherForm } from "../http/responses.ts";
 import { isCrowdRequest, readCrowdScript } from "./link_crowd.ts";
 import { routeLinkParts } from "./link_parts.ts";
 import { linkPortsOf } from "./link_ports.ts";
-import { wantsPage } from "./link_request.ts";
-import { addressOf } from "../app/gateway_word.ts";
+import { wantsPage } from "../../../shared/peer/link_request.ts";
+import { linkVisitorAddress } from "./link_address.ts";
 import { type App, bytesType, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { answerRead } from "./link_reads.ts";
@@ -60,7 +60,7 @@ export function routeLinkVisits(app: App, services: Services): void {
   route(app, "GET /s/*", {
     summary: "The file that a link opens, or its files as a ZIP archive",
     path,
-    query: { download: text, cursor: text, view: text },
+    query: { download: text, cursor: text, view: text, page: text },
     answers: bytesType,
     statuses: [200, 206, 304],
     head: true,
@@ -101,7 +101,7 @@ async function visitOf(
   const opened = openGrant(grant, { name: isLive ? "" : name, key });
   const link = await openLink(ports, opened);
   await assertRecorded(ports, { link, signal: request.signal });
-  const address = addressOf(request, { ...services, connection });
+  const address = await linkVisitorAddress(request, { ...services, connection });
   const client = networkOf(address);
   return { request, services, ports, link, address, client, root: `/s/${grant}/`, name };
 }

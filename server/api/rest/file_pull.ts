@@ -26,6 +26,7 @@ import { problemResponse } from "../http/problems.ts";
 import { chooseRange } from "../../../shared/files/byte_ranges.ts";
 import { parseCid, refuseServiceWorker } from "../http/requests.ts";
 import { bytesResponse, piecesResponse } from "../http/responses.ts";
+import { sendBlockList, wantsBlockList } from "./block_list.ts";
 
 /** Such a file is sent in one piece, because a stream would cost more than its bytes. */
 const wholeBytesMax = 64 * KiB;
@@ -43,6 +44,7 @@ export async function pullFile(
   const file = version === null
     ? await pool.open(name, { versionId: query.get("version-id") ?? undefined })
     : await openVersion(name, { pool, cid: parseCid(version), signal });
+  if (wantsBlockList(query)) return await sendBlockList(file, { query, pool });
   const [download, at] = [query.has("download"), query.get("at")];
   return await sendFile(file, {
     request,

@@ -2,6 +2,7 @@
 // file_pull.ts, lists and views in file_views.ts.
 
 import * as v from "valibot";
+import { blockListView } from "../../../shared/api/edge_protocol.ts";
 import { needMax } from "../../../shared/base/code_limits.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { nameBytesMax, namesAtOnceMax, replicasMax } from "../../../shared/base/limits.ts";
@@ -92,7 +93,8 @@ export function routeFiles(app: App, services: Services): void {
     summary: "Downloads a file; `view` returns its metadata, versions, blocks or thumbnail instead",
     access: "member",
     query: {
-      view: v.picklist(["info", "blocks", "versions", "thumbnail"]),
+      view: v.picklist(["info", "blocks", "versions", "thumbnail", blockListView]),
+      page: text,
       copies: text,
       v: text,
       version: text,
@@ -112,7 +114,7 @@ export function routeFiles(app: App, services: Services): void {
       if (view === "thumbnail") {
         return pool.open(name).then((file) => thumbnailResponse(file, { request, thumbnails }));
       }
-      return view === null
+      return view === null || view === blockListView
         ? pullFile(name, { request, pool })
         : viewFile(name, { request, pool, view, known: copiesKnown() });
     },

@@ -9,6 +9,7 @@ import type { FolderNode } from "../../../shared/blocks/folder_node.ts";
 import { FolderPage } from "../../../web/pages/files/ipfs_folder.tsx";
 import { text } from "../../../shared/api/fields.ts";
 import { type App, bytesType, route } from "../app/routes.ts";
+import { sendBlockList, wantsBlockList } from "./block_list.ts";
 import { rawBlockType } from "./blocks.ts";
 import { lasting } from "../http/caching.ts";
 import { sendFile, type SentFile } from "./file_pull.ts";
@@ -48,6 +49,8 @@ export function routeIpfs(app: App, services: Services): void {
       format: text,
       filename: text,
       download: text,
+      view: text,
+      page: text,
       "dag-scope": text,
       "entity-bytes": text,
       "car-version": text,
@@ -237,7 +240,8 @@ async function sendContent(
   const { cid, node } = content;
   const { request, services } = options;
   const name = fileNameOf(request) ?? options.name;
-  const download = new URL(request.url).searchParams.get("download") === "true";
+  const query = new URL(request.url).searchParams;
+  const download = query.get("download") === "true";
   if (node?.kind === "symlink" && node.data !== undefined) {
     const type = "inode/symlink";
     const headers = { ...options.headers, ...contentHeaders(name, { type, download: true }) };
@@ -247,6 +251,7 @@ async function sendContent(
     throw new SkyringError("not_found", "Cannot show that CID: it is not a file");
   }
   const file = await orNotFound(cid, services.pool.openCid(cid, request.signal));
+  if (wantsBlockList(query)) return await sendBlockList(file, { query, pool: services.pool });
   const headers = { ...options.headers, ...contentHeaders(name, { download }) };
   return await sendFile(file, { request, headers });
 }

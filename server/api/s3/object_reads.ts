@@ -14,6 +14,8 @@ import { isUnchanged, rangeApplies } from "./s3_conditions.ts";
 import { S3Error } from "./s3_error.ts";
 import type { S3Ports, S3Request } from "./s3_request.ts";
 import { headerOf } from "./signature.ts";
+import { cidHeader } from "../../../shared/api/edge_protocol.ts";
+import { sendBlockList, wantsBlockList } from "../rest/block_list.ts";
 
 const read = {
   on: "object",
@@ -53,6 +55,12 @@ async function getObject(request: S3Request, ports: S3Ports): Promise<Response> 
   const file = await openObject(request, ports);
   const { info } = file;
   const headers = objectHeaders(info, request);
+  // Edge nodes cache public objects, except for those that their fetch() might decompress.
+  if (request.caller.kind === "stranger" && headers["content-encoding"] === undefined) {
+    const { query } = request;
+    if (wantsBlockList(query)) return await sendBlockList(file, { query, pool: ports.pool });
+    headers[cidHeader] = info.cid;
+  }
   Object.assign(headers, versionHeader(info), lockHeaders(info), staleHeader(info));
   if (["if-match", "if-unmodified-since"].some((name) => headerOf(request, name) !== undefined)) {
     requireCurrent(info);

@@ -2,12 +2,12 @@
 // WebSockets. It takes the blocks of files that are asked for, and gives them to the nodes. Like
 // the copies of tabs, its copies never count.
 
-import { createHash } from "node:crypto";
 import { generateKeyPair } from "@libp2p/crypto/keys";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { toHex } from "../../../shared/base/hash.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
+import { codecOf } from "../../../shared/blocks/cid.ts";
 import { DagWalk, type DagWalkOptions, leafPart } from "../../../shared/blocks/dag_reader.ts";
 import { originAddress } from "../../../shared/peer/socket_address.ts";
 import { createCipher } from "../../../web/tab/cipher.ts";
@@ -16,30 +16,25 @@ import { createNodeApi } from "../../../web/tab/node_api.ts";
 import { keepNodes } from "../../../web/tab/node_keeper.ts";
 import type { TabHash } from "../../../web/tab/tab_hash.ts";
 import { findBytes } from "../../../web/tab/taker.ts";
-import { adoptPiece } from "../../platform/net/socket_buffers.ts";
-import { FrequentBlocks } from "./frequent_blocks.ts";
+import type { FileSource, FileVersion } from "../../../web/edge/file_source.ts";
+import { listBlockPage } from "../../engine/blocks/block_page.ts";
+import { adoptPiece, freeBehind } from "../../platform/net/socket_buffers.ts";
+import type { FrequentBlocks } from "./frequent_blocks.ts";
+import { digestOf } from "./memory_cache.ts";
 
 /** Blocks of one download that are on their way at once. */
 const aheadMax = 6;
 
-const digestOf = (bytes: Uint8Array) => createHash("sha256").update(bytes).digest();
-/** Not crypto.subtle, which copies each block twice, in threads that keep their memory. */
 const hash: TabHash = {
   start: () => ({ update: () => undefined, digest: digestOf }),
   whole: (bytes) => Promise.resolve(digestOf(bytes)),
   now: digestOf,
 };
 
-/** What is read of a file. */
-export type EdgeRange = Pick<DagWalkOptions, "root" | "size" | "start" | "end">;
-
-/** The blocks of a pool, those that are asked for most from memory. */
+/** The pool as a source of content over libp2p. */
 export interface EdgeBlocks {
-  /** Fetches the first block of a file. @throws {SkyringError} unavailable */
-  load(root: Cid): Promise<void>;
-  /** Verified bytes in order. @throws {SkyringError} unavailable, corrupt */
-  read(range: EdgeRange, signal?: AbortSignal): AsyncGenerator<Uint8Array, void, void>;
-  use(): ReturnType<FrequentBlocks["use"]>;
+  /** Its methods throw `unavailable` or `corrupt`. */
+  sourceOf(file: FileVersion): FileSource;
   stop(): Promise<void>;
 }
 
@@ -47,9 +42,9 @@ export interface EdgeBlocks {
 export async function joinAsEdge(options: {
   readonly nodes: readonly string[];
   readonly token: () => string;
-  readonly bytesMax: number;
+  readonly store: FrequentBlocks;
 }): Promise<EdgeBlocks> {
-  const store = new FrequentBlocks(options.bytesMax);
+  const { store } = options;
   const privateKey = await generateKeyPair("Ed25519");
   const nothing = () => undefined;
   const over = new AbortController();
@@ -92,24 +87,22 @@ export async function joinAsEdge(options: {
     );
   };
   /** Each caller gets bytes of its own, and may free them. */
-  const block = async (cid: Cid, keeps = true): Promise<Uint8Array> => {
+  const block = async (cid: Cid): Promise<Uint8Array> => {
     const held = await store.get(cid);
     if (held !== undefined) return held;
     const shared = coming.get(cid)?.then((bytes) => new Uint8Array(bytes));
     const taking = shared ?? take(cid).finally(() => coming.delete(cid));
     if (shared === undefined) coming.set(cid, taking);
     const bytes = await taking;
-    if (keeps) await store.put(cid, bytes);
+    // The handler caches the blocks of file data.
+    if (codecOf(cid) !== "raw") await store.put(cid, bytes);
     return bytes;
   };
   return {
-    load: async (root) => void await block(root),
-    read: (range, signal) => {
-      // A longer read would push out its own first blocks, and all others on the way.
-      const keeps = (range.end ?? range.size) - (range.start ?? 0) <= options.bytesMax;
-      return readRange(range, { block: (cid) => block(cid, keeps), signal });
-    },
-    use: () => store.use(),
+    sourceOf: ({ cid, size }) => ({
+      list: (page) => listBlockPage({ cid, size, page }, block),
+      read: ({ start, end }) => readRange({ root: cid, size, start, end }, block),
+    }),
     stop: async () => {
       over.abort();
       await network.stop();
@@ -118,16 +111,12 @@ export async function joinAsEdge(options: {
 }
 
 async function* readRange(
-  range: EdgeRange,
-  { block, signal }: {
-    readonly block: (cid: Cid) => Promise<Uint8Array>;
-    readonly signal: AbortSignal | undefined;
-  },
+  range: DagWalkOptions,
+  block: (cid: Cid) => Promise<Uint8Array>,
 ): AsyncGenerator<Uint8Array, void, void> {
   const walk = new DagWalk(range);
   const ahead: Promise<Uint8Array>[] = [];
   for (;;) {
-    signal?.throwIfAborted();
     const step = ahead.length < aheadMax ? walk.next() : undefined;
     if (step?.kind === "leaf") {
       const part = block(step.cid).then((bytes) => {
@@ -139,9 +128,11 @@ async function* readRange(
     } else if (step?.kind === "data") {
       ahead.push(Promise.resolve(step.bytes));
     } else {
-      const next = ahead.shift();
-      if (next !== undefined) yield await next;
-      else if (step?.kind === "inner") walk.supply(step.cid, await block(step.cid));
+      const next = await ahead.shift();
+      if (next !== undefined) {
+        yield next;
+        freeBehind(next);
+      } else if (step?.kind === "inner") walk.supply(step.cid, await block(step.cid));
       else if (step?.kind === "refused") refuse(step.cid);
       else return;
     }

@@ -1,82 +1,122 @@
-// The blocks of an edge node, in bounded memory. Blocks that were asked for again have four fifths
-// of it, so a large file that is read once does not push them out. In each part, the block that
-// nobody has asked for the longest goes first.
+// The blocks and block lists of an edge node, in bounded memory. Each of three segments evicts its
+// least recently used entry first:
+//
+//   again      entries that were read again, so that a file that is read once cannot evict them
+//   once       new entries
+//   overflow   the end of a download that is too long to fit, which would evict its own beginning
+//
 // Source: Karedla, Love and Wherry, Caching Strategies to Improve Disk System Performance, 1994
 //
-// Invariants: the blocks never need more than `bytesMax`. The caller has hashed their bytes. They
-// go in and out as copies, so that a block can be freed when it leaves. The garbage collector would
-// let twice the default capacity pile up first.
+// Invariants: the entries never need more than `bytesMax`. The caller has verified their bytes. An
+// evicted entry is freed at once.
 
-import type { Cid } from "../../../shared/base/ids.ts";
 import type { PutOutcome } from "../../../shared/blocks/block_store.ts";
 import type { ServedBlocks } from "../../../shared/peer/block_server.ts";
+import { type Bytes, free } from "../../../web/edge/edge_cache.ts";
 
-const often = 0.8;
+const againShare = 0.8;
+/** Lets visitors who are close together share the end of a long download. */
+const overflowShare = 0.1;
 
-/** Blocks by CID, those that are asked for most. No method throws. */
+interface Segment {
+  readonly entries: Map<string, Bytes>;
+  bytes: number;
+}
+
+/** The most requested entries. A block's key is its CID. No method throws. */
 export class FrequentBlocks implements ServedBlocks {
   readonly #bytesMax: number;
-  /** Both begin with the block that goes first. */
-  readonly #once = new Map<Cid, Uint8Array>();
-  readonly #again = new Map<Cid, Uint8Array>();
-  #bytes = 0;
-  #againBytes = 0;
+  readonly #again: Segment = { entries: new Map(), bytes: 0 };
+  readonly #once: Segment = { entries: new Map(), bytes: 0 };
+  readonly #overflow: Segment = { entries: new Map(), bytes: 0 };
+  readonly #segments = [this.#once, this.#overflow, this.#again];
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
   }
 
-  /** Blocks and bytes held now. */
+  /** Entries and bytes held now. */
   use(): { readonly blocks: number; readonly bytes: number } {
-    return { blocks: this.#once.size + this.#again.size, bytes: this.#bytes };
+    return {
+      blocks: this.#segments.reduce((sum, { entries }) => sum + entries.size, 0),
+      bytes: this.#segments.reduce((sum, { bytes }) => sum + bytes, 0),
+    };
   }
 
-  has(cid: Cid): boolean {
-    return this.#once.has(cid) || this.#again.has(cid);
+  has(key: string): boolean {
+    return this.#segmentOf(key) !== undefined;
   }
 
-  sizeOf(cid: Cid): number | undefined {
-    return (this.#again.get(cid) ?? this.#once.get(cid))?.length;
+  sizeOf(key: string): number | undefined {
+    return this.#segmentOf(key)?.entries.get(key)?.length;
   }
 
-  get(cid: Cid): Promise<Uint8Array | undefined> {
-    const bytes = this.#again.get(cid) ?? this.#once.get(cid);
-    if (bytes !== undefined) this.#raise(cid, bytes);
-    return Promise.resolve(bytes?.slice());
+  get(key: string): Promise<Uint8Array | undefined> {
+    return Promise.resolve(this.borrow(key)?.slice());
   }
 
-  put(cid: Cid, bytes: Uint8Array): Promise<PutOutcome> {
-    if (this.has(cid)) return Promise.resolve({ ok: true, fresh: false });
+  /** Returns the stored bytes without copying them. They become empty when they are evicted. */
+  borrow(key: string): Bytes | undefined {
+    const bytes = this.#move(key, this.#overflow.entries.has(key) ? this.#overflow : this.#again);
+    for (const oldest of this.#again.entries.keys()) {
+      if (this.#again.bytes <= this.#bytesMax * againShare || oldest === key) break;
+      this.#move(oldest, this.#once);
+    }
+    return bytes;
+  }
+
+  put(key: string, bytes: Uint8Array): Promise<PutOutcome> {
+    return Promise.resolve(this.add(key, { bytes, position: 0 }));
+  }
+
+  /** Stores a copy. `position` is the number of bytes that precede it in its download. */
+  add(
+    key: string,
+    { bytes, position }: { readonly bytes: Uint8Array; readonly position: number },
+  ): PutOutcome {
+    if (this.has(key)) return { ok: true, fresh: false };
     if (bytes.length > this.#bytesMax) {
-      return Promise.resolve({ ok: false, code: "full", freeBytes: this.#bytesMax - this.#bytes });
+      return { ok: false, code: "full", freeBytes: this.#bytesMax - this.use().bytes };
     }
-    this.#once.set(cid, new Uint8Array(bytes));
-    this.#bytes += bytes.length;
-    for (const part of [this.#once, this.#again]) {
-      for (const [oldest, { length, buffer }] of part) {
-        if (this.#bytes <= this.#bytesMax) break;
-        part.delete(oldest);
-        this.#bytes -= length;
-        if (part === this.#again) this.#againBytes -= length;
-        (buffer as ArrayBuffer).transfer(0);
-      }
-    }
-    return Promise.resolve({ ok: true, fresh: true });
+    const segment = position < this.#bytesMax * againShare ? this.#once : this.#overflow;
+    segment.entries.set(key, new Uint8Array(bytes));
+    segment.bytes += bytes.length;
+    this.#evict(this.#overflow, this.#bytesMax * overflowShare);
+    for (const each of this.#segments) this.#evict(each, 0);
+    return { ok: true, fresh: true };
+  }
+
+  delete(key: string): void {
+    const bytes = this.#move(key, undefined);
+    if (bytes !== undefined) free(bytes);
   }
 
   touch(): Promise<void> {
     return Promise.resolve(); // nobody counts these copies, so they need no leases
   }
 
-  #raise(cid: Cid, bytes: Uint8Array): void {
-    if (!this.#again.delete(cid)) this.#againBytes += bytes.length;
-    this.#once.delete(cid);
-    this.#again.set(cid, bytes);
-    for (const [oldest, content] of this.#again) {
-      if (this.#againBytes <= this.#bytesMax * often || oldest === cid) break;
-      this.#again.delete(oldest);
-      this.#againBytes -= content.length;
-      this.#once.set(oldest, content);
+  #evict(segment: Segment, keptBytes: number): void {
+    for (const oldest of segment.entries.keys()) {
+      if (this.use().bytes <= this.#bytesMax || segment.bytes <= keptBytes) return;
+      this.delete(oldest);
     }
+  }
+
+  #segmentOf(key: string): Segment | undefined {
+    return this.#segments.find(({ entries }) => entries.has(key));
+  }
+
+  /** Takes an entry out of its segment, and makes it the newest one of `target`. */
+  #move(key: string, target: Segment | undefined): Bytes | undefined {
+    const segment = this.#segmentOf(key);
+    const bytes = segment?.entries.get(key);
+    if (segment === undefined || bytes === undefined) return undefined;
+    segment.entries.delete(key);
+    segment.bytes -= bytes.length;
+    if (target !== undefined) {
+      target.entries.set(key, bytes);
+      target.bytes += bytes.length;
+    }
+    return bytes;
   }
 }

@@ -19,7 +19,7 @@ import { asS3Error, errorAnswer } from "../../api/s3/s3_answers.ts";
 import { plainHeaders } from "../../api/http/plain_headers.ts";
 import { causedBy } from "../../api/http/request_end.ts";
 import { carry, type ForwardOptions } from "./forward.ts";
-import { hopByHop } from "./passed_headers.ts";
+import { hopByHop } from "../../../shared/peer/forwarded_headers.ts";
 
 /** Any node serves objects. Lists and changes stay at one node, where both are in step. */
 const objectTarget = /^\/[^/?]+\/[^?]/;

@@ -10,7 +10,7 @@ import { checkedBytes, type ContentCheck } from "../../../shared/blocks/checked_
 import { decodeSegments, parseCid } from "../../api/http/requests.ts";
 import { folderTag, formatOf, pathBelowCid, probePath } from "../../api/rest/ipfs.ts";
 import { indexOf, nodeAt, resolvePath } from "../../api/rest/ipfs_path.ts";
-import { wantsContent } from "../../api/links/link_request.ts";
+import { wantsContent } from "../../../shared/peer/link_request.ts";
 import { hashPieces } from "../../engine/blocks/block_hash.ts";
 import { cidOf, isContent, type Pin, pinOf } from "./resumed_body.ts";
 import type { UpstreamAnswer } from "./upstream.ts";

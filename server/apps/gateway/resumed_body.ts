@@ -20,6 +20,7 @@ import { parseCid } from "../../../shared/blocks/cid.ts";
 import { formatOf } from "../../api/rest/ipfs.ts";
 import { hashPieces } from "../../engine/blocks/block_hash.ts";
 import type { UpstreamAnswer } from "./upstream.ts";
+import { wantsBlockList } from "../../api/rest/block_list.ts";
 
 /** Bytes [start, end) of a content of `total` bytes. */
 export interface Pin extends Omit<CheckedPart, "cid" | "shows"> {
@@ -36,7 +37,8 @@ export function isContent({ pathname, searchParams }: URL): boolean {
   if (pathname.startsWith("/api/files/")) return !searchParams.has("view");
   if (pathname.startsWith("/dav/")) return !pathname.endsWith("/");
   if (pathname.startsWith("/s/")) return !searchParams.has("view");
-  return /^\/(api\/blocks|ipfs)\//.test(pathname);
+  if (pathname.startsWith("/ipfs/")) return !wantsBlockList(searchParams);
+  return pathname.startsWith("/api/blocks/");
 }
 
 /** How to check an answer and continue it elsewhere; undefined when impossible. @throws never */

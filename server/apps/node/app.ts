@@ -5,6 +5,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { routeBlocks } from "../../api/rest/blocks.ts";
 import { routeCars } from "../../api/rest/cars.ts";
 import { routeDav } from "../../api/dav/dav_routes.ts";
+import { routeEdgeKeys } from "../../api/rest/edge_keys.ts";
 import { routeEvents } from "../../api/rest/events.ts";
 import { routeFiles } from "../../api/rest/files.ts";
 import { routeHealth } from "../../api/rest/health.ts";
@@ -92,6 +93,7 @@ function routesOver(services: Services): ReturnType<Routes> {
   routeCars(app, services);
   routeLinkVisits(app, services);
   routeLinks(app, services);
+  routeEdgeKeys(app, services);
   routeAccess(app, services);
   routePeople(app, services);
   routeLoginSecurity(app, services);

@@ -23,7 +23,7 @@ import { minify } from "./minify.ts";
 
 const root = fileURLToPath(new URL("../../..", import.meta.url));
 /** The other scripts share one document, so each gets a scope of its own. */
-const modules: readonly string[] = ["worker.js", "cipher.js"];
+const modules: readonly string[] = ["worker.js", "cipher.js", "edge.js"];
 const stamp: string = stampOf(root, ["shared", "web"]);
 const nodePath: string = builtNodeOf(root);
 

@@ -39,6 +39,7 @@ const pages = [
   "/ui/workers",
   "/ui/jobs",
   "/ui/settings",
+  "/ui/edge",
   "/ui/maintenance",
   "/ui/tab",
 ];

@@ -45,6 +45,8 @@ const deeds: Readonly<Record<string, string>> = {
   "folder.resume": "resumed the links and shares of",
   "folder.detach": "removed the access and settings of",
   "pool.setting": "changed the pool setting",
+  "edge-key.create": "created the edge key",
+  "edge-key.revoke": "revoked the edge key",
   "address.set": "set the pool's address to",
   "repair.limit": "set the repair limit to",
   "notify.set": "set the notification address to",

@@ -5,6 +5,8 @@ import { EventEmitter, once } from "node:events";
 import { readWord } from "../../../../../server/api/app/gateway_word.ts";
 import { addressesHeader } from "../../../../../shared/api/pool_addresses.ts";
 import { serveEdge } from "../../../../../server/apps/edge/edge.ts";
+import { FrequentBlocks } from "../../../../../server/apps/edge/frequent_blocks.ts";
+import { memoryRuntime } from "../../../../../server/apps/edge/memory_cache.ts";
 import { NodeSet } from "../../../../../server/apps/gateway/node_set.ts";
 import { createFixture, now } from "../../../../http/app_fixture.ts";
 import { rawSocket } from "../../../../http/socket.ts";
@@ -52,9 +54,12 @@ function atEachEntrance(isPublic: boolean, check: Check): Promise<void> {
           desk: createFixture({ isPublic }).services,
           nodes: known,
           blocks: {
-            load: () => assert.fail("no file is read"),
-            read: () => assert.fail("no file is read"),
+            sourceOf: () => ({
+              list: () => assert.fail("one block needs no list"),
+              read: ({ start, end }) => [new Uint8Array([1, 2, 3]).subarray(start, end)],
+            }),
           },
+          runtime: memoryRuntime(new FrequentBlocks(1_000)),
           log: unreadLog,
         }),
       );

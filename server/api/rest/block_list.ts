@@ -1,0 +1,28 @@
+// `?view=block-hashes` at the URL of a download. Each route calls this after it has opened the
+// file, so exactly those who may download a file can list its blocks.
+
+import { blockListType, blockListView } from "../../../shared/api/edge_protocol.ts";
+import { listBlockPage } from "../../engine/blocks/block_page.ts";
+import type { OpenFile, Pool } from "../../engine/files/pool.ts";
+import { queryInteger } from "../http/requests.ts";
+import { textResponse } from "../http/responses.ts";
+
+interface Query {
+  get(name: string): string | null | undefined;
+}
+
+/** Whether a request asks for the block list instead of the content. */
+export function wantsBlockList(query: Query): boolean {
+  return query.get("view") === blockListView;
+}
+
+/** Responds with one page of the list. @throws {SkyringError} bad_setting, unavailable */
+export async function sendBlockList(
+  { info: { cid, size } }: OpenFile,
+  { query, pool }: { readonly query: Query; readonly pool: Pick<Pool, "block"> },
+): Promise<Response> {
+  const page = queryInteger(query.get("page") ?? "0", { name: "page", min: 0, max: 2 ** 24 });
+  const list = await listBlockPage({ cid, size, page }, (inner) => pool.block(inner));
+  const headers = { "cache-control": "no-store" };
+  return textResponse(JSON.stringify(list), { type: blockListType, headers });
+}

@@ -1,0 +1,60 @@
+// What `skyring edge` serves without the admin token: the same as the script for edge runtimes.
+
+import { isRefusal } from "../../../shared/base/errors.ts";
+import { readEdgeSettings } from "../../../web/edge/edge_settings.ts";
+import { createPublicEdge, failureResponse } from "../../../web/edge/public_edge.ts";
+import { visitorAddress } from "../../api/app/gateway_word.ts";
+import { checkHost } from "../../api/http/auth.ts";
+import { refuseTransferCoding } from "../../api/http/problems.ts";
+import { loggedOf } from "../../api/http/request_end.ts";
+import { platformResponse } from "../../api/http/responses.ts";
+import { isLoopback } from "../../platform/net/loopback.ts";
+import type { Log } from "../../platform/work/log.ts";
+import type { Config } from "../launch/config.ts";
+import type { FrequentBlocks } from "./frequent_blocks.ts";
+import { memoryRuntime } from "./memory_cache.ts";
+
+/** The parts of an edge node's process. */
+export interface EdgeParts {
+  readonly config: Config;
+  readonly port: number;
+  /** The origins of the nodes. */
+  readonly nodes: readonly string[];
+  readonly store: FrequentBlocks;
+  readonly log: Log;
+}
+
+/** An edge node that is ready to listen. */
+export interface EdgeService {
+  readonly handler: Deno.ServeHandler<Deno.NetAddr>;
+  /** Creates a code for one login, if it serves the dashboard. */
+  readonly createLoginCode?: () => string;
+}
+
+/** Serves links and public files. @throws {SkyringError} bad_setting */
+export function createPublicService({ config, nodes, store, log }: EdgeParts): EdgeService {
+  const serve = createPublicEdge(
+    readEdgeSettings((name) => name === "SKYRING_JOIN" ? nodes.join() : Deno.env.get(name)),
+  );
+  const runtime = memoryRuntime(store);
+  const allowHosts = config.allowHosts.map((name) => name.toLowerCase());
+  const hosts = { allowHosts, loopback: isLoopback(config.host) };
+  return {
+    async handler(request, { remoteAddr, completed }) {
+      const { headers } = request;
+      const refusal = refuseTransferCoding(headers.get("transfer-encoding"));
+      if (refusal !== undefined) return platformResponse(refusal);
+      const left = new AbortController();
+      completed.catch(() => left.abort());
+      try {
+        checkHost({ headers, url: new URL(request.url) }, hosts);
+        const address = visitorAddress(request, { peer: remoteAddr.hostname, config });
+        return await serve(request, { ...runtime, address, signal: left.signal });
+      } catch (error) {
+        const isExpected = isRefusal(error) || left.signal.aborted;
+        if (!isExpected) log.error("http_failed", { ...loggedOf(request), error });
+        return failureResponse(error, request);
+      }
+    },
+  };
+}

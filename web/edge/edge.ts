@@ -1,0 +1,69 @@
+// The entry of skyring-edge.js, the edge node for `deno serve`, Deno Deploy and Cloudflare Workers.
+
+import { isRefusal } from "../../shared/base/errors.ts";
+import { platformCache } from "./edge_cache.ts";
+import { readEdgeSettings } from "./edge_settings.ts";
+import { createPublicEdge, failureResponse, type PublicEdge } from "./public_edge.ts";
+import type { Digest } from "./verified_blocks.ts";
+
+/** Source: developers.cloudflare.com/workers/platform/limits (paid plan) */
+const workerCallsMax = 1_000;
+
+/** Workers pass their variables here, and Deno passes the connection. */
+interface Environment {
+  readonly [name: string]: unknown;
+  readonly remoteAddr?: { readonly hostname?: string };
+}
+
+interface WorkerContext {
+  waitUntil(work: Promise<unknown>): void;
+}
+
+const digest: Digest = async (bytes) =>
+  new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
+
+let running: { readonly settingsJson: string; readonly serve: PublicEdge } | undefined;
+
+export default {
+  async fetch(request: Request, env: Environment = {}, worker?: WorkerContext): Promise<Response> {
+    try {
+      const runtime = worker ? workerRuntime(request, worker) : denoRuntime(env);
+      return await edgeFor(env)(request, runtime);
+    } catch (error) {
+      if (!isRefusal(error)) console.error(error);
+      return failureResponse(error, request);
+    }
+  },
+};
+
+/** Workers can change a variable without starting a new instance. */
+function edgeFor(env: Environment): PublicEdge {
+  const denoVariables: Map<string, string> | undefined = Reflect.get(globalThis, "Deno")?.env;
+  const settings = readEdgeSettings((name) => env[name] ?? denoVariables?.get(name));
+  const settingsJson = JSON.stringify(settings);
+  if (running?.settingsJson !== settingsJson) {
+    running = { settingsJson, serve: createPublicEdge(settings) };
+  }
+  return running.serve;
+}
+
+function workerRuntime(request: Request, worker: WorkerContext): Parameters<PublicEdge>[1] {
+  return {
+    address: request.headers.get("cf-connecting-ip") ?? undefined,
+    cache: platformCache(new URL(request.url).origin),
+    calls: { left: workerCallsMax },
+    digest,
+    waitUntil: (work) => worker.waitUntil(work),
+  };
+}
+
+function denoRuntime({ remoteAddr }: Environment): Parameters<PublicEdge>[1] {
+  return {
+    address: remoteAddr?.hostname,
+    // Deno accepts any Host header, and each would otherwise get its own copy of a file.
+    cache: platformCache("https://skyring.invalid"),
+    calls: { left: Infinity },
+    digest,
+    waitUntil: () => undefined,
+  };
+}

@@ -1,0 +1,81 @@
+// The cache of an edge node, and its implementation over the Cache API.
+//
+// A key is derived from the entry's content, so an entry never becomes stale. No URL of the edge
+// node leads to an entry: a visitor gets one only after a node has authorized the download.
+
+import { KiB, MiB } from "../../shared/base/limits.ts";
+
+/** The size of the chunks in which content moves. Each visitor holds one or two in memory. */
+export const chunkBytesMax = 256 * KiB;
+const keepSeconds = 7 * 24 * 3_600;
+
+/** Bytes whose buffer belongs to their receiver, who may free it. */
+export type Bytes = Uint8Array<ArrayBuffer>;
+
+/** No method throws: a cache that fails only costs bandwidth. */
+export interface EdgeCache {
+  /** Blocks are grouped into entries of about this size. A single block's key is its CID. */
+  readonly sliceBytes: number;
+  /** Yields an entry from `offset` on. It yields less if the entry is missing or gets evicted. */
+  read(key: string, offset: number): AsyncIterable<Bytes> | Iterable<Bytes>;
+  has(key: string): Promise<boolean>;
+  /** Stores a copy. `position` is the number of bytes that precede it in the current download. */
+  put(key: string, entry: { readonly bytes: Bytes; readonly position: number }): Promise<void>;
+  delete(key: string): Promise<void>;
+}
+
+/** The platform's cache, with keys below `origin`. */
+export function platformCache(origin: string): EdgeCache {
+  let opening: Promise<Cache> | undefined;
+  const call = async <T>(key: string, use: (cache: Cache, url: string) => Promise<T>) => {
+    try {
+      opening ??= caches.open("skyring");
+      return await use(await opening, `${origin}/.skyring/${key}`);
+    } catch (error) {
+      console.warn("Cannot use the cache:", error);
+      return undefined;
+    }
+  };
+  const bodyOf = (key: string) => call(key, async (cache, url) => (await cache.match(url))?.body);
+  return {
+    // With an entry for each block, a large file would exceed a platform's limit on calls.
+    sliceBytes: 4 * MiB,
+    async *read(key, offset) {
+      const body = await bodyOf(key);
+      if (body) yield* chunksFrom(body, offset);
+    },
+    async has(key) {
+      const body = await bodyOf(key);
+      body?.cancel().catch(() => undefined);
+      return Boolean(body);
+    },
+    put(key, { bytes }) {
+      const headers = { "cache-control": `public, max-age=${keepSeconds}` };
+      return call(key, (cache, url) => cache.put(url, new Response(bytes, { headers })));
+    },
+    async delete(key) {
+      await call(key, (cache, url) => cache.delete(url));
+    },
+  };
+}
+
+/** Frees a buffer now. The garbage collector would let dozens of MiB pile up first. */
+export function free({ buffer }: Bytes): void {
+  if (buffer.byteLength > 0) buffer.transfer(0);
+}
+
+async function* chunksFrom(body: ReadableStream<Bytes>, offset: number): AsyncGenerator<Bytes> {
+  const reader = body.getReader({ mode: "byob" });
+  try {
+    for (let skip = offset;;) {
+      const read = await reader.read(new Uint8Array(chunkBytesMax)).catch(() => undefined);
+      if (read === undefined || read.done) return;
+      const { length } = read.value;
+      if (skip < length) yield read.value.subarray(skip);
+      else free(read.value);
+      skip = Math.max(0, skip - length);
+    }
+  } finally {
+    reader.cancel().catch(() => undefined);
+  }
+}

@@ -1,0 +1,149 @@
+// Reads one version of a file from the pool, at the visitor's URL and with their credentials.
+
+import {
+  blockListType,
+  blockListView,
+  type BlockPage,
+  cidHeader,
+  type Span,
+} from "../../shared/api/edge_protocol.ts";
+import { hasCode, SkyringError } from "../../shared/base/errors.ts";
+import type { Cid } from "../../shared/base/ids.ts";
+import { isCid } from "../../shared/blocks/cid.ts";
+import { waitFor } from "../../shared/peer/wait.ts";
+import { chunkBytesMax } from "./edge_cache.ts";
+import { discard, type NodeResponse, sendRead, type Upstream } from "./upstream.ts";
+
+/** The pauses between attempts that deliver nothing. Together, they outlast a node's restart. */
+const retryDelaysMs = [0, 0, 1_000, 2_000, 4_000, 8_000, 15_000];
+
+/** One version of a file. */
+export interface FileVersion {
+  readonly cid: Cid;
+  readonly size: number;
+}
+
+/** Where the content of one download comes from if it is not cached. */
+export interface FileSource {
+  /** Returns a page of the block list, or undefined if the node does not offer one. */
+  list(page: number): Promise<BlockPage | undefined>;
+  /**
+   * Yields exactly these bytes, unverified. Each chunk is valid only until the next is requested.
+   * It adds the nodes that it uses to `tried`, and prefers nodes that are not in it yet.
+   */
+  read(span: Span, tried: Set<string>): AsyncIterable<Uint8Array>;
+}
+
+interface HttpFile extends Upstream {
+  readonly cid: Cid;
+  readonly url: URL;
+  readonly headers: Headers;
+}
+
+/** The CID of the file in a node's response; undefined for pages, archives and other content. */
+export function cidIn(headers: Headers): Cid | undefined {
+  const text = headers.get(cidHeader) ?? headers.get("etag")?.slice(1, -1) ?? "";
+  return isCid(text) ? text : undefined;
+}
+
+/** Its methods throw `conflict` once the URL no longer leads to this version. */
+export function httpSource(file: HttpFile): FileSource {
+  return {
+    list: (page) => fetchPage(file, page),
+    read: (span, tried) => readSpan(file, { ...span, tried }),
+  };
+}
+
+async function fetchPage(file: HttpFile, page: number): Promise<BlockPage | undefined> {
+  const url = new URL(file.url);
+  url.searchParams.set("view", blockListView);
+  url.searchParams.set("page", String(page));
+  const tried = new Set<string>();
+  for (const delayMs of retryDelaysMs) {
+    if (delayMs > 0) await waitFor(delayMs);
+    // The range keeps a node that ignores the view from sending the whole file.
+    const reply = await requestRange({ ...file, url }, { start: 0, end: 1, tried });
+    if (reply === undefined) continue;
+    const { response, watch } = reply;
+    if (response.status !== 200 || response.headers.get("content-type") !== blockListType) {
+      discard(response);
+      return undefined;
+    }
+    const list: BlockPage | undefined = await watch(response.json()).catch(() => undefined);
+    if (list?.cid === file.cid) return list;
+    if (list !== undefined) throw changed();
+  }
+  throw unavailable();
+}
+
+async function* readSpan(
+  file: HttpFile,
+  { start, end, tried }: Span & { readonly tried: Set<string> },
+): AsyncGenerator<Uint8Array> {
+  for (let failures = 0; start < end; failures++) {
+    const delayMs = retryDelaysMs[failures];
+    if (delayMs === undefined) throw unavailable();
+    if (delayMs > 0) await waitFor(delayMs);
+    const reply = await requestRange(file, { start, end, tried });
+    if (reply === undefined) continue;
+    const { headers } = reply.response;
+    const isRange = headers.get("content-range")?.startsWith(`bytes ${start}-${end - 1}/`);
+    if (!isRange || cidIn(headers) !== file.cid) {
+      discard(reply.response);
+      throw changed();
+    }
+    for await (const chunk of chunksUntilFailure(reply)) {
+      start += chunk.length;
+      failures = 0;
+      yield chunk;
+    }
+    if (start < end) file.nodes.markFailed(reply.origin);
+  }
+}
+
+/** Returns undefined after a failure that may pass. */
+async function requestRange(
+  file: HttpFile,
+  { start, end, tried }: Span & { readonly tried: Set<string> },
+): Promise<NodeResponse | undefined> {
+  // The node has already evaluated the visitor's conditions.
+  const headers = new Headers([...file.headers].filter(([name]) => !name.startsWith("if-")));
+  headers.set("range", `bytes=${start}-${end - 1}`);
+  const target = file.url.pathname + file.url.search;
+  try {
+    const reply = await sendRead(file, { method: "GET", target, headers, avoid: tried });
+    tried.add(reply.origin);
+    if (reply.response.status < 429) return reply;
+    discard(reply.response);
+  } catch (error) {
+    if (!hasCode(error, "not_ready")) throw error;
+  }
+  return undefined;
+}
+
+/** Reuses one buffer, so that a long download creates no garbage. */
+async function* chunksUntilFailure({ response, watch }: NodeResponse): AsyncGenerator<Uint8Array> {
+  if (response.body === null) return;
+  const reader = response.body.getReader({ mode: "byob" });
+  let buffer = new ArrayBuffer(chunkBytesMax);
+  try {
+    for (;;) {
+      const read = await watch(reader.read(new Uint8Array(buffer))).catch(() => undefined);
+      if (read === undefined || read.done) return;
+      buffer = read.value.buffer;
+      yield read.value;
+    }
+  } finally {
+    reader.cancel().catch(() => undefined);
+  }
+}
+
+function changed(): SkyringError {
+  const text = "Cannot continue the download: the file has changed, or access was revoked";
+  return new SkyringError("conflict", text);
+}
+
+function unavailable(): SkyringError {
+  const text = "Cannot read file: no node could send it";
+  return new SkyringError("unavailable", text, { retriable: true });
+}

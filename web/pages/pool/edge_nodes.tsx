@@ -1,0 +1,140 @@
+// How to run an edge node, and the pool's edge keys.
+
+import type { EdgeKey } from "../../../shared/api/edge_answers.ts";
+import { shellCommand } from "../../../shared/base/shell.ts";
+import { InputField } from "../base/fields.tsx";
+import { Head, Page, type PageProps } from "../base/frame.tsx";
+import { type FormOutcome, Outcome } from "../base/outcome.tsx";
+import { Command, CopyField, Section } from "../base/picture.tsx";
+import { exactTime } from "../base/words.ts";
+
+/** Where admins download the edge node. */
+export const edgeScriptPath = "/ui/edge/skyring-edge.js";
+/** The behavior of Workers that the script is tested with. */
+export const compatibilityDate = "2026-07-01";
+
+interface EdgeView {
+  readonly poolUrl: string;
+  readonly keys: readonly EdgeKey[];
+  /** A key that the visitor has just created. */
+  readonly newKey: string | null;
+  readonly outcome: FormOutcome;
+}
+
+/** The whole page. */
+export function EdgeNodesPage({ view, frame }: PageProps<EdgeView>) {
+  const isHttps = view.poolUrl.startsWith("https:");
+  const publicUrl = isHttps ? view.poolUrl : "https://files.example.org";
+  return (
+    <Page view={frame} title="Edge nodes" page="edge" look="settings">
+      <Head
+        title="Edge nodes"
+        says="An edge node caches links and public files on another host, to save your pool's upload bandwidth."
+      />
+      <Outcome {...view.outcome} />
+      <Section id="script" title="The script">
+        <p class="block-end">
+          It contains no secret. Your pool still checks every request, so passwords, expiry and
+          revocation apply. Its host can read the files and link passwords that pass through it.
+          Once it runs, replace the host name in any link with the edge node's.
+        </p>
+        <p class="block-end">
+          A hosting platform must be able to reach your pool from the internet.{" "}
+          {!isHttps && <b>Set up HTTPS first, and use that address instead of {publicUrl}.</b>}
+          The script is tested with Deno and workerd, but not on the platforms themselves.
+        </p>
+        <a class="btn btn-main" href={edgeScriptPath} download>Download skyring-edge.js</a>
+      </Section>
+      <DenoDeploy url={publicUrl} />
+      <Workers url={publicUrl} />
+      <Section id="own" title="Your own server">
+        <p class="block-end">Install Skyring there, and run:</p>
+        <Command
+          text={shellCommand("skyring edge --host 0.0.0.0 --join", [publicUrl])}
+        />
+      </Section>
+      <Keys {...view} />
+    </Page>
+  );
+}
+
+function DenoDeploy({ url }: { readonly url: string }) {
+  return (
+    <Section id="deno" title="Deno Deploy">
+      <ol class="steps">
+        <li>
+          Put the script in a new repository, with a file <code>main.js</code> that contains:
+          <Command text='import edge from "./skyring-edge.js"; Deno.serve(edge.fetch);' />
+        </li>
+        <li>
+          Create a dynamic app from it, with <code>main.js</code> as the entrypoint.
+        </li>
+        <li>
+          Add this environment variable. Separate the URLs of several nodes with commas.
+          <Command text={`SKYRING_JOIN=${url}`} />
+        </li>
+      </ol>
+    </Section>
+  );
+}
+
+function Workers({ url }: { readonly url: string }) {
+  const flags = ["--compatibility-date", compatibilityDate, "--var", `SKYRING_JOIN:${url}`];
+  const deploy = shellCommand("npx wrangler deploy skyring-edge.js --name skyring-edge", [], flags);
+  return (
+    <Section id="workers" title="Cloudflare Workers">
+      <ol class="steps">
+        <li>Use the paid plan. The free plan allows too little CPU time to verify a download.</li>
+        <li>
+          In the folder with the script, run:
+          <Command text={deploy} />
+        </li>
+        <li>Add a custom domain to the Worker. Its cache does not work on workers.dev.</li>
+      </ol>
+    </Section>
+  );
+}
+
+function Keys({ keys, newKey }: EdgeView) {
+  return (
+    <Section id="keys" title="Edge keys">
+      <p class="block-end">
+        Without a key, all visitors of an edge node share one limit on wrong link passwords. With a
+        key in its variable{" "}
+        <code>SKYRING_EDGE_KEY</code>, it can report each visitor's IP address. A key grants no
+        access to files.
+      </p>
+      {newKey === null
+        ? (
+          <form method="post" action="/ui/edge/keys#keys" class="tools">
+            <InputField
+              label="Name"
+              name="label"
+              placeholder="Cloudflare"
+              maxlength={64}
+              required
+              grows
+            />
+            <button type="submit" class="btn">Create a key</button>
+          </form>
+        )
+        : <CopyField label="The new key (shown only once)" value={newKey} />}
+      {keys.map(({ id, name, createdAt }) => (
+        <form method="post" action="/ui/edge/keys/revoke" class="setting">
+          <input type="hidden" name="id" value={id} />
+          <div>
+            <p>
+              <b>{name}</b>
+            </p>
+            <p class="caption said">
+              <code>edge-{id}-…</code>, created {exactTime(createdAt)}
+            </p>
+          </div>
+          <button type="submit" class="btn">
+            Revoke<span class="sr">: {name}</span>
+          </button>
+        </form>
+      ))}
+    </Section>
+  );
+}
