@@ -6,6 +6,7 @@ import { namesIn } from "../../server/platform/disk/durable_file.ts";
 import { freeBasePort, freePort } from "./free_port.ts";
 import { checkout } from "./node_child.ts";
 import { until } from "./until.ts";
+import { lockFolder } from "../../server/platform/disk/folder_lock.ts";
 
 /** A user whose `http_proxy` leads nowhere. */
 function userIn(home: string) {
@@ -116,6 +117,25 @@ Deno.test("a node that starts empty beside a used folder says so", async () => {
     await Deno.writeTextFile(join(home, "data/attic/skyring.db"), "used");
     start("node", "--no-mdns", `--port=${freePort()}`, `--p2p-port=${freePort()}`, "--data=new");
     await seen(`It does not include the files in ${join(home, "data/attic")},`);
+  } finally {
+    await stopAll();
+    await Deno.remove(home, { recursive: true });
+  }
+});
+
+Deno.test("after a timed drill, a node starts again in its own folder", async () => {
+  const home = await Deno.makeTempDir();
+  const { start, run, stopAll, seen, members } = userIn(home);
+  try {
+    const other = await lockFolder(join(home, "data/node-1"));
+    start("node", "--no-mdns", `--port=${freePort()}`, `--p2p-port=${freePort()}`);
+    await seen("node node-2").finally(other.release);
+    await run("kill", "--force", "--for=1s", "node-2");
+    await seen("failure drill: starting in 1");
+    await members(1);
+    await run("kill", "--force", "--for=1h", "node-2");
+    await seen("failure drill: starting in 1 h");
+    assert.deepEqual(await stopAll(), [0]);
   } finally {
     await stopAll();
     await Deno.remove(home, { recursive: true });

@@ -125,6 +125,7 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
   ["POST /api/nodes/{id}/leave", "/api/nodes/node-1/leave"],
   ["POST /api/nodes/{id}/leave", "/api/nodes/node-1/leave?dry-run=1"],
   ["POST /api/nodes/{id}/erase", "/api/nodes/node-1/erase"],
+  ["POST /api/nodes/{id}/drill", "/api/nodes/node-1/drill", { downtimeMs: 60_000 }],
   ["POST /api/nodes/{id}/kill", "/api/nodes/node-1/kill"],
   ["POST /api/nodes/{id}/stop", "/api/nodes/node-1/stop"],
   ["POST /api/nodes/{id}/forget", "/api/nodes/node-1/forget"],

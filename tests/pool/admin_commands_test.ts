@@ -50,6 +50,8 @@ simulatedTest(
     await run(first, "settings set grace 2s");
     await untilSettled(pool);
     const { exited } = last.running;
+    await run(first, "kill n3 --for 2d", /between 1 second and 1 day/);
+    await run(first, "kill n3 --for 1m", /nothing would restart it/);
     await run(first, "kill n3");
     assert.equal(await exited, "killed");
     last.kill();

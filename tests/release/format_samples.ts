@@ -307,6 +307,7 @@ export const samples = {
   "control request": {
     ...byKind(controlRequests),
     kill: { kind: "stop", dryRun: false, kill: true },
+    drill: { kind: "stop", dryRun: false, kill: true, downtimeMs: 60_000 },
     erase: { kind: "leave", dryRun: false, force: false, erase: true },
     estimate: { kind: "stop", dryRun: true, mayEstimate: true },
   },

@@ -20,6 +20,7 @@ import { jsonLines, type JsonResponse, jsonResponse } from "../http/responses.ts
 import { type App, pageQuery, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { listOf } from "./nodes.ts";
+import { drillBody } from "../../../shared/upkeep/admin/drill.ts";
 
 const orderQuery = { "dry-run": isOn, force: isOn };
 const endings = [
@@ -52,6 +53,17 @@ export function routeNodeActions(app: App, { nodeActions: actions }: Services): 
     statuses: [200, 202],
     handle: async ({ req }) =>
       answerOf(await actions.leave(nodeOf(req.url), { ...optionsOf(req.url), erase: true })),
+  });
+  route(app, "POST /api/nodes/:id/drill", {
+    summary: "Like kill, but the node starts again by itself after a downtime",
+    query: orderQuery,
+    body: drillBody,
+    gives: orderedAnswer,
+    statuses: [200, 202],
+    handle: async ({ req }) => {
+      const options = { ...optionsOf(req.url), ...await readJson(req.raw, drillBody) };
+      return answerOf(await actions.kill(nodeOf(req.url), options));
+    },
   });
   route(app, "POST /api/nodes/:id/forget", {
     summary: "Removes an offline node from the pool",

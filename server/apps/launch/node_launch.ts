@@ -6,6 +6,7 @@ import { existsSync } from "node:fs";
 import { constants } from "node:os";
 import { join } from "node:path";
 import { messageOf } from "../../../shared/base/errors.ts";
+import process from "node:process";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { inheritSecret } from "./inherited_secret.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
@@ -23,6 +24,8 @@ import { partArguments, programFile } from "../../platform/program/program.ts";
 import { encodeInvite } from "../../../shared/peer/invite.ts";
 import { startOf, startVariable } from "./start_command.ts";
 import { spaceUnitVariables } from "../../platform/work/space_unit.ts";
+import { drillExitCode } from "./drill_mark.ts";
+import { withImagePorts } from "./image_ports.ts";
 
 const refusedCode = 2;
 const lookMs = 100;
@@ -52,11 +55,12 @@ interface Launch {
 }
 
 /** Runs the nodes until all have ended. @returns the worst exit code @throws bad_setting */
-export async function runNodes(args: readonly string[]): Promise<number> {
+export async function runNodes(given: readonly string[]): Promise<number> {
+  const args = withImagePorts(given, process.env);
   const { config } = readSettings(args);
-  if (config.disks.length < 2) return await startNode(args, { config, more: {} }).ended;
   const stopping = new AbortController();
   onStopSignals(() => stopping.abort());
+  if (config.disks.length < 2) return await runOneNode({ args, config, signal: stopping.signal });
   const launch = { args, config, signal: stopping.signal, running: new Set<string>() };
   // A disk that was used and is empty now may not be mounted. Its node decides whether it starts.
   const isNew = (disk: string) => !holdsNode(disk) && !existsSync(usedNotePath(config, disk));
@@ -90,6 +94,14 @@ export async function runNodes(args: readonly string[]): Promise<number> {
     sibling ??= started;
   }
   return Math.max(0, ...await Promise.all(ends));
+}
+
+async function runOneNode({ args, config, signal }: Omit<Launch, "running">): Promise<number> {
+  while (!signal.aborted) {
+    const code = await startNode(args, { config, more: {} }).ended;
+    if (code !== drillExitCode) return code;
+  }
+  return 0;
 }
 
 function holdsNode(disk: string): boolean {
@@ -178,7 +190,7 @@ async function keepRunning(
         running.size > 0 && !signal.aborted && !holdsNode(disk)
       );
       if (!holdsNode(disk)) return signal.aborted ? 0 : code;
-    } else {
+    } else if (code !== drillExitCode) {
       say(`the node on ${disk} failed; restarting in ${restartMs / 1_000} s`, config);
       await waitFor(restartMs, signal);
     }

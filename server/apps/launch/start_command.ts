@@ -137,6 +137,11 @@ function commandOf(
   return { kind, variables, command: [...prefix, command].join(" ") };
 }
 
+/** Whether this node would be started again after a timed drill. A cluster has its own Start. */
+export function isRestartable(config: Config): boolean {
+  return process.env[supervisedVariable] === "launcher" || startOf(config).kind.endsWith("service");
+}
+
 function kindOf({ stayDown, log, data }: Config, environment: Environment): Start["kind"] {
   if (environment[supervisedVariable] === "1") return "cluster";
   if (environment[serviceVariable] !== undefined) return "service";

@@ -136,7 +136,7 @@ export async function startNode(
     disownDatabase(options.seat.lock.folder).then(() => exit.resolve("again"), fail);
   };
   const restart = () => exit.resolve("again");
-  const kill = () => exit.resolve("killed");
+  const kill = (downtimeMs?: number) => exit.resolve(downtimeMs ? { downtimeMs } : "killed");
   const parts = await makeParts(options, { disk, fail, end, kill, again, restart }).catch(
     async (error) => {
       await disk.stop();
@@ -207,7 +207,7 @@ async function makeParts(
     readonly disk: NodeDisk;
     readonly fail: (error: unknown) => void;
     readonly end: () => void;
-    readonly kill: () => void;
+    readonly kill: (downtimeMs?: number) => void;
     readonly again: () => void;
     readonly restart: () => void;
   },

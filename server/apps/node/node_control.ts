@@ -51,6 +51,7 @@ import { followJobs } from "../../engine/jobs/bulk/job_records.ts";
 import { createRenameSweep } from "../../engine/files/abandoned_renames.ts";
 import { incompleteMembers } from "../../engine/blocks/place.ts";
 import type { NodeTokens } from "./node_tokens.ts";
+import { isRestartable } from "../launch/start_command.ts";
 
 export interface NodeControlOptions extends CommonParts, NodeTokens {
   readonly health: NodeHealth;
@@ -62,7 +63,7 @@ export interface NodeControlOptions extends CommonParts, NodeTokens {
   /** Stops the node, which then exits with 0. Must not throw. */
   readonly end: () => void;
   /** Exits without shutting down or notifying the other nodes. */
-  readonly kill: () => void;
+  readonly kill: (downtimeMs?: number) => void;
 }
 
 export interface NodeControl {
@@ -130,7 +131,8 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     name: seat.name,
     leave: ports.leave,
     resize: ports.resize,
-    stop: (how) => void setTimeout(options[how], answerFirstMs),
+    stop: (how, downtimeMs) => void setTimeout(() => options[how](downtimeMs), answerFirstMs),
+    canRestart: () => isRestartable(config),
   });
   const collect = registerMaintenance(options, { jobs, control });
   const changed = (job: JobSnapshot) => {

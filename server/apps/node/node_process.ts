@@ -1,12 +1,11 @@
 // One node as a process: settings, seat, signals, what it prints, and its exit code. What a node
 // is made of is node.ts; this file only starts it, tells people how to reach it, and stops it.
 //
-// Exit codes: 0 stop, leave or kill, 1 failed, 2 refused to start. A supervised node (its
-// standard input is a pipe of the supervisor) also stops when that pipe ends, so that no node
-// outlives a supervisor that was killed.
+// Exit codes: 0 stop, leave or kill, 1 failed, 2 refused to start, 75 killed for a limited time.
+// A supervised node (its standard input is a pipe of the supervisor) also stops when that pipe
+// ends, so that no node outlives a supervisor that was killed.
 
 import { existsSync } from "node:fs";
-import { join } from "node:path";
 import { type ErrorCode, hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { type Config, settingsHelp } from "../launch/config.ts";
 import type { ServedCertificate } from "../../api/http/served_certificate.ts";
@@ -27,12 +26,14 @@ import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
 import { RecentLog } from "../../platform/work/recent_log.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import { diagnoseFailedOpen } from "../../platform/disk/failed_open.ts";
+import { drillExitCode, killMarkOf, readDowntimeMs } from "../launch/drill_mark.ts";
+import { formatDuration } from "../../../shared/base/units.ts";
 
 /**
  * An exit code, or a request to the process. "again": stop the node and start it once more.
- * "killed": exit without stopping it.
+ * "killed": exit without stopping it. `downtimeMs`: the same, but start again after that time.
  */
-export type NodeExit = number | "again" | "killed";
+export type NodeExit = number | "again" | "killed" | { readonly downtimeMs: number };
 
 /** A node that runs. */
 export interface RunningNode extends NodeFace {
@@ -119,13 +120,20 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
     if (config.stayDown && await hasDeparted(seat.lock.folder)) {
       return await stayDown(seat.lock.folder, log);
     }
-    if (existsSync(killMarkOf(seat))) {
-      await removeIfThere(killMarkOf(seat));
-      if (config.stayDown) return await stayDown(seat.lock.folder, log);
+    const downtimeMs = readDowntimeMs(seat.lock.folder);
+    if (existsSync(killMarkOf(seat.lock.folder))) {
+      // Without the mark, a manual restart ends the drill.
+      await removeIfThere(killMarkOf(seat.lock.folder));
+      if (downtimeMs !== undefined) {
+        log.warn("staying_down", {
+          help: `failure drill: starting in ${formatDuration(downtimeMs)}`,
+        });
+        if (await isStoppedWithin(downtimeMs)) return 0;
+      } else if (config.stayDown) return await stayDown(seat.lock.folder, log);
     }
     // These orders were given for the folder as it was then, not for a start months later.
     const later = { ...config, renew: false, newPool: false };
-    for (let settings = config;; settings = later) {
+    for (let settings = downtimeMs === undefined ? config : later;; settings = later) {
       const node = await start({ config: settings, seat, log });
       await note();
       const { id, bootId, http, line, certificate } = node;
@@ -136,6 +144,7 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
       const endNews = announce(node, { seat, config, log });
       const code = await told.finally(endNews);
       if (code === "killed") return await exitAbruptly(seat, config, log);
+      if (typeof code === "object") return await exitForDrill(seat, { ...code, log });
       await note();
       if (code === 0 && config.stayDown) return await stayDown(seat.lock.folder, log);
       if (code !== "again") return code === "told" ? 0 : code;
@@ -153,15 +162,30 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
 async function exitAbruptly(seat: Seat, config: Config, log: Log): Promise<never> {
   log.warn("node_killed", { help: "an admin ran a failure drill: start this node again as usual" });
   try {
-    if (config.stayDown) await Deno.writeTextFile(killMarkOf(seat), "");
+    if (config.stayDown) await Deno.writeTextFile(killMarkOf(seat.lock.folder), "");
   } catch (error) {
     log.warn("not_noted", { error });
   }
   return Deno.exit(0);
 }
 
-function killMarkOf({ lock }: Seat): string {
-  return join(lock.folder, "killed");
+/** The next process waits out the downtime. If the mark cannot be written, it starts at once. */
+async function exitForDrill(
+  { lock }: Seat,
+  { downtimeMs, log }: { readonly downtimeMs: number; readonly log: Log },
+): Promise<never> {
+  log.warn("node_killed", { help: "an admin ran a failure drill: this node will start again" });
+  await Deno.writeTextFile(killMarkOf(lock.folder), String(downtimeMs))
+    .catch((error) => log.warn("not_noted", { error }));
+  return Deno.exit(drillExitCode);
+}
+
+/** Waits, and returns true as soon as a signal or the supervisor asks the process to stop. */
+async function isStoppedWithin(ms: number): Promise<boolean> {
+  const told = Promise.withResolvers<void>();
+  const unlisten = onStopSignals(() => told.resolve());
+  const stopped = Promise.race([told.promise, supervisorGone()]).then(() => true);
+  return await within(stopped, ms).finally(unlisten) === true;
 }
 
 /** Waits for a signal instead of ending, since a restart policy would undo `stop` and `leave`. */
@@ -198,7 +222,7 @@ async function untilTold(node: RunningNode, log: Log): Promise<NodeExit | "told"
   const unlisten = onStopSignals((signal) => supervised && signal === "SIGINT" || tell(signal));
   void supervisorGone().then(() => tell("supervisor_gone"));
   const ended = await Promise.race([node.exited, told.promise]);
-  const byItself = typeof ended === "number" || ended === "again" || ended === "killed";
+  const byItself = typeof ended !== "string" || ended === "again" || ended === "killed";
   if (byItself) {
     log.info("node_ended", { code: ended });
   } else {

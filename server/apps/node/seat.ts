@@ -31,6 +31,7 @@ import {
 } from "../../platform/disk/secret_file.ts";
 import { founderVariable } from "../launch/supervisor.ts";
 import { diskNumberVariable, siblingVariable } from "../launch/disk_plan.ts";
+import { findDrillFolder } from "../launch/drill_mark.ts";
 import { machineZone } from "../launch/machine.ts";
 import { PortClaims } from "./port_claims.ts";
 import { isPrimaryNode } from "../launch/https_setup.ts";
@@ -150,11 +151,14 @@ async function takeFolder(
     (await holdersIn(dataRoot)).filter(({ name, folder }) => name !== basename(folder))
       .map(({ name }) => name),
   );
+  // The first free folder may belong to another node, which was stopped on purpose.
+  const returning = findDrillFolder(dataRoot);
   let index = 0;
   for (let count = 1; index < seatsMax; count++) {
     const folder = `node-${count}`;
     if (elsewhere.has(folder)) continue;
-    const lock = await tryLockFolder(join(dataRoot, folder));
+    const isSkipped = returning !== undefined && count < returning;
+    const lock = isSkipped ? undefined : await tryLockFolder(join(dataRoot, folder));
     if (lock) return { index, lock };
     index++;
   }

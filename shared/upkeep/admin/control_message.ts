@@ -15,6 +15,7 @@ import { controlJobsMax } from "../../base/limits.ts";
 import { whole } from "../../cluster/consensus/register_value.ts";
 import { jobId, jobShape, planShape, text } from "./job.ts";
 import { type CallName, nodeCalls } from "./node_calls.ts";
+import { downtimeShape } from "./drill.ts";
 
 export const controlVersion = 1;
 
@@ -94,8 +95,13 @@ const request = v.variant("kind", [
     /** Nodes of 0.8.0 reject this field, so they never leave without the requested erasure. */
     erase: v.exactOptional(v.literal(true)),
   }),
-  /** With `kill`, the node exits without shutting down. */
-  v.strictObject({ kind: v.literal("stop"), ...preview, kill: v.exactOptional(v.literal(true)) }),
+  /** With `kill`, the node exits without shutting down. It restarts after `downtimeMs`. */
+  v.strictObject({
+    kind: v.literal("stop"),
+    ...preview,
+    kill: v.exactOptional(v.literal(true)),
+    downtimeMs: v.exactOptional(downtimeShape),
+  }),
   v.strictObject({ kind: v.literal("resize"), bytes: whole, ...preview, force: flag }),
   /** Jobs of the asked node; of one id when given. */
   v.strictObject({ kind: v.literal("jobs"), id: v.nullable(jobId) }),

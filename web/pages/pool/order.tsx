@@ -8,7 +8,7 @@ import type { RingArc } from "../../charts/ring_layout.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import type { MovePlan } from "../../../shared/upkeep/admin/job.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
-import { Checkbox, Hidden } from "../base/fields.tsx";
+import { Checkbox, Hidden, SelectField } from "../base/fields.tsx";
 import { Crumbs, type FrameView, Head, Page, type PageProps } from "../base/frame.tsx";
 import { Picture, Refusal, Section, Term, TextNotice } from "../base/picture.tsx";
 import type { RingSummary } from "../base/pool_view.ts";
@@ -235,9 +235,8 @@ const words: Readonly<Record<OrderKind, (name: string) => OrderWords>> = {
   }),
   kill: (name) => ({
     title: `Kill ${name}?`,
-    says: `In this failure drill, ${name} exits as if it had crashed, and stays down. The other ` +
-      "nodes recreate its copies after the grace period, if enough of them remain. Afterwards, " +
-      "start its command, service or container again on its machine. In a cluster, press Start.",
+    says: `In this failure drill, ${name} exits as if it had crashed. If it stays down beyond ` +
+      "the grace period, the other nodes recreate its copies, provided that enough of them remain.",
     deed: "Kill it",
   }),
   resize: (name) => ({
@@ -473,6 +472,18 @@ function firstNames(names: readonly string[]): string {
   return names.slice(0, 5).join(", ") + (names.length > 5 ? " and more" : "");
 }
 
+function Downtime({ node, stopHref }: OrderView) {
+  const isInCluster = stopHref !== orderHref(node.id, "stop");
+  if (isInCluster) return <p>To end the drill, press Start on the node's card.</p>;
+  const options = [
+    [60_000, "By itself, after 1 minute"],
+    [900_000, "By itself, after 15 minutes"],
+    [3_600_000, "By itself, after 1 hour"],
+    ["", "Manually, on its machine"],
+  ] as const;
+  return <SelectField label="Start it again" name="downtime" value="900000" options={options} />;
+}
+
 function Deed({ view, words }: { readonly view: OrderView; readonly words: OrderWords }) {
   const { kind, node, plan, size } = view;
   const risky = (plan !== null && (plan.below > 0 || plan.neededBytes > plan.freeBytes)) ||
@@ -483,6 +494,7 @@ function Deed({ view, words }: { readonly view: OrderView; readonly words: Order
   return (
     <form method="post" action={`/ui/node/${kind}`} class="deed">
       <Hidden node={node.id} size={size} />
+      {kind === "kill" && <Downtime {...view} />}
       {isPossible && kind === "leave" && (
         <Checkbox name="erase" value="1" checked={view.erase}>
           <span>

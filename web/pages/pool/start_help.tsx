@@ -24,7 +24,7 @@ export function StartHelp({ node }: { readonly node: NodeSnapshot }) {
       <p class="block-end">
         Start {node.name}{" "}
         on its machine{isNamed ? `, ${host}` : ""}. It rejoins with its existing data and fetches
-        what it missed.
+        what it missed. After a failure drill with a time limit, it starts by itself.
       </p>
       <div class="starts">
         {ways.map(([when, command]) => (

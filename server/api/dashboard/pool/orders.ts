@@ -29,6 +29,8 @@ import { readForm } from "../../app/form_fields.ts";
 import { page, refusalText, routeLivePart, type Ui } from "../base/page_routes.ts";
 import { bytesOf, placementOf, possibleSizes } from "./sizes.ts";
 import { netmapRow } from "../../../../shared/cluster/membership/netmap.ts";
+import { drillBody } from "../../../../shared/upkeep/admin/drill.ts";
+import { checkForm } from "../../http/requests.ts";
 
 const kinds = ["leave", "stop", "kill", "resize", "forget"] as const;
 /** How long a page waits for the job of `forget` before it shows the job's progress instead. */
@@ -61,7 +63,9 @@ export function routeOrders(app: App, ui: Ui): void {
       const given = { dryRun: false, force: fields.get("force") === "1", erase };
       const id = fields.get("node") ?? "";
       try {
-        return seeOther(await carryOut(ui, { kind, id, size, given }));
+        const downtime = fields.get("downtime");
+        const timed = downtime ? checkForm(drillBody, { downtimeMs: Number(downtime) }) : {};
+        return seeOther(await carryOut(ui, { kind, id, size, given: { ...given, ...timed } }));
       } catch (error) {
         const refusal = refusalText(error);
         const frame = { ...ui.views.frame(req.raw), here: "/ui/nodes" };

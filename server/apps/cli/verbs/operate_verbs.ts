@@ -3,7 +3,14 @@
 
 import * as v from "valibot";
 import { replicasDefault } from "../../../../shared/base/limits.ts";
-import { formatSize, parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
+import {
+  durationAdvice,
+  formatDuration,
+  formatSize,
+  parseDuration,
+  parseSize,
+  sizeAdvice,
+} from "../../../../shared/base/units.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { allFieldsOf, fieldsOf } from "../../../../shared/api/fields.ts";
 import { forgottenAnswer, planShape } from "../../../../shared/api/job_answers.ts";
@@ -17,6 +24,7 @@ import { forgottenAccessWarning } from "../../../../shared/words/removal_words.t
 import { isMissingRoute } from "../../../../web/client/old_node.ts";
 import { adviceList } from "../../../../shared/api/health_answers.ts";
 import { colocatedCode } from "../../../../shared/upkeep/health/disk_advice.ts";
+import { downtimeShape } from "../../../../shared/upkeep/admin/drill.ts";
 
 const planSchema = allFieldsOf(planShape);
 
@@ -51,11 +59,15 @@ async function leave(command: Command): Promise<void> {
   const { id: servedBy } = await command.client.json("GET", "/api/status");
   const follow = (leaveId: string): Promise<void> => followErasure(command, { leaveId, servedBy });
   return order(command, { method: "POST", verb: "erase", follow }).catch((error) => {
-    if (!isMissingRoute(error)) throw error;
-    const text = "Cannot use --erase: the node that received the command is older than 0.9.0. " +
-      "Nothing was changed; upgrade that node, or choose another with --node";
-    throw new CliFailure(exitCodes.failed, text);
+    throw withUpgradeAdvice(error, "--erase");
   });
+}
+
+function withUpgradeAdvice(error: unknown, flag: string): unknown {
+  if (!isMissingRoute(error)) return error;
+  const text = `Cannot use ${flag}: the node that received the command is older than 0.9.0. ` +
+    "Nothing was changed; upgrade that node, or choose another with --node";
+  return new CliFailure(exitCodes.failed, text);
 }
 
 /** The verb `stop`. */
@@ -72,10 +84,14 @@ export const stopVerb: Verb = {
 /** The verb `kill`. */
 export const killVerb: Verb = {
   ...stopVerb,
-  usage: "kill [--dry-run] [--force] NODE",
+  usage: "kill [--dry-run] [--force] [--for TIME] NODE",
   help: "ends a node as if it had crashed, as a failure drill",
-  examples: ["kill --dry-run node-3"],
+  examples: ["kill --dry-run node-3", "kill --dry-run --for 15m node-3"],
+  flags: { ...stopVerb.flags, for: "value" },
+  flagHelp: { "--for TIME": "starts the node again after this time, at most one day" },
   async run(command) {
+    const downtime = command.args.flags.get("for");
+    if (downtime !== undefined) return await killFor(command, downtime);
     await order(command, { method: "POST", verb: "kill" });
     if (command.args.flags.has("dry-run")) return;
     command.terminal.remark(
@@ -177,6 +193,20 @@ async function forget(command: Command): Promise<void> {
   terminal.warn(text);
 }
 
+async function killFor(command: Command, time: string): Promise<void> {
+  const downtimeMs = parseDuration(time);
+  if (downtimeMs === undefined) throw misuse(`Cannot use --for: ${durationAdvice(time)}`);
+  const [issue] = v.safeParse(downtimeShape, downtimeMs).issues ?? [];
+  if (issue !== undefined) throw misuse(`Cannot use --for: it ${issue.message}`);
+  await order(command, { method: "POST", verb: "drill", json: { downtimeMs } }).catch((error) => {
+    throw withUpgradeAdvice(error, "--for");
+  });
+  if (command.args.flags.has("dry-run")) return;
+  command.terminal.remark(
+    `It starts again in ${formatDuration(downtimeMs)}. Watch the pool with \`skyring health\`.`,
+  );
+}
+
 async function order(
   command: Command,
   given: {
@@ -196,7 +226,9 @@ async function order(
   if (plan.success) return terminal.table(rowsOf(plan.output), answer);
   const { job } = answer;
   if (typeof job === "string" && !args.flags.has("detach")) return await follow(job);
-  const outcome = verb === "kill" ? "is being killed, as if it had crashed" : "stops";
+  const outcome = ["kill", "drill"].includes(verb)
+    ? "is being killed, as if it had crashed"
+    : "stops";
   terminal.say(typeof job === "string" ? job : `${args.operands[0]} ${outcome}`);
   terminal.give(answer);
 }

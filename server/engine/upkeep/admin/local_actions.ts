@@ -16,8 +16,10 @@ export interface LocalActionsOptions {
   readonly name: string;
   readonly leave: LeavePorts;
   readonly resize: ResizePorts;
-  /** Ends the node with code 0 after the answer was sent. */
-  readonly stop: (how: "end" | "kill") => void;
+  /** Ends the node after the answer was sent. */
+  readonly stop: (how: "end" | "kill", downtimeMs?: number) => void;
+  /** Whether a launcher or service manager would start this process again. */
+  readonly canRestart: () => boolean;
 }
 
 /** What this node can be ordered to do. */
@@ -91,12 +93,17 @@ export function createLocalActions(options: LocalActionsOptions): LocalActions {
         return { kind: "job", job };
       }
       case "stop": {
+        if (order.downtimeMs !== undefined && !options.canRestart()) {
+          const text = `Cannot kill ${name} for a limited time: nothing would restart it. ` +
+            "Kill it without a time, and start it again yourself";
+          throw new SkyringError("conflict", text);
+        }
         if (order.dryRun) {
           const members = leave.consensus.roster()?.members ?? [];
           const plan = await planMoves(leave, { ...planning, action: "stop", members });
           return { kind: "plan", plan };
         }
-        options.stop(order.kill ? "kill" : "end");
+        options.stop(order.kill ? "kill" : "end", order.downtimeMs);
         return { kind: "done" };
       }
       case "resize": {

@@ -34,6 +34,8 @@ export interface OrderOptions {
   readonly force: boolean;
   /** For leave: the node deletes its data and credentials after the handover. */
   readonly erase?: boolean;
+  /** For kill: the node starts again after this time. */
+  readonly downtimeMs?: number;
 }
 
 /**
@@ -149,15 +151,21 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
 async function kill(
   options: NodeActionsOptions & { order(to: NodeId, given: Order): Promise<Ordered> },
   id: NodeId,
-  { dryRun, force }: OrderOptions,
+  { dryRun, force, downtimeMs }: OrderOptions,
 ): Promise<Ordered> {
-  const { order, consensus, voting, isOnlyRelay, nameOf } = options;
+  const { consensus, voting, isOnlyRelay, nameOf } = options;
   const cannot = `Cannot kill ${nameOf(id)}`;
+  const order = async (given: Extract<Order, { kind: "stop" }>): Promise<Ordered> => {
+    if (downtimeMs === undefined) return await options.order(id, given);
+    const result = await undefinedIf("bad_message", options.order(id, { ...given, downtimeMs }));
+    if (result !== undefined) return result;
+    throw new SkyringError("conflict", `${cannot} for a limited time: its version is too old`);
+  };
   if (isGone(options.nodes().find((row) => row.id === id)?.state)) {
     throw new SkyringError("conflict", `${cannot}: it is already offline`);
   }
   if (dryRun || !force) {
-    const planned = await order(id, { kind: "stop", dryRun: true });
+    const planned = await order({ kind: "stop", dryRun: true });
     assert(planned.kind === "plan", "a dry run returns a plan");
     const facts = {
       roster: consensus.roster(),
@@ -170,7 +178,7 @@ async function kill(
     if (dryRun) return { kind: "plan", plan: { ...planned.plan, ...refusal && { refusal } } };
     if (refusal) throw new SkyringError("conflict", refusal, { data: { needs: "confirmation" } });
   }
-  return await order(id, { kind: "stop", dryRun, kill: true });
+  return await order({ kind: "stop", dryRun, kill: true });
 }
 
 function refusalOf(...planned: Parameters<typeof assertOrder>): Pick<MovePlan, "refusal"> {
