@@ -29,6 +29,7 @@ ENV SKYRING_HOST=0.0.0.0 SKYRING_DATA=/data SKYRING_NODE=/data DENO_DIR=/tmp/den
 VOLUME /data
 EXPOSE 8080 10090
 HEALTHCHECK --interval=30s --timeout=10s --start-period=60s \
-  CMD ["skyring", "status"]
+  CMD ["deno", "run", "--quiet", "--no-config", "--allow-all", "/usr/lib/skyring/apps/launch/health_main.js"]
 ENTRYPOINT ["skyring"]
-CMD ["node", "--port=8080", "--p2p-port=10090"]
+# The ports are 8080 and 10090, unless variables set others: see docs/docker.md.
+CMD ["node", "--image-ports"]

@@ -35,10 +35,11 @@ services:
     volumes: ["node-3:/data"]
     environment: { <<: *environment, SKYRING_NAME: node-3, SKYRING_JOIN: "http://node-1:8080" }
 
-  # As many more as you like: docker compose --profile backend up -d --scale more=2
+  # Set the number of further nodes in .env. Compose forgets --scale, so the next `up` would remove
+  # nodes that were added with that flag.
   more:
     <<: *node
-    scale: 0
+    scale: ${SKYRING_MORE:-0}
     ports: ["8083-8099:8080"]
     volumes: ["more:/data"]
     environment:

@@ -57,7 +57,8 @@ async function readCompose(
   variables: Readonly<Record<string, string>>,
 ): Promise<readonly (Service & { readonly name: string })[]> {
   const text = (await Deno.readTextFile(join(root, "compose.yaml")))
-    .replace(/\$\{(\w+):\?[^}]*\}/g, (_, name: string) => variables[name] ?? "");
+    .replace(/\$\{(\w+):\?[^}]*\}/g, (_, name: string) => variables[name] ?? "")
+    .replace(/\$\{\w+:-([^}]*)\}/g, "$1");
   const { services } = parse(text, { merge: true }) as { services: Record<string, Service> };
   return Object.entries(services).filter(([, { scale }]) => scale !== 0)
     .map(([name, service]) => ({ name, ...service }));

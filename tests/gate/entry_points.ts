@@ -19,6 +19,8 @@ export const entryPoints: ReadonlySet<string> = new Set<string>([
   "server/main.ts",
   "server/apps/service/main.ts",
   "server/apps/cluster/gateway_main.ts",
+  // Started by Docker.
+  "server/apps/launch/health_main.ts",
   // Loaded by the client library when a program encrypts.
   "web/client/encryption.ts",
   "web/client/hidden_names.ts",

@@ -71,6 +71,8 @@ export type Need =
   | "garage"
   | "traefik"
   | "podman"
+  | "dockerd"
+  | "workerd"
   | "docker-compose"
   | "git"
   | "glewlwyd"
@@ -135,6 +137,8 @@ const remedies: Readonly<Record<Need, string>> = {
   garage: "the package garage of conda-forge",
   traefik: "the package traefik of conda-forge",
   podman: "the Debian packages podman, crun, netavark, aardvark-dns and iptables, and root",
+  dockerd: "the Debian packages docker.io and iptables, and root",
+  workerd: "the npm package workerd",
   "docker-compose": "the package docker-compose of conda-forge",
   rclone: "the Debian package rclone",
   restic: "the Debian package restic",

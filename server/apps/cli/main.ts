@@ -24,6 +24,9 @@ import { withPriority } from "../../platform/work/journal.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { bypassProxy } from "../launch/proxy_bypass.ts";
 
+/** `docker exec` can run a command before the node in its container has started. */
+const containerStartMs = 60_000;
+
 /** How long a verb waits for a busy node. `push` waits longer. */
 const patienceMs = 5_000;
 /** How long a verb may take to end after Ctrl-C. A node that is silent must not hold it. */
@@ -55,9 +58,10 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
   }
   const terminal = createTerminal({ json: args.flags.has("json"), quiet: args.flags.has("quiet") });
   const choose = () => connect(args, { verb, signal });
-  const { urls, tokens, advice, client } = verb.waitsForNode?.(args)
-    ? await waitForNode(choose, { warn: terminal.warn, signal })
-    : await choose();
+  const usualWaitMs = Deno.env.get("SKYRING_STAY_DOWN") ? containerStartMs : 0;
+  const waitMsMax = verb.waitsForNode?.(args) ? Infinity : usualWaitMs;
+  const waiting = { warn: terminal.warn, signal, waitMsMax };
+  const { urls, tokens, advice, client } = await waitForNode(choose, waiting);
   try {
     const code = await verb.run({
       args,

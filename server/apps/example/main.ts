@@ -6,6 +6,7 @@ import { SkyringClient } from "../../../web/client/skyring_client.ts";
 
 /** Members that are read from each node. */
 const readsMax = 50;
+const startSecondsMax = 120;
 
 const [nodes = "http://127.0.0.1:7000", count = "1000"] = Deno.args;
 const urls = nodes.split(",");
@@ -15,6 +16,7 @@ const id = `example-${crypto.randomUUID()}`;
 const members = Array.from({ length: Number(count) }, (_, index) => {
   return new TextEncoder().encode(`This is file ${index} of ${id}.\n`);
 });
+await Promise.all(urls.map(waitUntilReady));
 const pool = new SkyringClient(urls, { token, spread: true });
 const { root, size } = await pool.sets.put(id, members);
 console.log(`stored ${size} files through ${urls.length} nodes, root ${root}`);
@@ -32,3 +34,14 @@ for (const url of urls) {
   console.log(`checked ${checked} files from ${url}`);
 }
 await pool.sets.delete(id);
+
+/** The nodes may have been started together with this program. */
+async function waitUntilReady(url: string): Promise<void> {
+  for (let seconds = 0; seconds < startSecondsMax; seconds++) {
+    const response = await fetch(new URL("/ready", url), { method: "HEAD" }).catch(() => undefined);
+    if (response?.ok) return;
+    if (seconds === 0) console.error(`waiting for ${url}`);
+    await new Promise((resolve) => setTimeout(resolve, 1_000));
+  }
+  throw new Error(`Cannot use ${url}: it is not ready after ${startSecondsMax} seconds`);
+}

@@ -14,6 +14,7 @@ import { supervisedVariable } from "../launch/supervisor.ts";
 import type { Seat } from "./seat.ts";
 import { outdatedInvitationWarning } from "../../platform/disk/pool_secret.ts";
 import { emptyPoolCode } from "../../../shared/upkeep/health/disk_advice.ts";
+import { startOf } from "../launch/start_command.ts";
 
 const newsDelay = { ms: 1_000, idleMs: idlePollMs };
 
@@ -55,6 +56,13 @@ export function announce(node: NodeFace, place: Place & { readonly log: Log }): 
   const chosen = place.seat.secrets?.[0];
   const outdated = outdatedInvitationWarning(config, { folder: lock.folder, chosen });
   if (outdated !== undefined) log.warn("invitation_outdated", outdated);
+  const isAdvertised = config.advertise.length + config.https.length > 0;
+  if (!isAdvertised && startOf(config).kind === "container") {
+    log.warn("address_not_advertised", {
+      why: "invitations contain this container's own address, which other machines may not reach",
+      help: "to add machines, set SKYRING_ADVERTISE=http://HOST:PORT to the published address",
+    });
+  }
   if (isForPerson(config)) {
     if (!isRelayed()) console.log(nodeBanner(node, place));
     warnOfEmptyPool(node, place);

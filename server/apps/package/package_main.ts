@@ -33,6 +33,7 @@ const commands = [
   "server/skyring_main.ts",
   "server/apps/cli/main.ts",
   "server/apps/service/main.ts",
+  "server/apps/launch/health_main.ts",
 ];
 const servers = [
   "server/main.ts",

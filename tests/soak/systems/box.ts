@@ -38,12 +38,12 @@ export class Box {
     this.#holder = new Deno.Command("unshare", { args, stdin: "piped", stdout: "piped" }).spawn();
   }
 
-  static async open(): Promise<Box> {
+  static async open({ hasPackage = true } = {}): Promise<Box> {
     const box = new Box(await Deno.makeTempDir({ prefix: "skyring-box-" }));
     await Deno.chmod(box.folder, 0o755);
     for await (const _ of box.#holder.stdout) break; // its network is up
     try {
-      await box.run('cd "$CHECKOUT"; "$DENO" task --quiet package "$PACKAGE"');
+      if (hasPackage) await box.run('cd "$CHECKOUT"; "$DENO" task --quiet package "$PACKAGE"');
     } catch (error) {
       await box[Symbol.asyncDispose]();
       throw error;

@@ -86,17 +86,24 @@ export async function chooseNode(options: {
   return { urls, tokens, ...running.length === 0 && { advice: startAdvice } };
 }
 
-/** Repeats a choice until its folder has a node, and warns once. @throws the signal's reason */
+/**
+ * Repeats a choice until its folder has a node, and warns once.
+ * @throws the signal's reason; the last error once `waitMsMax` has passed
+ */
 export async function waitForNode<Choice>(
   choose: () => Promise<Choice>,
-  { warn, signal }: { readonly warn: (line: string) => void; readonly signal: AbortSignal },
+  { warn, signal, waitMsMax = Infinity }: {
+    readonly warn: (line: string) => void;
+    readonly signal: AbortSignal;
+    readonly waitMsMax?: number;
+  },
 ): Promise<Choice> {
-  for (let isFirst = true;; isFirst = false) {
+  for (let waitedMs = 0;; waitedMs += folderPollMs) {
     try {
       return await choose();
     } catch (error) {
-      if (!hasCode(error, "unreachable")) throw error;
-      if (isFirst) warn(`${error.message}. Waiting for it`);
+      if (!hasCode(error, "unreachable") || waitedMs >= waitMsMax) throw error;
+      if (waitedMs === 0) warn(`${error.message}. Waiting for it`);
     }
     await waitFor(folderPollMs, signal);
     signal.throwIfAborted();
