@@ -19,6 +19,7 @@ import { coderRates } from "./coder_rates.ts";
 import { crowdCosts } from "./crowd_bench.ts";
 import { diskCosts } from "./disks.ts";
 import { distanceCosts } from "./distance.ts";
+import { edgeCosts } from "./edge.ts";
 import { erasureCost } from "./erasure_cost.ts";
 import { folderCosts } from "./folder_costs.ts";
 import { diskRate, hashRate } from "./machine_rates.ts";
@@ -155,6 +156,7 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       rows: args.rows?.split(","),
       program: args["last-release"] ? await programOf(lastRelease) : presentProgram,
     }),
+  edge: (bench) => edgeCosts(bench, args.rows?.split(",")),
   erasure: erasureCost,
   folders: async (bench) =>
     folderCosts(bench, {

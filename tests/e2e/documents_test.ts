@@ -70,6 +70,7 @@ function linesOf(command: string): string[] {
 
 /** What a program says when the next command can use it. */
 function signOf(command: string): string {
+  if (command.startsWith("skyring edge")) return "Skyring edge node\\|edge_listens";
   return command.startsWith("skyring cluster") ? "is ready" : "dashboard  *http\\|node_listens";
 }
 

@@ -17,6 +17,8 @@ import { checkout } from "../e2e/node_child.ts";
 import { NodePool } from "../e2e/node_pool.ts";
 import { needing } from "../gate/needs.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
+import { denoServe } from "../edge/runtimes.ts";
+import { edgeScriptPath } from "../../web/pages/pool/edge_nodes.tsx";
 
 const run = promisify(execFile);
 const MiB = 2 ** 20;
@@ -83,5 +85,15 @@ Deno.test({
       await test.step(`Deno ${hostVersion}`, () => withEdge(pool, check, { deno: older, args }));
       const present = { deno: Deno.execPath(), args };
       await test.step(`Deno ${Deno.version.deno}`, () => withEdge(pool, check, present));
+      await test.step(`the script for edge runtimes, on Deno ${hostVersion}`, async () => {
+        await Deno.writeFile(script, await (await pool.node(0).request(edgeScriptPath)).bytes());
+        const variables = { SKYRING_JOIN: pool.node(0).url, SKYRING_EDGE_API: "true" };
+        await using edge = await denoServe(script, variables, older);
+        for (const cache of ["cold", "warm"]) {
+          const { body } = await fetchWithToken(`${edge.url}/api/files/films/large.bin`);
+          assert.equal((await digestOfBody(body)).digest, digestOfSeed(large.seed, large.size));
+          assert.ok(peakBytesOf(edge.pid) < 256 * MiB, `${cache}: the peak is 256 MiB or more`);
+        }
+      });
     }),
 });

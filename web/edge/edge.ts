@@ -25,7 +25,8 @@ const digest: Digest = async (bytes) =>
 let running: { readonly settingsJson: string; readonly serve: PublicEdge } | undefined;
 
 export default {
-  async fetch(request: Request, env: Environment = {}, worker?: WorkerContext): Promise<Response> {
+  async fetch(request: Request, given?: Environment, worker?: WorkerContext): Promise<Response> {
+    const env = given ?? {};
     try {
       const runtime = worker ? workerRuntime(request, worker) : denoRuntime(env);
       return await edgeFor(env)(request, runtime);
@@ -53,6 +54,7 @@ function workerRuntime(request: Request, worker: WorkerContext): Parameters<Publ
     cache: platformCache(new URL(request.url).origin),
     calls: { left: workerCallsMax },
     digest,
+    freesSentChunks: false,
     waitUntil: (work) => worker.waitUntil(work),
   };
 }
@@ -64,6 +66,8 @@ function denoRuntime({ remoteAddr }: Environment): Parameters<PublicEdge>[1] {
     cache: platformCache("https://skyring.invalid"),
     calls: { left: Infinity },
     digest,
+    // Older versions of Deno keep every chunk until the response ends.
+    freesSentChunks: /^Deno\/2\.[0-8]\./.test(navigator.userAgent),
     waitUntil: () => undefined,
   };
 }

@@ -16,6 +16,7 @@ import { discard, type NodeResponse, sendRead, type Upstream } from "./upstream.
 
 /** The pauses between attempts that deliver nothing. Together, they outlast a node's restart. */
 const retryDelaysMs = [0, 0, 1_000, 2_000, 4_000, 8_000, 15_000];
+const stallMsMax = 60_000;
 
 /** One version of a file. */
 export interface FileVersion {
@@ -111,7 +112,13 @@ async function requestRange(
   headers.set("range", `bytes=${start}-${end - 1}`);
   const target = file.url.pathname + file.url.search;
   try {
-    const reply = await sendRead(file, { method: "GET", target, headers, avoid: tried });
+    const reply = await sendRead(file, {
+      method: "GET",
+      target,
+      headers,
+      avoid: tried,
+      stallMsMax,
+    });
     tried.add(reply.origin);
     if (reply.response.status < 429) return reply;
     discard(reply.response);

@@ -18,6 +18,8 @@ import { isRead, type NodeRequest, sendRead, sendWrite, type Upstream } from "./
 
 /** What the handler needs from its runtime for one request. */
 export interface Runtime extends Pick<Download, "cache" | "digest" | "calls" | "waitUntil"> {
+  /** Empties each chunk once the next is read. Only safe if Deno's server reads the body itself. */
+  readonly freesSentChunks: boolean;
   /** Aborts when the visitor leaves. */
   readonly signal?: AbortSignal;
 }
@@ -74,7 +76,7 @@ async function serveDownload(
     httpSource({ ...visit, url, cid: file.cid, headers: question.headers });
   try {
     const chunks = readContent({ ...visit, file, range, source });
-    return relay(head, await startBody(chunks, range.end - range.start));
+    return relay(head, await startBody(chunks, { ...visit, length: range.end - range.start }));
   } catch (error) {
     if (hasCode(error, "conflict")) return undefined;
     throw error;

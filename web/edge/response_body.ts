@@ -9,14 +9,13 @@ import { type Bytes, free } from "./edge_cache.ts";
  */
 export async function startBody(
   chunks: AsyncGenerator<Bytes>,
-  length: number,
+  { length, freesSentChunks }: { readonly length: number; readonly freesSentChunks: boolean },
 ): Promise<ReadableStream<Uint8Array>> {
   const first = await chunks.next();
   let sent: Bytes | undefined;
   const stream = new ReadableStream<Uint8Array>({
     async pull(controller) {
-      // Deno 2.5 would keep every chunk until the response ends.
-      if (sent !== undefined && "Deno" in globalThis) free(sent);
+      if (sent !== undefined && freesSentChunks) free(sent);
       const next = sent === undefined ? first : await chunks.next();
       if (next.done) return controller.close();
       sent = next.value;

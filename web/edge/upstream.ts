@@ -35,6 +35,8 @@ export interface NodeRequest {
   readonly headers: Headers;
   readonly body?: ReadableStream<Uint8Array> | null;
   readonly signal?: AbortSignal | undefined;
+  /** Limits each wait for a node whose /health still responds, as it does if its disk hangs. */
+  readonly stallMsMax?: number;
   /** Nodes to try last, because they have already failed for this content. */
   readonly avoid?: ReadonlySet<string>;
 }
@@ -70,7 +72,8 @@ export async function sendRead(upstream: Upstream, request: NodeRequest): Promis
   for (const origin of upstream.nodes.origins().toSorted((one, other) => rank(one) - rank(other))) {
     const stop = new AbortController();
     const signal = request.signal ? AbortSignal.any([request.signal, stop.signal]) : stop.signal;
-    const watch = <T>(work: Promise<T>) => abortIfDead(work, { upstream, origin, stop });
+    const watch = <T>(work: Promise<T>) =>
+      abortIfDead(work, { ...request, upstream, origin, stop });
     try {
       const response = await watch(send(upstream, { ...request, origin, signal, body: null }));
       discard(last?.response);
@@ -126,15 +129,16 @@ function send(
 
 async function abortIfDead<T>(
   work: Promise<T>,
-  { upstream, origin, stop }: {
+  { upstream, origin, stop, stallMsMax = Infinity }: Pick<NodeRequest, "stallMsMax"> & {
     readonly upstream: Upstream;
     readonly origin: string;
     readonly stop: AbortController;
   },
 ): Promise<T> {
+  const deadline = Date.now() + stallMsMax;
   let isPending = true;
   const check = async () => {
-    const responds = await isAlive(upstream, origin);
+    const responds = Date.now() < deadline && await isAlive(upstream, origin);
     if (!isPending) return;
     if (responds) timer = setTimeout(check, silenceMsMax);
     else stop.abort();

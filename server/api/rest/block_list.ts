@@ -7,19 +7,18 @@ import type { OpenFile, Pool } from "../../engine/files/pool.ts";
 import { queryInteger } from "../http/requests.ts";
 import { textResponse } from "../http/responses.ts";
 
-interface Query {
-  get(name: string): string | null | undefined;
-}
-
 /** Whether a request asks for the block list instead of the content. */
-export function wantsBlockList(query: Query): boolean {
+export function wantsBlockList(query: Pick<URLSearchParams, "get">): boolean {
   return query.get("view") === blockListView;
 }
 
 /** Responds with one page of the list. @throws {SkyringError} bad_setting, unavailable */
 export async function sendBlockList(
   { info: { cid, size } }: OpenFile,
-  { query, pool }: { readonly query: Query; readonly pool: Pick<Pool, "block"> },
+  { query, pool }: {
+    readonly query: Pick<URLSearchParams, "get">;
+    readonly pool: Pick<Pool, "block">;
+  },
 ): Promise<Response> {
   const page = queryInteger(query.get("page") ?? "0", { name: "page", min: 0, max: 2 ** 24 });
   const list = await listBlockPage({ cid, size, page }, (inner) => pool.block(inner));

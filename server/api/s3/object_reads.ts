@@ -57,7 +57,8 @@ async function getObject(request: S3Request, ports: S3Ports): Promise<Response> 
   const headers = objectHeaders(info, request);
   // Edge nodes cache public objects, except for those that their fetch() might decompress.
   if (request.caller.kind === "stranger" && headers["content-encoding"] === undefined) {
-    const { query } = request;
+    // For an unsigned request, `request.query` has only the parameters of S3.
+    const query = new URLSearchParams(request.target.split("?")[1]);
     if (wantsBlockList(query)) return await sendBlockList(file, { query, pool: ports.pool });
     headers[cidHeader] = info.cid;
   }

@@ -25,5 +25,11 @@ export function memoryRuntime(store: FrequentBlocks): Runtime {
     put: (key, entry) => Promise.resolve(void store.add(key, entry)),
     delete: (key) => Promise.resolve(store.delete(key)),
   };
-  return { cache, digest: digestOf, calls: { left: Infinity }, waitUntil: () => undefined };
+  return {
+    cache,
+    digest: digestOf,
+    calls: { left: Infinity },
+    freesSentChunks: true,
+    waitUntil: () => undefined,
+  };
 }

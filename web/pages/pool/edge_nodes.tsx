@@ -35,13 +35,13 @@ export function EdgeNodesPage({ view, frame }: PageProps<EdgeView>) {
       <Section id="script" title="The script">
         <p class="block-end">
           It contains no secret. Your pool still checks every request, so passwords, expiry and
-          revocation apply. Its host can read the files and link passwords that pass through it.
-          Once it runs, replace the host name in any link with the edge node's.
+          revocation apply. The edge node's host can read the files and link passwords that pass
+          through it. Once it runs, replace the host name in any link with the edge node's.
         </p>
         <p class="block-end">
-          A hosting platform must be able to reach your pool from the internet.{" "}
+          The script is tested with Deno and workerd, but on no hosting platform. A platform must be
+          able to reach your pool from the internet.{" "}
           {!isHttps && <b>Set up HTTPS first, and use that address instead of {publicUrl}.</b>}
-          The script is tested with Deno and workerd, but not on the platforms themselves.
         </p>
         <a class="btn btn-main" href={edgeScriptPath} download>Download skyring-edge.js</a>
       </Section>

@@ -1,0 +1,150 @@
+// What an edge node costs its pool and its host, beside the last release and nginx. Each serves
+// links of one node through a metered connection, with a cache of 64 MiB where it has a limit.
+// --rows chooses among: last, token, command, deno, workerd, nginx. nginx and workerd are skipped
+// if they are not on the PATH. The large file has twice the size of --mib.
+
+import assert from "node:assert/strict";
+import { basename, dirname, join } from "node:path";
+import { MiB } from "../../shared/base/limits.ts";
+import { waitFor } from "../../shared/peer/wait.ts";
+import { freePort } from "../e2e/free_port.ts";
+import { NodePool } from "../e2e/node_pool.ts";
+import { denoServe, type Served, startServer, workerd } from "../edge/runtimes.ts";
+import { shareFile } from "../edge/shared_file.ts";
+import { startUplink } from "../edge/uplink.ts";
+import { isPresent } from "../gate/needs.ts";
+import { fetchWithToken, testToken } from "../http/token_fetch.ts";
+import { lastRelease, presentProgram, programOf, succeed } from "../release/releases.ts";
+import { familyOf, peakBytesOf, preciseCpuMsOf } from "./process_meter.ts";
+import type { Bench } from "./scenarios.ts";
+
+const visitors = 100;
+const visitorGapMs = 100;
+const popularBytes = 40 * MiB;
+
+type Start = (node: string) => Promise<Served & { readonly script?: string }>;
+
+/** Measures each edge node in turn. */
+export async function edgeCosts({ report, folder, bytes }: Bench, rows?: string[]): Promise<void> {
+  await NodePool.with({ nodes: 1 }, async (pool) => {
+    const node = pool.node(0).url;
+    const links = [];
+    for (const [seed, size] of [popularBytes, 100 * MiB, 2 * bytes].entries()) {
+      links.push({ ...await shareFile(node, { seed, size }), size });
+    }
+    const results = [];
+    for (const [of, start] of Object.entries(contenders(folder))) {
+      if (rows?.includes(of) === false) continue;
+      report.heading(`measuring ${of}`);
+      results.push({ of, figures: await measure(start, { node, links }) });
+    }
+    for (const label of Object.keys(results[0].figures)) {
+      const [name, unit] = label.split(": ");
+      report.compare(name, unit, results.map(({ of, figures }) => ({ of, value: figures[label] })));
+    }
+  });
+}
+
+async function measure(start: Start, { node, links: [popular, small, large] }) {
+  await using uplink = await startUplink(node);
+  await using edge = await start(uplink.url);
+  const total = (meter) => familyOf(edge.pid).reduce((sum, pid) => sum + meter(pid), 0);
+  const download = async ({ url, size }) => {
+    const args = ["-qfsS", "-o", "/dev/null", "-w", "%{size_download}", edge.url + url];
+    assert.equal(Number(await succeed("curl", args, { timeoutMs: 900_000 })), size);
+  };
+  const startMs = total(preciseCpuMsOf);
+  await download(small);
+  const smallPeak = total(peakBytesOf);
+  await download(large);
+  const largePeak = total(peakBytesOf);
+  // A peer could fetch blocks past the meter, so the node's own count of those is used too.
+  const before = { uplink: uplink.sentBytes, peers: await takenByPeers(node) };
+  await Promise.all(
+    Array.from(
+      { length: visitors },
+      (_, index) => waitFor(index * visitorGapMs).then(() => download(popular)),
+    ),
+  );
+  const sent = Math.max(uplink.sentBytes - before.uplink, await takenByPeers(node) - before.peers);
+  const warmMs = total(preciseCpuMsOf);
+  for (let count = 0; count < 5; count++) await download(popular);
+  return {
+    [`sent by the pool for ${visitors} visitors: copies`]: sent / popularBytes,
+    "minified script: kB": edge.script ? scriptBytesIn(dirname(edge.script)) / 1_000 : NaN,
+    "CPU time to the first response: ms": startMs,
+    "CPU time per cached MiB: ms": (total(preciseCpuMsOf) - warmMs) / (5 * popularBytes / MiB),
+    "peak memory for 100 MiB: MiB": smallPeak / MiB,
+    [`peak memory for ${large.size / MiB} MiB: times that`]: largePeak / smallPeak,
+  };
+}
+
+function scriptBytesIn(folder: string): number {
+  return [...Deno.readDirSync(folder)].filter(({ name }) => name.endsWith(".js"))
+    .reduce((sum, { name }) => sum + Deno.statSync(join(folder, name)).size, 0);
+}
+
+async function takenByPeers(node: string): Promise<number> {
+  const { items } = await (await fetchWithToken(`${node}/api/tabs`)).json();
+  return items.reduce((sum, { taken }) => sum + taken, 0);
+}
+
+function contenders(folder: string): Record<string, Start> {
+  const bundle = async ({ checkout: cwd }, entry: string, flags: string[] = []) => {
+    const outdir = Deno.makeTempDirSync({ dir: folder });
+    const args = ["bundle", "--minify", "--code-splitting", ...flags, "--outdir", outdir, entry];
+    await succeed(Deno.execPath(), args, { cwd });
+    return join(outdir, `${basename(entry, ".ts")}.js`);
+  };
+  const command = async (program, variables) => {
+    const script = await bundle(program, "server/apps/edge/main.ts");
+    const port = freePort();
+    const env = { ...variables, SKYRING_PORT: `${port}`, SKYRING_CAPACITY: "64MiB" };
+    const args = [Deno.execPath(), "run", "--no-config", "--allow-net", "--allow-env", script];
+    return { ...await startServer(args, { port, env }), script };
+  };
+  const handlerIn = (runtime): Start => async (node) => {
+    const script = await bundle(presentProgram, "web/edge/edge.ts", ["--platform=browser"]);
+    return { ...await runtime(script, { SKYRING_JOIN: node }), script };
+  };
+  const trusted = (node: string) => ({ SKYRING_JOIN: node, SKYRING_TOKEN: testToken });
+  return {
+    last: async (node) => command(await programOf(lastRelease), trusted(node)),
+    token: (node) => command(presentProgram, trusted(node)),
+    command: (node) => command(presentProgram, { SKYRING_JOIN: node, SKYRING_TOKEN: "" }),
+    deno: handlerIn(denoServe),
+    ...isPresent("workerd") && { workerd: handlerIn(workerd) },
+    ...isPresent("nginx") && { nginx: (node) => startNginx(node, folder) },
+  };
+}
+
+/** It also lets the node authorize each download, but it verifies no content. */
+function startNginx(node: string, folder: string): Promise<Served> {
+  const port = freePort();
+  const temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((kind) =>
+    `${kind}_temp_path ${kind};`
+  );
+  Deno.writeTextFileSync(
+    join(folder, "nginx.conf"),
+    `daemon off; pid nginx.pid; ${Deno.uid() === 0 ? "user root;" : ""} events {}
+    http {
+      access_log off; ${temporary.join(" ")}
+      proxy_http_version 1.1;
+      proxy_cache_path cache keys_zone=links:1m max_size=64m;
+      server {
+        listen 127.0.0.1:${port};
+        location / { proxy_pass ${node}; }
+        location = /authorize { internal; proxy_method HEAD; proxy_pass ${node}$request_uri; }
+        location /s/ {
+          auth_request /authorize;
+          proxy_pass ${node};
+          slice 4m; proxy_set_header Range $slice_range;
+          proxy_cache links; proxy_cache_key $uri$slice_range; proxy_cache_valid 206 1h;
+          proxy_cache_lock on; proxy_cache_lock_age 1m; proxy_cache_lock_timeout 1m;
+          proxy_ignore_headers Cache-Control Vary;
+        }
+      }
+    }`,
+  );
+  return startServer(["nginx", "-p", folder, "-c", "nginx.conf", "-e", "stderr"], { port });
+}
