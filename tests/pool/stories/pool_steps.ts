@@ -1,6 +1,7 @@
 // Steps of the operator and of the world: nodes that stop and start, and time.
 
 import { setAddress } from "./address_steps.ts";
+import { createEdgeKey } from "./edge_steps.ts";
 import { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { until } from "../../e2e/until.ts";
 import { testToken } from "../../http/token_fetch.ts";
@@ -196,6 +197,7 @@ export const poolSteps = [
   ...backupSteps,
   changeSetting,
   setAddress,
+  createEdgeKey,
   setVoters,
   stopNode,
   startNode,
