@@ -19,7 +19,7 @@ function commandsUnder(heading: string): string {
 }
 
 async function checkOneNode(box: Box): Promise<void> {
-  assert.match(await box.run(commandsUnder("One node")), /members +1 node/);
+  assert.match(await box.run(commandsUnder("One node")), /of pool skyring/);
   assert.match(await box.run("docker logs node"), /SKYRING_ADVERTISE/);
   box.prelude += `\nSKYRING_TOKEN=${await box.run("docker exec node cat /data/token")}`;
   await box.until(isReady);
