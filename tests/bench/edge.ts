@@ -35,8 +35,9 @@ export async function edgeCosts({ report, folder, bytes }: Bench, rows?: string[
     const results = [];
     for (const [of, start] of Object.entries(contenders(folder))) {
       if (rows?.includes(of) === false) continue;
-      report.heading(`measuring ${of}`);
-      results.push({ of, figures: await measure(start, { node, links }) });
+      const figures = await measure(start, { node, links });
+      console.log(of, figures);
+      results.push({ of, figures });
     }
     for (const label of Object.keys(results[0].figures)) {
       const [name, unit] = label.split(": ");

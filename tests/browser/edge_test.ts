@@ -65,7 +65,7 @@ Deno.test(
       { nodes: 1 },
       (pool) =>
         withBrowser((browser) =>
-          withPage(browser, {}, async ({ page }) => {
+          withPage(browser, { width: 390 }, async ({ page }) => {
             const node = pool.node(0);
             const script = join(pool.folder, "skyring-edge.js");
             await page.goto(`${node.url}/ui/edge`);

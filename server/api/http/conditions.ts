@@ -176,12 +176,6 @@ export function keyValidators({ version, modifiedAt }: KeyVersion): Validators {
   return { etag: etagOf(version), dates };
 }
 
-/** Whether a read has a condition by date that no condition by tag replaces. */
-export function hasDateCondition(headers: Headers): boolean {
-  const date = modifiedSince(headers) ?? parseHttpDate(headers.get("if-range"));
-  return (date ?? unmodifiedSince(headers)) !== undefined;
-}
-
 function modifiedSince(headers: Headers): number | undefined {
   return headers.has("if-none-match") ? undefined : parseHttpDate(headers.get("if-modified-since"));
 }

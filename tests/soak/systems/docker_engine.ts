@@ -4,7 +4,8 @@
 import type { Box } from "./box.ts";
 
 const prepare = String.raw`
-for place in /run /etc/docker /opt/containerd; do [ ! -d $place ] || mount -t tmpfs none $place; done
+for place in /run /etc/docker /opt/containerd
+do [ ! -d $place ] || mount -t tmpfs none $place; done
 mkdir -p client/cli-plugins
 ln -s "$(command -v docker-compose)" client/cli-plugins
 cat > engine.sh <<'END'
