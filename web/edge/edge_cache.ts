@@ -68,8 +68,10 @@ async function* chunksFrom(body: ReadableStream<Bytes>, offset: number): AsyncGe
   const reader = body.getReader({ mode: "byob" });
   try {
     for (let skip = offset;;) {
-      const read = await reader.read(new Uint8Array(chunkBytesMax)).catch(() => undefined);
-      if (read === undefined || read.done) return;
+      // Without `min`, most of each buffer could stay unused. The last read may be shorter.
+      const read = await reader.read(new Uint8Array(chunkBytesMax), { min: chunkBytesMax })
+        .catch(() => undefined);
+      if (!read?.value?.length) return;
       const { length } = read.value;
       if (skip < length) yield read.value.subarray(skip);
       else free(read.value);

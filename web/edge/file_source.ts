@@ -24,6 +24,11 @@ export interface FileVersion {
   readonly size: number;
 }
 
+/** Bytes to read, and their CID if they are exactly one block. */
+export interface SourceSpan extends Span {
+  readonly cid?: Cid;
+}
+
 /** Where the content of one download comes from if it is not cached. */
 export interface FileSource {
   /** Returns a page of the block list, or undefined if the node does not offer one. */
@@ -32,7 +37,7 @@ export interface FileSource {
    * Yields exactly these bytes, unverified. Each chunk is valid only until the next is requested.
    * It adds the nodes that it uses to `tried`, and prefers nodes that are not in it yet.
    */
-  read(span: Span, tried: Set<string>): AsyncIterable<Uint8Array>;
+  read(span: SourceSpan, tried: Set<string>): AsyncIterable<Uint8Array>;
 }
 
 interface HttpFile extends Upstream {

@@ -28,7 +28,10 @@ export async function* readVerified(
   let verified = 0;
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     const rest = blocks.slice(verified);
-    const span = { start: rest[0]?.start ?? 0, end: rest.at(-1)?.end ?? 0 };
+    const first = rest[0];
+    const last = rest.at(-1);
+    if (first === undefined || last === undefined) return;
+    const span = first === last ? first : { start: first.start, end: last.end };
     for await (const block of splitIntoBlocks(source.read(span, tried), rest)) {
       if (cidOfDigest(await digest(block.bytes), "raw") !== block.cid) break;
       verified++;

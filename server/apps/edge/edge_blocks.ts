@@ -101,7 +101,13 @@ export async function joinAsEdge(options: {
   return {
     sourceOf: ({ cid, size }) => ({
       list: (page) => listBlockPage({ cid, size, page }, block),
-      read: ({ start, end }) => readRange({ root: cid, size, start, end }, block),
+      read({ start, end, cid: leaf }) {
+        // Decoding the file's inner blocks again for each leaf would create much garbage.
+        const range = leaf === undefined
+          ? { root: cid, size, start, end }
+          : { root: leaf, size: end - start, start: 0, end: end - start };
+        return readRange(range, block);
+      },
     }),
     stop: async () => {
       over.abort();
