@@ -8,7 +8,7 @@ import { MiB } from "../base/limits.ts";
 export const edgeKeyHeader = "skyring-edge-key";
 /** The request header with the visitor's IP address. Nodes ignore it without a valid edge key. */
 export const visitorHeader = "skyring-visitor";
-/** The response header with the CID of a public S3 object, whose ETag is an MD5 hash. */
+/** The response header with the file's CID where the ETag is not one: in S3, and for lists. */
 export const cidHeader = "skyring-cid";
 
 /** With `?view=block-hashes&page=N`, the URL of a download returns a BlockPage. */

@@ -25,15 +25,16 @@ function edgeTest(name: string, use) {
       await using first = await startUplink(team.endpoint);
       await using second = await startUplink(team.endpoint);
       const background = [];
-      const start = (variables = {}) => {
+      const start = (variables = {}, overrides = {}) => {
         const all = { SKYRING_JOIN: `${first.url},${second.url}`, ...variables };
         const serve = createPublicEdge(readEdgeSettings((name) => all[name]));
         const runtime = memoryRuntime(new FrequentBlocks(16 * MiB));
         const cache = { ...runtime.cache, sliceBytes: 4 * MiB };
         return (path: string, { address = "192.0.2.1", ...init } = {}) => {
-          const request = new Request(`https://edge.test${path}`, init);
+          const request = new Request(new URL(path, "https://edge.test"), init);
           const waitUntil = (work) => background.push(work);
-          return serve(request, { ...runtime, cache, address, waitUntil, freesSentChunks: false })
+          const own = { cache, address, waitUntil, freesSentChunks: false };
+          return serve(request, { ...runtime, ...own, ...overrides })
             .catch((error) => failureResponse(error, request));
         };
       };
@@ -102,6 +103,55 @@ edgeTest("an edge node never mixes two versions of a file", async ({ share, star
   await share({ seed: 2, name: "media/1.bin" });
   await assert.rejects(running.bytes(), /the file has changed/);
   assertSameBytes(await (await edge(url)).bytes(), bytesOf(2, size));
+});
+
+edgeTest("a download from the HTTP API survives an overwrite", async ({ share, start }) => {
+  await share();
+  const edge = start({ SKYRING_EDGE_API: "true" });
+  const running = await edge("/api/files/media/1.bin", { headers: tokenHeader });
+  await share({ seed: 2, size: 10, name: "media/1.bin" });
+  assertSameBytes(await running.bytes(), content);
+});
+
+edgeTest("an edge node asks another node for a list or range that one refuses", async (scene) => {
+  const { url } = await scene.share();
+  await using refusing = Deno.serve(
+    { hostname: "127.0.0.1", port: 0, onListen() {} },
+    ({ method }) =>
+      method === "HEAD"
+        ? fetch(scene.endpoint + url, { method })
+        : new Response("", { status: 403 }),
+  );
+  const nodes = `http://127.0.0.1:${refusing.addr.port},${scene.first.url}`;
+  const edge = scene.start({ SKYRING_JOIN: nodes });
+  await assertContent(edge(url));
+  await assertContent(edge(url));
+  assert.ok(scene.copies() < 1.01, `${scene.copies()} copies`);
+});
+
+edgeTest("an edge node stays within a platform's limit on calls", async (scene) => {
+  const { url } = await scene.share({ size: 24 * MiB });
+  const { cache } = memoryRuntime(new FrequentBlocks(MiB));
+  let cacheCalls = 0;
+  for (const name of ["read", "has", "put"]) {
+    const original = cache[name];
+    cache[name] = (...args) => {
+      cacheCalls++;
+      return original(...args);
+    };
+  }
+  const calls = { left: 50 };
+  const response = await scene.start({}, { cache, calls })(url);
+  assertSameBytes(await response.bytes(), bytesOf(1, 24 * MiB));
+  assert.equal(cacheCalls + scene.first.requests.length, 50 - calls.left);
+  assert.ok(calls.left >= 0);
+});
+
+edgeTest("a visitor of an edge node is not local, and gets no token proof", async (scene) => {
+  const headers = { "skyring-challenge": "0".repeat(32) };
+  await statusOf(scene.start()("http://edge.test/ready", { headers }));
+  assert.match(scene.first.requests.join(), /x-forwarded-proto: http\r/);
+  assert.doesNotMatch(scene.first.requests.join(), /challenge/);
 });
 
 edgeTest("an edge key separates visitors until it is revoked, and opens nothing", async (scene) => {

@@ -15,7 +15,7 @@ import {
 import { hasCode } from "../../shared/base/errors.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { cidOfDigest, codecOf } from "../../shared/blocks/cid.ts";
-import type { Bytes, EdgeCache } from "./edge_cache.ts";
+import type { Bytes, EdgeCache, Part } from "./edge_cache.ts";
 import type { FileSource, FileVersion } from "./file_source.ts";
 import type { SliceFill, SliceFills } from "./slice_fills.ts";
 import type { CallBudget } from "./upstream.ts";
@@ -46,7 +46,7 @@ interface Slice extends Span {
 }
 
 /** Yields the download's range. @throws {SkyringError} conflict, corrupt, unavailable */
-export async function* readContent(download: Download): AsyncGenerator<Bytes> {
+export async function* readContent(download: Download): AsyncGenerator<Part> {
   const { file, range, source, cache } = download;
   const firstPage = Math.floor(range.start / blockPageBytes);
   for (let page = firstPage; page * blockPageBytes < range.end; page++) {
@@ -75,11 +75,13 @@ async function loadBlockList(
   const key = listKey(file, page);
   calls.left--;
   let json = "";
-  for await (const chunk of cache.read(key, 0)) json += new TextDecoder().decode(chunk);
+  for await (const chunk of cache.read(key, { start: 0, end: Infinity })) {
+    if (chunk instanceof Uint8Array) json += new TextDecoder().decode(chunk);
+  }
   // An entry can be evicted while it is being read.
-  if (json.endsWith("]")) return JSON.parse(json);
-  const blocks = (await source.list(page))?.blocks ?? null;
-  if (blocks === null) return null;
+  if (json === "null" || json.endsWith("]")) return JSON.parse(json);
+  const blocks = (await source.list(page))?.blocks;
+  if (blocks === undefined) return null;
   calls.left--;
   await cache.put(key, { bytes: new TextEncoder().encode(JSON.stringify(blocks)), position: 0 });
   return blocks;
@@ -88,7 +90,7 @@ async function loadBlockList(
 async function* readPage(
   download: Download,
   { span, blocks }: { readonly span: Span; readonly blocks: readonly ListedBlock[] },
-): AsyncGenerator<Bytes> {
+): AsyncGenerator<Part> {
   const slices = await groupIntoSlices(download, { span, blocks });
   let requestedUntil = 0;
   for (const slice of slices) {
@@ -102,6 +104,7 @@ async function* readPage(
       // Reading ahead starts only now, so that it does not compete with the first block.
       if (download.fills.get(slice.key) === undefined) continue;
       const ahead = { start: Math.max(requestedUntil, slice.end), end: slice.end + readAheadBytes };
+      if (requestedUntil === ahead.end) continue;
       requestedUntil = ahead.end;
       for (const next of slices) if (overlaps(next, ahead)) await prefetch(download, next);
     }
@@ -131,13 +134,13 @@ async function groupIntoSlices(
 async function* readSlice(
   download: Download,
   { slice, start, end }: Span & { readonly slice: Slice },
-): AsyncGenerator<Bytes> {
+): AsyncGenerator<Part> {
   const { cache, fills, calls } = download;
   let ownFill: SliceFill | undefined;
   const fromMemory = () => fills.get(slice.key)?.read(start - slice.start) ?? [];
   const fromCache = () => {
     calls.left--;
-    return cache.read(slice.key, start - slice.start);
+    return cache.read(slice.key, { start: start - slice.start, end: end - slice.start });
   };
   const fromNewFill = () => {
     ownFill = startFill(download, { slice, from: start });
@@ -146,7 +149,7 @@ async function* readSlice(
   const fromPool = () => readUncached(download, { blocks: slice.blocks, start, end });
   for (const read of [fromMemory, fromCache, fromNewFill, fromCache, fromPool]) {
     for await (const chunk of read()) {
-      const wanted = chunk.subarray(0, end - start);
+      const wanted = chunk instanceof Uint8Array ? chunk.subarray(0, end - start) : chunk;
       start += wanted.length;
       yield wanted;
       if (start === end) return;

@@ -66,8 +66,8 @@ function denoRuntime({ remoteAddr }: Environment): Parameters<PublicEdge>[1] {
     cache: platformCache("https://skyring.invalid"),
     calls: { left: Infinity },
     digest,
-    // Older versions of Deno keep every chunk until the response ends.
-    freesSentChunks: /^Deno\/2\.[0-8]\./.test(navigator.userAgent),
+    // Without a connection, the caller is not Deno's server, and may still need the chunks.
+    freesSentChunks: remoteAddr !== undefined,
     waitUntil: () => undefined,
   };
 }

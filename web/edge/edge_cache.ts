@@ -3,6 +3,7 @@
 // A key is derived from the entry's content, so an entry never becomes stale. No URL of the edge
 // node leads to an entry: a visitor gets one only after a node has authorized the download.
 
+import type { Span } from "../../shared/api/edge_protocol.ts";
 import { KiB, MiB } from "../../shared/base/limits.ts";
 
 /** The size of the chunks in which content moves. Each visitor holds one or two in memory. */
@@ -12,12 +13,24 @@ const keepSeconds = 7 * 24 * 3_600;
 /** Bytes whose buffer belongs to their receiver, who may free it. */
 export type Bytes = Uint8Array<ArrayBuffer>;
 
+/** A whole entry. Workers can send it without running JavaScript, in half the CPU time. */
+export interface EntryStream {
+  readonly body: ReadableStream<Bytes>;
+  readonly length: number;
+}
+
+/** The next part of a download. */
+export type Part = Bytes | EntryStream;
+
 /** No method throws: a cache that fails only costs bandwidth. */
 export interface EdgeCache {
   /** Blocks are grouped into entries of about this size. A single block's key is its CID. */
   readonly sliceBytes: number;
-  /** Yields an entry from `offset` on. It yields less if the entry is missing or gets evicted. */
-  read(key: string, offset: number): AsyncIterable<Bytes> | Iterable<Bytes>;
+  /**
+   * Yields an entry from `start` on, and less if it is missing or gets evicted. Chunks may continue
+   * beyond `end`. Only an entry that matches the span exactly can come as a stream.
+   */
+  read(key: string, span: Span): AsyncIterable<Part> | Iterable<Part>;
   has(key: string): Promise<boolean>;
   /** Stores a copy. `position` is the number of bytes that precede it in the current download. */
   put(key: string, entry: { readonly bytes: Bytes; readonly position: number }): Promise<void>;
@@ -32,20 +45,24 @@ export function platformCache(origin: string): EdgeCache {
       opening ??= caches.open("skyring");
       return await use(await opening, `${origin}/.skyring/${key}`);
     } catch (error) {
+      opening = undefined;
       console.warn("Cannot use the cache:", error);
       return undefined;
     }
   };
-  const bodyOf = (key: string) => call(key, async (cache, url) => (await cache.match(url))?.body);
+  const match = (key: string) => call(key, (cache, url) => cache.match(url));
   return {
     // With an entry for each block, a large file would exceed a platform's limit on calls.
     sliceBytes: 4 * MiB,
-    async *read(key, offset) {
-      const body = await bodyOf(key);
-      if (body) yield* chunksFrom(body, offset);
+    async *read(key, { start, end }) {
+      const entry = await match(key);
+      if (!entry?.body) return;
+      const isWhole = start === 0 && entry.headers.get("content-length") === String(end);
+      if (isWhole && "FixedLengthStream" in globalThis) yield { body: entry.body, length: end };
+      else yield* chunksFrom(entry.body, start);
     },
     async has(key) {
-      const body = await bodyOf(key);
+      const body = (await match(key))?.body;
       body?.cancel().catch(() => undefined);
       return Boolean(body);
     },
@@ -65,19 +82,21 @@ export function free({ buffer }: Bytes): void {
 }
 
 async function* chunksFrom(body: ReadableStream<Bytes>, offset: number): AsyncGenerator<Bytes> {
-  const reader = body.getReader({ mode: "byob" });
+  let reader: ReadableStreamBYOBReader | undefined;
   try {
+    reader = body.getReader({ mode: "byob" });
     for (let skip = offset;;) {
       // Without `min`, most of each buffer could stay unused. The last read may be shorter.
-      const read = await reader.read(new Uint8Array(chunkBytesMax), { min: chunkBytesMax })
-        .catch(() => undefined);
-      if (!read?.value?.length) return;
+      const read = await reader.read(new Uint8Array(chunkBytesMax), { min: chunkBytesMax });
+      if (!read.value?.length) return;
       const { length } = read.value;
       if (skip < length) yield read.value.subarray(skip);
       else free(read.value);
       skip = Math.max(0, skip - length);
     }
+  } catch (error) {
+    console.warn("Cannot read from the cache:", error);
   } finally {
-    reader.cancel().catch(() => undefined);
+    (reader ?? body).cancel().catch(() => undefined);
   }
 }

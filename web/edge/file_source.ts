@@ -31,7 +31,7 @@ export interface SourceSpan extends Span {
 
 /** Where the content of one download comes from if it is not cached. */
 export interface FileSource {
-  /** Returns a page of the block list, or undefined if the node does not offer one. */
+  /** Returns a page of the block list, or undefined if no node offers one. */
   list(page: number): Promise<BlockPage | undefined>;
   /**
    * Yields exactly these bytes, unverified. Each chunk is valid only until the next is requested.
@@ -46,58 +46,59 @@ interface HttpFile extends Upstream {
   readonly headers: Headers;
 }
 
+interface OpenedFile extends Omit<HttpFile, "url"> {
+  /** The URLs that may lead to this version. The one that last did comes first. */
+  urls: readonly URL[];
+}
+
+interface RangeRequest extends Span {
+  readonly tried: Set<string>;
+  /** Requests this page of the block list instead of content. */
+  readonly page?: number;
+}
+
 /** The CID of the file in a node's response; undefined for pages, archives and other content. */
 export function cidIn(headers: Headers): Cid | undefined {
   const text = headers.get(cidHeader) ?? headers.get("etag")?.slice(1, -1) ?? "";
   return isCid(text) ? text : undefined;
 }
 
-/** Its methods throw `conflict` once the URL no longer leads to this version. */
-export function httpSource(file: HttpFile): FileSource {
+/** Reading throws `conflict` once the visitor can no longer download this version. */
+export function httpSource({ url, ...rest }: HttpFile): FileSource {
+  // The HTTP API still serves an overwritten version. Links and public buckets must not.
+  const pinned = new URL(url);
+  pinned.searchParams.set("version", rest.cid);
+  const file = { ...rest, urls: url.pathname.startsWith("/api/files/") ? [url, pinned] : [url] };
   return {
     list: (page) => fetchPage(file, page),
     read: (span, tried) => readSpan(file, { ...span, tried }),
   };
 }
 
-async function fetchPage(file: HttpFile, page: number): Promise<BlockPage | undefined> {
-  const url = new URL(file.url);
-  url.searchParams.set("view", blockListView);
-  url.searchParams.set("page", String(page));
+async function fetchPage(file: OpenedFile, page: number): Promise<BlockPage | undefined> {
   const tried = new Set<string>();
   for (const delayMs of retryDelaysMs) {
     if (delayMs > 0) await waitFor(delayMs);
     // The range keeps a node that ignores the view from sending the whole file.
-    const reply = await requestRange({ ...file, url }, { start: 0, end: 1, tried });
-    if (reply === undefined) continue;
-    const { response, watch } = reply;
-    if (response.status !== 200 || response.headers.get("content-type") !== blockListType) {
-      discard(response);
-      return undefined;
-    }
-    const list: BlockPage | undefined = await watch(response.json()).catch(() => undefined);
+    const reply = await requestVersion(file, { start: 0, end: 1, tried, page });
+    if (reply === "refused") return undefined;
+    const list = await reply?.watch<BlockPage>(reply.response.json()).catch(() => undefined);
     if (list?.cid === file.cid) return list;
-    if (list !== undefined) throw changed();
   }
   throw unavailable();
 }
 
 async function* readSpan(
-  file: HttpFile,
-  { start, end, tried }: Span & { readonly tried: Set<string> },
+  file: OpenedFile,
+  { start, end, tried }: RangeRequest,
 ): AsyncGenerator<Uint8Array> {
   for (let failures = 0; start < end; failures++) {
     const delayMs = retryDelaysMs[failures];
     if (delayMs === undefined) throw unavailable();
     if (delayMs > 0) await waitFor(delayMs);
-    const reply = await requestRange(file, { start, end, tried });
+    const reply = await requestVersion(file, { start, end, tried });
+    if (reply === "refused") throw changed();
     if (reply === undefined) continue;
-    const { headers } = reply.response;
-    const isRange = headers.get("content-range")?.startsWith(`bytes ${start}-${end - 1}/`);
-    if (!isRange || cidIn(headers) !== file.cid) {
-      discard(reply.response);
-      throw changed();
-    }
     for await (const chunk of chunksUntilFailure(reply)) {
       start += chunk.length;
       failures = 0;
@@ -107,15 +108,54 @@ async function* readSpan(
   }
 }
 
-/** Returns undefined after a failure that may pass. */
+/**
+ * Asks every reachable node before it gives up, because one may be stale or run an older release.
+ * Returns undefined if none responds.
+ */
+async function requestVersion(
+  file: OpenedFile,
+  request: RangeRequest,
+): Promise<NodeResponse | "refused" | undefined> {
+  for (const url of file.urls) {
+    const refusing = new Set<string>();
+    const origins = () => file.nodes.origins().filter((origin) => !refusing.has(origin));
+    for (;;) {
+      const reply = await requestRange(
+        { ...file, url, nodes: { ...file.nodes, origins } },
+        request,
+      );
+      if (reply === undefined) break;
+      if (cidIn(reply.response.headers) === file.cid && isReplyTo(request, reply.response)) {
+        file.urls = [...new Set([url, ...file.urls])];
+        return reply;
+      }
+      discard(reply.response);
+      refusing.add(reply.origin);
+    }
+    if (refusing.size === 0) return undefined;
+  }
+  return "refused";
+}
+
+function isReplyTo({ start, end, page }: RangeRequest, { status, headers }: Response): boolean {
+  if (page !== undefined) return status === 200 && headers.get("content-type") === blockListType;
+  return headers.get("content-range")?.startsWith(`bytes ${start}-${end - 1}/`) ?? false;
+}
+
+/** Returns undefined after a transient failure. */
 async function requestRange(
   file: HttpFile,
-  { start, end, tried }: Span & { readonly tried: Set<string> },
+  { start, end, tried, page }: RangeRequest,
 ): Promise<NodeResponse | undefined> {
   // The node has already evaluated the visitor's conditions.
   const headers = new Headers([...file.headers].filter(([name]) => !name.startsWith("if-")));
   headers.set("range", `bytes=${start}-${end - 1}`);
-  const target = file.url.pathname + file.url.search;
+  const url = new URL(file.url);
+  if (page !== undefined) {
+    url.searchParams.set("view", blockListView);
+    url.searchParams.set("page", String(page));
+  }
+  const target = url.pathname + url.search;
   try {
     const reply = await sendRead(file, {
       method: "GET",

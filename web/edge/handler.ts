@@ -40,8 +40,8 @@ export function createEdgeHandler(): EdgeHandler {
   const fills = new SliceFills();
   const app = new Hono<{ Bindings: Visit }>();
   app.get("*", async ({ req: { raw }, env }, next) => {
-    const response = isDownload(raw) ? await serveDownload(raw, { ...env, fills }) : undefined;
-    return response ?? await next();
+    if (!isDownload(raw, env)) return await next();
+    return await serveDownload(raw, { ...env, fills }) ?? await next();
   });
   app.all("*", ({ req, env }) => forward(req.raw, env));
   app.onError((error) => {
@@ -50,12 +50,14 @@ export function createEdgeHandler(): EdgeHandler {
   return async (request, visit) => await app.fetch(request, visit);
 }
 
-function isDownload(request: Request): boolean {
+function isDownload(request: Request, { sourceOf }: Visit): boolean {
   const { pathname, searchParams } = new URL(request.url);
   if (request.method !== "GET" || searchParams.has("view")) return false;
   if (pathname.startsWith("/s/")) return wantsContent(request);
   if (isBucketPath(pathname)) return !searchParams.has("partNumber");
-  return /^\/(api\/files|ipfs)\/./.test(pathname);
+  // Such a path can lead to a symbolic link, whose content only a node can produce.
+  if (pathname.startsWith("/ipfs/")) return sourceOf === undefined;
+  return /^\/api\/files\/./.test(pathname);
 }
 
 /** Returns undefined if the node must produce the body, as for an error or a folder's page. */

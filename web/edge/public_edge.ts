@@ -40,7 +40,8 @@ export function createPublicEdge(settings: EdgeSettings): PublicEdge {
     }
     const isHttps = url.protocol === "https:" ||
       request.headers.get("x-forwarded-proto") === "https";
-    if (isHttps) headers.set("x-forwarded-proto", "https");
+    // Without this header, a node on the same machine would treat every visitor as local.
+    headers.set("x-forwarded-proto", isHttps ? "https" : "http");
     const response = await handle(request, { ...runtime, nodes, headers });
     adaptCookies(response.headers, { isHttps });
     return forbidCompression(response);
@@ -61,6 +62,8 @@ function visitorHeaders(request: Request): Headers {
   const headers = new Headers(headersForNode(request.headers, host));
   headers.delete(edgeKeyHeader);
   headers.delete(visitorHeader);
+  // A relayed proof would let the visitor pose as the node.
+  headers.delete("skyring-challenge");
   // The node does not know this host. It gets only a foreign origin, and then refuses any change.
   const origin = request.headers.get("origin");
   if (origin !== null && URL.parse(origin)?.host !== host) headers.set("origin", origin);

@@ -1,23 +1,31 @@
 // Turns the chunks of a download into a response body that works on each runtime.
 
-import { withFixedLength } from "../../shared/peer/byte_stream.ts";
-import { type Bytes, free } from "./edge_cache.ts";
+import { assert } from "../../shared/base/assert.ts";
+import { type Bytes, free, type Part } from "./edge_cache.ts";
 
 /**
  * Waits for the first chunk, so that an unreadable file gets an error status. A later error aborts
  * the connection.
  */
 export async function startBody(
-  chunks: AsyncGenerator<Bytes>,
+  chunks: AsyncGenerator<Part>,
   { length, freesSentChunks }: { readonly length: number; readonly freesSentChunks: boolean },
 ): Promise<ReadableStream<Uint8Array>> {
   const first = await chunks.next();
+  // Workers drop the Content-Length of any other stream.
+  const FixedLengthStream = Reflect.get(globalThis, "FixedLengthStream");
+  if (FixedLengthStream !== undefined) {
+    const { readable, writable }: TransformStream<Bytes, Bytes> = new FixedLengthStream(length);
+    void writeParts(writable, { first, rest: chunks });
+    return readable;
+  }
   let sent: Bytes | undefined;
-  const stream = new ReadableStream<Uint8Array>({
+  return new ReadableStream<Uint8Array>({
     async pull(controller) {
       if (sent !== undefined && freesSentChunks) free(sent);
       const next = sent === undefined ? first : await chunks.next();
       if (next.done) return controller.close();
+      assert(next.value instanceof Uint8Array, "only Workers get cache entries as streams");
       sent = next.value;
       controller.enqueue(sent);
     },
@@ -25,7 +33,24 @@ export async function startBody(
       await chunks.return(undefined);
     },
   }, { highWaterMark: 0 });
-  return withFixedLength(stream, length) ?? stream;
+}
+
+/** A stream that fails aborts the response, because it is unknown how much of it was sent. */
+async function writeParts(
+  writable: WritableStream<Bytes>,
+  { first, rest }: { readonly first: IteratorResult<Part>; readonly rest: AsyncGenerator<Part> },
+): Promise<void> {
+  try {
+    for (let next = first; !next.done; next = await rest.next()) {
+      if (next.value instanceof Uint8Array) {
+        const writer = writable.getWriter();
+        await writer.write(next.value).finally(() => writer.releaseLock());
+      } else await next.value.body.pipeTo(writable, { preventClose: true });
+    }
+    await writable.close();
+  } catch (error) {
+    await Promise.allSettled([writable.abort(error), rest.return(undefined)]);
+  }
 }
 
 /**

@@ -17,7 +17,9 @@ export async function linkVisitorAddress(
   const key = request.headers.get(edgeKeyHeader);
   if (key === null) return sender;
   if (!await isEdgeKey(own, key)) {
-    log.info("credential_refused", { address: sender, kind: "edge key" });
+    // An edge node makes many range requests for one download, but only one HEAD request.
+    const isPart = request.method === "GET" && request.headers.has("range");
+    if (!isPart) log.info("credential_refused", { address: sender, kind: "edge key" });
     return sender;
   }
   const reported = (request.headers.get(visitorHeader) ?? "").replace(/^::ffff:(?=\d+\.)/i, "");

@@ -1,7 +1,7 @@
 // `?view=block-hashes` at the URL of a download. Each route calls this after it has opened the
 // file, so exactly those who may download a file can list its blocks.
 
-import { blockListType, blockListView } from "../../../shared/api/edge_protocol.ts";
+import { blockListType, blockListView, cidHeader } from "../../../shared/api/edge_protocol.ts";
 import { listBlockPage } from "../../engine/blocks/block_page.ts";
 import type { OpenFile, Pool } from "../../engine/files/pool.ts";
 import { queryInteger } from "../http/requests.ts";
@@ -22,6 +22,6 @@ export async function sendBlockList(
 ): Promise<Response> {
   const page = queryInteger(query.get("page") ?? "0", { name: "page", min: 0, max: 2 ** 24 });
   const list = await listBlockPage({ cid, size, page }, (inner) => pool.block(inner));
-  const headers = { "cache-control": "no-store" };
+  const headers = { "cache-control": "no-store", [cidHeader]: cid };
   return textResponse(JSON.stringify(list), { type: blockListType, headers });
 }

@@ -87,15 +87,15 @@ export async function joinAsEdge(options: {
     );
   };
   /** Each caller gets bytes of its own, and may free them. */
-  const block = async (cid: Cid): Promise<Uint8Array> => {
+  const block = async (cid: Cid, position = 0): Promise<Uint8Array> => {
     const held = await store.get(cid);
     if (held !== undefined) return held;
     const shared = coming.get(cid)?.then((bytes) => new Uint8Array(bytes));
     const taking = shared ?? take(cid).finally(() => coming.delete(cid));
     if (shared === undefined) coming.set(cid, taking);
     const bytes = await taking;
-    // The handler caches the blocks of file data.
-    if (codecOf(cid) !== "raw") await store.put(cid, bytes);
+    // The handler caches the raw blocks.
+    if (codecOf(cid) !== "raw") store.add(cid, { bytes, position });
     return bytes;
   };
   return {
@@ -106,7 +106,8 @@ export async function joinAsEdge(options: {
         const range = leaf === undefined
           ? { root: cid, size, start, end }
           : { root: leaf, size: end - start, start: 0, end: end - start };
-        return readRange(range, block);
+        // An IPFS import can have its data in inner blocks. A long one must not flush the cache.
+        return readRange(range, (part) => block(part, end - start));
       },
     }),
     stop: async () => {

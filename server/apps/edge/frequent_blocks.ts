@@ -5,11 +5,15 @@
 //   once       new entries
 //   overflow   the end of a download that is too long to fit, which would evict its own beginning
 //
+// A new file can outgrow `once` before its second visitor arrives. The keys evicted from there are
+// therefore remembered, and an entry that returns goes straight to `again`.
+//
 // Source: Karedla, Love and Wherry, Caching Strategies to Improve Disk System Performance, 1994
 //
 // Invariants: the entries never need more than `bytesMax`. The caller has verified their bytes. An
 // evicted entry is freed at once.
 
+import { KiB } from "../../../shared/base/limits.ts";
 import type { PutOutcome } from "../../../shared/blocks/block_store.ts";
 import type { ServedBlocks } from "../../../shared/peer/block_server.ts";
 import { type Bytes, free } from "../../../web/edge/edge_cache.ts";
@@ -17,6 +21,8 @@ import { type Bytes, free } from "../../../web/edge/edge_cache.ts";
 const againShare = 0.8;
 /** Lets visitors who are close together share the end of a long download. */
 const overflowShare = 0.1;
+/** Remembers the keys of at least four times the capacity, if blocks have their usual sizes. */
+const capacityPerEvictedKey = 64 * KiB;
 
 interface Segment {
   readonly entries: Map<string, Bytes>;
@@ -30,6 +36,7 @@ export class FrequentBlocks implements ServedBlocks {
   readonly #once: Segment = { entries: new Map(), bytes: 0 };
   readonly #overflow: Segment = { entries: new Map(), bytes: 0 };
   readonly #segments = [this.#once, this.#overflow, this.#again];
+  readonly #evictedKeys = new Set<string>();
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
@@ -58,10 +65,7 @@ export class FrequentBlocks implements ServedBlocks {
   /** Returns the stored bytes without copying them. They become empty when they are evicted. */
   borrow(key: string): Bytes | undefined {
     const bytes = this.#move(key, this.#overflow.entries.has(key) ? this.#overflow : this.#again);
-    for (const oldest of this.#again.entries.keys()) {
-      if (this.#again.bytes <= this.#bytesMax * againShare || oldest === key) break;
-      this.#move(oldest, this.#once);
-    }
+    this.#demoteOlderThan(key);
     return bytes;
   }
 
@@ -78,9 +82,11 @@ export class FrequentBlocks implements ServedBlocks {
     if (bytes.length > this.#bytesMax) {
       return { ok: false, code: "full", freeBytes: this.#bytesMax - this.use().bytes };
     }
-    const segment = position < this.#bytesMax * againShare ? this.#once : this.#overflow;
+    const usual = this.#evictedKeys.delete(key) ? this.#again : this.#once;
+    const segment = position < this.#bytesMax * againShare ? usual : this.#overflow;
     segment.entries.set(key, new Uint8Array(bytes));
     segment.bytes += bytes.length;
+    this.#demoteOlderThan(key);
     this.#evict(this.#overflow, this.#bytesMax * overflowShare);
     for (const each of this.#segments) this.#evict(each, 0);
     return { ok: true, fresh: true };
@@ -95,10 +101,26 @@ export class FrequentBlocks implements ServedBlocks {
     return Promise.resolve(); // nobody counts these copies, so they need no leases
   }
 
+  #demoteOlderThan(key: string): void {
+    for (const oldest of this.#again.entries.keys()) {
+      if (this.#again.bytes <= this.#bytesMax * againShare || oldest === key) break;
+      this.#move(oldest, this.#once);
+    }
+  }
+
   #evict(segment: Segment, keptBytes: number): void {
     for (const oldest of segment.entries.keys()) {
       if (this.use().bytes <= this.#bytesMax || segment.bytes <= keptBytes) return;
       this.delete(oldest);
+      if (segment === this.#once) this.#rememberEvicted(oldest);
+    }
+  }
+
+  #rememberEvicted(key: string): void {
+    this.#evictedKeys.add(key);
+    for (const oldest of this.#evictedKeys) {
+      if (this.#evictedKeys.size <= this.#bytesMax / capacityPerEvictedKey) return;
+      this.#evictedKeys.delete(oldest);
     }
   }
 

@@ -15,9 +15,9 @@ export function memoryRuntime(store: FrequentBlocks): Runtime {
   const cache: EdgeCache = {
     // Each block is its own entry, so that nodes can fetch it from the store by its CID.
     sliceBytes: 1,
-    *read(key, offset) {
+    *read(key, { start }) {
       const bytes = store.borrow(key);
-      for (let at = offset; bytes !== undefined && at < bytes.length; at += chunkBytesMax) {
+      for (let at = start; bytes !== undefined && at < bytes.length; at += chunkBytesMax) {
         yield bytes.slice(at, at + chunkBytesMax);
       }
     },

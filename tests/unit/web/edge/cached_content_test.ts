@@ -6,13 +6,14 @@ import { blockPageBytes } from "../../../../shared/api/edge_protocol.ts";
 import { MiB } from "../../../../shared/base/limits.ts";
 import { cidOfDigest } from "../../../../shared/blocks/cid.ts";
 import { readContent } from "../../../../web/edge/cached_content.ts";
+import { platformCache } from "../../../../web/edge/edge_cache.ts";
 import { SliceFills } from "../../../../web/edge/slice_fills.ts";
 import { assertSameBytes, bytesOf } from "../../../e2e/content.ts";
 import { fc } from "../../../property.ts";
 
 /** A file of which only the blocks from `offset` on exist. Ranges count from there. */
-function createScene({ count, blockBytes, sliceBytes, capacity = 64 * MiB, offset = 0 }) {
-  const bytes = bytesOf(1, count * blockBytes);
+function createScene({ count, blockBytes, sliceBytes, capacity = 64 * MiB, offset = 0, seed = 1 }) {
+  const bytes = bytesOf(seed, count * blockBytes);
   const blocks = Array.from({ length: count }, (_, index) => ({
     cid: cidOfDigest(digestOf(bytes.subarray(index * blockBytes).subarray(0, blockBytes)), "raw"),
     start: offset + index * blockBytes,
@@ -39,7 +40,7 @@ function createScene({ count, blockBytes, sliceBytes, capacity = 64 * MiB, offse
   const shared = {
     ...runtime,
     source,
-    file: { cid: cidOfDigest(new Uint8Array(32), "dag-pb"), size: offset + bytes.length },
+    file: { cid: cidOfDigest(digestOf(bytes), "dag-pb"), size: offset + bytes.length },
     cache: { ...runtime.cache, sliceBytes },
     fills: new SliceFills(),
     waitUntil: (work) => background.push(work),
@@ -105,11 +106,44 @@ Deno.test("readContent() caches the start of a file that exceeds the cache", asy
   assert.ok(scene.source.sentBytes < 4 * MiB, `${scene.source.sentBytes} bytes`);
 });
 
-Deno.test("readContent() stays within a platform's limit on calls", async () => {
-  await using scene = createScene({ count: 24, blockBytes: MiB, sliceBytes: 1 });
-  const calls = { left: 40 };
-  await scene.check({ calls });
-  assert.ok(calls.left > 0);
+Deno.test("readContent() caches a second popular file in place of the first", async () => {
+  const options = { count: 20, blockBytes: MiB / 4, sliceBytes: 1, capacity: 8 * MiB };
+  await using first = createScene(options);
+  await using second = createScene({ ...options, seed: 2 });
+  const copies = [];
+  for (const scene of [first, first, second, second, second]) {
+    scene.source.sentBytes = 0;
+    await scene.check({ cache: first.cache, fills: new SliceFills() });
+    copies.push(scene.source.sentBytes / scene.file.size);
+  }
+  assert.deepEqual([copies[1], copies[4]], [0, 0], copies.join());
+});
+
+Deno.test("readContent() continues from the pool if the platform's cache fails", async () => {
+  await using scene = createScene({ count: 4, blockBytes: 100, sliceBytes: 400 });
+  const failing = (type) => new ReadableStream({ type, pull: () => assert.fail("broken") });
+  const faults = [
+    (bytes) => new Response(bytes.slice(0, 150)),
+    () => new Response(failing("bytes")),
+    () => new Response(failing(undefined)),
+    () => assert.fail("no cache"),
+  ];
+  using stubs = new DisposableStack();
+  stubs.adopt(console.warn, (warn) => console.warn = warn);
+  stubs.defer(() => delete caches.open);
+  console.warn = () => undefined;
+  for (const fault of faults) {
+    const entries = new Map();
+    caches.open = () => ({
+      put: async (url, response) => entries.set(url, await response.bytes()),
+      match: (url) => entries.has(url) ? fault(entries.get(url)) : undefined,
+    });
+    for (const _ of ["cold", "warm"]) {
+      await scene.check({ cache: platformCache("https://edge.test"), fills: new SliceFills() });
+      await scene[Symbol.asyncDispose]();
+      assert.equal(entries.size, 2);
+    }
+  }
 });
 
 Deno.test("readContent() caches nothing without a block list", async () => {
