@@ -7,6 +7,7 @@ import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Command, CopyField, Section } from "../base/picture.tsx";
 import { exactTime } from "../base/words.ts";
+import { isPublicHttps } from "../../../shared/access/address/reach.ts";
 
 /** Where admins download the edge node. */
 export const edgeScriptPath = "/ui/edge/skyring-edge.js";
@@ -23,8 +24,8 @@ interface EdgeView {
 
 /** The whole page. */
 export function EdgeNodesPage({ view, frame }: PageProps<EdgeView>) {
-  const isHttps = view.poolUrl.startsWith("https:");
-  const publicUrl = isHttps ? view.poolUrl : "https://files.example.org";
+  const isPublic = isPublicHttps(view.poolUrl);
+  const publicUrl = isPublic ? view.poolUrl : "https://files.example.org";
   return (
     <Page view={frame} title="Edge nodes" page="edge" look="settings">
       <Head
@@ -40,8 +41,13 @@ export function EdgeNodesPage({ view, frame }: PageProps<EdgeView>) {
         </p>
         <p class="block-end">
           The script is tested with Deno and workerd, but on no hosting platform. A platform must be
-          able to reach your pool from the internet.{" "}
-          {!isHttps && <b>Set up HTTPS first, and use that address instead of {publicUrl}.</b>}
+          able to reach your pool from the internet. {!isPublic && (
+            <b>
+              <a href="/ui/network">Set up public HTTPS</a> first, and use that address instead of
+              {" "}
+              {publicUrl}.
+            </b>
+          )}
         </p>
         <a class="btn btn-main" href={edgeScriptPath} download>Download skyring-edge.js</a>
       </Section>

@@ -4,7 +4,7 @@ import { edgeKeyBody } from "../../../../shared/api/edge_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { EdgeNodesPage, edgeScriptPath } from "../../../../web/pages/pool/edge_nodes.tsx";
 import { listEdgeKeys } from "../../../engine/access/links/edge_keys.ts";
-import { visitedOrigin } from "../../app/gateway_word.ts";
+import { originsFor } from "../../app/shared_urls.ts";
 import type { App } from "../../app/routes.ts";
 import { readTabBundle } from "../../app/tab_bundle.ts";
 import { checkForm } from "../../http/requests.ts";
@@ -24,8 +24,7 @@ export function routeEdgePage(app: App, ui: Ui): void {
     path,
     done: { revoked: "The key was revoked." },
     async render({ frame, outcome, request, secret: newKey }) {
-      const poolUrl = services.address.status().customUrl ?? config.publicUrl ??
-        visitedOrigin(request, config);
+      const poolUrl = originsFor(request, config).link.url;
       const keys = await listEdgeKeys(services.own);
       return EdgeNodesPage({ frame, view: { poolUrl, keys, newKey, outcome } });
     },
