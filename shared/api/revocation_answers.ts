@@ -10,6 +10,7 @@ export const checklistItems = [
   "admins",
   "flags",
   "gateways",
+  "edge",
   "backups",
   "https",
   "sso",

@@ -11,6 +11,8 @@ export const checklistActions: Readonly<Record<ChecklistItem, string>> = {
   flags: "Replace any --read-token, --secret-key, --notify or --tls-key that the machine had, " +
     "and the token of any node with --control self.",
   gateways: "Give the new admin token to your gateways, edge nodes, scripts and saved logins.",
+  edge: "Replace the revoked edge keys on the Edge nodes page. Until then, the visitors of an " +
+    "edge node share one limit on wrong link passwords.",
   backups: "Run a backup, because restoring an earlier one brings back the old credentials. If " +
     "the machine ran it, revoke its access to the target, and use a new backup key.",
   https: "Replace the HTTPS certificates and the pool CA (`skyring certificate --help`).",

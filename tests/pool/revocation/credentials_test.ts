@@ -152,3 +152,20 @@ simulatedTest("the dialogue revokes, and health warns until everything is decide
   const kept = Object.keys(all).filter((kind) => !["session", "admin's key"].includes(kind));
   assert.deepEqual(await working(all, url), kept);
 });
+
+simulatedTest("a revocation revokes all edge keys, and asks for new ones", async () => {
+  await using pool = await LocalPool.start({ nodes: 1, flags: [secretFlag] });
+  const { url } = pool.node(0);
+  await must(bearer(url, testToken), "POST /api/edge-keys", { name: "old" });
+  const plan = await must(bearer(url, testToken), "POST /api/revocation", { token });
+  const admin = bearer(url, token);
+  for (const { checklist } of [plan, await must(admin, "GET /api/revocation")]) {
+    assert.ok(checklist.some(({ id }) => id === "edge"));
+  }
+  await must(admin, "POST /api/edge-keys", { name: "new" });
+  await pool.node(0).stop();
+  await pool.node(0).start();
+  await new Promise((resolve) => setTimeout(resolve, 15_000));
+  const { items } = await must(admin, "GET /api/edge-keys");
+  assert.deepEqual(items.map(({ name }) => name), ["new"]);
+});

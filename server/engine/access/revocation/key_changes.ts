@@ -3,7 +3,12 @@
 
 import { type ChecklistItem, checklistItems } from "../../../../shared/api/revocation_answers.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
-import { backupFolder, httpsFolder, notifyFolder } from "../../../../shared/names/own_names.ts";
+import {
+  backupFolder,
+  edgeKeyFolder,
+  httpsFolder,
+  notifyFolder,
+} from "../../../../shared/names/own_names.ts";
 import { type CredentialKeys, credentialKeysOf } from "../../../platform/net/group_keys.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
@@ -27,6 +32,7 @@ import {
   sealAgain,
 } from "./keyed_credentials.ts";
 import { revocationRecords } from "./revocation_records.ts";
+import { listEdgeKeys, removeEdgeKey } from "../links/edge_keys.ts";
 
 const writesAtOnce = 8;
 
@@ -72,7 +78,7 @@ export function isKept({ isHarmless, row }: KeyedCredential, keepsAccess: boolea
   return isHarmless === true || (keepsAccess && row.mayKeep);
 }
 
-/** Logs out all users, pauses exposed keys, and carries over the credentials that are kept. */
+/** Logs out all users, pauses exposed keys, revokes edge keys, and carries over what is kept. */
 export async function applyRevocation(
   ports: ChangePorts,
   revocation: KeyRevocation,
@@ -90,16 +96,19 @@ export async function applyRevocation(
       await undefinedIf("not_found", editUser(own, { name, edit }));
     });
     await updateSso(ports, retired);
+    const edgeKeys = (await listEdgeKeys(own)).map((key) => key.id);
     const open = await checklistOf(own);
     await own.change(revocationRecords, {
       id,
-      edit: (known) => known ?? { isFinished: false, open },
+      edit: (known) => known ?? { isFinished: false, open, edgeKeys },
     });
   }
   await forEachCredential(
     ports,
     (credential) => carryOverIfKept(ports, { credential, revocation }),
   );
+  const recorded = await own.get(revocationRecords, id);
+  for (const keyId of recorded?.value.edgeKeys ?? []) await removeEdgeKey(own, keyId);
   await own.changeIfThere(revocationRecords, {
     id,
     edit: (known) => ({ ...known, isFinished: true }),
@@ -116,6 +125,7 @@ export async function checklistOf(own: OwnRecords): Promise<ChecklistItem[]> {
     admins: own.localIndex(userRecords).all().some(({ value }) => value.user?.role === "admin"),
     flags: true,
     gateways: true,
+    edge: await hasRecords(edgeKeyFolder),
     backups: await hasRecords(backupFolder),
     https: await hasRecords(httpsFolder),
     sso: Boolean((await own.peek(ssoRecords, ssoId))?.value.sso),
