@@ -7,32 +7,49 @@ import { variableValue } from "../../platform/program/typed_values.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
+const portVariables = ["SKYRING_PORT", "PORT", "SKYRING_P2P_PORT"];
+
 /** Replaces the flag `--image-ports` with --port and --p2p-port. */
-export function withImagePorts(args: readonly string[], environment: Environment): string[] {
-  return args.flatMap((arg) => {
-    if (arg !== "--image-ports") return [arg];
-    const port = portIn(environment["SKYRING_PORT"]) ?? platformPort(environment) ?? 8_080;
-    return [`--port=${port}`, `--p2p-port=${portIn(environment["SKYRING_P2P_PORT"]) ?? 10_090}`];
-  });
+export function withImagePorts(
+  args: readonly string[],
+  { environment, warn }: {
+    readonly environment: Environment;
+    readonly warn: (line: string) => void;
+  },
+): string[] {
+  if (!args.includes("--image-ports")) return [...args];
+  const given = portVariables.filter((name) => portIn(environment[name]) !== undefined);
+  const folder = variableValue(environment["SKYRING_DATA"])?.split("\n")[0];
+  const applies = folder !== undefined && adoptVariables(folder, { areSet: given.length > 0 });
+  if (!applies && given.length > 0) {
+    warn(
+      `ignoring ${given.join(" and ")}, as earlier images did. For other ports, give the ` +
+        "container the command `node --port=N --p2p-port=N`",
+    );
+  }
+  const read = (name: string) => applies ? portIn(environment[name]) : undefined;
+  const flags = [
+    `--port=${read("SKYRING_PORT") ?? read("PORT") ?? 8_080}`,
+    `--p2p-port=${read("SKYRING_P2P_PORT") ?? 10_090}`,
+  ];
+  return args.flatMap((arg) => arg === "--image-ports" ? flags : [arg]);
 }
 
 /**
- * Hosting platforms set PORT. But an existing container may have inherited a PORT that is meant for
- * another program, so it applies only to a data folder that was first started with it.
+ * Images before 0.9.0 ignored the variables, so an upgraded container may have them and still
+ * publish port 8080. They apply once its data folder has been started empty, or without them.
  */
-function platformPort(environment: Environment): string | undefined {
-  const port = portIn(environment["PORT"]);
-  const folder = variableValue(environment["SKYRING_DATA"])?.split("\n")[0];
-  if (port === undefined || folder === undefined) return undefined;
-  const mark = join(folder, "uses-port-variable");
-  if (existsSync(join(folder, "identity"))) return existsSync(mark) ? port : undefined;
+function adoptVariables(folder: string, { areSet }: { readonly areSet: boolean }): boolean {
+  const mark = join(folder, "uses-port-variables");
+  if (existsSync(mark)) return true;
+  if (areSet && existsSync(join(folder, "identity"))) return false;
   try {
-    mkdirSync(folder, { recursive: true, mode: 0o700 });
+    if (areSet) mkdirSync(folder, { recursive: true, mode: 0o700 });
     writeFileSync(mark, "");
   } catch {
-    // The node reports an unusable folder, with advice.
+    // The node creates a missing folder, and reports an unusable one.
   }
-  return port;
+  return true;
 }
 
 /** Kubernetes sets SKYRING_PORT=tcp://... in all pods beside a service named skyring. */

@@ -56,8 +56,13 @@ interface Launch {
 
 /** Runs the nodes until all have ended. @returns the worst exit code @throws bad_setting */
 export async function runNodes(given: readonly string[]): Promise<number> {
-  const args = withImagePorts(given, process.env);
+  const warnings: string[] = [];
+  const args = withImagePorts(given, {
+    environment: process.env,
+    warn: (line) => warnings.push(line),
+  });
   const { config } = readSettings(args);
+  for (const line of warnings) say(line, config);
   const stopping = new AbortController();
   onStopSignals(() => stopping.abort());
   if (config.disks.length < 2) return await runOneNode({ args, config, signal: stopping.signal });

@@ -30,13 +30,18 @@ async function checkOneNode(box: Box): Promise<void> {
   await box.until("api files/sent | cmp - sent");
   await box.run(`docker stop --time 60 node
     [ "$(docker inspect --format '{{.State.ExitCode}} {{.RestartCount}}' node)" = "0 0" ]`);
+  // Without this file, the volume looks like one of 0.8.0.
+  await box.run(`cd engine/volumes; docker volume create old; cp -a skyring/_data old
+    rm old/_data/uses-port-variables`);
   const runs = [
-    "-v skyring:/data -e PORT=9000 -p 8080:8080 --read-only --cap-drop ALL",
+    "-v old:/data -e SKYRING_PORT=9000 -p 8080:8080 --read-only --cap-drop ALL",
     "-v skyring:/data -e SKYRING_PORT=9000 -p 8080:9000",
     "-v fresh:/data -e PORT=9000 -p 8080:9000",
   ];
   for (const flags of runs) {
-    await box.run(`docker rm -f node; docker run -d --name node ${flags} skyring`);
+    await box.run(
+      `docker rm -f node; docker run -d --name node --health-interval 2s ${flags} skyring`,
+    );
     await box.until(isReady);
     await box.until(`[ "$(docker inspect --format '{{.State.Health.Status}}' node)" = healthy ]`);
   }
