@@ -39,6 +39,7 @@ async function checkRuntime(start, { node, page, script, key }): Promise<void> {
   }));
   const address = start === workerd ? "192.0.2.1" : "127.0.0.1";
   assert.ok(uplink.requests.join().includes(`skyring-visitor: ${address}`));
+  await (await fetch(url, { headers })).body.cancel();
   const part = await fetch(url, { headers: { ...headers, range: "bytes=3000000-4999999" } });
   assertSameBytes(await part.bytes(), content.subarray(3_000_000, 5_000_000));
 

@@ -6,7 +6,8 @@ import { namesIn } from "../../server/platform/disk/durable_file.ts";
 import { freeBasePort, freePort } from "./free_port.ts";
 import { checkout } from "./node_child.ts";
 import { until } from "./until.ts";
-import { lockFolder } from "../../server/platform/disk/folder_lock.ts";
+import { holderOf, lockFolder } from "../../server/platform/disk/folder_lock.ts";
+import { fetchWithToken, testToken } from "../http/token_fetch.ts";
 
 /** A user whose `http_proxy` leads nowhere. */
 function userIn(home: string) {
@@ -123,19 +124,52 @@ Deno.test("a node that starts empty beside a used folder says so", async () => {
   }
 });
 
-Deno.test("after a timed drill, a node starts again in its own folder", async () => {
+Deno.test("a killed node returns to its own folder, by itself or from the dashboard", async () => {
   const home = await Deno.makeTempDir();
-  const { start, run, stopAll, seen, members } = userIn(home);
+  const { start, run, stopAll, seen } = userIn(home);
+  const startNode = (port: number) =>
+    start(
+      "node",
+      "--no-mdns",
+      `--token=${testToken}`,
+      `--port=${port}`,
+      `--p2p-port=${freePort()}`,
+    );
+  const port = freePort();
+  const ask = async (path: string, init = {}) =>
+    await (await fetchWithToken(`http://127.0.0.1:${port}${path}`, init)).text();
+  const startFromPage = (node: string) =>
+    ask("/ui/node/start", { method: "POST", body: new URLSearchParams({ node }) });
+  const untilListening = () =>
+    until(
+      "the node in node-2",
+      async () => (await holderOf(join(home, "data/node-2")))?.id || undefined,
+    );
   try {
     const other = await lockFolder(join(home, "data/node-1"));
-    start("node", "--no-mdns", `--port=${freePort()}`, `--p2p-port=${freePort()}`);
-    await seen("node node-2").finally(other.release);
-    await run("kill", "--force", "--for=1s", "node-2");
+    startNode(freePort());
+    const id = await untilListening().finally(other.release);
+    const untilState = (state: string) =>
+      until(
+        state,
+        async () =>
+          JSON.parse(await ask("/api/nodes")).items?.some((row) =>
+            row.id === id && row.state === state
+          ),
+      );
+    await seen("phase=seeding");
+    await run("kill", "--force", "--for=1s", id);
     await seen("failure drill: starting in 1");
-    await members(1);
-    await run("kill", "--force", "--for=1h", "node-2");
+    await untilListening();
+
+    startNode(port);
+    await untilState("alive");
+    await run("kill", "--force", "--for=1h", id);
     await seen("failure drill: starting in 1 h");
-    assert.deepEqual(await stopAll(), [0]);
+    await untilState("dead");
+    assert.match(await startFromPage(id), /The node is starting/);
+    await untilState("alive");
+    assert.deepEqual(await stopAll(), [0, 0]);
   } finally {
     await stopAll();
     await Deno.remove(home, { recursive: true });

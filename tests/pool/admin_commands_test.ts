@@ -52,6 +52,8 @@ simulatedTest(
     const { exited } = last.running;
     await run(first, "kill n3 --for 2d", /between 1 second and 1 day/);
     await run(first, "kill n3 --for 1m", /nothing would restart it/);
+    const needless = await first.request("/api/nodes/n3/start", { method: "POST" });
+    assert.match(await needless.text(), /already running/);
     await run(first, "kill n3");
     assert.equal(await exited, "killed");
     last.kill();

@@ -189,6 +189,11 @@ function audited(
       leave: plain("leave"),
       stop: plain("stop"),
       kill: plain("kill"),
+      start: (node) =>
+        ordered(
+          { verb: "start", node, options: { dryRun: false, force: false } },
+          () => actions.start(node),
+        ),
       forget: (node, options) =>
         ordered({ verb: "forget", node, options }, () => actions.forget(node, options)),
       resize: (node, bytes, options) =>

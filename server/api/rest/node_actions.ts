@@ -17,7 +17,7 @@ import { streamOf } from "../../../shared/peer/byte_stream.ts";
 import type { NodeActions, Ordered, OrderOptions } from "../../engine/upkeep/admin/node_actions.ts";
 import { decodeSegments, readJson } from "../http/requests.ts";
 import { jsonLines, type JsonResponse, jsonResponse } from "../http/responses.ts";
-import { type App, pageQuery, route } from "../app/routes.ts";
+import { type App, pageQuery, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { listOf } from "./nodes.ts";
 import { drillBody } from "../../../shared/upkeep/admin/drill.ts";
@@ -64,6 +64,10 @@ export function routeNodeActions(app: App, { nodeActions: actions }: Services): 
       const options = { ...optionsOf(req.url), ...await readJson(req.raw, drillBody) };
       return answerOf(await actions.kill(nodeOf(req.url), options));
     },
+  });
+  routeAction(app, "POST /api/nodes/:id/start", {
+    summary: "Starts a node that was killed for a limited time, or in a container",
+    handle: ({ req }) => actions.start(nodeOf(req.url)),
   });
   route(app, "POST /api/nodes/:id/forget", {
     summary: "Removes an offline node from the pool",

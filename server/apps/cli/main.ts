@@ -58,7 +58,7 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
   }
   const terminal = createTerminal({ json: args.flags.has("json"), quiet: args.flags.has("quiet") });
   const choose = () => connect(args, { verb, signal });
-  const usualWaitMs = Deno.env.get("SKYRING_STAY_DOWN") ? containerStartMs : 0;
+  const usualWaitMs = isInNodeContainer() ? containerStartMs : 0;
   const waitMsMax = verb.waitsForNode?.(args) ? Infinity : usualWaitMs;
   const waiting = { warn: terminal.warn, signal, waitMsMax };
   const { urls, tokens, advice, client } = await waitForNode(choose, waiting);
@@ -80,6 +80,16 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
     throw isGuessed
       ? new Error(`Cannot reach ${urls.join(", ")}: ${advice}`, { cause: error })
       : error;
+  }
+}
+
+/** The image also runs gateways and single commands, beside which no node will start. */
+function isInNodeContainer(): boolean {
+  if (!Deno.env.get("SKYRING_STAY_DOWN")) return false;
+  try {
+    return /skyring(_main\.js)?\0node\0/.test(Deno.readTextFileSync("/proc/1/cmdline"));
+  } catch {
+    return false;
   }
 }
 

@@ -8,22 +8,35 @@ import { readTextFile } from "../../platform/disk/text_file.ts";
 /** With this exit code (EX_TEMPFAIL), a node asks its launcher or service to start it again. */
 export const drillExitCode = 75;
 
-/** The file holds the downtime in milliseconds. It is empty if the node stays down. */
+/** What a killed node leaves for its next start. */
+export interface Drill {
+  /** The node's ID. */
+  readonly id: string;
+  /** The port at which the other nodes last reached it. */
+  readonly p2pPort: number;
+  /** Absent if the node does not start by itself. */
+  readonly downtimeMs?: number;
+}
+
+/** The path of the file, which holds a Drill as JSON. */
 export function killMarkOf(folder: string): string {
   return join(folder, "killed");
 }
 
-/** The downtime of the timed drill that has just killed this folder's node, if there is one. */
-export function readDowntimeMs(folder: string): number | undefined {
-  const mark = killMarkOf(folder);
-  return existsSync(mark) && Number(readTextFile(mark)) || undefined;
+/** The drill that has just killed this folder's node, if there is one. */
+export function readDrill(folder: string): Drill | undefined {
+  try {
+    return JSON.parse(readTextFile(killMarkOf(folder)) ?? "");
+  } catch {
+    return undefined; // The file is missing or incomplete, or 0.8.0 has left an empty one.
+  }
 }
 
-/** The N of the default data folder `node-N` whose node is about to return from a timed drill. */
+/** The N of the default data folder `node-N` whose node is about to restart after a drill. */
 export function findDrillFolder(dataRoot: string): number | undefined {
   for (const name of existsSync(dataRoot) ? readdirSync(dataRoot) : []) {
     const number = /^node-(\d+)$/.exec(name)?.[1];
-    if (number !== undefined && readDowntimeMs(join(dataRoot, name))) return Number(number);
+    if (number !== undefined && readDrill(join(dataRoot, name))) return Number(number);
   }
   return undefined;
 }

@@ -52,6 +52,7 @@ import { createRenameSweep } from "../../engine/files/abandoned_renames.ts";
 import { incompleteMembers } from "../../engine/blocks/place.ts";
 import type { NodeTokens } from "./node_tokens.ts";
 import { isRestartable } from "../launch/start_command.ts";
+import { requestStart } from "./start_requests.ts";
 
 export interface NodeControlOptions extends CommonParts, NodeTokens {
   readonly health: NodeHealth;
@@ -154,6 +155,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     obey: (order) => local.obey(order),
     peers: () => reachable(options),
     losses: (query) => lossesOf(lossPorts(options, query.signal), query),
+    requestStart: (id) => startKilledNode(options, id),
     ...memberFacts(options),
   });
   const policies = makePolicies({ ...options, jobs, actions, collect });
@@ -202,6 +204,13 @@ function memberFacts(
       [self, ...netmap.aliveOthers().filter((id) => host.connected().includes(id))]
         .filter((id) => !netmap.profileOf(id)?.report?.cannotVote),
   };
+}
+
+function startKilledNode({ network, tokens }: NodeControlOptions, id: NodeId): Promise<void> {
+  const { netmap, healthFile } = network;
+  const { addresses = [] } = netmap.profileOf(id) ?? healthFile.read().nodes[id] ?? {};
+  const name = netmap.nameOf(id);
+  return requestStart({ id, name, addresses, tokens: [tokens.own, ...tokens.others] });
 }
 
 function collectPorts(options: NodeControlOptions, control: Control): CollectPorts {

@@ -5,7 +5,6 @@
 // A supervised node (its standard input is a pipe of the supervisor) also stops when that pipe
 // ends, so that no node outlives a supervisor that was killed.
 
-import { existsSync } from "node:fs";
 import { type ErrorCode, hasCode, SkyringError } from "../../../shared/base/errors.ts";
 import { type Config, settingsHelp } from "../launch/config.ts";
 import type { ServedCertificate } from "../../api/http/served_certificate.ts";
@@ -24,10 +23,8 @@ import { onStopSignals } from "../../platform/work/system.ts";
 import { isSupervised, supervisorGone } from "../launch/supervisor.ts";
 import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
 import { RecentLog } from "../../platform/work/recent_log.ts";
-import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import { diagnoseFailedOpen } from "../../platform/disk/failed_open.ts";
-import { drillExitCode, killMarkOf, readDowntimeMs } from "../launch/drill_mark.ts";
-import { formatDuration } from "../../../shared/base/units.ts";
+import { exitAbruptly, stayDown, waitOutDrill } from "./downtime.ts";
 
 /**
  * An exit code, or a request to the process. "again": stop the node and start it once more.
@@ -120,20 +117,12 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
     if (config.stayDown && await hasDeparted(seat.lock.folder)) {
       return await stayDown(seat.lock.folder, log);
     }
-    const downtimeMs = readDowntimeMs(seat.lock.folder);
-    if (existsSync(killMarkOf(seat.lock.folder))) {
-      // Without the mark, a manual restart ends the drill.
-      await removeIfThere(killMarkOf(seat.lock.folder));
-      if (downtimeMs !== undefined) {
-        log.warn("staying_down", {
-          help: `failure drill: starting in ${formatDuration(downtimeMs)}`,
-        });
-        if (await isStoppedWithin(downtimeMs)) return 0;
-      } else if (config.stayDown) return await stayDown(seat.lock.folder, log);
-    }
+    const seated = { seat, config, log };
+    const drill = await waitOutDrill(seated);
+    if (drill === "stopped") return 0;
     // These orders were given for the folder as it was then, not for a start months later.
     const later = { ...config, renew: false, newPool: false };
-    for (let settings = downtimeMs === undefined ? config : later;; settings = later) {
+    for (let settings = drill === "none" ? config : later;; settings = later) {
       const node = await start({ config: settings, seat, log });
       await note();
       const { id, bootId, http, line, certificate } = node;
@@ -143,8 +132,8 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
       const told = untilTold(node, log);
       const endNews = announce(node, { seat, config, log });
       const code = await told.finally(endNews);
-      if (code === "killed") return await exitAbruptly(seat, config, log);
-      if (typeof code === "object") return await exitForDrill(seat, { ...code, log });
+      if (code === "killed") return await exitAbruptly(seated, { id });
+      if (typeof code === "object") return await exitAbruptly(seated, { ...code, id });
       await note();
       if (code === 0 && config.stayDown) return await stayDown(seat.lock.folder, log);
       if (code !== "again") return code === "told" ? 0 : code;
@@ -153,55 +142,6 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
   } finally {
     await seat.lock.release();
   }
-}
-
-/**
- * Leaves the data folder and the connections as a crash would. Exit code 0 keeps service managers
- * from restarting the node. A container restarts regardless, so a file tells that start to idle.
- */
-async function exitAbruptly(seat: Seat, config: Config, log: Log): Promise<never> {
-  log.warn("node_killed", { help: "an admin ran a failure drill: start this node again as usual" });
-  try {
-    if (config.stayDown) await Deno.writeTextFile(killMarkOf(seat.lock.folder), "");
-  } catch (error) {
-    log.warn("not_noted", { error });
-  }
-  return Deno.exit(0);
-}
-
-/** The next process waits out the downtime. If the mark cannot be written, it starts at once. */
-async function exitForDrill(
-  { lock }: Seat,
-  { downtimeMs, log }: { readonly downtimeMs: number; readonly log: Log },
-): Promise<never> {
-  log.warn("node_killed", { help: "an admin ran a failure drill: this node will start again" });
-  await Deno.writeTextFile(killMarkOf(lock.folder), String(downtimeMs))
-    .catch((error) => log.warn("not_noted", { error }));
-  return Deno.exit(drillExitCode);
-}
-
-/** Waits, and returns true as soon as a signal or the supervisor asks the process to stop. */
-async function isStoppedWithin(ms: number): Promise<boolean> {
-  const told = Promise.withResolvers<void>();
-  const unlisten = onStopSignals(() => told.resolve());
-  const stopped = Promise.race([told.promise, supervisorGone()]).then(() => true);
-  return await within(stopped, ms).finally(unlisten) === true;
-}
-
-/** Waits for a signal instead of ending, since a restart policy would undo `stop` and `leave`. */
-async function stayDown(folder: string, log: Log): Promise<0> {
-  const told = Promise.withResolvers<void>();
-  const unlisten = onStopSignals(() => told.resolve());
-  const help = await hasDeparted(folder)
-    ? "this node has left its pool: remove its container and its volume"
-    : "this node was stopped: restart its container to start it again";
-  log.warn("staying_down", { help });
-  // Listeners for signals alone keep no process alive.
-  const timer = setInterval(() => {}, stopMsMax);
-  await Promise.race([told.promise, supervisorGone()]);
-  clearInterval(timer);
-  unlisten();
-  return 0;
 }
 
 /** Ends when the node does, or when a signal or the supervisor's end asks it to. */

@@ -235,7 +235,7 @@ async function findNeighbours(config: Config, own: FolderHolder): Promise<readon
     const others = (await holdersIn(config.dataRoot))
       .filter((other) => other.group === config.group && other.bootId !== own.bootId);
     const waiting = isUnsure ||
-      others.some((other) => other.p2p.length === 0 && startedEarlier(other, own));
+      others.some((other) => other.p2p.length === 0 && !other.isDown && startedEarlier(other, own));
     if (!waiting || performance.now() - began > waitMs) return others.flatMap((other) => other.p2p);
     await waitFor(neighbourPollMs);
   }

@@ -38,6 +38,8 @@ const infoSchema = v.object({
   line: v.nullable(v.string()),
   /** Milliseconds since the epoch. */
   startedAt: v.number(),
+  /** True during a failure drill. */
+  isDown: v.optional(v.boolean()),
 });
 
 /** The process that holds a data folder, and its addresses. */

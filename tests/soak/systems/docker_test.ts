@@ -69,6 +69,17 @@ async function checkCompose(box: Box): Promise<void> {
   assert.deepEqual(await nodeIds(), before);
   await box.run("for n in $(seq 30); do echo $n | api files/later/$n -T -; done");
 
+  await box.run("docker exec skyring-node-1-1 skyring kill --force node-3");
+  await box.until("docker logs skyring-node-3-1 2>&1 | grep staying_down");
+  for (const command of ["exec skyring-node-3-1", "run --rm"]) {
+    const said = await box.run(`docker ${command} skyring status 2>&1 || true`);
+    assert.match(said, /no node is running/);
+    assert.doesNotMatch(said, /Waiting/);
+  }
+  await box.until("api health | grep node_expelled");
+  await box.run("api nodes/node-3/start -X POST");
+  await box.until(hasNodes(5));
+
   await box.run(`${commandsUnder("Stop the nodes")} [ -z "$(docker ps -q)" ]`);
   await box.run(commandsUnder("Add nodes"));
   await box.until(`${hasNodes(5)}; api files/sent | cmp - sent`);

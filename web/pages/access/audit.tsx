@@ -74,6 +74,7 @@ const deeds: Readonly<Record<string, string>> = {
   "node.leave": "started the removal of the node",
   "node.restart": "restarted",
   "node.setting": "changed a setting of the node",
+  "node.start": "started the node",
   "node.kill": "killed the node",
   "node.stop": "stopped the node",
   "node.forget": "forgot the node",

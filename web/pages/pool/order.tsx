@@ -479,9 +479,17 @@ function Downtime({ node, stopHref }: OrderView) {
     [60_000, "By itself, after 1 minute"],
     [900_000, "By itself, after 15 minutes"],
     [3_600_000, "By itself, after 1 hour"],
+    [86_400_000, "By itself, after 1 day"],
     ["", "Manually, on its machine"],
   ] as const;
-  return <SelectField label="Start it again" name="downtime" value="900000" options={options} />;
+  return (
+    <>
+      <SelectField label="Start it again" name="downtime" value="900000" options={options} />
+      <p class="caption">
+        If you choose a time, you can also start it earlier from the Nodes page.
+      </p>
+    </>
+  );
 }
 
 function Deed({ view, words }: { readonly view: OrderView; readonly words: OrderWords }) {

@@ -15,6 +15,7 @@ import type { PoolView } from "../base/pool_view.ts";
 import { counted, fileHref } from "../base/words.ts";
 import { quotaPurgeCode } from "../../../shared/upkeep/health/early_purge.ts";
 import { colocatedCode } from "../../../shared/upkeep/health/disk_advice.ts";
+import { startPath } from "./start_help.tsx";
 
 const shownMax = 12;
 
@@ -123,6 +124,9 @@ export function Remedies({ problem, cluster }: ProblemProps) {
   const { code, id, files, forget, nodes } = problem;
   const stopped = (isByDesign(code) ? [] : cluster?.processes ?? [])
     .filter(({ name, state }) => state === "ended" && nodes.some((node) => node.name === name));
+  const offline = !cluster && ["node_down", "node_expelled", "no_quorum"].includes(code)
+    ? nodes
+    : [];
   if (code === "revocation_open") {
     return (
       <div class="acts">
@@ -152,7 +156,7 @@ export function Remedies({ problem, cluster }: ProblemProps) {
           ))}
         </p>
       )}
-      {(stopped.length + forget.length > 0 || isAcceptable(code)) && (
+      {(stopped.length + offline.length + forget.length > 0 || isAcceptable(code)) && (
         <form method="post" action="/ui/health/accept" class="acts">
           {stopped.map(({ name }) => (
             <button
@@ -164,6 +168,9 @@ export function Remedies({ problem, cluster }: ProblemProps) {
             >
               Start {name}
             </button>
+          ))}
+          {offline.map(({ id, name }) => (
+            <a class="btn" href={`${startPath}?node=${id}`}>Start {name}…</a>
           ))}
           {forget.map(({ id, name }) => (
             <a class="btn" href={orderHref(id, "forget")}>Forget {name}…</a>

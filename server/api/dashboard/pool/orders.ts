@@ -31,6 +31,8 @@ import { bytesOf, placementOf, possibleSizes } from "./sizes.ts";
 import { netmapRow } from "../../../../shared/cluster/membership/netmap.ts";
 import { drillBody } from "../../../../shared/upkeep/admin/drill.ts";
 import { checkForm } from "../../http/requests.ts";
+import { StartPage, startPath } from "../../../../web/pages/pool/start_help.tsx";
+import { formPage } from "../base/form_page.ts";
 
 const kinds = ["leave", "stop", "kill", "resize", "forget"] as const;
 /** How long a page waits for the job of `forget` before it shows the job's progress instead. */
@@ -77,6 +79,7 @@ export function routeOrders(app: App, ui: Ui): void {
       }
     });
   }
+  routeStart(app, ui);
   for (const [verb, isOn] of [["accept", true], ["unaccept", false]] as const) {
     app.post(`/ui/health/${verb}`, async () => {
       await ui.services.health.accept(isOn);
@@ -88,6 +91,21 @@ export function routeOrders(app: App, ui: Ui): void {
   app.post("/ui/jobs/cancel", async ({ req }) => {
     await actions.cancel((await readForm(req.raw)).get("id") ?? "");
     return seeOther("/ui/jobs");
+  });
+}
+
+function routeStart(app: App, ui: Ui): void {
+  const start = formPage(app, {
+    ui,
+    path: startPath,
+    done: { started: "The node is starting, and will rejoin the pool." },
+    render: ({ frame, fields, outcome }) =>
+      StartPage({ frame, view: { node: nodeOf(ui, fields.get("node") ?? ""), outcome } }),
+  });
+  start.form(startPath, async ({ fields }) => {
+    const { id } = nodeOf(ui, fields.get("node") ?? "");
+    await ui.services.nodeActions.start(id);
+    return `${startPath}?node=${id}&done=started`;
   });
 }
 
@@ -103,9 +121,10 @@ function nodeOf(ui: Ui, id: string): NodeSnapshot {
   return node;
 }
 
-/** A row for an expelled node, which an operator can still forget. */
+/** A row for an expelled node, which an operator can still start or forget. */
 function formerNode(ui: Ui, id: string): NodeSnapshot | undefined {
-  const named = ui.services.health.report().problems.flatMap(({ forget }) => forget);
+  const { problems, expelled } = ui.services.health.report();
+  const named = [...problems.flatMap(({ forget }) => forget), ...expelled];
   const name = named.find((node) => node.id === id)?.name;
   if (name === undefined) return undefined;
   const member = { id: asNodeId(id), since: 0, capacity: 0, zone: "" };

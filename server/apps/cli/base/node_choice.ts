@@ -25,6 +25,8 @@ import {
 import { firstToPass, probeNode } from "../../../../web/client/node_probe.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Login } from "../../../command/login_file.ts";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 
 const fallback = "http://127.0.0.1:8080";
 const probeMsMax = 5_000;
@@ -88,7 +90,8 @@ export async function chooseNode(options: {
 
 /**
  * Repeats a choice until its folder has a node, and warns once.
- * @throws the signal's reason; the last error once `waitMsMax` has passed
+ * @throws the signal's reason; the last error once `waitMsMax` has passed, or at once if there is
+ * such a limit and the node stays down
  */
 export async function waitForNode<Choice>(
   choose: () => Promise<Choice>,
@@ -103,6 +106,7 @@ export async function waitForNode<Choice>(
       return await choose();
     } catch (error) {
       if (!hasCode(error, "unreachable") || waitedMs >= waitMsMax) throw error;
+      if (error.data["isDown"] && waitMsMax < Infinity) throw error;
       if (waitedMs === 0) warn(`${error.message}. Waiting for it`);
     }
     await waitFor(folderPollMs, signal);
@@ -165,10 +169,12 @@ async function holderAt(asked: string, places: PathPlaces): Promise<FolderHolder
   const holder = "path" in read ? await holderOf(read.path) : undefined;
   if ("path" in read && holder?.http) return { ...holder, folder: read.path };
   if (holder === undefined && !/^(?:[./~\\]|[a-z]:\\)/i.test(asked)) return undefined;
-  const state = holder
+  const hasLeft = "path" in read && existsSync(join(read.path, "left"));
+  const isDown = holder?.isDown === true || hasLeft;
+  const state = holder && !isDown
     ? `the node in ${asked} is still starting`
     : `no node is running in ${asked}`;
-  throw new SkyringError("unreachable", `Cannot reach node: ${state}`);
+  throw new SkyringError("unreachable", `Cannot reach node: ${state}`, { data: { isDown } });
 }
 
 /** Whether two URLs mean the same place; all loopback names mean this machine. */

@@ -7,11 +7,9 @@ import type { OwnRecords } from "../../files/own/own_records.ts";
 
 const shape = v.object({
   /** Whether links and access keys have been carried over too. */
-
   isFinished: v.boolean(),
   /** The IDs of the edge keys to revoke. A resumed revocation must spare their replacements. */
   edgeKeys: v.optional(v.array(v.string())),
-
   /** The checklist items that no admin has marked as done. */
   open: v.array(v.string()),
 });

@@ -228,7 +228,16 @@ export class AdminTokens {
   }
 }
 
-async function readState({ folder, log }: AdminTokenOptions): Promise<State | undefined> {
+/** The pool's token as a data folder last knew it. */
+export async function readPoolToken(
+  place: Pick<AdminTokenOptions, "folder" | "log">,
+): Promise<string | undefined> {
+  return (await readState(place))?.claim.token;
+}
+
+async function readState(
+  { folder, log }: Pick<AdminTokenOptions, "folder" | "log">,
+): Promise<State | undefined> {
   const bytes = await readIfThere(join(folder, poolTokenFile));
   if (bytes === undefined) return undefined;
   const state = parseJsonAs(stateShape, bytes);

@@ -47,6 +47,8 @@ export interface NodeActions extends KnownJobs {
   stop(node: string, options: OrderOptions): Promise<Ordered>;
   /** Stops a node as if it had crashed. Needs `force` if reads or writes would then fail. */
   kill(node: string, options: OrderOptions): Promise<Ordered>;
+  /** Ends the failure drill of a killed node, even if the pool has removed it meanwhile. */
+  start(node: string): Promise<void>;
   resize(node: string, bytes: number, options: OrderOptions): Promise<Ordered>;
   forget(node: string, options: Omit<ForgetRequest, "id">): Promise<Forgotten>;
   cancel(id: string): Promise<JobSnapshot>;
@@ -71,6 +73,7 @@ export interface NodeActionsOptions extends KnownJobPorts, ForgetPorts {
   readonly look: () => NodeLook;
   readonly settings: readonly NodeSetting[];
   readonly obey: (order: Order) => Promise<ControlReply>;
+  readonly requestStart: (id: NodeId) => Promise<void>;
   /** Whether some members reach each other only through this one. */
   readonly isOnlyRelay: (id: NodeId) => boolean;
   /** Whether a member is offline, or some block may have too few copies. */
@@ -112,6 +115,7 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
     stop: (node, given) =>
       order(resolveToEnd(options, node, given), { kind: "stop", dryRun: given.dryRun }),
     kill: (node, given) => kill({ ...options, order }, resolve(options, node), given),
+    start: (node) => start(options, node),
     resize: (node, bytes, { dryRun, force }) =>
       order(resolve(options, node), { kind: "resize", bytes, dryRun, force }),
     forget: async (node, given) => await forget({ ...given, id: resolvePast(options, node) }),
@@ -179,6 +183,14 @@ async function kill(
     if (refusal) throw new SkyringError("conflict", refusal, { data: { needs: "confirmation" } });
   }
   return await order({ kind: "stop", dryRun, kill: true });
+}
+
+async function start(options: NodeActionsOptions, node: string): Promise<void> {
+  const id = resolvePast(options, node);
+  if (options.voting().includes(id)) {
+    throw new SkyringError("conflict", `Cannot start ${options.nameOf(id)}: it is already running`);
+  }
+  await options.requestStart(id);
 }
 
 function refusalOf(...planned: Parameters<typeof assertOrder>): Pick<MovePlan, "refusal"> {

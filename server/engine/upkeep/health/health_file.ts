@@ -28,8 +28,11 @@ export interface HealthFile {
 }
 
 const memoryShape = v.object({
-  /** By id: the node's name, and the last epoch that it reported. */
-  nodes: v.record(v.string(), v.object({ name: v.string(), epoch: v.number() })),
+  /** By id: the node's name, and the last epoch and addresses that it reported. */
+  nodes: v.record(
+    v.string(),
+    v.object({ name: v.string(), epoch: v.number(), addresses: v.optional(v.array(v.string())) }),
+  ),
   acceptance: v.optional(acceptanceShape),
   badBlocks: v.optional(
     v.object({ found: v.number(), lastAt: v.number(), unrepaired: v.array(v.string()) }),

@@ -299,7 +299,9 @@ export class HealthWatch implements PoolHealth {
     ids.delete(netmap.self);
     return Object.fromEntries([...ids].flatMap((id) => {
       const known = netmap.profileOf(id) ?? file.read().nodes[id];
-      return known === undefined ? [] : [[id, { name: known.name, epoch: known.epoch }]];
+      if (known === undefined) return [];
+      const { name, epoch, addresses = [] } = known;
+      return [[id, { name, epoch, addresses: [...addresses] }]];
     }));
   }
 }

@@ -1,0 +1,97 @@
+// A node's process while the node itself is down: during a failure drill, and in a container whose
+// restart policy would undo `stop` and `leave`.
+
+import { existsSync } from "node:fs";
+import { formatDuration } from "../../../shared/base/units.ts";
+import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
+import { readPoolToken } from "../../engine/upkeep/admin/admin_tokens.ts";
+import { removeIfThere } from "../../platform/disk/durable_file.ts";
+import type { Log } from "../../platform/work/log.ts";
+import { onStopSignals } from "../../platform/work/system.ts";
+import { type Drill, drillExitCode, killMarkOf, readDrill } from "../launch/drill_mark.ts";
+import { supervisorGone } from "../launch/supervisor.ts";
+import type { CommonParts } from "./engine_parts.ts";
+import { listenForStart } from "./start_requests.ts";
+
+type Seated = Pick<CommonParts, "config" | "seat" | "log">;
+
+const keepAliveMs = 60_000;
+
+/**
+ * Leaves the data folder and the connections as a crash would. Exit code 0 keeps service managers
+ * from restarting the node. A container restarts regardless, so a file tells that start to wait.
+ */
+export async function exitAbruptly(
+  { seat, config, log }: Seated,
+  killed: Omit<Drill, "p2pPort">,
+): Promise<never> {
+  const isTimed = killed.downtimeMs !== undefined;
+  const next = isTimed ? "this node will start again" : "start this node again as usual";
+  log.warn("node_killed", { help: `an admin ran a failure drill: ${next}` });
+  if (isTimed || config.stayDown) {
+    const drill: Drill = { ...killed, p2pPort: seat.p2pPort };
+    await Deno.writeTextFile(killMarkOf(seat.lock.folder), JSON.stringify(drill))
+      .catch((error) => log.warn("not_noted", { error }));
+  }
+  return Deno.exit(isTimed ? drillExitCode : 0);
+}
+
+/** If the node was killed, waits until its drill has ended or the process is told to stop. */
+export async function waitOutDrill(seated: Seated): Promise<"none" | "ended" | "stopped"> {
+  const { seat, config, log } = seated;
+  const { folder } = seat.lock;
+  if (!existsSync(killMarkOf(folder))) return "none";
+  const drill = readDrill(folder);
+  // Without the file, a manual restart ends the drill.
+  await removeIfThere(killMarkOf(folder));
+  const downtimeMs = drill?.downtimeMs;
+  if (downtimeMs === undefined && !config.stayDown) return "none";
+  await publishDown(seated);
+  const ended = Promise.withResolvers<void>();
+  const token = await readPoolToken({ folder, log }) ?? seat.token;
+  const listener = { host: config.host, token, log, onStart: ended.resolve };
+  const closePort = drill && config.control === "any"
+    ? await listenForStart({ ...listener, id: drill.id, port: drill.p2pPort })
+    : undefined;
+  const timer = downtimeMs === undefined ? undefined : setTimeout(ended.resolve, downtimeMs);
+  const help = downtimeMs === undefined
+    ? "failure drill: start this node from the dashboard, or restart its container"
+    : `failure drill: starting in ${formatDuration(downtimeMs)}`;
+  const outcome = await idle(log, { help, until: ended.promise });
+  clearTimeout(timer);
+  await closePort?.();
+  if (outcome === "ended") await seat.lock.publish(seat.info);
+  return outcome;
+}
+
+/** Tells commands and other nodes on this machine not to wait for this node. */
+function publishDown({ seat, log }: Seated): Promise<void> {
+  return seat.lock.publish({ ...seat.info, isDown: true })
+    .catch((error) => log.warn("not_noted", { error }));
+}
+
+/** Waits for a signal instead of exiting. */
+export async function stayDown(folder: string, log: Log): Promise<0> {
+  const help = await hasDeparted(folder)
+    ? "this node has left its pool: remove its container and its volume"
+    : "this node was stopped: restart its container to start it again";
+  await idle(log, { help });
+  return 0;
+}
+
+async function idle(
+  log: Log,
+  { help, until }: { readonly help: string; readonly until?: Promise<void> },
+): Promise<"ended" | "stopped"> {
+  const { promise, resolve } = Promise.withResolvers<"ended" | "stopped">();
+  const unlisten = onStopSignals(() => resolve("stopped"));
+  void supervisorGone().then(() => resolve("stopped"));
+  void until?.then(() => resolve("ended"));
+  log.warn("staying_down", { help });
+  // Listeners for signals alone keep no process alive.
+  const timer = setInterval(() => {}, keepAliveMs);
+  const outcome = await promise;
+  clearInterval(timer);
+  unlisten();
+  return outcome;
+}
