@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { checkout } from "../../e2e/node_child.ts";
 import { until } from "../../e2e/until.ts";
 
-const commandSecondsMax = 600;
 const token = "token-of-the-systems-tests";
 const prelude = `set -eu -o pipefail
 SKYRING="$DENO run --quiet -A --no-config --no-lock $PACKAGE/skyring_main.js"
@@ -27,6 +26,7 @@ export interface Started {
 export class Box {
   /** Shell code that comes before each script. */
   prelude = prelude;
+  commandSecondsMax = 600;
   readonly folder: string;
   readonly #holder: Deno.ChildProcess;
   readonly #running: Promise<number>[] = [];
@@ -53,7 +53,10 @@ export class Box {
 
   /** Runs a script that must succeed. @returns its output and errors */
   async run(script: string): Promise<string> {
-    const { ended, log } = this.start(`timeout ${commandSecondsMax} bash -c "$SCRIPT"`, script);
+    const { ended, log } = this.start(
+      `timeout ${this.commandSecondsMax} bash -c "$SCRIPT"`,
+      script,
+    );
     assert.equal(await ended, 0, `${script}\n${log()}`);
     return log();
   }
@@ -67,7 +70,7 @@ export class Box {
   async until(script: string): Promise<void> {
     let last = "";
     await until(script, () => this.run(script).then(() => true, (error) => !(last = `${error}`)), {
-      withinMs: commandSecondsMax * 1_000 / 2,
+      withinMs: this.commandSecondsMax * 1_000 / 2,
       everyMs: 500,
       detail: () => last,
     });

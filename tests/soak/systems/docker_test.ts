@@ -93,6 +93,7 @@ Deno.test({
   ),
   fn: async (test) => {
     await using box = await Box.open({ hasPackage: false });
+    box.commandSecondsMax = 1_800; // One block of the manual builds the image and starts a pool.
     await using _engine = await startDocker(box);
     await box.run(`head -c 3000000 /dev/urandom > sent; mkdir tree
       cp -r $CHECKOUT/{Dockerfile,.dockerignore,compose.yaml,deno.json,deno.lock,LICENSE} tree
