@@ -13,7 +13,7 @@ import type { Log } from "../../platform/work/log.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
 import { publishWithChain, readProcessConfig } from "../launch/process_config.ts";
-import { type Seat, takeSeat } from "./seat.ts";
+import { takeSeat } from "./seat.ts";
 import { noteUsedFolder, requireUsedFolder, withEmptyPoolWarning } from "./used_folders.ts";
 import { announce, type NodeFace } from "./node_output.ts";
 import { createProcessLog, isForPerson, isRelayed, tellPerson } from "../launch/process_output.ts";

@@ -77,7 +77,7 @@ export const stopVerb: Verb = {
   help: "stops a node without removing it",
   examples: ["stop node-3"],
   operands: [1, 1],
-  flags: { "dry-run": "switch", "force": "switch" },
+  flagHelp: { ...dryRunHelp, "--force": "stops the node even if it is the only relay" },
   run: (command) => order(command, { method: "POST", verb: "stop" }),
 };
 
@@ -87,8 +87,11 @@ export const killVerb: Verb = {
   usage: "kill [--dry-run] [--force] [--for TIME] NODE",
   help: "ends a node as if it had crashed, as a failure drill",
   examples: ["kill --dry-run node-3", "kill --dry-run --for 15m node-3"],
-  flags: { ...stopVerb.flags, for: "value" },
-  flagHelp: { "--for TIME": "starts the node again after this time, at most one day" },
+  flagHelp: {
+    ...dryRunHelp,
+    "--force": "continues even if reads or writes would then fail",
+    "--for TIME": "starts the node again after this time, at most one day",
+  },
   async run(command) {
     const downtime = command.args.flags.get("for");
     if (downtime !== undefined) return await killFor(command, downtime);
