@@ -16,10 +16,26 @@ import { conditions, rangeOf } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
 import type { Listing, Survey } from "./sync_survey.ts";
+import type { FolderChoice } from "../../shared/team/computers/sync_settings.ts";
 
 const isInside = "name >= ?1 AND name < ?2";
 const hasChanged = `name IN (SELECT name FROM dirty WHERE ${isInside})`;
 const isMissing = "name NOT IN (SELECT name FROM local)";
+
+/** A choice's folder relative to the synced folder, or undefined if it is outside. */
+export function innerName({ folder }: Pass, choice: FolderChoice): string | undefined {
+  const prefix = `${folder}/`.normalize("NFC");
+  const name = choice.folder.normalize("NFC");
+  return name.startsWith(prefix) ? name.slice(prefix.length) : undefined;
+}
+
+/** The subfolders that the user has deselected, but that the sync state does not list yet. */
+export function pendingDeselections(pass: Pass): string[] {
+  return (pass.host.choices?.() ?? []).flatMap((choice) => {
+    const name = innerName(pass, choice);
+    return name && choice.action !== "select" ? [name] : [];
+  });
+}
 
 /** Flags the files that have vanished from deselected folders. Call it after a scan. */
 export function flagMissingFiles({ deselected, database }: SyncState): void {

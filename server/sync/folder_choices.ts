@@ -1,8 +1,14 @@
 // Applies the user's requests to select, deselect or free a subfolder during a sync pass.
 
 import { deselectFolder, isInAny, selectFolder } from "../../shared/sync/folder_selection.ts";
-import { folderActions, type FolderChoice } from "../../shared/team/computers/sync_settings.ts";
-import { flagMissingFiles, isBeingRenamed, settleDeselected } from "./deselected_folders.ts";
+import { folderActions } from "../../shared/team/computers/sync_settings.ts";
+import {
+  flagMissingFiles,
+  innerName,
+  isBeingRenamed,
+  pendingDeselections,
+  settleDeselected,
+} from "./deselected_folders.ts";
 import { freeFolder } from "./free_space.ts";
 import { rangeOf } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
@@ -41,10 +47,7 @@ export function requireUsualArguments(
  * deselection is still pending, because a rename that is applied first would change their names.
  */
 export function protectMissingFiles(pass: Pass): void {
-  const pending = (pass.host.choices?.() ?? []).flatMap((choice) => {
-    const name = innerName(pass, choice);
-    return name && choice.action !== "select" ? [name] : [];
-  });
+  const pending = pendingDeselections(pass);
   flagMissingFiles({ ...pass.state, deselected: [...pass.state.deselected, ...pending] });
 }
 
@@ -101,11 +104,6 @@ export async function applyChoices(
 /** The message for selecting a folder inside a deselected one. */
 export function selectedWithParents(folder: string): string {
   return `selected ${folder}, and its parent folders' own files and future subfolders`;
-}
-
-function innerName({ folder }: Pass, choice: FolderChoice): string | undefined {
-  const [prefix, name] = [`${folder}/`.normalize("NFC"), choice.folder.normalize("NFC")];
-  return name.startsWith(prefix) ? name.slice(prefix.length) : undefined;
 }
 
 function changeSelection(

@@ -6,7 +6,7 @@
 // Whenever a known entry vanishes or appears elsewhere, the scanner therefore rereads each folder
 // whose timestamps have changed. It repeats this until it finds no further move.
 
-import { join, relative } from "node:path";
+import { join, relative, resolve } from "node:path";
 import { lastSegment } from "../../shared/base/name.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import { foldCase } from "../../shared/sync/name_clashes.ts";
@@ -16,6 +16,7 @@ import {
   isFolder,
   isSameStamp,
   parentFolder,
+  topOf,
 } from "../../shared/sync/sides.ts";
 import { readStart } from "../platform/disk/text_file.ts";
 import { sha256, toHex } from "../../shared/base/hash.ts";
@@ -134,6 +135,29 @@ export class LocalScanner {
     this.#scanned = undefined;
     this.#reported.clear();
     this.#moved.clear();
+  }
+
+  /** Whether a pattern matches an entry, including patterns added since the last scan. */
+  ignoresNow(entry: LocalEntry): boolean {
+    if (this.rules.ignores(entry.inner)) return true;
+    const parents = parentsOf(entry);
+    const isCurrent = parents.every(({ folder }) => {
+      const path = join(folder, ignoreFileName);
+      return infoAt(path) === undefined
+        ? !this.#controls.has(path)
+        : this.#controls.get(path)?.hash === hashOfControl(path);
+    });
+    if (isCurrent) return false;
+    const rules = ignoreRulesOf(this.#command, { hasLitter: true });
+    for (const parent of parents) addIgnoreFile(rules, parent);
+    return rules.ignores(entry.inner);
+  }
+
+  /** Whether a list of withheld files on the disk names an entry, or one of its folders. */
+  withholdsNow(entry: LocalEntry): boolean {
+    return parentsOf(entry).some(({ folder, above }) =>
+      topOf(entry.inner.slice(above.length), new Set(readUnsent(folder))) !== undefined
+    );
   }
 
   /** How the disk that is mounted at a path treats names and permissions. */
@@ -353,6 +377,15 @@ export class LocalScanner {
 /** Returns the disk path of the file or folder that a row of the `local` table describes. */
 export function pathOfRow(root: string, [name, row]: readonly [string, LocalRow]): string {
   return join(root, row.spelling ?? bare(name));
+}
+
+/** The path and name of each folder above an entry, starting with the synced folder. */
+function parentsOf({ inner, path }: LocalEntry): { folder: string; above: string }[] {
+  const names = ["", ...foldersAbove(inner)];
+  return names.map((above, depth) => ({
+    above,
+    folder: resolve(path, "../".repeat(names.length - depth)),
+  }));
 }
 
 /**

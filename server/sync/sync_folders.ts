@@ -21,6 +21,9 @@ import { readOnlyReason } from "./sync_host.ts";
 import type { Pass } from "./sync_pass.ts";
 import { loadSides, type Survey } from "./sync_survey.ts";
 import { recordAbsentFolders } from "./absent_folders.ts";
+import { awaitsMissedRenames } from "./sync_state.ts";
+import { requireSendable } from "./upload_guard.ts";
+import { ChangedMeanwhile } from "../transfer/local/local_entry.ts";
 
 /**
  * Applies local folder renames to the pool.
@@ -49,7 +52,8 @@ export async function sendLocalRenames(
     count = open.length;
     open = open.filter(({ from, to }) => {
       const why = refused.get(from);
-      const isBusy = running.some((name) => name.startsWith(from) || name.startsWith(to));
+      const isBusy = awaitsMissedRenames(state) ||
+        running.some((name) => name.startsWith(from) || name.startsWith(to));
       if (!why && !isBusy && isFree(from) && isFree(to)) return why === undefined;
       if (isFree(to)) held.set(bare(to), { why: why || undefined, isFault: Boolean(why) });
       if (isFree(from)) held.set(bare(from), {});
@@ -57,7 +61,7 @@ export async function sendLocalRenames(
     });
   }
   for (const rename of nextRenames(open, takenInPool(state.database))) {
-    if (!await pass.remote.hasNewRenames()) await renameInPool(pass, rename);
+    if (!await pass.remote.hasNewRenames()) await renameInPool(pass, rename, sides);
   }
   return open.length > 0 ? undefined : held;
 }
@@ -122,7 +126,11 @@ function findLocalRenames(database: StateDatabase): FolderRename[] {
     .sort((one, other) => foldersAbove(one.to).length - foldersAbove(other.to).length);
 }
 
-async function renameInPool(pass: Pass, rename: FolderRename): Promise<void> {
+async function renameInPool(
+  pass: Pass,
+  rename: FolderRename,
+  { here }: Pick<Survey, "here">,
+): Promise<void> {
   const { command, folder, refused, state, state: { database } } = pass;
   const [from, to] = [`${folder}/${rename.from}`, `${folder}/${rename.to}`];
   if ([from, to].some((name) => pass.host.isReadOnly?.(name))) {
@@ -134,6 +142,7 @@ async function renameInPool(pass: Pass, rename: FolderRename): Promise<void> {
     if ([...foldersAbove(rename.to), rename.to].some((name) => database.remote.has(bare(name)))) {
       throw new SkyringError("exists", "the pool has a file in its place");
     }
+    requireSendable(pass, { name: rename.to, from: rename.from, here, isFolderRename: true });
     const { stayed: [stayed], carried = [], ended = [] } = await command.client.files
       .move(from, to, { confirm, ...pass.remote.condition });
     if (stayed !== undefined) throw new SkyringError("conflict", stayed.detail);
@@ -157,8 +166,10 @@ async function renameInPool(pass: Pass, rename: FolderRename): Promise<void> {
       await move(true);
     });
   } catch (error) {
-    // Another client renamed a folder on this path first. Abandon this rename, so sync plans again.
-    if (hasCode(error, "precondition_failed") && error.data["renamed"]) {
+    // A folder on this path has changed on either side. Abandon this rename, so sync plans again.
+    const isOvertaken = hasCode(error, "precondition_failed") && error.data["renamed"];
+    if (isOvertaken || error instanceof ChangedMeanwhile) {
+      pass.scanner.report([rename.from, rename.to]);
       return void state.requested.pop();
     }
     if (!isRefusal(error) || isFailureOfPool(error)) throw error;
@@ -166,7 +177,7 @@ async function renameInPool(pass: Pass, rename: FolderRename): Promise<void> {
     // The pool cannot move `a/b/` onto `a/` in one step if `a/b/b/` exists.
     if (hasCode(error, "bad_request") && from.startsWith(to)) {
       const between = temporaryName(rename.to, takenInPool(database));
-      return await renameInPool(pass, { ...rename, to: between });
+      return await renameInPool(pass, { ...rename, to: between }, { here });
     }
     // A freed folder is missing locally too, but the user has not removed it to make way.
     const [isInside, ...bounds] = within(rename.to);

@@ -171,6 +171,11 @@ export function isStalled({ activeAt }: PoolRename): boolean {
   return Math.abs(Date.now() - activeAt) > stalledMs;
 }
 
+/** Whether any folder may have been renamed: a gap is examined only after the queued renames. */
+export function awaitsMissedRenames({ hasFeedGap, renames }: SyncState): boolean {
+  return hasFeedGap && renames.some(({ isCommitted }) => isCommitted);
+}
+
 /** Loads the state. `pool` is "" if the folder was never synced. */
 export function loadState(database: StateDatabase): SyncState {
   const json = database.settings.get(settingsKey)?.json ?? '{"pool":""}';

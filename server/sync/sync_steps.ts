@@ -41,6 +41,7 @@ import { isSmallIgnoreFile } from "./sync_unsent.ts";
 import type { SyncState } from "./sync_state.ts";
 import type { Survey } from "./sync_survey.ts";
 import type { LinkOptions } from "../../web/client/files.ts";
+import { isExcluded, requireSendable } from "./upload_guard.ts";
 
 /** What all steps of a round share. */
 export interface Round extends Pass {
@@ -229,7 +230,9 @@ async function renameInPool(
   { name: formerly, cid }: KnownFile,
   { to, ...options }: LinkOptions & { readonly to: string },
 ): Promise<KnownFile> {
-  const { command: { client }, remote } = round;
+  const { command: { client }, remote, folder, survey: { here } } = round;
+  const innerOf = (name: string) => name.slice(folder.length + 1).normalize("NFC");
+  requireSendable(round, { name: innerOf(to), from: innerOf(formerly), here });
   const move = { ...options, ...remote.condition, formerly, move: true };
   const file = stored(round, await client.files.link(to, cid, move));
   remote.record({ name: formerly, file: null });
@@ -246,20 +249,31 @@ async function push(round: Round, name: string): Promise<string> {
   const source = { name: await composedName(round, name), local };
   const hashes = survey.hashes.get(name) ?? new Map();
   const cid = await syncedCidOf(command, found, { database: round.state.database, hashes });
-  const onRetry = () => {
-    requireSameFolders(round, name);
+  const outgoing = { name, here: survey.here };
+  const beforeSending = () => {
+    requireSendable(round, outgoing);
     // The planned file may have been renamed, and its successor must not get its ID.
     const isOther = found.inode && found.born && !isSameIdentity(found, entryAt(found.path));
     if (old !== undefined && isOther) throw changedMeanwhile(found.path);
   };
-  if (cid !== undefined) onRetry();
+  // A folder that was renamed locally during the upload is renamed in the pool afterwards.
+  const beforeLastBytes = () => {
+    if (isExcluded(round, outgoing)) throw changedMeanwhile(found.path);
+  };
   const deed = cid === undefined ? { deed: "send" } as const : { deed: "name", cid } as const;
   const task = { source, name: source.name, size: local.size, ...deed };
   const onlyIf = old === undefined ? "absent" as const : { cid: old.cid };
   let keptBytes = 0;
   const onKept = (bytes: number) => void (keptBytes = bytes);
   const counting = { progress, onKept, onUnsent: () => onKept(local.size) };
-  const upload = { task, encrypt: undefined, onlyIf, onRetry, hashes, isBatched: true };
+  const upload = {
+    task,
+    encrypt: undefined,
+    onlyIf,
+    hashes,
+    guard: { beforeSending, beforeLastBytes },
+    isBatched: true,
+  };
   const file = await send(command, { ...upload, ...counting, ...round.remote.condition }).catch(
     (error) => {
       throw infoAt(found.path) === undefined ? changedMeanwhile(found.path) : error;

@@ -42,6 +42,14 @@ const unaskedLeft = new WeakMap<Command, number>();
 /** A file that changed while it was read is tried this often, unless it is large. */
 const attemptsMax = 3;
 
+/** Checks that cancel an upload by throwing a CliFailure, before anything is stored. */
+interface UploadGuard {
+  /** Called before each request that names the content, and each time that the file is opened. */
+  beforeSending(): void;
+  /** Called before the last piece of a file that is read in several pieces. */
+  beforeLastBytes(): void;
+}
+
 /** How one file is pushed. */
 export interface PushOptions extends Pick<WriteOptions, "unlessRenamed"> {
   readonly task: Task;
@@ -56,8 +64,7 @@ export interface PushOptions extends Pick<WriteOptions, "unlessRenamed"> {
   readonly onKept?: (bytes: number) => void;
   /** Called if the file grew meanwhile, so that only its beginning is stored. */
   readonly onGrown?: () => void;
-  /** Called before retrying the upload of a changed file. It throws if the file was replaced. */
-  readonly onRetry?: () => void;
+  readonly guard?: UploadGuard;
   /** Whether the file was looked at anew just now, because it had changed. */
   readonly isAgain?: boolean;
   /** Whether a small file may share a request with others. */
@@ -75,7 +82,6 @@ export async function pushLatest(command: Command, options: PushOptions): Promis
       if (attempt >= (local.size > rereadBytesMax ? 2 : attemptsMax)) throw error;
       const info = await statLocal(local.path);
       if (!info.isFile) throw error;
-      options.onRetry?.();
       const latest = { ...entryOf(local.path, { inner: local.inner, info }), mode: local.mode };
       task = { ...task, source: { ...task.source, local: latest } };
     }
@@ -90,7 +96,7 @@ export async function pushFile(
   command: Command,
   given: PushOptions,
 ): Promise<FileInfo> {
-  const { task, encrypt, progress, onlyIf, onUnsent, onGrown = () => undefined } = given;
+  const { task, encrypt, progress, onlyIf, guard, onUnsent, onGrown = () => undefined } = given;
   const { args: { flags }, client } = command;
   const { source, name } = task;
   const options = {
@@ -110,6 +116,7 @@ export async function pushFile(
     ? undefined
     : await knownCid(command, source, given.isAgain ? undefined : given.hashes);
   if (known !== undefined) {
+    guard?.beforeSending();
     const file = await client.files.link(name, known, options).catch(sendInstead);
     if (file !== undefined) {
       progress.skip(source.local?.size ?? 0);
@@ -120,7 +127,8 @@ export async function pushFile(
   let [sent, most, kept] = [0, 0, 0];
   const growth = { onGrown, mayHaveGrown: given.isAgain === true };
   const batch = given.isBatched && task.size <= batchedBytesMax;
-  const stored = await client.files.put(name, await contentOf(source, { growth, isWhole: batch }), {
+  const content = await contentOf(source, { growth, guard, isWhole: batch });
+  const stored = await client.files.put(name, content, {
     ...options,
     batch,
     encrypt,
@@ -183,21 +191,36 @@ function sendInstead(error: unknown): undefined {
   if (!hasCode(error, "unavailable", "not_found")) throw error;
 }
 
+interface Reading {
+  readonly growth: Growth;
+  readonly guard: UploadGuard | undefined;
+}
+
 async function contentOf(
   { local }: Source,
-  { growth, isWhole }: { readonly growth: Growth; readonly isWhole: boolean | undefined },
+  { isWhole, ...reading }: Reading & { readonly isWhole: boolean | undefined },
 ): Promise<Content> {
   if (local === undefined) return readStdin();
   const kind = kindOf(local);
+  if (kind === "file" && isWhole) return joined(await Array.fromAsync(readFile(local, reading)));
+  reading.guard?.beforeSending();
   if (kind === "folder") return new Uint8Array(0);
   if (kind === "link") return targetOf(local.path);
-  if (isWhole) return joined(await Array.fromAsync(readFile(local, growth)));
-  return { size: local.size, stream: () => ReadableStream.from(readFile(local, growth)) };
+  return { size: local.size, stream: () => ReadableStream.from(readFile(local, reading)) };
 }
 
-async function* readFile(local: LocalEntry, growth: Growth): AsyncGenerator<Uint8Array> {
+async function* readFile(
+  local: LocalEntry,
+  { growth, guard }: Reading,
+): AsyncGenerator<Uint8Array> {
   try {
-    yield* readSteady(local, growth);
+    guard?.beforeSending();
+    let done = 0;
+    for await (const piece of readSteady(local, growth)) {
+      if (done > 0 && done + piece.length === local.size) guard?.beforeLastBytes();
+      done += piece.length;
+      yield piece;
+    }
   } catch (cause) {
     throw cause instanceof CliFailure ? cause : localFailure(local.path, cause);
   }

@@ -8,12 +8,16 @@ interface Mutant extends Patch {
   readonly invariant: Invariant;
   /** The scenario in which it violates the invariant, whatever the seed. */
   readonly scenario: string;
+  /** Whether the upload guard makes this bug harmless, so that it must be disabled too. */
+  readonly isGuarded?: true;
 }
 
 const smallBatches = { file: "sync_pass.ts", from: "batchSize: 1_500", to: "batchSize: 6" };
+const noGuard = { file: "upload_guard.ts", from: "!isSendable", to: "false" };
 const loaded = new Map<Patch, Verb>();
 
 export const syncMutants: Readonly<Record<string, Mutant>> = {
+  "trust-the-plan": { ...noGuard, invariant: "ignored", scenario: "pattern-added-after-planning" },
   "replace-unchecked": {
     file: "sync_steps.ts",
     from: "await requireContent(command, { path: sideOf(survey.here, name).path, content });",
@@ -23,8 +27,8 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
   },
   "upload-unconditionally": {
     file: "sync_steps.ts",
-    from: "encrypt: undefined, onlyIf,",
-    to: "encrypt: undefined,",
+    from: 'old === undefined ? "absent" as const : { cid: old.cid }',
+    to: "undefined",
     invariant: "loss",
     scenario: "edit-during-upload",
   },
@@ -98,6 +102,7 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     to: "",
     invariant: "audience",
     scenario: "swap-and-saves-during-upload",
+    isGuarded: true,
   },
   "saves-wait": {
     file: "step_runner.ts",
@@ -119,6 +124,7 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     to: "",
     invariant: "ignored",
     scenario: "pattern-removed",
+    isGuarded: true,
   },
   "ignore-silently": {
     file: "sync_rounds.ts",
@@ -161,6 +167,7 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     to: "open",
     invariant: "ignored",
     scenario: "pattern-added",
+    isGuarded: true,
   },
   "free-nothing": {
     file: "free_space.ts",
@@ -204,13 +211,13 @@ export function syncInSmallBatches(): Promise<Verb> {
   return syncWith(smallBatches);
 }
 
-async function syncWith(patch: Patch): Promise<Verb> {
+async function syncWith(patch: Patch & Partial<Mutant>): Promise<Verb> {
   if (!loaded.has(patch)) {
     const [module] = await loadBroken({
       name: "sync",
       folders: ["server/sync"],
       patched: "server/sync",
-      patches: [patch],
+      patches: patch.isGuarded ? [patch, noGuard] : [patch],
       files: ["server/apps/cli/verbs/sync_verb.ts"],
     });
     loaded.set(patch, (module as { syncVerb: Verb }).syncVerb);

@@ -14,6 +14,7 @@ import { expectFiles } from "./choices.ts";
 import { type Scenarios, type Scene, swap } from "./scene.ts";
 import { historyLeaks } from "./history_leaks.ts";
 import { searchScenarios } from "./search_scenarios.ts";
+import { guardScenarios } from "./guard_scenarios.ts";
 
 const isLarge = true;
 const [downloading, uploading] = [/^GET \/api\/files\//, /^PUT \/api\/files\//];
@@ -303,6 +304,7 @@ export const scenarios: Scenarios = {
   },
   ...choiceScenarios,
   ...searchScenarios,
+  ...guardScenarios,
   async "pause-during-transfers"({ ledger, ledger: { world }, computer, user, colleague }) {
     const mine = ledger.newText("secret", { isLarge });
     const theirs = ledger.newText("secret", { isLarge });

@@ -1,0 +1,69 @@
+// Decides whether a local file or folder may be sent to the pool. A plan can be hours old when one
+// of its steps runs, so these checks do not trust it: they read the disk and the current state.
+//
+// Invariant: every upload and every move in the pool calls requireSendable() immediately before its
+// request. A refusal changes nothing, and makes sync scan the name and plan it again.
+
+import { isInAny } from "../../shared/sync/folder_selection.ts";
+import { foldersAbove, isFolder, type Step } from "../../shared/sync/sides.ts";
+import { changedMeanwhile } from "../transfer/local/local_entry.ts";
+import { pendingDeselections } from "./deselected_folders.ts";
+import { isReplaced } from "./local_folders.ts";
+import type { Pass } from "./sync_pass.ts";
+import { requirePresent, requireSameRoot } from "./sync_root.ts";
+import type { Survey } from "./sync_survey.ts";
+import { awaitsMissedRenames } from "./sync_state.ts";
+
+/** A local name that is about to be written in the pool. */
+interface Outgoing extends Pick<Step, "name" | "from"> {
+  /** The local entries as they were when the change was planned. */
+  readonly here: Survey["here"];
+  /** Whether a whole folder is renamed. That sends no content, and applies to deselected folders. */
+  readonly isFolderRename?: boolean;
+}
+
+/**
+ * Checks that a name is selected, that no pattern excludes it, and that each of its local folders
+ * is the one that has the same path in the pool.
+ * @throws {ChangedMeanwhile}; {CliFailure} if the whole synced folder was replaced or deselected
+ */
+export function requireSendable(pass: Pass, outgoing: Outgoing): void {
+  requirePresent(pass);
+  requireSameRoot(pass.root, pass.seen);
+  const isSendable = isSelected(pass, outgoing) && hasPlannedFolders(outgoing) &&
+    matchesPoolFolders(pass, outgoing) && !isExcluded(pass, outgoing);
+  if (!isSendable) throw changedMeanwhile(outgoing.name);
+}
+
+/** Whether the ignore files or the lists of withheld files on the disk exclude a name now. */
+export function isExcluded({ scanner }: Pass, { name, here }: Outgoing): boolean {
+  // The temporary name of a swap exists only in the pool.
+  const entry = here.get(name);
+  if (entry === undefined) return false;
+  return scanner.ignoresNow(entry) || !isFolder(name) && scanner.withholdsNow(entry);
+}
+
+function isSelected(pass: Pass, { name, from = name, isFolderRename }: Outgoing): boolean {
+  const deselected = [...pass.state.deselected, ...pendingDeselections(pass)];
+  return isFolderRename || !isInAny(name, deselected) && !isInAny(from, deselected);
+}
+
+/** Whether each folder on the path is still the one that was scanned. */
+function hasPlannedFolders({ name, here }: Outgoing): boolean {
+  return foldersAbove(`${name}.`).every((above) => {
+    const folder = here.get(above);
+    return folder === undefined || !isReplaced(folder);
+  });
+}
+
+/** Whether neither side has renamed a folder on the path without the other side following. */
+function matchesPoolFolders({ state }: Pass, { name, here, isFolderRename }: Outgoing): boolean {
+  if (awaitsMissedRenames(state)) return false;
+  const renaming = state.renames.flatMap(({ from, to }) => [from ?? [], to ?? []].flat());
+  if (isInAny(name, renaming)) return false;
+  return isFolderRename || foldersAbove(name).every((above) => {
+    const local = here.get(above);
+    const known = state.database.folders.get(above);
+    return !local?.born || local.inode === known?.inode && local.born === known.born;
+  });
+}
