@@ -2,7 +2,7 @@
 // Unlike those, they are still scanned and follow folder renames on both sides, so that an unsent
 // edit stays with its folder instead of reaching another folder that takes the name.
 //
-// Invariant: a file that vanishes from a deselected folder is flagged `wasIgnored` before a rename
+// Invariant: a file that vanishes from a deselected folder is flagged `isFreed` before a rename
 // or a selection takes it out of that folder. Its absence therefore never counts as a deletion.
 
 import { formatCount } from "../../shared/base/units.ts";
@@ -12,7 +12,7 @@ import { isInAny } from "../../shared/sync/folder_selection.ts";
 import { bare, isFolder, topOf } from "../../shared/sync/sides.ts";
 import { someOf } from "../command/question.ts";
 import { isTakenByOther } from "./local_folders.ts";
-import { conditions, rangeOf } from "./state_database.ts";
+import { conditions, freedValue, rangeOf } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
 import type { Listing, Survey } from "./sync_survey.ts";
@@ -40,7 +40,7 @@ export function pendingDeselections(pass: Pass): string[] {
 /** Flags the files that have vanished from deselected folders. Call it after a scan. */
 export function flagMissingFiles({ deselected, database }: SyncState): void {
   for (const name of deselected) {
-    const sql = `UPDATE synced SET wasIgnored = 1 WHERE ${hasChanged} AND ${isMissing}`;
+    const sql = `UPDATE synced SET wasIgnored = ${freedValue} WHERE ${hasChanged} AND ${isMissing}`;
     database.run(sql, ...rangeOf(name));
   }
 }
@@ -61,7 +61,6 @@ export function renameDeselected(
       state.database.local.has(name) && !isTakenByOther(state, { name, place: name })
     );
   state.deselected = [...new Set([...before.map((name) => renamed(name, rename)), ...left])];
-  if (hasMoved) state.freed = state.freed.map((name) => renamed(name, rename));
   if (before.some((one) => one.startsWith(rename.from)) || isInAny(rename.from, before)) {
     for (const folder of [rename.from, rename.to]) state.database.markAllDirty(folder);
   }
@@ -78,7 +77,6 @@ export function isBeingRenamed(folder: string, held: Survey["held"]): boolean {
  */
 export function settleDeselected(state: SyncState, held: Survey["held"]): void {
   const { database } = state;
-  unmarkKeptFiles(state, held);
   state.deselected = state.deselected.filter((name) => {
     if (state.hasFeedGap || isBeingRenamed(name, held)) return true;
     const range = rangeOf(name);
@@ -106,23 +104,10 @@ export function settleDeselected(state: SyncState, held: Survey["held"]): void {
   });
 }
 
-/**
- * Clears the flag of the files that --free has kept in a share. Sync would otherwise upload them
- * again if they were deleted in the pool.
- */
-function unmarkKeptFiles(state: SyncState, held: Survey["held"]): void {
-  const { database } = state;
-  state.freed = state.freed.filter((folder) => {
-    // Skip folders whose rename is not synced yet. A file there may have taken the path of one
-    // that --free removed, and clearing that path's flag would delete the removed file in the pool.
-    const kept = database.local.names(`${isInside} AND skipped IS NULL`, ...rangeOf(folder))
-      .filter((name) => !isFolder(name) && topOf(name, held) === undefined);
-    database.run(
-      "UPDATE synced SET wasIgnored = NULL WHERE name IN (SELECT value FROM json_each(?))",
-      JSON.stringify(kept),
-    );
-    return isBeingRenamed(folder, held);
-  });
+/** Converts the flags of the files that 0.8.0 has freed, which it stored as ignored. */
+export function upgradeFreedFlags(state: SyncState): void {
+  const sql = `UPDATE synced SET wasIgnored = ${freedValue} WHERE ${isInside} AND wasIgnored`;
+  for (const folder of state.freed.splice(0)) state.database.run(sql, ...rangeOf(folder));
 }
 
 /** Hides the deselected folders from the planner. */

@@ -60,8 +60,7 @@ export async function applyChoices(
   { held, isHolding }: { readonly held: Survey["held"]; readonly isHolding: boolean },
 ): Promise<boolean> {
   const { host, state, state: { database } } = pass;
-  // An interrupted --free leaves files that are marked as freed but still exist. Correct those
-  // marks before their folder can be selected again.
+  // Forget the files that have left a deselected folder, before it can be selected again.
   if (!isHolding) settleDeselected(state, held);
   const only = host.onlyFolder?.read();
   // A full disk keeps the request pending. Applying it twice would undo later choices.

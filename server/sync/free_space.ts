@@ -1,9 +1,9 @@
 // "Free up space": removes the local files of a deselected folder whose content the pool confirms.
 //
 // Invariant: before a file is removed, the saved state no longer takes its absence for a deletion.
-// The flag for that is `wasIgnored`, which 0.7.0 obeys too. If a full disk cannot store it, the
-// saved state is emptied instead, and is rewritten from memory once there is space. After a crash
-// in between, sync merges both sides, which deletes nothing.
+// The flag for that is `isFreed`. If a full disk cannot store it, the saved state is emptied
+// instead, and is rewritten from memory once there is space. After a crash in between, sync merges
+// both sides, which deletes nothing.
 
 import { undefinedIf } from "../../shared/base/errors.ts";
 import { lastSegment } from "../../shared/base/name.ts";
@@ -19,7 +19,7 @@ import { requireContent } from "../transfer/same_content.ts";
 import { isEvicted } from "./evicted_files.ts";
 import { isReplaced, removeEmptyFolders } from "./local_folders.ts";
 import { pathOfRow } from "./local_scanner.ts";
-import { rangeOf, StateFailure, within } from "./state_database.ts";
+import { freedValue, rangeOf, StateFailure, within } from "./state_database.ts";
 import type { ChoiceOutcome } from "./sync_controls.ts";
 import { createSession, type Pass, type SyncedFolder } from "./sync_pass.ts";
 import { lockRoot, requireSameRoot, seeRoot } from "./sync_root.ts";
@@ -30,7 +30,10 @@ type Freeing = Pick<Pass, "command" | "root" | "folder" | "seen" | "state" | "sc
 /** Frees a scanned subfolder. If the state was only in memory, the caller must reopen it. */
 export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOutcome> {
   const { command, store, state, state: { database } } = pass;
-  database.run("UPDATE synced SET wasIgnored = 1 WHERE name >= ? AND name < ?", ...rangeOf(inner));
+  database.run(
+    `UPDATE synced SET wasIgnored = coalesce(wasIgnored, ${freedValue}) WHERE name >= ? AND name < ?`,
+    ...rangeOf(inner),
+  );
   database.markAllDirty(inner);
   // Discard the saved sync plan. Crash recovery would otherwise clear a file's mark as freed, and
   // its absence could then count as a deletion.
@@ -76,7 +79,6 @@ export async function freeStoppedFolder(
     const state = loadState(opened.database);
     session.scanner.update(state);
     state.needsSpaceCheck = true;
-    state.freed = [...new Set(state.freed).add(inner)];
     return await freeFolder({ ...session, command, state, seen: seeRoot(session.root) }, inner);
   };
   return await attempt().catch((error) => {

@@ -77,10 +77,19 @@ const columns = {
   settings: ["json"],
 } as const;
 
+/**
+ * The value of the column `wasIgnored` that stores `isFreed`. Older releases read any value there
+ * as "ignored", so they never delete a freed file in the pool. They cannot use additional columns.
+ */
+export const freedValue = 2;
+
 /** Shared SQL conditions. SQLite uses a partial index only if a query repeats its condition. */
 export const conditions = {
   isFolder: "substr(name, -1) = '/'",
   mayBeConflict: "instr(name, ' (conflict ') > 0",
+  /** Matches a synced row whose absence from either side would be a deletion. */
+  isTracked: `(wasIgnored IS NULL OR
+    wasIgnored = ${freedValue} AND synced.name IN (SELECT name FROM local))`,
   /** Matches a synced row whose file the pool still has, unchanged, under the same name. */
   isUntouched: `EXISTS (SELECT 1 FROM remote WHERE remote.name = synced.name
     AND remote.cid = synced.cid AND remote.modifiedAt = synced.modifiedAt
@@ -249,6 +258,7 @@ export class Tree<Row extends object> {
   /** Stores a row. @returns whether it differs from the previous one */
   set(name: string, row: Row): boolean {
     const values = columns[this.#table].map((field): SQLInputValue => {
+      if (field === "wasIgnored" && Reflect.get(row, "isFreed")) return freedValue;
       const value = Reflect.get(row, field) as SQLInputValue | boolean | undefined;
       return value === true ? 1 : value === false ? null : value ?? null;
     });
@@ -283,6 +293,7 @@ export class Tree<Row extends object> {
       for (const field of columns[this.#table]) {
         if (stored[field] !== null) row[field] = this.#flags.has(field) || stored[field];
       }
+      if (stored["wasIgnored"] === freedValue) row["isFreed"] = true;
       return [String(stored["name"]), row as Row];
     });
   }

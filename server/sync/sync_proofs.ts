@@ -17,6 +17,7 @@ import type { Pass } from "./sync_pass.ts";
 import type { Listing } from "./sync_survey.ts";
 import { nodeTooOld } from "../../web/client/old_node.ts";
 import { isOlderRelease, oldestPeerVersion } from "../../shared/base/version.ts";
+import { conditions } from "./state_database.ts";
 
 const askedAtOnce = 4;
 const statusShape = fieldsOf(statusAnswer, ["roster", "bootId", "version"]);
@@ -47,7 +48,7 @@ export async function forgetForeignFiles(
   // The pool's folder may have been renamed, or --hide-names has got another passphrase.
   const isAllGone = !state.wereRefused &&
     state.database.number(
-        "SELECT 1 FROM synced CROSS JOIN remote USING (name) WHERE wasIgnored IS NULL LIMIT 1",
+        `SELECT 1 FROM synced CROSS JOIN remote USING (name) WHERE ${conditions.isTracked} LIMIT 1`,
       ) === 0;
   if (!state.isUnbound && !isAllGone) return;
   const cids = new Set([...there.values()].map(({ cid }) => cid));

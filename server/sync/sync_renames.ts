@@ -67,8 +67,8 @@ async function moveSince(
   { folder, state, files }: { folder: string; state: SyncState; files: string },
 ): Promise<{ readonly isMoved: boolean; readonly to: string | null } | undefined> {
   const at = state.database.number(
-    `SELECT coalesce(max(coalesce(modifiedAt, 0)), -1) FROM (${files})
-    WHERE wasIgnored IS NULL AND NOT ${conditions.isFolder}`,
+    `SELECT coalesce(max(coalesce(modifiedAt, 0)), -1) FROM (${files}) AS synced
+    WHERE ${conditions.isTracked} AND NOT ${conditions.isFolder}`,
   );
   return at < 0 ? undefined : await ifKnown(client.folders.movedSince(folder, at));
 }

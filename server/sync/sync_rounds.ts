@@ -374,7 +374,9 @@ function markIgnored({ common, held, rules, left }: Listing): void {
   for (const [name, base] of common) {
     if (!rules.ignores(name) && topOf(name, nested) === undefined) continue;
     if (topOf(name, held) === undefined) common.delete(name);
-    else if (!base.wasIgnored) common.set(name, { ...base, wasIgnored: true });
+    else if (!base.wasIgnored || base.isFreed) {
+      common.set(name, { ...base, wasIgnored: true, isFreed: false });
+    }
   }
 }
 

@@ -32,6 +32,7 @@ import {
   type SyncState,
 } from "./sync_state.ts";
 import { requireUsualArguments, StateReopened } from "./folder_choices.ts";
+import { upgradeFreedFlags } from "./deselected_folders.ts";
 
 /** The context for retrying a sync pass after a pool folder rename or a state database failure. */
 interface Attempt {
@@ -169,6 +170,7 @@ async function bindState(
   state.needsSpaceCheck ||= state.pool === "" || session.restoresMissing;
   state.isCopy ||= session.restoresMissing || !isSameFolder(state.root ?? identity, identity);
   detectRestore(root, state);
+  upgradeFreedFlags(state);
   // A state in memory is later saved as a new file, which must not look like a restore.
   if (opened.unsaved !== undefined) state.stateFile = undefined;
   state.isUnproven ||= opened.isUnproven === true;

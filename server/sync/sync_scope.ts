@@ -10,7 +10,7 @@
 import { foldCase } from "../../shared/sync/name_clashes.ts";
 import { bare, isFolder, parentFolder, type Sides, topOf } from "../../shared/sync/sides.ts";
 import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
-import { rangeOf, type StateDatabase, within } from "./state_database.ts";
+import { conditions, rangeOf, type StateDatabase, within } from "./state_database.ts";
 
 /** A range of changed names to sync together: (after, through]. The last batch has no `through`. */
 export interface Batch {
@@ -20,7 +20,7 @@ export interface Batch {
 
 /** SQL that selects previously synced files that are now missing locally or in the pool. */
 const departures = `SELECT synced.* FROM dirty CROSS JOIN synced USING (name)
-  WHERE wasIgnored IS NULL AND (
+  WHERE ${conditions.isTracked} AND (
     name NOT IN (SELECT name FROM local) OR
     NOT EXISTS (SELECT 1 FROM remote WHERE remote.name = dirty.name))`;
 

@@ -83,7 +83,7 @@ export const settingsShape = v.object({
   restores: v.optional(v.object({ next: number, author: text, settled: v.array(v.string()) })),
   /** The subfolders that this computer does not sync. */
   deselected: list(v.string()),
-  /** The folders that --free processed while their share was stopped. See unmarkKeptFiles(). */
+  /** Written only by 0.8.0: the folders that it freed while their share was stopped. */
   freed: list(v.string()),
   /** The ID of the host's last `onlyFolder` request that `deselected` reflects. */
   selectionId: text,

@@ -93,8 +93,9 @@ export function loadSides(pass: Pass, names: readonly string[]): Listing {
   // Visit folders before their contents, so that an invalid folder name is reported only once.
   for (const name of [...scope].sort()) {
     const base = database.synced.get(name);
-    if (base !== undefined) common.set(name, base);
     loadLocal(pass, { name, sides });
+    if (base?.isFreed && here.has(name)) common.set(name, { ...base, wasIgnored: false });
+    else if (base !== undefined) common.set(name, base);
     loadRemote(pass, { name, sides });
   }
   const disks = database.local.where("disk IS NOT NULL").sort(([a], [b]) => a.length - b.length);
@@ -177,7 +178,7 @@ function countUnplanned(
   const planned = [...common].filter(([name, { wasIgnored }]) => !isFolder(name) && !wasIgnored);
   if (planned.every(([name]) => here.has(name) === there.has(name))) return undefined;
   const files = database.number(
-    `SELECT count(*) FROM synced WHERE wasIgnored IS NULL AND NOT ${conditions.isFolder}`,
+    `SELECT count(*) FROM synced WHERE ${conditions.isTracked} AND NOT ${conditions.isFolder}`,
   );
   const newestAt = database.number("SELECT max(modifiedAt) FROM synced");
   return { files: files - planned.length, newestAt };

@@ -52,6 +52,11 @@ export interface CommonFile extends Content, FileIdentity {
   readonly isRecent?: boolean | undefined;
   /** Nobody watched the name for a while, so its absence on one side is no deletion. */
   readonly wasIgnored?: boolean | undefined;
+  /**
+   * True if the local file may have been removed to free space. That excuses only its local
+   * absence: `wasIgnored` is set while the file is missing, and a file that stayed syncs as usual.
+   */
+  readonly isFreed?: boolean | undefined;
   /** True if the download has already flushed the file's content. It is not stored. */
   readonly isFlushed?: boolean | undefined;
   /** True if fsync failed for the local file, so its content may exist only in the page cache. */
