@@ -12,7 +12,7 @@ import { isInAny } from "../../shared/sync/folder_selection.ts";
 import { bare, isFolder, topOf } from "../../shared/sync/sides.ts";
 import { someOf } from "../command/question.ts";
 import { isTakenByOther } from "./local_folders.ts";
-import { conditions, freedValue, rangeOf } from "./state_database.ts";
+import { conditions, freedValue, rangeOf, type StateDatabase } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
 import type { Listing, Survey } from "./sync_survey.ts";
@@ -139,16 +139,21 @@ export function withoutDeselected({ deselected, database }: SyncState, sides: Li
 /** Reports the files that were created or edited in deselected folders. */
 export function remarksOnDeselected({ folder, state: { deselected, database } }: Pass): string[] {
   return deselected.flatMap((name) => {
-    const unsent = database.local.names(
-      `${isInside} AND skipped IS NULL AND NOT ${conditions.isFolder} AND NOT EXISTS (
-        SELECT 1 FROM synced WHERE name = local.name AND size = local.size AND mtime = local.mtime
-        UNION ALL
-        SELECT 1 FROM remote WHERE name = local.name AND size = local.size AND mtime = local.mtime
-      )`,
-      ...rangeOf(name),
-    );
+    const unsent = unsentFilesIn(database, name);
     if (unsent.length === 0) return [];
     return `${folder}/${name} is deselected, and has ${formatCount(unsent.length, "unsent file")}` +
       `: ${someOf(unsent)}. To upload changes, select the folder`;
   });
+}
+
+/** The local files in a folder that are new or edited, judged by their size and mtime. */
+export function unsentFilesIn(database: StateDatabase, folder: string): string[] {
+  return database.local.names(
+    `${isInside} AND skipped IS NULL AND NOT ${conditions.isFolder} AND NOT EXISTS (
+      SELECT 1 FROM synced WHERE name = local.name AND size = local.size AND mtime = local.mtime
+      UNION ALL
+      SELECT 1 FROM remote WHERE name = local.name AND size = local.size AND mtime = local.mtime
+    )`,
+    ...rangeOf(folder),
+  );
 }

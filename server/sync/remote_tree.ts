@@ -1,11 +1,14 @@
 // Keeps the remote tree up to date from the change feed, and queues the folder renames that the
 // feed reports. It lists the pool only if there is no usable cursor.
+//
+// A cursor belongs to one node, so every failover loses it. The renames in that gap are replayed
+// from a checkpoint, which overlaps with the feed. Their IDs ensure that each is queued only once.
 
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { kindOf, modeOf } from "../../shared/files/file_attributes.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { bare, isFolder } from "../../shared/sync/sides.ts";
-import type { ChangePage, RenameCondition } from "../../web/client/changes.ts";
+import type { ChangeOptions, ChangePage, RenameCondition } from "../../web/client/changes.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import type { Command } from "../command/command.ts";
 import type { SyncState } from "./sync_state.ts";
@@ -20,6 +23,8 @@ const retryPausesMs = [250, 1_000];
 const renameCheckMs = 1_000;
 /** A cursor can expire while the folder is listed, which then has to be listed again. */
 const listingsMax = 3;
+/** Renewing the checkpoint bounds its list of IDs, and keeps it from expiring. */
+const checkpointEveryMs = 3_600_000;
 
 /** Maintains the local copy of the pool's file list during a pass. Methods throw SkyringError. */
 export class RemoteTree {
@@ -28,6 +33,7 @@ export class RemoteTree {
   readonly #command: Command;
   readonly #prefix: string;
   readonly #state: SyncState;
+  readonly #closesGaps: boolean;
   /**
    * Change feed pages that were read during file transfers. They are applied only after the results
    * of the transfers are in the sync state.
@@ -38,7 +44,13 @@ export class RemoteTree {
   #check: Promise<void> | undefined;
   #hasRenames = false;
 
-  constructor(command: Command, { folder, state }: { folder: string; state: SyncState }) {
+  constructor(command: Command, { folder, state, closesGaps = true }: {
+    folder: string;
+    state: SyncState;
+    /** False for a temporary copy of the state, which neither uses nor renews the checkpoint. */
+    closesGaps?: boolean;
+  }) {
+    this.#closesGaps = closesGaps;
     this.#command = command;
     this.#prefix = `${folder}/`;
     this.#state = state;
@@ -151,21 +163,52 @@ export class RemoteTree {
   async #readFeed(): Promise<boolean> {
     const state = this.#state;
     for (const page of this.#pages.splice(0)) this.#apply(page);
+    let request = this.#checkpointRequest();
+    let renewed: ChangePage["checkpoint"];
+    const reported: ChangePage["renames"][number][] = [];
     while (state.cursor !== undefined) {
-      const page = await this.#fetch(state.cursor);
+      const page = await this.#fetch(state.cursor, request);
       if (page === undefined) break;
+      if (request.replay !== undefined) this.#closeGap(page.replayed);
+      request = {};
+      renewed ??= page.checkpoint;
+      reported.push(...page.renames);
       this.#apply(page);
       if (page.more) continue;
       requireComplete(page);
+      if (renewed !== undefined) {
+        const checkpoint = { token: renewed.token, seen: [...renewed.seen], savedAt: Date.now() };
+        state.checkpoint = withSeen(checkpoint, reported);
+      }
       return true;
     }
     state.cursor = undefined;
     return false;
   }
 
-  async #fetch(cursor: string | undefined): Promise<ChangePage | undefined> {
+  /** Asks for a replay after a gap, and otherwise for a new checkpoint if one is due. */
+  #checkpointRequest(): ChangeOptions {
+    const { hasFeedGap, checkpoint } = this.#state;
+    if (!this.#closesGaps) return {};
+    if (hasFeedGap) return { replay: checkpoint?.token };
+    return { checkpoint: Math.abs(Date.now() - (checkpoint?.savedAt ?? 0)) > checkpointEveryMs };
+  }
+
+  /** Queues the renames of a gap. If the pool cannot replay them, missed_renames.ts infers them. */
+  #closeGap(replayed: ChangePage["replayed"]): void {
+    const state = this.#state;
+    if (replayed === undefined) return void (state.checkpoint = undefined);
+    state.hasFeedGap = false;
+    state.filesBeforeGap = [];
+    this.#queueRenames(replayed);
+  }
+
+  async #fetch(
+    cursor: string | undefined,
+    options: ChangeOptions = {},
+  ): Promise<ChangePage | undefined> {
     try {
-      const page = this.#command.client.files.changes(this.#prefix, { cursor });
+      const page = this.#command.client.files.changes(this.#prefix, { ...options, cursor });
       return await requireRoute("sync", page);
     } catch (error) {
       // `not_ready` means that the node that issued the change feed cursor is down. Drop the cursor
@@ -183,16 +226,22 @@ export class RemoteTree {
   }
 
   #apply({ items, renames, cursor }: ChangePage): void {
-    const [state, prefix] = [this.#state, this.#prefix];
+    for (const item of items) this.record(item);
+    this.#queueRenames(renames);
+    this.#state.cursor = cursor;
+  }
+
+  #queueRenames(renames: ChangePage["renames"]): void {
+    const state = this.#state;
+    const prefix = this.#prefix;
+    const seen = new Set(state.checkpoint?.seen);
     const inner = (name: string | null) =>
       name?.startsWith(prefix) && name !== prefix ? name.slice(prefix.length) : null;
-    for (const item of items) this.record(item);
     for (const rename of renames) {
-      const [from, to, isCommitted] = [
-        inner(rename.from),
-        inner(rename.to),
-        rename.movedAt !== null,
-      ];
+      if (rename.id !== undefined && seen.has(rename.id)) continue;
+      const from = inner(rename.from);
+      const to = inner(rename.to);
+      const isCommitted = rename.movedAt !== null;
       const isSame = (other: Pick<typeof rename, "from" | "to">) =>
         other.from === from && other.to === to;
       state.renames = state.renames.filter((other) => other.isCommitted || !isSame(other));
@@ -203,7 +252,7 @@ export class RemoteTree {
       if (isCommitted) state.requested = state.requested.filter((other) => !isSame(other));
       state.renames.push({ from, to, isCommitted, isOwn, activeAt: Date.now() });
     }
-    state.cursor = cursor;
+    state.checkpoint = withSeen(state.checkpoint, renames);
   }
 
   async #list(): Promise<void> {
@@ -226,6 +275,16 @@ export class RemoteTree {
     for (const name of missing) this.record({ name: prefix + name, file: null });
     state.cursor = start;
   }
+}
+
+/** Adds committed renames to a checkpoint. One without an ID makes the checkpoint unusable. */
+function withSeen(
+  checkpoint: SyncState["checkpoint"],
+  renames: ChangePage["renames"],
+): SyncState["checkpoint"] {
+  const ids = renames.filter(({ movedAt }) => movedAt !== null).map(({ id }) => id);
+  if (checkpoint === undefined || !ids.every((id) => id !== undefined)) return undefined;
+  return { ...checkpoint, seen: [...new Set([...checkpoint.seen, ...ids])] };
 }
 
 /**

@@ -159,7 +159,7 @@ function forkPass(pass: Pass): Pass {
     ...pass,
     command,
     state,
-    remote: new RemoteTree(command, { folder: pass.folder, state }),
+    remote: new RemoteTree(command, { folder: pass.folder, state, closesGaps: false }),
     host: { ...pass.host, onStatus: () => undefined },
     failures: new Map(),
     // Planning must not hash large files.

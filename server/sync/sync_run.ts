@@ -151,7 +151,7 @@ async function bindState(
   const formerName = folder === givenFolder ? undefined : givenFolder;
   const binding = { pool, folder, hidesNames: command.args.flags.has("hide-names"), formerName };
   if (!session.resets && await wasRenamedTo(command, { state, binding })) {
-    Object.assign(state, { folder, isUnbound: true, cursor: undefined });
+    Object.assign(state, { folder, isUnbound: true, cursor: undefined, checkpoint: undefined });
   }
   if (!session.resets) requireUsualArguments({ ...session, command, state }, binding);
   const mismatch = opened.damage ?? mismatchOf(state, binding);

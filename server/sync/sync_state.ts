@@ -131,6 +131,13 @@ export const settingsShape = v.object({
   /** The position in the change feed. If it is missing, the next pass lists the pool folder. */
   cursor: text,
   /**
+   * Lets any node replay the folder renames that the feed has missed. `seen` has the IDs of those
+   * that must not be applied again. `savedAt` is by this computer's clock.
+   */
+  checkpoint: v.optional(
+    v.object({ token: v.string(), seen: list(v.string()), savedAt: v.number() }),
+  ),
+  /**
    * Whether sync missed part of the change feed, so that `renames` may lack some folder renames.
    */
   hasFeedGap: flag,

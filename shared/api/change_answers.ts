@@ -1,7 +1,7 @@
 // The response of the change feed.
 
 import * as v from "valibot";
-import { answer, text, time } from "./fields.ts";
+import { answer, text, texts, time } from "./fields.ts";
 import { foundFilesAnswer } from "./file_answers.ts";
 
 /** The longest wait of a long poll. Proxies commonly close a connection after an idle minute. */
@@ -15,6 +15,13 @@ export const unlessRenamedHeader = "skyring-unless-renamed";
 
 const folder = v.nullable(v.pipe(text, v.description("Null if it is outside the caller's view")));
 
+const renames = v.array(v.object({
+  from: folder,
+  to: folder,
+  movedAt: v.nullable(time),
+  id: v.optional(v.pipe(text, v.description("Identifies the rename on every node"))),
+}));
+
 /** One page of changes. */
 export const changesAnswer = answer(
   "Changes",
@@ -27,8 +34,15 @@ export const changesAnswer = answer(
       ),
     })),
     renames: v.pipe(
-      v.array(v.object({ from: folder, to: folder, movedAt: v.nullable(time) })),
+      renames,
       v.description("Folder renames that have started (movedAt is null) or finished"),
+    ),
+    checkpoint: v.optional(v.object({
+      token: v.pipe(text, v.description("The value for `replay`")),
+      seen: v.pipe(texts, v.description("The IDs of earlier renames that a replay may repeat")),
+    })),
+    replayed: v.optional(
+      v.pipe(renames, v.description("The renames since `replay`; absent if they are unknown")),
     ),
     cursor: v.pipe(text, v.description("The cursor for the next request")),
     more: v.pipe(v.boolean(), v.description("Whether more changes are available now")),

@@ -291,6 +291,7 @@ function wholePoolServices(
       ...ports,
       self: asNodeId(node.id),
       signingKey: () => new Uint8Array(32).fill(7),
+      own,
       isSplit: (prefixes) => isSplit(own, prefixes),
       offlineSince: () => 0,
       readPeer: () => Promise.reject(new SkyringError("unreachable", "Cannot dial: no network")),

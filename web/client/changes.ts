@@ -23,6 +23,10 @@ export interface ChangeOptions extends CallOptions {
   readonly waitMs?: number | undefined;
   /** The page size, up to 1,000. */
   readonly limit?: number | undefined;
+  /** Requests a `checkpoint`, which stays usable after the cursor has expired. */
+  readonly checkpoint?: boolean | undefined;
+  /** A checkpoint's token. The page then has the folder renames since then in `replayed`. */
+  readonly replay?: string | undefined;
 }
 
 export interface RenameCondition {
@@ -45,7 +49,13 @@ export interface ChangePage {
     readonly from: string | null;
     readonly to: string | null;
     readonly movedAt: number | null;
+    /** Identifies the rename on every node. A node of 0.8.0 omits it. */
+    readonly id?: string | undefined;
   }[];
+  /** Valid once you have read all pages. `seen` has the IDs of renames that a replay may repeat. */
+  readonly checkpoint?: { readonly token: string; readonly seen: readonly string[] } | undefined;
+  /** Oldest first. Absent if the pool cannot list all renames since the checkpoint. */
+  readonly replayed?: ChangePage["renames"] | undefined;
   readonly cursor: string;
   /** Whether more changes are available now. */
   readonly more: boolean;
@@ -56,7 +66,8 @@ export interface ChangePage {
 }
 
 const pageShape = v.object({
-  ...fieldsOf(changesAnswer, ["renames", "cursor", "more", "isRenaming"]).entries,
+  ...fieldsOf(changesAnswer, ["renames", "checkpoint", "replayed", "cursor", "more", "isRenaming"])
+    .entries,
   items: v.array(v.object({ name: v.string(), file: v.unknown() })),
 });
 /** The time that a node gets to respond to a long poll, in addition to the requested `waitMs`. */
@@ -70,7 +81,7 @@ export function renameHeaders(cursor: string | undefined): Record<string, string
 /** Fetches one page of changes. @throws {SkyringError} cursor_expired, or any request error */
 export async function fetchChanges(
   connection: Connection,
-  { prefix, cipher, cursor, waitMs = 0, limit, ...call }: ChangeOptions & {
+  { prefix, cipher, cursor, waitMs = 0, limit, checkpoint, replay, ...call }: ChangeOptions & {
     readonly prefix: string;
     readonly cipher: NameCipher | undefined;
   },
@@ -83,6 +94,8 @@ export async function fetchChanges(
     prefix: cipher?.hide(prefix.slice(0, prefix.lastIndexOf("/") + 1)) ?? prefix,
     ...cursor !== undefined && { cursor, wait: String(wait) },
     ...limit !== undefined && { limit: String(limit) },
+    ...checkpoint && { checkpoint: "1" },
+    ...replay !== undefined && { replay },
   });
   const request = { ...call, quietMs: wait * 1_000 + responseMs };
   const { value, headers } = await connection.askJson("GET", `/api/changes?${query}`, request);
@@ -94,8 +107,14 @@ export async function fetchChanges(
     if (name === null || cipher !== undefined && !name.startsWith(prefix)) return [];
     return [{ name, file: file === null ? null : { ...readKnownFile(file), name } }];
   });
-  const renames = page.renames
-    .map(({ from, to, movedAt }) => ({ from: decrypt(from), to: decrypt(to), movedAt }))
-    .filter(({ from, to }) => from !== null || to !== null);
-  return { ...page, items, renames, stale: doubtsOf(headers).stale };
+  const decryptAll = (renames: ChangePage["renames"]): ChangePage["renames"] =>
+    renames.map((rename) => ({ ...rename, from: decrypt(rename.from), to: decrypt(rename.to) }))
+      .filter(({ from, to }) => from !== null || to !== null);
+  return {
+    ...page,
+    items,
+    renames: decryptAll(page.renames),
+    ...page.replayed && { replayed: decryptAll(page.replayed) },
+    stale: doubtsOf(headers).stale,
+  };
 }

@@ -175,7 +175,11 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     poolRecords: createPoolRecords({ ...files, pool, useFeature }),
     sets: createSets({ ...service, workers, writable, channel }),
     keys: createKeys({ ...service, members: () => network.netmap.roster()?.members.length ?? 0 }),
-    changes: await makeChangeFeed(options, { ...service, isSplit: (names) => isSplit(own, names) }),
+    changes: await makeChangeFeed(options, {
+      ...service,
+      own,
+      isSplit: (names) => isSplit(own, names),
+    }),
     presence: makePresence(options, named),
     holdersOf: (cids) => sourcesOf(ports, cids),
   };
@@ -183,7 +187,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
 
 async function makeChangeFeed(
   { disk, network: { self, host, netmap, shareKey } }: EngineParts,
-  names: NodeCatalog & Pick<ChangeFeedPorts, "assertReadable" | "isSplit">,
+  names: NodeCatalog & Pick<ChangeFeedPorts, "assertReadable" | "isSplit" | "own">,
 ): Promise<ChangeFeed> {
   const { catalog } = names;
   const source = { ...names, changeLog: new ChangeLog(disk.database, disk.runs) };

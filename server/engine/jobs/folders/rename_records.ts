@@ -73,6 +73,18 @@ const shape = v.object({
 /** A rename that has begun or ended. */
 export type RenameRecord = v.InferOutput<typeof shape>;
 
+/** A rename as the change feed reports it. `movedAt` is null until it is committed. */
+export interface RenameEvent {
+  readonly from: string;
+  readonly to: string;
+  readonly movedAt: number | null;
+  /**
+   * When the previous rename of `from` ended, or 0. Together with the names, it identifies this
+   * rename. `movedAt` cannot, because it is raised when the rename's job finishes.
+   */
+  readonly previousAt: number;
+}
+
 /** Prefixes of secondary index keys. The leading slash keeps them apart from folder names. */
 const [targetKey, pendingKey, recentKey, arrivalKey] = ["/to/", "/pending", "/recent/", "/into/"];
 /** Indexes a rename record by its latest time, under each ancestor of its old and new names. */
@@ -375,19 +387,60 @@ export async function otherNamesOf(
 /** The renames that started or finished between two versions of a record, oldest first. */
 export function renamesBetween(
   { oldBody, newBody }: { readonly oldBody: Uint8Array | null; readonly newBody: Uint8Array },
-): { from: string; to: string; movedAt: number | null }[] {
+): RenameEvent[] {
   const before = oldBody === null ? undefined : parseOwnRecord(renameRecords, oldBody);
   const after = parseOwnRecord(renameRecords, newBody);
   if (after === undefined) return [];
-  const { from, to, begunAt, movedAt } = after;
+  const { to, begunAt, movedAt } = after;
   const [moves, last] = [movesIn(after), movesIn(before).at(-1)];
   // Find the old record's last rename in the new record; only the renames after it are new. Compare
   // with `>=`, because a rename's `movedAt` is increased when its job finishes.
   const reported = moves.findIndex((move) => move.to === last?.to && move.movedAt >= last.movedAt);
-  const finished = moves.slice(reported + 1);
   const hasStarted = movedAt === undefined && (before?.begunAt !== begunAt || before.to !== to);
-  return [...finished, ...hasStarted ? [{ to, movedAt: null }] : []]
-    .map(({ to, movedAt }) => ({ from, to, movedAt }));
+  return eventsIn(after).slice(reported + 1).filter((one) => one.movedAt !== null || hasStarted);
+}
+
+/**
+ * The renames from or to a prefix that started or ended since a time, oldest first.
+ * @returns undefined if some of them may no longer be recorded
+ */
+export function renamesSince(
+  index: RecordIndex<RenameRecord>,
+  { prefix, since, now }: { readonly prefix: string; readonly since: number; readonly now: number },
+): RenameEvent[] | undefined {
+  // The index by time omits the renames that are still running.
+  const found = recordsBelow(index, { prefix, since: 0 });
+  const records = [...new Map(found.map(({ id, value }) => [id, value])).values()];
+  const isForgotten = records.some(({ forgottenUntil = 0 }) => forgottenUntil >= since);
+  if (isForgotten || since < now - keepMs || since > now) return undefined;
+  return records.flatMap((record) =>
+    eventsIn(record).filter(({ movedAt }) => (movedAt ?? record.begunAt) >= since)
+      // A job may end long after its commit, so its start is the better key where it is recorded.
+      .map((event, place, { length }) => ({
+        event,
+        at: place === length - 1 ? Math.max(record.begunAt, event.previousAt) : event.movedAt ?? 0,
+      }))
+  ).sort((one, other) => one.at - other.at).map(({ event }) => event);
+}
+
+/** The committed renames that renamesSince() can return for this time, now or after they end. */
+export function committedSince(
+  index: RecordIndex<RenameRecord>,
+  { prefix, since }: { readonly prefix: string; readonly since: number },
+): RenameEvent[] {
+  return [...recordsBelow(index, { prefix, since }), ...index.at(pendingKey)].flatMap(({ value }) =>
+    eventsIn(value).filter(({ movedAt }) =>
+      movedAt !== null && (movedAt >= since || movedAt > (value.trashMovedUntil ?? 0))
+    )
+  );
+}
+
+function eventsIn(record: RenameRecord): RenameEvent[] {
+  const { from, forgottenUntil = 0 } = record;
+  const running = record.movedAt === undefined ? [{ to: record.to, movedAt: null }] : [];
+  return [...movesIn(record), ...running].map(({ to, movedAt }, place, all) => (
+    { from, to, movedAt, previousAt: all[place - 1]?.movedAt ?? forgottenUntil }
+  ));
 }
 
 function movesIn(record: RenameRecord | undefined): Omit<FolderMove, "from">[] {

@@ -6,6 +6,7 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { isSame, sign } from "../../access/auth/signing.ts";
 import type { LogPosition } from "../../names/change_log.ts";
+import type { RenameEvent } from "../../jobs/folders/rename_records.ts";
 
 export interface ChangeCursor extends LogPosition {
   readonly node: NodeId;
@@ -50,6 +51,25 @@ export function decodeChangeCursor(text: string, signer: CursorSigner): ChangeCu
   const cursor = parseChangeCursor(text);
   if (!isSame(text, encodeChangeCursor(cursor, signer))) throw cursorExpired("scope");
   return cursor;
+}
+
+/** Encodes the time from which renames can be replayed. Unlike a cursor, it suits every node. */
+export function encodeCheckpoint(since: number, { key, scope }: CursorSigner): string {
+  return `${since}.${sign(`renames\n${since}\n${scope}`, key).slice(0, signatureLength)}`;
+}
+
+/** Returns a checkpoint's time, or undefined if it was issued for other permissions. */
+export function decodeCheckpoint(text: string, signer: CursorSigner): number | undefined {
+  const since = parseInt(text);
+  return isSame(text, encodeCheckpoint(since, signer)) ? since : undefined;
+}
+
+/** A rename's ID on every node. It is keyed, because the caller may see only one of the names. */
+export function renameIdOf(
+  { from, to, previousAt }: Omit<RenameEvent, "movedAt">,
+  { key }: CursorSigner,
+): string {
+  return sign(`rename\n${JSON.stringify([from, to, previousAt])}`, key).slice(0, signatureLength);
 }
 
 /** The error that tells a client to start over. */

@@ -21,9 +21,13 @@ import type { Catalog } from "../../names/catalog.ts";
 import type { ReadPeerChanges } from "./change_channel.ts";
 import {
   cursorExpired,
+  type CursorSigner,
   decodeChangeCursor,
+  decodeCheckpoint,
   encodeChangeCursor,
+  encodeCheckpoint,
   parseChangeCursor,
+  renameIdOf,
 } from "./change_cursor.ts";
 import {
   type ChangeSourcePorts,
@@ -32,11 +36,20 @@ import {
   type SourcePage,
   type SourceRequest,
 } from "./change_source.ts";
+import {
+  committedSince,
+  type RenameRecord,
+  renameRecords,
+  renamesSince,
+} from "../../jobs/folders/rename_records.ts";
+import type { OwnRecords } from "../../files/own/own_records.ts";
+import type { RecordIndex } from "../../files/own/record_index.ts";
 
 export interface ChangeFeedPorts extends ChangeSourcePorts {
   readonly self: NodeId;
   readonly catalog: ChangeSourcePorts["catalog"] & Pick<Catalog, "onChange" | "index">;
   readonly readPeer: ReadPeerChanges;
+  readonly own: OwnRecords;
   /** When an offline node was last seen: 0 if it has left the pool, undefined if it is online. */
   readonly offlineSince: (node: NodeId) => number | undefined;
   readonly now: () => number;
@@ -49,6 +62,10 @@ export interface ChangeQuery {
   /** Where to resume the feed. If undefined, the result is an empty page with a current cursor. */
   readonly cursor: string | undefined;
   readonly limit: number;
+  /** Requests a checkpoint, from which any node can later replay the folder renames. */
+  readonly wantsCheckpoint?: boolean;
+  /** The token of a checkpoint whose later renames are requested. */
+  readonly replay?: string | undefined;
   /** How long to wait if nothing has changed. */
   readonly waitMs: number;
   readonly signal: AbortSignal;
@@ -58,6 +75,13 @@ export interface ChangeQuery {
  * One page of the change feed. If it is `stale`, recent changes may appear only in a later page.
  */
 export type ChangePage = Shaped<typeof changesAnswer> & { readonly stale: boolean };
+
+/** The part of the pool that a request covers, and the signer of its cursors. */
+interface View {
+  readonly caller: Caller;
+  readonly prefixes: readonly string[];
+  readonly signer: CursorSigner;
+}
 
 /** A request that is waiting for a change. */
 interface Poll {
@@ -73,6 +97,10 @@ interface Poll {
  */
 const [outageMsMin, outageMsMax] = [10_000, 120_000];
 const outageMsPerFile = 1;
+/** How far a checkpoint reaches back, to cover clock skew and renames that are being stored. */
+const checkpointOverlapMs = 600_000;
+/** Limits the size of a response. */
+const replayedMax = 10_000;
 
 /** Serves change feed requests, including long polls, on one node. */
 export class ChangeFeed {
@@ -100,6 +128,11 @@ export class ChangeFeed {
       ? undefined
       : decodeChangeCursor(query.cursor, signer);
     const node = cursor?.node ?? this.#ports.self;
+    const view = { caller, prefixes, signer };
+    // Read before the log, so that the log has the files of every rename that is reported here.
+    const history = query.wantsCheckpoint || query.replay !== undefined
+      ? await this.#readRenameHistory(query, view)
+      : {};
     const deadline = cursor === undefined ? 0 : performance.now() + query.waitMs;
     const poll: Poll = { prefixes, deadline, wake: new AbortController() };
     this.#polls.add(poll);
@@ -108,7 +141,7 @@ export class ChangeFeed {
         const source = await this.#readLog(node, { after, prefixes, limit }, signal);
         after = source.position;
         const next = encodeChangeCursor({ ...after, node }, signer);
-        const page = { ...visiblePart(source, { caller, prefixes }), cursor: next };
+        const page = { ...visiblePart(source, view), ...history, cursor: next };
         const leftMs = this.#isStopped ? 0 : poll.deadline - performance.now();
         if (page.items.length + page.renames.length > 0 || page.more || leftMs <= 0) return page;
         await waitFor(leftMs, AbortSignal.any([signal, poll.wake.signal]));
@@ -148,6 +181,23 @@ export class ChangeFeed {
   stop(): void {
     this.#isStopped = true;
     for (const poll of this.#polls) poll.wake.abort();
+  }
+
+  async #readRenameHistory(
+    { prefix: asked, wantsCheckpoint, replay }: ChangeQuery,
+    view: View,
+  ): Promise<Pick<ChangePage, "checkpoint" | "replayed">> {
+    const { own } = this.#ports;
+    const prefix = asked.normalize("NFC");
+    const now = own.clock.now();
+    const index = await own.index(renameRecords, { fresh: true });
+    const history = wantsCheckpoint
+      ? { checkpoint: checkpointOf(index, { prefix, now, view }) }
+      : {};
+    const since = replay === undefined ? undefined : decodeCheckpoint(replay, view.signer);
+    const missed = since === undefined ? undefined : renamesSince(index, { prefix, since, now });
+    if (missed === undefined || missed.length > replayedMax) return history;
+    return { ...history, replayed: visibleRenames(missed, view) };
   }
 
   #wakeFor(name: string): void {
@@ -229,20 +279,42 @@ function viewOf(caller: Caller, asked: string): { prefixes: string[]; scope: str
   throw new SkyringError("forbidden", text, { data: { name: asked } });
 }
 
+function checkpointOf(
+  index: RecordIndex<RenameRecord>,
+  { prefix, now, view }: { readonly prefix: string; readonly now: number; readonly view: View },
+): NonNullable<ChangePage["checkpoint"]> {
+  const since = Math.floor(now) - checkpointOverlapMs;
+  const known = visibleRenames(committedSince(index, { prefix, since }), view);
+  const seen = [...new Set(known.flatMap(({ id }) => id ?? []))];
+  return { token: encodeCheckpoint(since, view.signer), seen };
+}
+
 function visiblePart(
   { items, renames, more, stale, isRenaming }: SourcePage,
-  { caller, prefixes }: { readonly caller: Caller; readonly prefixes: readonly string[] },
+  view: View,
 ): Omit<ChangePage, "cursor"> {
-  const shown = (prefix: string): string | null =>
-    allowedBelow(caller, { action: "list", prefix }).length > 0 ? prefix : null;
-  const isInView = (folder: string | null): boolean =>
-    folder !== null && overlapsAny(folder, prefixes);
   return {
-    items: items.filter(({ name }) => may(caller, "list", name)),
-    renames: renames.map(({ from, to, movedAt }) => ({ from: shown(from), to: shown(to), movedAt }))
-      .filter(({ from, to }) => isInView(from) || isInView(to)),
+    items: items.filter(({ name }) => may(view.caller, "list", name)),
+    renames: visibleRenames(renames, view),
     more,
     stale,
     ...isRenaming && { isRenaming },
   };
+}
+
+function visibleRenames(
+  renames: SourcePage["renames"],
+  { caller, prefixes, signer }: View,
+): ChangePage["renames"] {
+  const shown = (prefix: string): string | null =>
+    allowedBelow(caller, { action: "list", prefix }).length > 0 ? prefix : null;
+  const isInView = (folder: string): boolean =>
+    shown(folder) !== null && overlapsAny(folder, prefixes);
+  return renames.filter(({ from, to }) => isInView(from) || isInView(to))
+    .map(({ from, to, movedAt, previousAt }) => ({
+      from: shown(from),
+      to: shown(to),
+      movedAt,
+      ...previousAt !== undefined && { id: renameIdOf({ from, to, previousAt }, signer) },
+    }));
 }

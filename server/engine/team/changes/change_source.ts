@@ -28,7 +28,13 @@ export const sourceRequest = v.object({
 /** A page of changes, or null if the log no longer covers the position. */
 export const sourcePage = v.nullable(v.object({
   items: changesAnswer.entries.items,
-  renames: v.array(v.object({ from: text, to: text, movedAt: v.nullable(count) })),
+  renames: v.array(v.object({
+    from: text,
+    to: text,
+    movedAt: v.nullable(count),
+    /** See RenameEvent. A node of 0.8.0 omits it. */
+    previousAt: v.optional(v.number()),
+  })),
   position,
   more: v.boolean(),
   stale: v.boolean(),
