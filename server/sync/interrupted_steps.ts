@@ -2,6 +2,7 @@
 // it starts, but its results only at the end. Without those results, a file that changes again
 // before the next pass would look new on both sides, and become a duplicate or a conflict copy.
 // Failed steps are recovered too, because the pool may have applied a request whose reply was lost.
+// An upload is recognized by its operation ID, even if someone has since replaced or deleted it.
 //
 // Invariant: a result is recovered only if the local file still exists, or was flushed. A file that
 // a power failure has lost must not count as deleted.
@@ -22,9 +23,16 @@ import { hasContent } from "../transfer/same_content.ts";
 import { isEvicted } from "./evicted_files.ts";
 import { pathOfRow } from "./local_scanner.ts";
 import { within } from "./state_database.ts";
-import { flushFile, flushMovedFiles, storeSyncedVersions } from "./sync_durability.ts";
+import {
+  type Flushes,
+  flushFile,
+  flushMovedFiles,
+  storeSyncedVersions,
+} from "./sync_durability.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { Survey } from "./sync_survey.ts";
+import { forEachConcurrent } from "../platform/work/semaphore.ts";
+import { isRefusal } from "../../shared/base/errors.ts";
 
 const [text, number] = [v.optional(v.string()), v.optional(v.number())];
 const attributes = { size: v.number(), mode: number };
@@ -36,6 +44,8 @@ const stepShape = v.object({
   baseCid: text,
   /** The local file, if the step changes the pool. */
   local: v.optional(v.object({ ...attributes, mtime: v.number(), inode: number, born: number })),
+  /** The ID that an upload carries. */
+  operation: text,
   /** Whether the local mtime is the time of the last write, and was not set by a program. */
   hasWriteTime: v.boolean(),
   /** Whether the local file was flushed, so that only the user can have removed or replaced it. */
@@ -55,6 +65,7 @@ type PlannedStep = v.InferOutput<typeof stepShape>;
 const prefixes = { all: "plan/", outer: "plan/0/", lane: "plan/1/", failed: "plan/2/" };
 /** Deno truncates ctime to whole seconds. */
 const ctimeStepMs = 1_000;
+const askedAtOnce = 8;
 
 /**
  * Adds transfers and moves of files to the state. `steps` must be in the order of execution.
@@ -63,7 +74,12 @@ const ctimeStepMs = 1_000;
 export function recordPlan(
   pass: Pass,
   steps: readonly Step[],
-  { survey, isNested }: { readonly survey: Survey; readonly isNested: boolean },
+  { survey, isNested, operation, flushes }: {
+    readonly survey: Survey;
+    readonly isNested: boolean;
+    readonly operation: string;
+    readonly flushes: Flushes;
+  },
 ): (name: string) => Promise<void> {
   const [{ state }, outgoing] = [pass, new Map<string, PlannedStep>()];
   const save = (key: string, step: PlannedStep) =>
@@ -75,7 +91,9 @@ export function recordPlan(
     const [base, file] = [state.common.get(from), survey.here.get(name)];
     const source = isIncoming
       ? { remote: survey.there.get(name) }
-      : { local: deed === "push" ? file : base };
+      : deed === "push"
+      ? { local: file, operation, isFlushed: flushes.get(name)?.isFlushed }
+      : { local: base };
     const hasWriteTime = file !== undefined && file.mtime !== base?.mtime &&
       Math.abs(file.ctime - file.mtime) <= ctimeStepMs;
     const step = v.parse(stepShape, { name, from, baseCid: base?.cid, hasWriteTime, ...source });
@@ -85,7 +103,9 @@ export function recordPlan(
   return async (name) => {
     const [step, file] = [outgoing.get(name), survey.here.get(name)];
     if (step === undefined || file === undefined) return;
-    const isFlushed = await flushFile(pass, [name, file]).then(() => true, () => false);
+    const isFlushed = flushes.has(name)
+      ? step.isFlushed
+      : await flushFile(pass, [name, file]).then(() => true, () => false);
     save(prefixes.failed + name, { ...step, isFlushed });
   };
 }
@@ -129,6 +149,7 @@ export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promi
   const byInode = new Map(entries.map((entry) => [entry.inode, entry]));
   const stored = new Map(database.synced.where(`name ${isListed}`, names));
   const common = state.common = new Map(stored);
+  const uploads = await findUploads(pass, steps);
   for (const step of steps) {
     const { name, from, local, remote } = step;
     const [base, found] = [
@@ -139,7 +160,7 @@ export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promi
     if (base?.cid !== step.baseCid || base?.isUnflushed) continue;
     const result = remote
       ? found && await matches(pass, found, remote) && commonOf(found, remote)
-      : await sentVersion(pass, step, found);
+      : await sentVersion(pass, step, { candidate: found, uploaded: uploads.get(step) });
     if (!result) continue;
     // A move to another disk downloads the file first, and may not have deleted the old one.
     if (local || !byName.has(from) || isSameIdentity(result, base)) common.delete(from);
@@ -148,15 +169,42 @@ export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promi
   await flushMovedFiles(pass, await storeSyncedVersions(pass, stored));
 }
 
+/** Asks the pool which of the planned uploads it has stored. */
+async function findUploads(
+  { command: { client }, folder, state: { common, database } }: Pass,
+  steps: readonly PlannedStep[],
+): Promise<Map<PlannedStep, Content>> {
+  const uploads = new Map<PlannedStep, Content>();
+  await forEachConcurrent(steps, askedAtOnce, async (step) => {
+    const { name, operation, baseCid, local } = step;
+    const current = database.remote.get(name);
+    if (operation === undefined || current && current.cid === baseCid) return;
+    const past = await client.files.versions(`${folder}/${name}`).catch((error) => {
+      if (!isRefusal(error) || isFailureOfPool(error)) throw error;
+    });
+    const cid = past?.operations?.[operation];
+    const earlier = past?.items.find((version) => version.cid === cid);
+    // The remote tree must be at least as new as the upload, or the file would look deleted.
+    if ((past?.cid ?? undefined) !== current?.cid) return;
+    const file = cid === current?.cid
+      ? current
+      : earlier && { ...earlier, id: common.get(name)?.id, modifiedAt: earlier.writtenAt };
+    // A file that changed after it was planned was sent in a state that was never flushed.
+    if (file && file.size === local?.size && file.mtime === local.mtime) uploads.set(step, file);
+  });
+  return uploads;
+}
+
 /** Returns the synced version after an upload or a move in the pool, if that has finished. */
 async function sentVersion(
   pass: Pass,
   { name, from, local, hasWriteTime, isFlushed }: PlannedStep,
-  candidate: LocalEntry | undefined,
+  { candidate, uploaded }: { candidate: LocalEntry | undefined; uploaded: Content | undefined },
 ): Promise<CommonFile | undefined> {
   const { common, database: { remote, local: scanned } } = pass.state;
-  const [base, file] = [common.get(from), remote.get(name)];
-  if (!file || !local?.inode || !local.born) return undefined;
+  const base = common.get(from);
+  const file = uploaded ?? remote.get(name);
+  if (!file || !local || !uploaded && !(local.inode && local.born)) return undefined;
   const found = isSameIdentity(local, candidate) ? candidate : undefined;
   if (found === undefined && !isFlushed) return undefined;
   if (from !== name) {
@@ -170,8 +218,9 @@ async function sentVersion(
   if (!isUploaded) return undefined;
   // A power failure may have undone the rename with which an editor replaced the synced file.
   if (found?.inner !== name && base && isSameIdentity(base, scanned.get(name))) return undefined;
-  // After an edit, only size and mtime identify the upload. If a program preserves the mtime,
-  // another user's version can match both, and must not be overwritten.
+  if (uploaded && isFlushed) return commonOf(local, uploaded);
+  // A node of 0.8.0 records no operation ID, so only size and mtime identify the upload. If a
+  // program preserves the mtime, another user's version can match both, and must be kept.
   if (found === undefined) return hasWriteTime ? commonOf(local, file) : undefined;
   const isEdited = hasWriteTime && found.mtime > local.mtime && found.size > 0;
   return isEdited || await matches(pass, found, file) ? commonOf(local, file) : undefined;

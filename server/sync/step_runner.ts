@@ -26,6 +26,8 @@ import {
 } from "./sync_steps.ts";
 import type { Survey } from "./sync_survey.ts";
 import { patternChanges } from "./sync_unsent.ts";
+import { flushBeforeUpload } from "./sync_durability.ts";
+import { randomBytes } from "../platform/work/random.ts";
 
 /** The bounds of the exponential backoff before a failed sync step is retried. */
 const [retryMsMin, retryMsMax] = [60_000, 16 * 60_000];
@@ -63,6 +65,10 @@ export async function runSteps(
     const side = step.deed === "push" ? survey.here : isFetched ? survey.there : undefined;
     return { ...step, size: side?.get(step.name)?.size ?? 0, turn: turnOf(step, survey) };
   });
+  const uploads = steps.filter(({ deed, name }) => deed === "push" && !isFolder(name))
+    .flatMap(({ name }) => survey.here.get(name) ?? []);
+  const flushes = await flushBeforeUpload(uploads, command.signal);
+  const operation = randomBytes(8).toString("hex");
   const progress = trackProgress(pass, sized);
   using sources = new DownloadSources(steps, { root, database, survey, isNested });
   const tools = { progress, sources, claims: new Set<string>(), pathOf: pathFinder(root) };
@@ -72,11 +78,13 @@ export async function runSteps(
     survey,
     common,
     created: new Map(),
+    flushes,
+    operation,
     patternChanges: patternChanges(steps, survey),
   };
   const unfinished = new Set(steps.map(({ name }) => name));
   const planned = sized.toSorted((a, b) => a.turn - b.turn);
-  const keepForRecovery = recordPlan(pass, planned, { survey, isNested });
+  const keepForRecovery = recordPlan(pass, planned, { survey, isNested, operation, flushes });
   const work = async (step: Step) => {
     // Downloads do not wait for the check for folder renames, which would stall them for a round
     // trip every second. A download fails by itself if its name no longer has the planned content.

@@ -25,6 +25,8 @@ import { pathOfRow } from "./local_scanner.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
 
+/** The outcome of flushing each file, by name. A file that was moved meanwhile has none. */
+export type Flushes = Map<string, Pick<CommonFile, "isFlushed" | "flushError">>;
 type Entry<File = FileIdentity> = readonly [name: string, file: File];
 
 /**
@@ -57,6 +59,9 @@ export async function storeSyncedVersions(
       correct(name, { ...file, ctime: undefined, isUnflushed: true });
     }
   };
+  for (const [name, { flushError, ...file }] of changed) {
+    if (flushError !== undefined) markUnflushed([[name, file]])(flushError);
+  }
   await forEachConcurrent(
     written.filter(([name, file]) => !file.isFlushed && !isRechecked(file, durable.get(name))),
     flushesAtOnce,
@@ -79,6 +84,29 @@ export async function storeSyncedVersions(
   }
   if (errors.length > 0) throw errors[0];
   return moved;
+}
+
+/**
+ * Flushes files and their names before they are uploaded. If such a file is missing after a crash,
+ * the user has therefore removed it, and not a power failure.
+ */
+export async function flushBeforeUpload(
+  files: readonly LocalEntry[],
+  signal: AbortSignal,
+): Promise<Flushes> {
+  const flushes: Flushes = new Map();
+  await forEachConcurrent(files, flushesAtOnce, async ({ inner, path }) => {
+    signal.throwIfAborted();
+    await flushContents([path]).catch((flushError) => flushes.set(inner, { flushError }));
+  });
+  await flushNames(files.map(({ path }) => path)).catch((flushError) => {
+    for (const { inner } of files) flushes.set(inner, { flushError });
+  });
+  for (const file of files) {
+    if (flushes.has(file.inner) || hasLeftPath([file.inner, file], () => file.path)) continue;
+    flushes.set(file.inner, { isFlushed: true });
+  }
+  return flushes;
 }
 
 /** Whether a file that was flushed before its rename needs only a flush of its folder. */

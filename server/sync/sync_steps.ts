@@ -34,7 +34,7 @@ import { pushFile, pushLatest } from "../transfer/push_file.ts";
 import { requireContent } from "../transfer/same_content.ts";
 import { type DownloadSources, syncedCidOf } from "./local_content.ts";
 import { freeConflictName, isReplaced } from "./local_folders.ts";
-import { isDurableDownload } from "./sync_durability.ts";
+import { type Flushes, isDurableDownload } from "./sync_durability.ts";
 import type { Pass } from "./sync_pass.ts";
 import { requirePresent, requireSameRoot } from "./sync_root.ts";
 import { isSmallIgnoreFile } from "./sync_unsent.ts";
@@ -52,6 +52,9 @@ export interface Round extends Pass {
   /** The local folders that sync has created since it planned the current steps. */
   readonly created: Map<string, LocalEntry>;
   readonly claims: Claims;
+  /** The ID that the pool records with each upload of this round. */
+  readonly operation: string;
+  readonly flushes: Flushes;
   /** The folders whose ignore patterns a step may change, by the name of the step. */
   readonly patternChanges: ReadonlyMap<string, readonly string[]>;
   /** The local path for a name without a slash at its end. */
@@ -273,6 +276,7 @@ async function push(round: Round, name: string): Promise<string> {
     hashes,
     guard: { beforeSending, beforeLastBytes },
     isBatched: true,
+    operation: round.operation,
   };
   const file = await send(command, { ...upload, ...counting, ...round.remote.condition }).catch(
     (error) => {
@@ -280,6 +284,10 @@ async function push(round: Round, name: string): Promise<string> {
     },
   );
   note(round, { name, local: found, file: stored(round, file), hash: file.cid });
+  // A recent file may have been written again since its flush.
+  const { isFlushed, flushError } = round.flushes.get(name) ?? {};
+  const flush = { isFlushed: isFlushed && !found.isRecent, flushError };
+  round.common.set(name, { ...sideOf(round.common, name), ...flush });
   if (!isFolder(name)) round.host.onUploaded?.(found.mtime);
   return `uploaded ${name}${round.tally.addTransfer("uploaded", { bytes: file.size, keptBytes })}`;
 }

@@ -51,7 +51,7 @@ interface UploadGuard {
 }
 
 /** How one file is pushed. */
-export interface PushOptions extends Pick<WriteOptions, "unlessRenamed"> {
+export interface PushOptions extends Pick<WriteOptions, "unlessRenamed" | "operation"> {
   readonly task: Task;
   readonly encrypt: EncryptFor | undefined;
   readonly progress: Progress;
@@ -106,6 +106,7 @@ export async function pushFile(
     ...formOfFlags(flags),
     onlyIf: flags.has("no-overwrite") ? "absent" as const : onlyIf,
     unlessRenamed: given.unlessRenamed,
+    operation: given.operation,
     onWait: ({ message }: Error) => progress.wait(printable(`${name} is waiting: ${message}`)),
   };
   // Encrypted content is new each time, and blocks of another size have other hashes.

@@ -139,6 +139,9 @@ export const versionsShape = v.object({
   cid: v.nullable(cid),
   writtenAt: v.nullable(time),
   items: v.array(v.object(version)),
+  operations: v.optional(
+    v.pipe(v.record(text, cid), v.description("The content that each `operation` has stored")),
+  ),
 });
 
 /** What every answer about an operation on a folder says. */

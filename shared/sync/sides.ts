@@ -57,8 +57,10 @@ export interface CommonFile extends Content, FileIdentity {
    * absence: `wasIgnored` is set while the file is missing, and a file that stayed syncs as usual.
    */
   readonly isFreed?: boolean | undefined;
-  /** True if the download has already flushed the file's content. It is not stored. */
+  /** True if the transfer has already flushed the file's content. It is not stored. */
   readonly isFlushed?: boolean | undefined;
+  /** Why the flush before its upload failed. A second fsync would hide that. It is not stored. */
+  readonly flushError?: unknown;
   /** True if fsync failed for the local file, so its content may exist only in the page cache. */
   readonly isUnflushed?: boolean | undefined;
   /**

@@ -56,6 +56,8 @@ export interface WriteOptions extends CallOptions, FileAttributes, RenameConditi
   readonly replicas?: number | undefined;
   /** The k of a code k+m, with `replicas` as m+1; 1 for whole copies. Default: the policy's. */
   readonly need?: number | undefined;
+  /** An ID by which `versions()` shows whether this write was applied. */
+  readonly operation?: string | undefined;
   /** True refuses to replace a file. A CID replaces only that version. */
   readonly onlyIf?: "absent" | { readonly cid: string } | undefined;
 }
@@ -397,7 +399,7 @@ export class Files {
 
   async #write(
     name: string,
-    { replicas, need, onlyIf, unlessRenamed, signal, patienceMs, onWait, mtime, mode }:
+    { replicas, need, onlyIf, unlessRenamed, signal, patienceMs, onWait, mtime, mode, operation }:
       WriteOptions,
     { query, sent, batched }: {
       readonly query: Readonly<Record<string, string | undefined>>;
@@ -408,7 +410,7 @@ export class Files {
   ): Promise<unknown> {
     const attributes = { mtime: mtime?.toString(), mode: mode?.toString(8) };
     const form = { replicas: replicas?.toString(), need: need?.toString() };
-    const given = Object.entries({ ...query, ...attributes, ...form })
+    const given = Object.entries({ ...query, ...attributes, ...form, operation })
       .filter((entry): entry is [string, string] => entry[1] !== undefined);
     const headers = renameHeaders(unlessRenamed);
     if (onlyIf === "absent") headers["if-none-match"] = "*";

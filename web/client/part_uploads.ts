@@ -489,7 +489,7 @@ function hasOptions(file: FileInfo, query: LargeUpload["query"]): boolean {
     "chunk-size": file.chunkBytes === 256 * KiB ? "256KiB" : "1MiB",
   };
   const asked = Object.entries({ mtime: undefined, ...query });
-  return asked.every(([name, value]) => stored[name] === value);
+  return asked.every(([name, value]) => name === "operation" || stored[name] === value);
 }
 
 /** The failure itself, if the connection has wrapped it in a doubt. */

@@ -9,6 +9,7 @@ import {
 } from "../../shared/api/file_answers.ts";
 import { readShape } from "./answer_shape.ts";
 import type { JobProgress } from "./operations.ts";
+import type { FileAttributes } from "../../shared/files/file_attributes.ts";
 
 const fields = [
   "size",
@@ -18,10 +19,17 @@ const fields = [
   "replacedAt",
   "keptUntil",
   "by",
+  "mtime",
+  "mode",
 ] as const;
-const { items, writtenAt } = versionsShape.entries;
+const { items, writtenAt, operations } = versionsShape.entries;
 const version = v.object({ ...v.pick(items.item, fields).entries, cid: checkedCid });
-const pastShape = v.object({ cid: v.nullable(checkedCid), writtenAt, items: v.array(version) });
+const pastShape = v.object({
+  cid: v.nullable(checkedCid),
+  writtenAt,
+  items: v.array(version),
+  operations,
+});
 const { name, deletedAt, deletedBy, operation, isHeld, isForeign } =
   deletedListAnswer.entries.items.item.entries;
 const deletedShape = v.object({
@@ -46,7 +54,7 @@ const trashChangeShape = fieldsOf(trashDoneAnswer, [
 ]);
 
 /** A version that was replaced or deleted. Size in bytes, times in ms since the epoch. */
-export interface PastVersion {
+export interface PastVersion extends FileAttributes {
   readonly cid: string;
   readonly size: number;
   /** Bytes of each block but the last. */
@@ -67,6 +75,8 @@ export interface PastVersions {
   readonly cid: string | null;
   readonly writtenAt: number | null;
   readonly items: readonly PastVersion[];
+  /** The CID that each write with an `operation` has stored. A node of 0.8.0 records none. */
+  readonly operations?: Readonly<Record<string, string>> | undefined;
 }
 
 /** A file in the trash. */

@@ -282,3 +282,13 @@ export function refuseServiceWorker(headers: Headers): void {
   if (headers.get("service-worker") === null) return;
   throw new SkyringError("bad_request", "Cannot serve stored content as a service worker");
 }
+
+/**
+ * Reads the `operation` query parameter: an ID that a client attaches to its changes, so that it
+ * can recognize or undo them later. @throws {SkyringError} bad_setting
+ */
+export function operationIn(request: Request): string | undefined {
+  const id = urlOf(request).searchParams.get("operation") ?? undefined;
+  if (id === undefined || /^\w{1,32}$/.test(id)) return id;
+  throw new SkyringError("bad_setting", "Cannot use operation: expected 1 to 32 letters or digits");
+}

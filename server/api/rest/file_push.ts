@@ -22,6 +22,7 @@ import {
   callerOf,
   contentLength,
   newNameFromPath,
+  operationIn,
   parseCid,
   queryInteger,
 } from "../http/requests.ts";
@@ -124,6 +125,7 @@ function pushOptions(
     ...callerOf(request),
     ...form,
     condition: writeCondition(request.headers),
+    operation: operationIn(request),
     ...attributes,
   };
 }

@@ -16,12 +16,11 @@ import { formQuery, pushFile } from "./file_push.ts";
 import { createCopiesKnown } from "./copies_known.ts";
 import { listFiles, listPast, viewFile } from "./file_views.ts";
 import { urlOf } from "../http/plain_request.ts";
-import { callerOf, nameFromPath, readJson } from "../http/requests.ts";
+import { callerOf, nameFromPath, operationIn, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
 import { renameCondition } from "./rename_condition.ts";
 import { thumbnailResponse } from "./thumbnail.ts";
-import { operationIn } from "./trash.ts";
 import { poolAsked, timeAsked } from "./undo.ts";
 import { assertNotSplit } from "../../engine/jobs/folders/split_folders.ts";
 
@@ -80,6 +79,7 @@ export function routeFiles(app: App, services: Services): void {
       formerly: text,
       move: isOn,
       like: text,
+      operation: text,
       mtime: text,
       mode: text,
     },

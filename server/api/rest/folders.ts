@@ -12,11 +12,10 @@ import { allowed, checkMark, checkOldName } from "../../../shared/base/name.ts";
 import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
 import { attachmentRow, viewFolder } from "../../engine/jobs/folders/folder_view.ts";
 import { jsonResponse } from "../http/responses.ts";
-import { queryInteger } from "../http/requests.ts";
+import { operationIn, queryInteger } from "../http/requests.ts";
 import { progressFields, runOrFollow, waitQuery } from "./operation_answers.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
-import { operationIn } from "./trash.ts";
 import { pauseIfAbsent, shareAsBefore } from "../../engine/jobs/folders/paused_access.ts";
 import { isKnownTo } from "../../../shared/jobs/folders/attachment.ts";
 

@@ -23,7 +23,14 @@ import type { Services } from "../app/services.ts";
 import { writeCondition } from "../http/conditions.ts";
 import { requestDigests } from "../http/digests.ts";
 import { chunksOf, urlOf } from "../http/plain_request.ts";
-import { callerOf, checkedName, contentLength, queryInteger, readJson } from "../http/requests.ts";
+import {
+  callerOf,
+  checkedName,
+  contentLength,
+  operationIn,
+  queryInteger,
+  readJson,
+} from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { attributesIn, formIn, formQuery, pushAnswer } from "./file_push.ts";
 import { renameCondition } from "./rename_condition.ts";
@@ -68,7 +75,7 @@ export function routeParts(app: App, services: Services): void {
   route(app, "POST /api/parts/:id", {
     summary: "Completes an upload: its parts become the file",
     access: "member",
-    query: { mtime: text, mode: text },
+    query: { mtime: text, mode: text, operation: text },
     body: partsList,
     gives: fileAnswer,
     statuses: [200, 201],
@@ -76,12 +83,13 @@ export function routeParts(app: App, services: Services): void {
       const { raw } = req;
       const attributes = attributesIn(urlOf(raw).searchParams);
       const asked = { ...callerOf(raw), ...attributes, condition: writeCondition(raw.headers) };
+      const operation = operationIn(raw);
       const finalCheck = renameCondition(raw, services);
       return pushAnswer(
         await uploads.complete(req.param("id"), {
           cids: await cidsIn(raw),
           signal: raw.signal,
-          name: (parts, file) => pool.join(parts, { ...file, ...asked, finalCheck }),
+          name: (parts, file) => pool.join(parts, { ...file, ...asked, operation, finalCheck }),
         }),
       );
     },

@@ -21,7 +21,7 @@ import type { Outcome } from "../../engine/jobs/folders/operations.ts";
 import { RestoreAccess, WithheldFiles } from "../../engine/jobs/folders/restore_access.ts";
 import { assertMay } from "../../engine/access/people/guarded_pool.ts";
 import { urlOf } from "../http/plain_request.ts";
-import { encodeCursor, pageOf, queryInteger } from "../http/requests.ts";
+import { encodeCursor, operationIn, pageOf, queryInteger } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";
 import { runOrFollow, waitQuery } from "./operation_answers.ts";
@@ -90,16 +90,6 @@ export async function versionsResponse(
 ): Promise<JsonResponse<Shaped<typeof versionsShape>>> {
   const { stale, ...versions } = await pool.versions(name);
   return jsonResponse({ ...versions, next: null }, { headers: staleHeader({ stale }) });
-}
-
-/**
- * Reads the `operation` query parameter: an ID that a client attaches to its deletions, so that it
- * can undo them together later. @throws {SkyringError} bad_setting
- */
-export function operationIn(request: Request): string | undefined {
-  const id = urlOf(request).searchParams.get("operation") ?? undefined;
-  if (id === undefined || /^\w{1,32}$/.test(id)) return id;
-  throw new SkyringError("bad_setting", "Cannot use operation: expected 1 to 32 letters or digits");
 }
 
 /** `prefix`, `limit` and `cursor`. @throws {SkyringError} bad_setting, bad_request */

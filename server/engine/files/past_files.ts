@@ -23,6 +23,7 @@ import type { PoolPorts } from "./pool_ports.ts";
 import type { TrashMoves } from "./trash_moves.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { Value } from "../../../shared/cluster/consensus/value.ts";
+import { shortCid } from "../../../shared/files/renames.ts";
 
 const pageFiles = 500;
 
@@ -44,7 +45,8 @@ export function createPastFiles(
         .filter((version) => version.keptUntil > now());
       if (value === undefined && items.length === 0) throw notFound(name);
       const writtenAt = file?.writtenAt ?? value?.stamp[0] ?? null;
-      return { cid: file?.cid ?? null, writtenAt, items, stale };
+      const operations = operationsOf(entry, file ? [file, ...items] : items);
+      return { cid: file?.cid ?? null, writtenAt, items, stale, ...operations && { operations } };
     },
 
     async deleted(query): Promise<TrashPage> {
@@ -73,6 +75,18 @@ export function createPastFiles(
       return result;
     },
   };
+}
+
+/** Maps each operation to the last of these versions that it stored, if there is any. */
+function operationsOf(
+  { timeline = [] }: FileEntry,
+  versions: readonly { readonly cid: Cid }[],
+): PastVersions["operations"] {
+  const pairs = timeline.toReversed().flatMap(({ operation, content }) => {
+    const version = operation && versions.find(({ cid }) => shortCid(cid) === content);
+    return operation && version ? [[operation, version.cid] as const] : [];
+  });
+  return pairs.length === 0 ? undefined : Object.fromEntries(pairs);
 }
 
 /** Finds the current or earlier version of a name by its CID. @throws {SkyringError} not_found */

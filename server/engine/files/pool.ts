@@ -242,6 +242,8 @@ export interface PastVersions {
   readonly writtenAt: number | null;
   /** The last replaced one first. */
   readonly items: readonly EarlierVersion[];
+  /** Which of these versions each operation has stored, by its ID. */
+  readonly operations?: Readonly<Record<string, Cid>>;
   readonly stale: boolean;
 }
 

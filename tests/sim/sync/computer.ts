@@ -36,6 +36,8 @@ export class Computer {
   intercept: ((event: string) => Response | undefined) | undefined;
   /** Makes the node reject the next cursor with which a pass reads the feed. */
   isCursorExpired = false;
+  /** Removes the parameters that a node of 0.8.0 would ignore. */
+  hasOldNodes = false;
   lostEventAt = -Infinity;
   /** The local folders that sync has asked the user to rename. */
   readonly takenNames = new Set<string>();
@@ -165,6 +167,9 @@ export class Computer {
       this.isCursorExpired = false;
       ledger.trace(`${name} has an expired cursor`);
       url.searchParams.set("cursor", "expired");
+    }
+    for (const key of this.hasOldNodes ? ["replay", "checkpoint"] : []) {
+      url.searchParams.delete(key);
     }
     if (!ledger.allowsTransfers && init.body) {
       init = { ...init, body: await inspect(new Response(init.body)) };

@@ -82,12 +82,19 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     invariant: "convergence",
     scenario: "delete-old-file",
   },
-  "flush-root-only": {
+  "upload-before-flushing-folders": {
     file: "sync_durability.ts",
-    from: "flushNames(pathsOf([...changed, ...removed], pathOf))",
-    to: "flushNames([pathOf('f')])",
+    from: "flushNames(files.map(({ path }) => path))",
+    to: "flushNames([])",
     invariant: "loss",
-    scenario: "power-failure-after-upload",
+    scenario: "power-failure-after-upload-error",
+  },
+  "forget-operation": {
+    file: "sync_steps.ts",
+    from: "operation: round.operation",
+    to: "operation: undefined",
+    invariant: "choice",
+    scenario: "deleted-after-killed-upload",
   },
   "upload-despite-rename": {
     file: "remote_tree.ts",
@@ -117,6 +124,13 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     to: "",
     invariant: "audience",
     scenario: "swap-with-expired-cursor",
+  },
+  "replay-twice": {
+    file: "remote_tree.ts",
+    from: "seen.has(rename.id)",
+    to: "false",
+    invariant: "choice",
+    scenario: "swap-is-replayed-once",
   },
   "withhold-nothing": {
     file: "sync_rounds.ts",

@@ -15,6 +15,7 @@ import { type Scenarios, type Scene, swap } from "./scene.ts";
 import { historyLeaks } from "./history_leaks.ts";
 import { searchScenarios } from "./search_scenarios.ts";
 import { guardScenarios } from "./guard_scenarios.ts";
+import { gapScenarios } from "./gap_scenarios.ts";
 
 const isLarge = true;
 const [downloading, uploading] = [/^GET \/api\/files\//, /^PUT \/api\/files\//];
@@ -305,6 +306,7 @@ export const scenarios: Scenarios = {
   ...choiceScenarios,
   ...searchScenarios,
   ...guardScenarios,
+  ...gapScenarios,
   async "pause-during-transfers"({ ledger, ledger: { world }, computer, user, colleague }) {
     const mine = ledger.newText("secret", { isLarge });
     const theirs = ledger.newText("secret", { isLarge });

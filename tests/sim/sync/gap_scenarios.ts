@@ -1,0 +1,80 @@
+// The scenarios in which sync misses a response, or a part of the change feed. See scenarios.ts.
+
+import { expectFiles, selectEverything } from "./choices.ts";
+import type { Computer } from "./computer.ts";
+import { type Scenarios, swap } from "./scene.ts";
+
+export const gapScenarios: Scenarios = {
+  async "deleted-after-killed-upload"({ ledger, computer, user, colleague }) {
+    const names = ["c/deleted-here", "c/deleted-there", "c/edited-here", "c/edited-there"];
+    const date = new Date("2001-01-01");
+    for (const name of names) {
+      user.write(name, ledger.newText("secret"));
+      const path = `${computer.setup.root}/${name}`;
+      computer.machine.spawn().run(() => Deno.utimeSync(path, date, date));
+    }
+    await killAfterUploads(computer);
+    user.remove("c/deleted-here");
+    user.write("c/edited-here", ledger.newText("secret"));
+    await colleague(({ remove, write }) => {
+      remove("c/deleted-there");
+      write("c/edited-there", ledger.newText("secret"));
+    });
+    await computer.sync("--once");
+    expectFiles(computer, "c/", ["c/anchor-2", "c/edited-here", "c/edited-there"]);
+  },
+  async "missed-rename-of-emptied-folder"({ office, ledger, computer, user, colleague }) {
+    user.write("b/x/new", ledger.newText("secret"));
+    await computer.sync("--once", "--free=home/b/x");
+    await colleague(({ rename }) => rename(["b/x/", "c/z/"]));
+    // Only the rename records still show where the folder went.
+    await colleague(({ remove }) => remove("c/z/"));
+    computer.isCursorExpired = true;
+    await selectEverything(office);
+    expectFiles(computer, "c/z/", ["c/z/new"]);
+  },
+  async "swap-is-replayed-once"({ ledger, computer, user, colleague }) {
+    user.write("b/new", ledger.newText("secret"));
+    await computer.sync("--once", "--free=home/a", "--free=home/b");
+    for (const folder of ["a/", "b/"]) {
+      await colleague(swap);
+      await computer.sync("--once");
+      computer.isCursorExpired = true;
+      await computer.sync("--once");
+      expectFiles(computer, folder, [`${folder}new`]);
+    }
+    await computer.sync("--once", "--select=home");
+  },
+  async "swap-without-replay"({ ledger, computer, user, colleague }) {
+    user.write("b/new", ledger.newText("secret"));
+    await colleague(swap);
+    computer.isCursorExpired = true;
+    computer.hasOldNodes = true;
+  },
+  async "folder-replaced-without-replay"({ ledger, computer, user, colleague }) {
+    const text = ledger.newText("secret");
+    user.write("b/x/new", text);
+    await colleague(({ remove, write }) => {
+      remove("b/x/");
+      write("b/x/other", ledger.newText("public"));
+    });
+    computer.isCursorExpired = true;
+    computer.hasOldNodes = true;
+    for (let pass = 0; pass < 2; pass++) {
+      const { code, text: output } = await computer.sync("--once");
+      ledger.check("audience", !ledger.stored.has(text), "a file went to an unknown folder");
+      ledger.check("state", code !== 0 && output.includes("b/x/new: withheld"), output);
+    }
+    computer.place.remove("b/x/.skyring-unsent");
+  },
+};
+
+/** Kills a pass after the pool has stored its uploads, and before their responses arrive. */
+async function killAfterUploads(computer: Computer): Promise<void> {
+  computer.stall = (event) =>
+    /^response to (PUT|POST .api.uploads)/.test(event) ? new Promise(() => {}) : undefined;
+  void computer.sync("--once");
+  await computer.ledger.world.root.sleep(5_000);
+  computer.kill();
+  computer.stall = undefined;
+}
