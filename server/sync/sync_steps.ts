@@ -309,7 +309,7 @@ async function fetchInto(
     claims,
     root,
     space: isSmallIgnoreFile(name, file.size) ? undefined : round.space,
-    throttle: round.host.controls?.throttle,
+    pace: round.host.controls?.throttle.downloads,
     source: round.sources.pathFor(name),
     expectsFolder: (target) =>
       round.state.database.remote.hasWithin(`${relative(root, target).replaceAll(sep, "/")}/`),

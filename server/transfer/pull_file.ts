@@ -18,7 +18,7 @@ import type { Progress } from "../command/progress.ts";
 import { copyOf } from "./same_content.ts";
 import type { Target } from "./pull_plan.ts";
 import { decryptionOf } from "../command/secrets.ts";
-import type { Throttle } from "./throttle.ts";
+import type { DownloadPace } from "../../web/client/download.ts";
 
 /** The result of one pull. */
 export interface Pulled {
@@ -38,7 +38,7 @@ export interface PullOptions extends Target, Pick<LinkTarget, "expectsFolder"> {
   readonly claims: Claims;
   /** If given, the download must leave a reserve on the disk. */
   readonly space?: SpaceBudget | undefined;
-  readonly throttle?: Throttle | undefined;
+  readonly pace?: DownloadPace | undefined;
   /** A local file whose matching blocks need no download; by default, the file being replaced. */
   readonly source?: string | undefined;
   /** No link may lead out of it. */
@@ -119,7 +119,7 @@ async function pullLink(command: Command, options: PullOptions): Promise<void> {
 /** Gets the missing bytes of a part file and gives it its final name. */
 async function fillPart(
   command: Command,
-  { file, path, progress, part, mark, decrypt, source, space, throttle, onAnswer, onPlace }:
+  { file, path, progress, part, mark, decrypt, source, space, pace, onAnswer, onPlace }:
     & PullOptions
     & {
       readonly part: PartFile;
@@ -142,8 +142,12 @@ async function fillPart(
   const copy = source && similar?.isFile
     ? { path: source, size: similar.size }
     : isLarge && { path, size: old.size };
+  // A file that fits one range needs only one request.
+  const isSmall = pace !== undefined && !copy && file.size - from <= pace.rangeBytes;
+  if (isSmall) await pace.admit(file.size - from);
   let [kept, counted] = [0, 0];
   const content = await command.client.files.get(file.name, {
+    pace: isSmall ? undefined : pace,
     old: copy ? copyOf(copy) : undefined,
     onProgress: (state) => kept = state.kept ?? 0,
     // After renames of folders, two files of an earlier time may have the same name.
@@ -163,10 +167,7 @@ async function fillPart(
     await part.write(chunk);
     if (claim !== undefined) claim.unwritten -= chunk.length;
     if (kept > counted) progress.keep(chunk.length);
-    else {
-      progress.add(chunk.length);
-      await throttle?.receive(chunk.length);
-    }
+    else progress.add(chunk.length);
     counted = kept;
   }
   // Set the modification time before the partial file is flushed, but its permissions only

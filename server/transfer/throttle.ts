@@ -6,26 +6,35 @@ import type { SentBody } from "../../web/client/sent_body.ts";
 import type { SkyringClient } from "../../web/client/skyring_client.ts";
 import type { Command } from "../command/command.ts";
 import { type Pace, paceOf } from "../platform/work/pace.ts";
+import type { DownloadPace } from "../../web/client/download.ts";
+import { waitFor } from "../../shared/peer/wait.ts";
 
 const sliceBytes = 16 * KiB;
+/** A range arrives at full speed, so its size is the largest burst. */
+const rangeSeconds = 0.25;
+const rangeBytesMin = 64 * KiB;
 
 /** One limit for all transfers of a process, which applies until `signal` aborts. */
 export class Throttle {
   readonly signal: AbortSignal;
-  readonly #paces: Readonly<Record<"up" | "down", Pace>> | undefined;
+  /** Undefined without a limit. */
+  readonly downloads: DownloadPace | undefined;
+  readonly #uploads: Pace | undefined;
   readonly #commands = new WeakMap<Command, Command>();
 
   /** @param rate bytes per second, or 0 for no limit */
   constructor(rate: number, signal: AbortSignal) {
     this.signal = signal;
-    this.#paces = rate > 0 ? { up: paceOf(rate, signal), down: paceOf(rate, signal) } : undefined;
+    this.#uploads = rate > 0 ? paceOf(rate, signal) : undefined;
+    this.downloads = rate > 0 ? downloadPaceOf(rate, signal) : undefined;
   }
 
   /** Returns a copy of a command whose uploads are limited, and which also aborts with `signal`. */
   bind(command: Command): Command {
     const known = this.#commands.get(command);
     if (known !== undefined) return known;
-    const [signal, pace] = [AbortSignal.any([command.signal, this.signal]), this.#paces?.up];
+    const signal = AbortSignal.any([command.signal, this.signal]);
+    const pace = this.#uploads;
     const wrapBody = pace && ((body: SentBody) => pacedBody(body, pace));
     let last: { readonly source: SkyringClient; readonly client: SkyringClient } | undefined;
     // The command's client changes after a new login.
@@ -40,13 +49,21 @@ export class Throttle {
     this.#commands.set(command, bound);
     return bound;
   }
+}
 
-  /** Waits until downloaded bytes fit the limit. */
-  async receive(bytes: number): Promise<void> {
-    for (let left = bytes; this.#paces && left > 0; left -= sliceBytes) {
-      await this.#paces.down(Math.min(left, sliceBytes));
-    }
-  }
+/** Admits each range at the start of its time slot, so that latency does not lower the rate. */
+function downloadPaceOf(rate: number, signal: AbortSignal): DownloadPace {
+  let freeAt = 0;
+  return {
+    rangeBytes: Math.ceil(rate * rangeSeconds / rangeBytesMin) * rangeBytesMin,
+    async admit(bytes) {
+      const now = performance.now();
+      const startAt = Math.max(freeAt, now);
+      freeAt = startAt + bytes / rate * 1_000;
+      if (startAt > now) await waitFor(startAt - now, signal);
+      signal.throwIfAborted();
+    },
+  };
 }
 
 function pacedBody(body: SentBody, pace: Pace): SentBody {

@@ -20,10 +20,19 @@ export interface Part {
   readonly size: number;
 }
 
+/** Limits a download's rate. Reading slowly would not, because buffers take several megabytes. */
+export interface DownloadPace {
+  /** The most bytes to request at once. */
+  readonly rangeBytes: number;
+  /** Resolves when this many bytes may be requested. */
+  admit(bytes: number): Promise<void>;
+}
+
 /** What to download, and how. */
 export interface Download extends CallOptions {
   readonly cid: string;
   readonly part: Part;
+  readonly pace?: DownloadPace | undefined;
   readonly onProgress?: Progress | undefined;
   /**
    * Requests the same version by the file's name. A node serves a replaced version to a member by
@@ -45,16 +54,16 @@ export interface Download extends CallOptions {
 export async function* downloadedBytes(
   connection: Connection,
   first: Response | undefined,
-  { cid, part, onProgress, versionPath, ...options }: Download,
+  { cid, part, onProgress, versionPath, pace, ...options }: Download,
 ): AsyncGenerator<Uint8Array> {
-  const { sources = new Set<string>(), insists = first !== undefined, ...call } = options;
+  const { sources = new Set<string>(), insists = (first ?? pace) !== undefined, ...call } = options;
   const total = part.end - part.start;
   const avoided = [...sources];
   let base = "";
   let response = first;
   let done = 0;
-  const rest = () => {
-    const range = `bytes=${part.start + done}-${part.end - 1}`;
+  const requestUntil = (end: number) => {
+    const range = `bytes=${part.start + done}-${part.start + end - 1}`;
     const ask = { ...call, headers: { range }, insists, except: [base, ...avoided] };
     return connection.ask("GET", `/ipfs/${cid}`, ask).catch((error) => {
       if (versionPath === undefined || !hasCode(error, "not_found")) throw error;
@@ -63,16 +72,22 @@ export async function* downloadedBytes(
     });
   };
   for (let breaks = 0; done < total; breaks++) {
-    response ??= await rest();
+    let end = response || !pace ? total : Math.min(total, done + pace.rangeBytes);
+    if (pace) await pace.admit(end - done);
+    response ??= await requestUntil(end);
     base = connection.baseOf(response);
     sources.add(base);
-    if (response !== first && response.status !== 206) {
+    // A proxy may ignore the range. Then only slow reading can limit the rate.
+    const isWhole = pace && response.status === 200 && done === 0 && total === part.size;
+    if (isWhole) end = total;
+    else if (response !== first && response.status !== 206) {
       throw unreachable(base, new Error("the node did not send the rest of the file"));
     }
     const before = done;
     const failure = yield* bytesOf(response, {
       signal: call.signal,
-      left: total - done,
+      left: end - done,
+      pace: isWhole ? pace : undefined,
       onBytes: (count) => {
         done += count;
         onProgress?.({ done, total });
@@ -80,8 +95,11 @@ export async function* downloadedBytes(
     });
     if (done === total) return;
     if (done > before) breaks = 0;
-    const error = unreachable(base, failure ?? new Error("the response was truncated"));
-    if (breaks >= breaksMax) throw error;
+    if (breaks >= breaksMax) {
+      throw unreachable(base, failure ?? new Error("the response was truncated"));
+    }
+    // Avoid the node only if its response was incomplete.
+    if (done === end) base = "";
     response = undefined;
   }
 }
@@ -89,7 +107,8 @@ export async function* downloadedBytes(
 /** Yields the bytes of one answer. @returns what broke it, if anything did */
 async function* bytesOf(
   response: Response,
-  { signal, left, onBytes }: {
+  { signal, left, pace, onBytes }: {
+    readonly pace: DownloadPace | undefined;
     readonly signal: AbortSignal | undefined;
     readonly left: number;
     readonly onBytes: (count: number) => void;
@@ -108,6 +127,7 @@ async function* bytesOf(
       left -= read.value.length;
       onBytes(read.value.length);
       yield read.value;
+      if (pace) await pace.admit(read.value.length);
     }
   } catch (error) {
     signal?.throwIfAborted();

@@ -17,7 +17,7 @@ import { streamOf } from "../../shared/peer/byte_stream.ts";
 import type { Ask, CallOptions, Connection } from "./connection.ts";
 import { changedDownload, type OldCopy } from "./changed_leaves.ts";
 import { checkedDownload, verifiedSize } from "./checked_download.ts";
-import { downloadedBytes, type Part } from "./download.ts";
+import { downloadedBytes, type DownloadPace, type Part } from "./download.ts";
 import type { DecryptWith, EncryptFor } from "./encryption.ts";
 import {
   type Doubts,
@@ -120,6 +120,8 @@ export interface GetOptions extends CallOptions {
    * bytes are then checked. It does nothing with `decrypt`.
    */
   readonly old?: OldCopy | undefined;
+  /** Requests the content in ranges, each when this permits it. Not with `decrypt`. */
+  readonly pace?: DownloadPace | undefined;
 }
 
 /** An opened file. Read its `body`, or all of it with one of the methods, but only once. */
@@ -216,14 +218,31 @@ export class Files {
 
   /** Opens a file and resolves before its content has come. */
   async get(name: string, options: GetOptions = {}): Promise<FileContent> {
-    const { start = 0, end, cid, onProgress, verify = true, decrypt, versionId, at, old, ...call } =
-      options;
+    const {
+      start = 0,
+      end,
+      cid,
+      onProgress,
+      verify = true,
+      decrypt,
+      versionId,
+      at,
+      old,
+      pace,
+      ...call
+    } = options;
     if (decrypt !== undefined) {
-      return await this.#getDecrypted(name, { ...options, decrypt, old: undefined });
+      return await this.#getDecrypted(name, {
+        ...options,
+        decrypt,
+        old: undefined,
+        pace: undefined,
+      });
     }
     // A proxy that compresses would change the length.
     const headers: Record<string, string> = { "accept-encoding": "identity" };
-    if (old === undefined && (start > 0 || end !== undefined)) {
+    const usesRanges = old !== undefined || pace !== undefined;
+    if (!usesRanges && (start > 0 || end !== undefined)) {
       headers["range"] = `bytes=${start}-${end === undefined ? "" : end - 1}`;
     }
     if (cid !== undefined) headers["if-range"] = `"${cid}"`;
@@ -233,7 +252,7 @@ export class Files {
       ? ""
       : `?at=${at}`;
     const path = await this.#path(name);
-    const method = old ? "HEAD" : "GET";
+    const method = usesRanges ? "HEAD" : "GET";
     const answer = await this.#connection.ask(method, path + query, { ...call, headers });
     if (query.startsWith("?at=") && !answer.headers.has(atHeader)) {
       await answer.body?.cancel();
@@ -242,15 +261,18 @@ export class Files {
     const found = /"(.*)"/.exec(answer.headers.get("etag") ?? "")?.[1] ?? "";
     // A proxy may drop the length of a HEAD response, or set it to 0. Any other length is verified
     // with the first block.
-    const offered = old && !Number(answer.headers.get("content-length"))
+    const offered = usesRanges && !Number(answer.headers.get("content-length"))
       ? partIn(await verifiedSize(this.#connection, found, call), {})
       : partOf(answer);
-    const part = old && (cid ?? found) === found ? partIn(offered.size, { start, end }) : offered;
+    const part = usesRanges && (cid ?? found) === found
+      ? partIn(offered.size, { start, end })
+      : offered;
     const versionPath = path + (query || `?version=${found}`);
-    const download = { ...call, cid: found, part, onProgress, versionPath };
+    const download = { ...call, cid: found, part, onProgress, versionPath, pace };
+    const first = usesRanges ? undefined : answer;
     const bytes = old
       ? changedDownload(this.#connection, { ...download, old })
-      : (verify ? checkedDownload : downloadedBytes)(this.#connection, answer, download);
+      : (verify ? checkedDownload : downloadedBytes)(this.#connection, first, download);
     return contentOf(streamOf(bytes), { ...part, cid: found, ...doubtsOf(answer.headers) });
   }
 

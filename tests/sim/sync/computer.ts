@@ -38,6 +38,8 @@ export class Computer {
   isCursorExpired = false;
   /** Removes the parameters that a node of 0.8.0 would ignore. */
   hasOldNodes = false;
+  /** The total length of the responses that have started to arrive. */
+  requestedBytes = 0;
   lostEventAt = -Infinity;
   /** The local folders that sync has asked the user to rename. */
   readonly takenNames = new Set<string>();
@@ -188,6 +190,9 @@ export class Computer {
     const sent = fetch(url.href, init);
     process.fetch = own;
     const response = await sent;
+    if (init.method === "GET") {
+      this.requestedBytes += Number(response.headers.get("content-length"));
+    }
     await this.stall?.(`response to ${event}`);
     await linger();
     init.signal?.throwIfAborted();

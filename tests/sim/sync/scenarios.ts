@@ -406,6 +406,17 @@ export const scenarios: Scenarios = {
       ledger.check("delay", code === 0 && ms >= 135_000 && ms <= 150_000, `${ms} ms, ${text}`);
     }
   },
+  async "download-limit"({ ledger, computer, colleague }) {
+    await colleague(({ write }) => {
+      for (const name of ["c/f", "c/g"]) write(name, ledger.newText("secret", { isLarge }));
+    });
+    computer.requestedBytes = 0;
+    void computer.sync("--once", "--limit-rate=200kB/s");
+    await ledger.world.root.sleep(5_000);
+    const bytes = computer.requestedBytes;
+    ledger.check("cost", bytes > 500_000 && bytes < 1_100_000, `${bytes} bytes in five seconds`);
+    computer.kill();
+  },
   async "incomplete-backup"({ ledger, computer: { place } }) {
     await ledger.world.root.sleep(10_000);
     // The user has not discarded this file, so it must survive.
