@@ -22,7 +22,13 @@ import { readStart } from "../platform/disk/text_file.ts";
 import { sha256, toHex } from "../../shared/base/hash.ts";
 import type { Command } from "../command/command.ts";
 import { ignoreBytesMax } from "../transfer/local/ignore_file.ts";
-import { ignoreFileName, type IgnoreRules, ignoreRulesOf } from "../transfer/local/ignore_rules.ts";
+import {
+  ignoreFileName,
+  type IgnoreRules,
+  ignoreRulesOf,
+  serverFolders,
+  serverFoldersIn,
+} from "../transfer/local/ignore_rules.ts";
 import {
   type DiskHabits,
   diskIdOf,
@@ -87,6 +93,8 @@ const noStamp = { size: 0, mtime: 0, ctime: 0, inode: 0 };
 export class LocalScanner {
   rules: IgnoreRules;
   unsent: UnsentList[] = [];
+  /** The ignore files and file servers' folders that stay included because they are synced. */
+  spared = new Set<string>();
   /** The ignored files and folders that were once synced, each with the source of its pattern. */
   readonly stopped = new Map<string, string>();
   /** The paths of the ignored folders that were found in or since the last full scan. */
@@ -148,7 +156,7 @@ export class LocalScanner {
         : this.#controls.get(path)?.hash === hashOfControl(path);
     });
     if (isCurrent) return false;
-    const rules = ignoreRulesOf(this.#command, { hasLitter: true });
+    const rules = ignoreRulesOf(this.#command, { hasLitter: true, synced: this.spared });
     for (const parent of parents) addIgnoreFile(rules, parent);
     return rules.ignores(entry.inner);
   }
@@ -193,8 +201,8 @@ export class LocalScanner {
   #scanAll(state: SyncState, root: string): void {
     const { database } = state;
     const startedAt = this.#command.now();
-    const synced = new Set(database.synced.names("instr(name, ?) > 0", ignoreFileName));
-    this.rules = ignoreRulesOf(this.#command, { hasLitter: true, synced });
+    this.spared = sparedNames(database);
+    this.rules = ignoreRulesOf(this.#command, { hasLitter: true, synced: this.spared });
     this.unsent = [];
     this.stopped.clear();
     this.ignoredFolders.clear();
@@ -255,6 +263,9 @@ export class LocalScanner {
       const children = listFolder(path, { only, habits });
       if (above !== "" && isSyncedSeparately(scan, { name: above, path, children })) return false;
       for (const { name } of children) this.#readControl(scan, { folder: path, above, name });
+      for (const { name } of children.filter(({ name }) => serverFolders.includes(name))) {
+        if (isSyncedFolder(scan, join(path, name))) this.spared.add(`${above}${name}/`);
+      }
       found.push(readChildren(children, { folder: path, above, rules: this.rules }));
     }
     const known = knownChildren(scan, { ...folder, only });
@@ -377,6 +388,23 @@ export class LocalScanner {
 /** Returns the disk path of the file or folder that a row of the `local` table describes. */
 export function pathOfRow(root: string, [name, row]: readonly [string, LocalRow]): string {
   return join(root, row.spelling ?? bare(name));
+}
+
+function sparedNames(database: SyncState["database"]): Set<string> {
+  const folders = database.names(
+    `SELECT DISTINCT rtrim(name, replace(name, '/', '')) AS name FROM synced
+    WHERE ${serverFolders.map(() => "instr(name, ?)").join(" OR ")}`,
+    ...serverFolders,
+  );
+  const ignoreFiles = database.synced.names("instr(name, ?) > 0", ignoreFileName);
+  return new Set([...ignoreFiles, ...folders.flatMap(serverFoldersIn)]);
+}
+
+/** Whether the folder at a path was synced, even if its parent has been renamed since. */
+function isSyncedFolder({ database: { folders, synced } }: Scan, path: string): boolean {
+  const { ino = null, birthtime } = infoAt(path) ?? {};
+  return folders.names("inode = ? AND born = ?", ino, birthtime?.getTime() || 0)
+    .some((name) => serverFoldersIn(name).includes(name) && synced.hasWithin(name));
 }
 
 /** The path and name of each folder above an entry, starting with the synced folder. */

@@ -235,7 +235,9 @@ function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
   try {
     // Patterns that name the old folder no longer match its ignored files. This search takes time,
     // so it must precede the check that the folders are still in place.
-    if (skipped.length + away.length > 0) listIgnored(command, { root, folders: [from], away });
+    if (skipped.length + away.length > 0) {
+      listIgnored(command, { root, folders: [from], away, synced: scanner.spared });
+    }
   } catch (error) {
     if (error instanceof ChangedMeanwhile) throw error;
     return false;

@@ -363,7 +363,7 @@ function withholdIgnored(round: Round, name: string): void {
   const folders = round.patternChanges.get(name);
   if (folders === undefined) return;
   const found = entryAt(placeOf(round, name));
-  listIgnored(command, { root, folders, away, earlierRules: rules });
+  listIgnored(command, { root, folders, away, earlierRules: rules, synced: round.scanner.spared });
   // The caller may have checked the file already, and a large folder takes time to read.
   requireSameFolders(round, name);
   if (found !== undefined && kindOf(found) !== "folder") requireAsFound(found.path, found);

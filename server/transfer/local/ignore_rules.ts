@@ -5,7 +5,7 @@
 import ignore from "ignore";
 import { lastSegment } from "../../../shared/base/name.ts";
 import { counted } from "../../../shared/base/words.ts";
-import { foldersAbove } from "../../../shared/sync/sides.ts";
+import { bare, foldersAbove } from "../../../shared/sync/sides.ts";
 import type { Command } from "../../command/command.ts";
 import { noMatch, type PatternLine, patternLineOf, patternLinesOf } from "./ignore_file.ts";
 
@@ -30,6 +30,16 @@ const litter: readonly string[] = [
   "*.crdownload", "**/.git/**/*.lock",
 ];
 
+/**
+ * The recycle bins, snapshots and thumbnails of file servers. Releases up to 0.8.0 synced these
+ * folders, so they are ignored only where they have not been synced yet.
+ */
+// deno-fmt-ignore
+export const serverFolders: readonly string[] = [
+  "#recycle", "#snapshot", "@Recycle", "@Recently-Snapshot", ".@__thumb", ".AppleDouble",
+  "RECYCLER", "$Recycle.Bin",
+];
+
 /** More warnings about one file would hide all other messages. */
 const warningsMax = 10;
 const cachedResultsMax = 10_000;
@@ -51,12 +61,13 @@ export interface IgnoreRules {
 /**
  * Rules with the command's --exclude, and without any file yet. An ignore file among the `synced`
  * names cannot leave itself out. Else a line `*` would keep its own correction from arriving.
+ * One of the `serverFolders` is not ignored by default if it is among those names.
  */
 export function ignoreRulesOf(
   { args: { flags } }: Pick<Command, "args">,
   { hasLitter, synced }: {
     readonly hasLitter: boolean;
-    readonly synced?: Pick<ReadonlySet<string>, "has">;
+    readonly synced?: Pick<ReadonlySet<string>, "has"> | undefined;
   },
 ): IgnoreRules {
   // Shells complete a name to `./build`, which gitignore does not understand.
@@ -65,7 +76,12 @@ export function ignoreRulesOf(
   const excluded = matcherOf(given.flatMap(({ patterns }) => patterns));
   const listed = matcherOf(hasLitter ? litter : []);
   const warnings = warningsOf(given);
-  const lists = (name: string) => listed.ignores(name.normalize("NFC"));
+  const isServerLitter = (name: string) =>
+    hasLitter && serverFoldersIn(name).some((one) => !synced?.has(one) && !listed.includes(one));
+  const lists = (given: string) => {
+    const name = given.normalize("NFC");
+    return listed.ignores(name) || isServerLitter(name);
+  };
   const isSpared = (name: string) =>
     lastSegment(name) === ignoreFileName && synced?.has(name) === true &&
     !foldersAbove(name).some(lists);
@@ -94,18 +110,27 @@ export function ignoreRulesOf(
 /** Makes a function that tells whether a name is one that `sync` leaves out by default. */
 export function litterMatcher(): (name: string) => boolean {
   const matcher = matcherOf(litter);
-  return (name) => matcher.ignores(name);
+  return (name) => matcher.ignores(name) || serverFoldersIn(name).length > 0;
+}
+
+/** The folders on a path, including the last one, that are among `serverFolders`. */
+export function serverFoldersIn(name: string): string[] {
+  if (!serverFolders.some((one) => name.includes(one))) return [];
+  return foldersAbove(`${name}.`).filter((one) => serverFolders.includes(lastSegment(bare(one))));
 }
 
 function matcherOf(
   patterns: readonly string[],
 ): Pick<IgnoreRules, "ignores" | "sourceOf"> & {
+  /** Whether a pattern with `!` matches the name. */
+  includes(name: string): boolean;
   add(patterns: readonly { pattern: string; mark: string }[]): void;
 } {
   const create = () => ignore({ ignorecase: false, allowRelativePaths: true });
   let [matcher, uses] = [create().add(patterns), 0];
   return {
     add: (more) => void matcher.add(more),
+    includes: (name) => matcher.test(name).unignored,
     sourceOf: (name) => matcher.test(name).rule?.mark,
     ignores: (name) => {
       // Replace the matcher periodically to free memory: the `ignore` library caches every result.

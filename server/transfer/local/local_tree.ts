@@ -168,7 +168,7 @@ function leadsToFile(path: string): boolean {
 }
 
 function notUtf8(): Error {
-  return new Error("its name is not in UTF-8; rename it");
+  return new Error("its name is not in UTF-8; rename it, for example with convmv");
 }
 
 /** Names that exist in two Unicode forms. Two such folders count as one. */

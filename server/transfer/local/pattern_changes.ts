@@ -50,16 +50,21 @@ export function listIgnored(...given: Parameters<typeof listOnce>): void {
  */
 function listOnce(
   { args }: Pick<Command, "args">,
-  { root, folders, away = [], earlierRules }: {
+  { root, folders, away = [], earlierRules, synced }: {
     readonly root: string;
     readonly folders: readonly string[];
     readonly away?: readonly string[];
     /** The rules before a series of changes. What is ignored only in between is not listed. */
     readonly earlierRules?: IgnoreRules;
+    /** As for ignoreRulesOf(). */
+    readonly synced?: ReadonlySet<string>;
   },
 ): Set<string> | undefined {
   // --exclude must hide nothing here, since the next command may lack it.
-  const rules = ignoreRulesOf({ args: { ...args, flags: new Map() } }, { hasLitter: true });
+  const rules = ignoreRulesOf({ args: { ...args, flags: new Map() } }, {
+    hasLitter: true,
+    synced: { has: (name) => isFolder(name) && synced?.has(name) === true },
+  });
   const excluded = ignoreRulesOf({ args }, { hasLitter: false });
   let isComplete = true;
   const onVanished = () => void (isComplete = false);

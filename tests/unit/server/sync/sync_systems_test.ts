@@ -151,3 +151,23 @@ Deno.test("a link on Windows gets a type and backslashes, and reads back unchang
   });
   assert.deepEqual(created, ["dir b", "file b\\f", "dir ..\\later", "file none"]);
 });
+
+Deno.test("sync skips a file server's recycle bins, except for those that it has synced", () =>
+  withVerbs(async (bench) => {
+    const root = join(bench.folder, "nas");
+    const sync = () => bench.run("sync", "--once", "nas");
+    change(root, ".skyringignore", "!#recycle/");
+    change(root, "old/#recycle/a", "a");
+    await sync();
+    change(root, ".skyringignore", undefined);
+    for (const folder of ["old/#recycle", "#recycle", "#snapshot/1", "old/.@__thumb"]) {
+      change(root, `${folder}/b`, folder);
+    }
+    await sync();
+    Deno.renameSync(join(root, "old"), join(root, "new"));
+    await sync();
+    await bench.run("mv", "nas/new/", "nas/last/");
+    change(root, "new/#recycle/c", "c");
+    await sync();
+    assert.deepEqual(storedNames(bench), ["a", "b", "c"].map((one) => `nas/last/#recycle/${one}`));
+  }));
