@@ -18,6 +18,9 @@ import type { Listing } from "./sync_survey.ts";
 /** Sparse files and some network drives report no blocks either, so only these folders count. */
 const cloudFolders = [
   /[\\/](OneDrive|iCloud|Dropbox|Mobile Documents|CloudStorage)[^\\/]*[\\/]/,
+  /[\\/](Box|Nextcloud\d*|ownCloud[^\\/]*|SynologyDrive)[\\/]/,
+  // SharePoint libraries are in "ORGANIZATION\SITE - LIBRARY", in the user's profile.
+  /[\\/]Users[\\/][^\\/]+[\\/][^\\/]+[\\/][^\\/]+ - [^\\/]+[\\/]/,
   /^\/Users\/[^/]+\/(Documents|Desktop)\//,
 ];
 /** NTFS stores a file up to this size in its own record, without blocks. */

@@ -192,7 +192,7 @@ export function retryWhatFits({ root, failures }: Pick<Pass, "root" | "failures"
   return fitting.length > 0;
 }
 
-/** Like usableBytes(), but a disk that reports no free space counts as full. */
+/** Like usableBytes(), but a disk that reports no size counts as full. */
 function knownSpace(root: string): number {
   const usable = usableBytes(root);
   return usable === Infinity ? 0 : usable;

@@ -104,7 +104,7 @@ export function entryOf(
     readonly system?: typeof Deno.build.os;
   },
 ): LocalEntry {
-  const kind: FileKind = info.isSymlink ? "link" : info.isDirectory ? "folder" : "file";
+  const kind: FileKind = isLink(path, info) ? "link" : info.isDirectory ? "folder" : "file";
   const size = kind === "link" ? targetOf(path).length : kind === "folder" ? 0 : info.size;
   const mode = (system === "windows" ? null : info.mode) ?? modesOnWindows[kind];
   const stamp = stampOf(info);
@@ -118,6 +118,18 @@ export function entryOf(
     isRecent: isRecent(stamp, Date.now()),
     ...(mode === undefined ? {} : { mode: modeOf(kind, mode) }),
   };
+}
+
+/** On Windows, Deno also sets `isSymlink` for other reparse points, such as deduplicated files. */
+function isLink(path: string, { isSymlink, isFile, isDirectory }: Deno.FileInfo): boolean {
+  if (!isSymlink || !isFile && !isDirectory) return isSymlink;
+  try {
+    Deno.readLinkSync(path);
+    return true;
+  } catch (error) {
+    // An unreadable link must not be followed.
+    return error instanceof Deno.errors.PermissionDenied;
+  }
 }
 
 /** What is at a path now. @throws {ChangedMeanwhile} for a special file; the system's error */

@@ -3,6 +3,7 @@
 import { GiB } from "../../../shared/base/limits.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { spaceOf } from "../../platform/disk/disk_space.ts";
+import { purgeableBytes } from "../../platform/work/purgeable_space.ts";
 
 const [reserveShare, reserveBytesMax] = [0.05, 1 * GiB];
 
@@ -36,11 +37,12 @@ export class SpaceBudget {
   }
 }
 
-/** Like spaceOf(), but unlimited if the disk reports nothing or 0, as some always do. */
+/** Like spaceOf(), with purgeable space. A disk that reports no size counts as unlimited. */
 export function measureSpace(path: string): ReturnType<typeof spaceOf> {
   try {
     const { free, total } = spaceOf(path);
-    return { free: free || Infinity, total };
+    if (total === 0) return { free: free || Infinity, total };
+    return { free: free + purgeableBytes(path, free), total };
   } catch {
     return { free: Infinity, total: 0 };
   }

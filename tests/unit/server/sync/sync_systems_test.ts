@@ -10,6 +10,8 @@ import { makeLink } from "../../../../server/transfer/local/local_files.ts";
 import { tempFolder } from "../../../temp_folder.ts";
 import { withVerbs } from "../apps/cli/verb_bench.ts";
 import { change, failureOf, storedNames, textsOf, withDeno, withInfo } from "./synced_folders.ts";
+import { usableBytes } from "../../../../server/transfer/local/space_budget.ts";
+import { isEvicted } from "../../../../server/sync/evicted_files.ts";
 
 const sharedIds: Record<string, (info: Deno.FileInfo) => Partial<Deno.FileInfo>> = {
   "rounded IDs": () => ({ ino: 2 ** 60, birthtime: new Date(7) }),
@@ -171,3 +173,40 @@ Deno.test("sync skips a file server's recycle bins, except for those that it has
     await sync();
     assert.deepEqual(storedNames(bench), ["a", "b", "c"].map((one) => `nas/last/#recycle/${one}`));
   }));
+
+Deno.test("a full disk has no space, unless macOS can purge some", async () => {
+  await using temp = await tempFolder();
+  const disk = { bsize: 1, blocks: 100_000, bavail: 0 };
+  const hook = mock.method(fs, "statfsSync", () => disk);
+  using _ = { [Symbol.dispose]: () => hook.mock.restore() };
+  assert.equal(usableBytes(temp.path), 0);
+  const outputSync = mock.fn(() => ({ stdout: new TextEncoder().encode("60000\n") }));
+  const Command = class {
+    outputSync = outputSync;
+  };
+  await withDeno({ build: { ...Deno.build, os: "darwin" }, Command }, () => {
+    assert.deepEqual([usableBytes(temp.path), usableBytes(temp.path)], [55_000, 55_000]);
+  });
+  assert.equal(outputSync.mock.callCount(), 1);
+  disk.blocks = 0;
+  assert.equal(usableBytes(temp.path), Infinity);
+});
+
+Deno.test("sync uploads a reparse point that is not a link as a file", () =>
+  withVerbs(async (bench) => {
+    change(bench.folder, "dir/deduplicated", "text");
+    const reparse = withInfo((path) => path.endsWith("deduplicated") ? { isSymlink: true } : {});
+    await withDeno(reparse, () => bench.run("sync", "--once", "dir"));
+    await bench.run("sync", "--once", "copy", "dir");
+    assert.deepEqual(textsOf(join(bench.folder, "copy")), { deduplicated: "text" });
+  }));
+
+Deno.test("isEvicted() knows the folders of SharePoint, Box and Nextcloud", async () => {
+  await using temp = await tempFolder();
+  const names = ["Acme/Sales - Documents", "Box", "Nextcloud2", "Boxes"]
+    .map((folder) => `Users/anna/${folder}/file`);
+  for (const name of names) change(temp.path, name, "x".repeat(2_000));
+  await withDeno(withInfo(() => ({ blocks: 0 })), () => {
+    assert.deepEqual(names.filter((name) => isEvicted(join(temp.path, name))), names.slice(0, 3));
+  });
+});
