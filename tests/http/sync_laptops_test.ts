@@ -56,3 +56,17 @@ Deno.test("a cloned disk becomes a second computer, with its own selection", () 
     await syncOn("one");
     assert.match(warnings.join(), /is deselected/);
   }));
+
+Deno.test("a clone that keeps its machine ID is recognized by its name and adapters", () =>
+  withComputer(async ({ once, browser }) => {
+    const countAfterSync = async (name: string, mac: string) => {
+      const networkInterfaces = () => [{ name: "eth0", mac, address: "127.0.0.1" }];
+      await withDeno({ hostname: () => name, networkInterfaces }, once);
+      return (await computersOf(browser)).length;
+    };
+    assert.equal(await countAfterSync("desktop", "aa:01"), 1);
+    assert.equal(await countAfterSync("dhcp-17", "aa:01"), 1);
+    assert.equal(await countAfterSync("desktop", "aa:02"), 1);
+    assert.equal(await countAfterSync("laptop", "aa:02"), 2);
+    assert.equal(await countAfterSync("laptop", "aa:03"), 2);
+  }));

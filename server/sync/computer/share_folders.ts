@@ -27,6 +27,7 @@ import { hasState } from "../state_file.ts";
 import { cannotSync } from "../sync_root.ts";
 import { containerMarker, identityOf, shareMarker, viewName } from "../sync_state.ts";
 import { randomBytes } from "../../platform/work/random.ts";
+import { hostShape, isOtherHost, readHost } from "./machine_identity.ts";
 
 const containerName = "Shared with me";
 const metadataNames = [".DS_Store", "desktop.ini", "Thumbs.db"];
@@ -67,6 +68,8 @@ const stateShape = v.object({
   root: v.tuple([v.number(), v.number()]),
   /** Identifies the machine to which `id` belongs. 0.7.0 did not record it. */
   machine: v.optional(v.string()),
+  /** Distinguishes machines that have the same `machine`. 0.8.0 did not record it. */
+  host: v.optional(hostShape),
   container: v.string(),
   selectionId: v.optional(v.string()),
   shares: v.array(shareShape),
@@ -110,14 +113,18 @@ export function openView(root: string, user: ViewState["user"]): ViewState {
     throw new CliFailure(exitCodes.failed, message);
   }
   const machine = machineId();
+  const host = readHost();
   if (old?.root.some((part, index) => part === identity[index])) {
-    if (old.machine === undefined) return saveView(root, { ...old, machine });
+    if (old.machine === undefined) return saveView(root, { ...old, machine, host });
     // A cloned disk keeps its inodes. The ID is derived instead of saved, so that a disk that moves
     // between two machines does not become a new computer each time.
-    return old.machine === machine ? old : { ...old, id: shortHash(old.id + machine) };
+    if (old.machine !== machine) return { ...old, id: shortHash(old.id + machine) };
+    if (host === undefined) return old;
+    if (old.host === undefined) return trySaveView(root, { ...old, host });
+    return isOtherHost(host, old.host) ? { ...old, id: shortHash(old.id + host.name) } : old;
   }
   const state = { container: containerName, shares: [], ...old, id: newId(), user, root: identity };
-  return saveView(root, { ...state, machine });
+  return saveView(root, { ...state, machine, host });
 }
 
 /** Reads the state file of `sync --all` from disk. @throws {CliFailure} if missing or damaged */
@@ -330,6 +337,14 @@ function saveView(root: string, state: ViewState): ViewState {
   const [path, text] = [join(root, viewName), JSON.stringify(v.parse(stateShape, state))];
   if (text !== readIfThere(path)) replaceText(path, text);
   return state;
+}
+
+function trySaveView(root: string, state: ViewState): ViewState {
+  try {
+    return saveView(root, state);
+  } catch {
+    return state; // Sync must start on a full disk, so that it can free up space.
+  }
 }
 
 function namesIn(path: string): string[] | undefined {

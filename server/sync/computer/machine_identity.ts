@@ -1,0 +1,34 @@
+// Detects that a synced folder is on another machine than before, as after its disk was cloned.
+//
+// A clone often keeps /etc/machine-id, and macOS has none. Host names change with the network, and
+// hardware addresses with the adapter, so only a change of both indicates another machine.
+
+import * as v from "valibot";
+
+/** A machine's host name, and the hardware addresses of its network adapters. */
+export const hostShape = v.object({ name: v.string(), adapters: v.array(v.string()) });
+
+type Host = v.InferOutput<typeof hostShape>;
+
+/** Docker gives each container a new name of this form, and a new hardware address. */
+const containerName = /^[0-9a-f]{12}$/;
+/** A clone can share the addresses of bridges and other virtual adapters with its original. */
+const virtualAdapter = /^(docker|br-|virbr|veth|vboxnet|vmnet|lxcbr|lxdbr)/;
+
+/** Describes this machine. @returns undefined if that would not identify it */
+export function readHost(): Host | undefined {
+  try {
+    const name = Deno.hostname();
+    const adapters = Deno.networkInterfaces().filter(({ name }) => !virtualAdapter.test(name))
+      .map(({ mac }) => mac).filter((mac) => /[^0:]/.test(mac));
+    if (adapters.length === 0 || containerName.test(name)) return undefined;
+    return { name, adapters: [...new Set(adapters)] };
+  } catch {
+    return undefined; // The process may lack the permission.
+  }
+}
+
+/** Whether two descriptions have nothing in common. */
+export function isOtherHost(one: Host, other: Host): boolean {
+  return one.name !== other.name && !one.adapters.some((mac) => other.adapters.includes(mac));
+}
