@@ -6,7 +6,6 @@ import { join } from "node:path";
 import * as v from "valibot";
 import { workIsOver } from "../../shared/peer/wait.ts";
 import {
-  folderActions,
   type FolderChoice,
   parseSyncRate,
   type SyncRequest,
@@ -79,17 +78,16 @@ export class SyncControls {
   #saved: Saved;
   #settings: Saved;
 
-  constructor(command: Command, root: string) {
+  constructor(
+    command: Command,
+    { root, choices }: { root: string; choices: readonly FolderChoice[] },
+  ) {
     const { flags } = command.args;
     [this.#command, this.#root, this.#saved] = [command, root, readSettings(root)];
     const rate = flags.get("limit-rate");
     this.#settings = { ...this.#saved, ...rate !== undefined && { rate: parseSyncRate(rate) } };
     this.throttle = this.#newThrottle();
-    for (const action of folderActions) {
-      for (const name of flags.get(action)?.split("\n") ?? []) {
-        this.#pending.push({ id: "", choice: { action, folder: name.replace(/\/*$/, "/") } });
-      }
-    }
+    this.#pending = choices.map((choice) => ({ id: "", choice }));
   }
 
   get choices(): FolderChoice[] {

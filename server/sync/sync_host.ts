@@ -56,8 +56,8 @@ export interface SyncHost {
   readonly controls?: SyncControls;
   /** Returns the pending choices that this engine must apply. */
   choices?(): readonly FolderChoice[];
-  /** Receives the deselected subfolders, relative to the synced folder. */
-  onSelection?(deselected: readonly string[]): void;
+  /** Receives the deselected subfolders, and those of them that the pool does not have. */
+  onSelection?(deselected: readonly string[], localOnly: readonly string[]): void;
   /** A saved request to deselect all but one subfolder. The engine clears it once it is stored. */
   readonly onlyFolder?: { read(): { id: string; name: string } | undefined; clear(): void };
   /** Stops syncing this share. Only with it does sync ask before downloads that do not fit. */

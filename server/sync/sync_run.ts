@@ -107,7 +107,11 @@ async function attemptPass(command: Command, attempt: Attempt): Promise<RunResul
     remarks.add(`cannot record which disk ${root} is on: ${reasonOf(error)}`);
   }
   let { changes } = session.scanner;
-  const publishSelection = () => session.host.onSelection?.(state.deselected);
+  const publishSelection = () =>
+    session.host.onSelection?.(
+      state.deselected,
+      state.deselected.filter((name) => !state.database.remote.hasWithin(name)),
+    );
   publishSelection();
   const commit = () => {
     requireSameRoot(root, seen);

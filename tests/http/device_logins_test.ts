@@ -42,7 +42,7 @@ Deno.test("an approval creates one audited key, which the computer can fetch unt
     assert.match(text, /desk<\/b> \(127\.0\.0\.1\).*Never enter a code/s);
     assert.ok(!text.includes(started.userCode));
     assert.equal(await countRecords(office), 0);
-    const code = started.userCode.toLowerCase().replace("-", " ");
+    const code = started.userCode.toLowerCase().replace("-", " ") + ".";
     const clicks = [decide(anna, started), decide(anna, started, { code })];
     assert.deepEqual(await Promise.all(clicks), [303, 303]);
     assert.equal(await decide(bob, started), 409);

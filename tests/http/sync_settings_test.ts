@@ -262,3 +262,21 @@ Deno.test("the dashboard says that a 0.7.0 client cannot obey the settings", () 
     assert.match(await pageOf(bench), /upgrade Skyring on this computer.*Save folders/);
     assert.equal(await request(bench, { action: "pause" }), 409);
   }));
+
+Deno.test("folders can be chosen by their local paths, and are listed if the pool lacks them", () =>
+  withComputer(async (bench) => {
+    const { once, run, root, shared, office } = bench;
+    const list = async (folder: string) => (await run("sync", `--folders=${folder}`, root)).said;
+    change(root, "café/a", "a");
+    await once();
+    assert.match(await list("dora/café".normalize("NFD")), /dora\/café\/ +1 B +selected/);
+    change(root, "drafts/a", "unsent");
+    await run("sync", "--all", `--deselect=${root}/drafts/`, `--deselect=${shared}`, root);
+    assert.match(await list("team/offers"), /team\/offers\/ .* deselected/);
+    assert.match(await list(root), /dora\/drafts\/ +0 B +deselected, only on this computer/);
+    assert.match(await pageOf(bench, "dora/"), /drafts only on this computer, not synced/);
+    await request(bench, { action: "select", folder: "dora/drafts/" });
+    await once();
+    assert.ok((await office.names()).includes("dora/drafts/a"));
+    assert.match(await pageOf(bench, "dora/"), /drafts 6 B/);
+  }));

@@ -25,6 +25,7 @@ export interface LinkedFolder {
   status: SyncStatus;
   hasFinishedPass: boolean;
   deselected?: readonly string[];
+  localOnly?: readonly string[];
 }
 
 interface LinkOptions {
@@ -168,7 +169,10 @@ export class DashboardLink implements AsyncDisposable {
     const choosing: SyncHost = {
       controls,
       choices: () => controls.choices,
-      onSelection: (deselected) => this.#recordSelection(linked, deselected),
+      onSelection: (deselected, localOnly) => {
+        this.#recordSelection(linked, deselected);
+        linked.localOnly = localOnly;
+      },
       beforeDeleting: async (signal) =>
         void await this.checkBeforeDeleting(linked.status.folder, signal),
     };
@@ -227,12 +231,22 @@ export class DashboardLink implements AsyncDisposable {
     const finished = folders.flatMap((one) => one.hasFinishedPass ? [one.status.folder] : []);
     const statuses = folders.map(({ status }) => status);
     const { isPaused, rate, applied, notes } = this.#options.controls.report;
-    const deselected = (flags.has("hide-names") ? [] : folders)
+    const named = flags.has("hide-names") ? [] : folders;
+    const localOnly = named
+      .flatMap((one) => one.localOnly?.map((name) => `${one.status.folder}/${name}`) ?? [])
+      .filter((name) => name.length <= reportLimits.line).slice(0, reportLimits.lines);
+    const deselected = named
       .flatMap((one) => one.deselected?.map((name) => `${one.status.folder}/${name}`) ?? [])
       .slice(0, reportLimits.deselected - (overview.shares?.deselected.length ?? 0)).map(shareKey);
     const isKnown = folders.length > 0 &&
       folders.every((one) => one.deselected || one.status.error);
-    const settings = { isPaused, rate, deselected: isKnown ? deselected : undefined, applied };
+    const settings = {
+      isPaused,
+      rate,
+      deselected: isKnown ? deselected : undefined,
+      applied,
+      ...localOnly.length > 0 && { localOnly },
+    };
     notes.push(...overview.notes ?? []);
     return reportOf(statuses, { ...overview, settings, notes, flags, isStarting, finished });
   }

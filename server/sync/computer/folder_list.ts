@@ -1,60 +1,98 @@
-// `sync --folders`: shows a pool folder's subfolders, their sizes, and which this computer syncs.
+// Lists a pool folder's subfolders with their sizes and selection, and maps local paths to them.
 
-import { join } from "node:path";
-import { formatSize } from "../../../shared/base/units.ts";
+import { isAbsolute, join, relative, resolve, sep } from "node:path";
 import { isInAny } from "../../../shared/sync/folder_selection.ts";
 import { foldersAbove } from "../../../shared/sync/sides.ts";
-import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
 import type { Command } from "../../command/command.ts";
-import { tableLines } from "../../command/terminal.ts";
 import { infoAt } from "../../transfer/local/local_entry.ts";
+import { conditions } from "../state_database.ts";
 import { hasState, StateStore } from "../state_file.ts";
 import { borrowFolder } from "../sync_controls.ts";
+import type { SyncedFolder } from "../sync_pass.ts";
 import { lockRoot } from "../sync_root.ts";
 import { loadState, viewName } from "../sync_state.ts";
 import { shareOf } from "./share_choices.ts";
 import { readView } from "./share_folders.ts";
 
-/** Prints a folder and its direct subfolders. It syncs nothing. @throws {CliFailure} */
-export async function listFolders(
-  command: Command,
-  { root, folder }: { readonly root: string; readonly folder: string },
-): Promise<void> {
-  const sizes = new Map<string, number>();
-  for await (const { name, size } of command.client.files.list(folder, { copies: false })) {
-    const above = foldersAbove(`${name}.`).filter((one) => one.startsWith(folder));
-    for (const one of above.slice(0, 2)) sizes.set(one, (sizes.get(one) ?? 0) + size);
-  }
-  if (sizes.size === 0) {
-    throw new CliFailure(exitCodes.notFound, `Cannot list ${folder}: the pool has no such folder`);
-  }
-  const deselected = await readDeselected(command, { root, folder });
-  const folders = [...sizes].map(([name, bytes]) => {
-    const inner = deselected.some((one) => one.startsWith(name)) ? "partly selected" : "selected";
-    return {
-      name,
-      bytes,
-      state: isInAny(name.normalize("NFC"), deselected) ? "deselected" : inner,
-    };
-  });
-  command.terminal.give({ folders });
-  const rows = folders.map(({ name, bytes, state }) => [name, formatSize(bytes), state]);
-  for (const line of tableLines([["FOLDER", "SIZE", "STATE"], ...rows])) command.terminal.say(line);
+interface ListedFolder {
+  readonly name: string;
+  /** The size in the pool. */
+  readonly bytes: number;
+  readonly state: "selected" | "partly selected" | "deselected";
+  readonly isLocalOnly?: true;
 }
 
-async function readDeselected(
-  { signal }: Command,
-  { root, folder }: { readonly root: string; readonly folder: string },
-): Promise<string[]> {
+/** Lists a folder and its direct subfolders, including those that exist only on this computer. */
+export async function listFolders(
+  { client, signal }: Pick<Command, "client" | "signal">,
+  { root, folder: typed }: SyncedFolder,
+): Promise<ListedFolder[]> {
+  const folder = typed.normalize("NFC");
+  const listedAbove = (name: string) =>
+    foldersAbove(`${name}.`).filter((one) => one.normalize("NFC").startsWith(folder)).slice(0, 2);
+  const sizes = new Map<string, number>();
+  for (const prefix of new Set([typed, folder, typed.normalize("NFD")])) {
+    for await (const { name, size } of client.files.list(prefix, { copies: false })) {
+      for (const one of listedAbove(name)) sizes.set(one, (sizes.get(one) ?? 0) + size);
+    }
+    if (sizes.size > 0) break;
+  }
+  const { deselected, local } = await readLocalFolders({ root, folder }, signal);
+  const inPool = new Set(sizes.keys().map((name) => name.normalize("NFC")));
+  const localOnly = new Set(local.flatMap(listedAbove)).difference(inPool);
+  const stateOf = (name: string): ListedFolder["state"] => {
+    if (isInAny(name, deselected)) return "deselected";
+    return deselected.some((one) => one.startsWith(name)) ? "partly selected" : "selected";
+  };
+  return [...sizes.keys(), ...localOnly].map((name) => ({
+    name,
+    bytes: sizes.get(name) ?? 0,
+    state: stateOf(name.normalize("NFC")),
+    ...localOnly.has(name) && { isLocalOnly: true },
+  }));
+}
+
+/**
+ * Returns the pool name, with a trailing slash, for a folder that the user has typed. A name inside
+ * a synced pool folder stays as it is. Any other may be a local path, relative to `userFolder`.
+ */
+export function poolNameOf(
+  typed: string,
+  { root, folder, userFolder }: SyncedFolder & { readonly userFolder: string },
+): string {
+  const asFolder = (name: string) => name.replace(/\/*$/, "/");
+  const view = infoAt(join(root, viewName)) && readView(root);
+  const home = asFolder(view?.user.name ?? folder);
+  const shares = view?.shares ?? [];
+  const name = asFolder(typed);
+  if (isInAny(name.normalize("NFC"), [home, ...shares.map((share) => share.folder)])) return name;
+  const path = resolve(userFolder, typed);
+  const inner = asFolder(relative(root, path).replaceAll(sep, "/")).normalize("NFC");
+  const isPath = isAbsolute(typed) || typed.startsWith(".") || infoAt(path) !== undefined;
+  if (typed === "" || !isPath || !join(path, sep).startsWith(join(root, sep))) return name;
+  for (const share of shares) {
+    const place = `${view?.container}/${share.name}/`.normalize("NFC");
+    if (share.name && inner.startsWith(place)) return share.folder + inner.slice(place.length);
+  }
+  return path === root ? home : home + inner;
+}
+
+/** Reads the deselected and the scanned folders from the state that covers `folder`. */
+async function readLocalFolders(
+  { root, folder }: SyncedFolder,
+  signal: AbortSignal,
+): Promise<Record<"deselected" | "local", string[]>> {
   const view = infoAt(join(root, viewName)) && readView(root);
   const share = view && shareOf(view.shares, folder);
-  if (share?.isSelected === false) return [share.folder];
+  if (share?.isSelected === false) return { deselected: [share.folder], local: [] };
   const path = view && share?.name ? join(root, view.container, share.name) : root;
-  if (!hasState(path)) return [];
+  if (!hasState(path)) return { deselected: [], local: [] };
   using _turn = borrowFolder(root);
   using _lock = await lockRoot(path, signal);
   using opened = new StateStore(path).open();
   const state = loadState(opened.database);
-  if (!folder.startsWith(`${state.folder}/`)) return [folder];
-  return state.deselected.map((name) => `${state.folder}/${name}`);
+  if (!folder.startsWith(`${state.folder}/`)) return { deselected: [folder], local: [] };
+  const inPool = (name: string) => `${state.folder}/${name}`;
+  const local = state.database.local.names(conditions.isFolder).sort();
+  return { deselected: state.deselected.map(inPool), local: local.map(inPool) };
 }

@@ -75,6 +75,8 @@ const detailsShape = v.object({
     applied: list(hexId, reportLimits.requests),
     /** The shareKey() of each deselected subfolder. Absent until every state has been read. */
     deselected: v.optional(list(hexId, reportLimits.deselected)),
+    /** The first few deselected folders that exist only on the computer, by their pool names. */
+    localOnly: v.optional(list(text(reportLimits.line), reportLimits.lines)),
   })),
   /** The computer's selection of shared folders. Only `sync --all` reports it. */
   shares: v.optional(v.object({

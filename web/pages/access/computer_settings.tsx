@@ -20,6 +20,7 @@ export interface FolderPage {
     readonly prefix: string;
     readonly bytes: number;
     readonly isReadOnly: boolean;
+    readonly isLocalOnly?: boolean;
   }[];
   /** The index of the first row of the next page, if there is one. */
   readonly next: number | undefined;
@@ -90,16 +91,17 @@ function Folders(props: SettingsProps) {
             <a href={hrefOf(roots.includes(open) ? "" : parentFolder(open))}>Up one level</a>
           </p>
         )}
-        {rows.map(({ prefix, bytes, isReadOnly }) => {
+        {rows.map(({ prefix, bytes, isReadOnly, isLocalOnly }) => {
           const isSynced = isSelected(prefix, props);
-          const actions = [isSynced ? "deselect" : "select", "free"] as const;
+          const toggle = isSynced ? "deselect" : "select";
+          const actions: FolderChoice["action"][] = isLocalOnly ? [toggle] : [toggle, "free"];
           return (
             <form method="post" action="/ui/computer/settings" class="folder-row">
               <Hidden name={id} open={open} folder={prefix} />
               <span>
                 <a href={hrefOf(prefix)}>{bare(prefix.slice(open.length))}</a>{" "}
                 <span class="quiet">
-                  {formatSize(bytes)}
+                  {isLocalOnly ? "only on this computer" : formatSize(bytes)}
                   {isReadOnly && ", read only"}
                   {!isSynced && ", not synced"}
                 </span>

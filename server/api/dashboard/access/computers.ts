@@ -27,6 +27,7 @@ import {
 } from "../../../../shared/team/computers/sync_settings.ts";
 import type { FolderPage } from "../../../../web/pages/access/computer_settings.tsx";
 import { queryInteger } from "../../http/requests.ts";
+import { foldersAbove, parentFolder } from "../../../../shared/sync/sides.ts";
 
 const pageFolders = 100;
 
@@ -120,8 +121,19 @@ async function readFolderPage(
   const { folders, folderCount } = open === ""
     ? { folders: await Promise.all(roots.slice(from, end).map(measure)), folderCount: roots.length }
     : await pool.level(open, { from, limit: pageFolders });
-  const rows = folders
-    .map(({ prefix, bytes }) => ({ prefix, bytes, isReadOnly: !may(caller, "write", prefix) }));
+  // The pool cannot list a deselected folder that exists only on the computer.
+  const reported = open !== "" && from === 0 ? report.details?.settings?.localOnly ?? [] : [];
+  const children = reported.flatMap((name) => foldersAbove(`${name}.`)).filter((name) =>
+    parentFolder(name) === open && !folders.some(({ prefix }) => prefix === name)
+  );
+  const localOnly = (await Promise.all([...new Set(children)].map(measure)))
+    .filter(({ files }) => files === 0);
+  const rows = [...localOnly, ...folders].map(({ prefix, bytes }) => ({
+    prefix,
+    bytes,
+    isReadOnly: !may(caller, "write", prefix),
+    isLocalOnly: children.includes(prefix),
+  }));
   return { roots, open, rows, next: end < folderCount ? end : undefined };
 }
 

@@ -2,7 +2,7 @@
 
 import { basename, resolve } from "node:path";
 import { hasCode } from "../../../../shared/base/errors.ts";
-import { type ExitCode, misuse } from "../../../command/cli_failure.ts";
+import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { excludeHelp } from "../../../transfer/local/ignore_rules.ts";
 import { checkedNewName } from "../../../command/remote_file.ts";
@@ -14,10 +14,13 @@ import { DashboardLink } from "../../../sync/computer/dashboard_link.ts";
 import { syncIdOf } from "../../../sync/computer/status_report.ts";
 import { syncWholeView } from "../../../sync/computer/whole_view.ts";
 import { folderActions, parseSyncRate } from "../../../../shared/team/computers/sync_settings.ts";
-import { listFolders } from "../../../sync/computer/folder_list.ts";
+import { listFolders, poolNameOf } from "../../../sync/computer/folder_list.ts";
 import { hasState } from "../../../sync/state_file.ts";
 import { borrowFolder, saveSettings, SyncControls } from "../../../sync/sync_controls.ts";
 import { infoAt } from "../../../transfer/local/local_entry.ts";
+import type { SyncedFolder } from "../../../sync/sync_pass.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
+import { tableLines } from "../../../command/terminal.ts";
 
 /** Flags with which the command syncs nothing. */
 const standaloneFlags = ["folders", "pause", "resume"];
@@ -78,8 +81,11 @@ async function sync(command: Command): Promise<ExitCode | void> {
   const { args, args: { operands: [dir = ""], flags }, userFolder, terminal } = command;
   checkSyncArguments(command.args);
   const root = resolve(userFolder, dir);
-  const listed = flags.get("folders")?.replace(/\/*$/, "/");
-  if (listed !== undefined) return await listFolders(command, { root, folder: listed });
+  const place = { root, userFolder, folder: args.operands[1] ?? basename(root) };
+  const listed = flags.get("folders");
+  if (listed !== undefined) {
+    return await printFolders(command, { root, folder: poolNameOf(listed, place) });
+  }
   if (flags.has("pause") || flags.has("resume")) {
     const isPaused = flags.has("pause");
     if (isPaused && !hasState(root) || infoAt(root) === undefined) {
@@ -92,7 +98,13 @@ async function sync(command: Command): Promise<ExitCode | void> {
   if (flags.has("free") && !hasState(root)) {
     throw misuse(`Cannot free up space in ${root}: it is not a synced folder`);
   }
-  const controls = new SyncControls(command, root);
+  const choices = folderActions.flatMap((action) =>
+    (flags.get(action)?.split("\n") ?? []).map((one) => ({
+      action,
+      folder: poolNameOf(one, place),
+    }))
+  );
+  const controls = new SyncControls(command, { root, choices });
   const hasChoices = controls.choices.length > 0;
   if (flags.has("limit-rate") && !flags.has("once") && !hasChoices && hasState(root)) {
     terminal.remark(
@@ -105,6 +117,19 @@ async function sync(command: Command): Promise<ExitCode | void> {
   const code = await syncRoot({ ...command, ...once }, { root, controls });
   if (!command.signal.aborted) controls.requireApplied();
   return code;
+}
+
+async function printFolders(command: Command, listed: SyncedFolder): Promise<void> {
+  const folders = await listFolders(command, listed);
+  if (folders.length === 0) {
+    const message = `Cannot list ${listed.folder}: the pool has no such folder`;
+    throw new CliFailure(exitCodes.notFound, message);
+  }
+  command.terminal.give({ folders });
+  const rows = folders.map((
+    { name, bytes, state, isLocalOnly },
+  ) => [name, formatSize(bytes), isLocalOnly ? `${state}, only on this computer` : state]);
+  for (const line of tableLines([["FOLDER", "SIZE", "STATE"], ...rows])) command.terminal.say(line);
 }
 
 async function syncRoot(
