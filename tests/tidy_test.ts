@@ -33,6 +33,12 @@ const threats: Record<string, Record<string, string[]>> = JSON.parse(
 const security = await Deno.readTextFile(new URL("../SECURITY.md", import.meta.url));
 
 Deno.test("the tree imports only downwards", () => holds(upwardImports(sources)));
+Deno.test("the sync engine uses neither flags nor a terminal", () =>
+  holds(
+    sources.filter(({ path, text }) =>
+      path.startsWith("server/sync/") && /\b(Command|CliArguments|Terminal)\b/.test(text)
+    ).map(({ path }) => ({ path, line: 1, message: "must use SyncContext instead" })),
+  ));
 Deno.test("the tree has no import cycles", () => holds(importCycles(sources)));
 Deno.test("no two directories import each other", () => holds(directoryCycles(sources)));
 Deno.test("the tree has no dead files", () => holds(deadFiles(sources, entryPoints)));

@@ -168,6 +168,14 @@ export function failureLine({ name, error }: FailedFile): string {
 /** Names each failed file. @throws {CliFailure} with the exit code of the first */
 export function requireNoneFailed(
   { terminal }: Pick<Command, "terminal">,
+  outcome: Parameters<typeof reportFailures>[1],
+): void {
+  reportFailures((line) => terminal.warn(line), outcome);
+}
+
+/** Like requireNoneFailed(), for a caller without a terminal. */
+export function reportFailures(
+  warn: (line: string) => void,
   { verb, failed, count }: {
     readonly verb: string;
     readonly failed: readonly FailedFile[];
@@ -179,7 +187,7 @@ export function requireNoneFailed(
   // A failure can also concern a file that `count` omits, such as the sync state.
   const total = Math.max(count, failed.length);
   if (total === 1) throw new CliFailure(failureOf(first.error).exitCode, failureLine(first));
-  for (const file of failed) terminal.warn(failureLine(file));
+  for (const file of failed) warn(failureLine(file));
   const message = `Cannot ${verb} ${failed.length} of ${total} files: see above`;
   throw new CliFailure(failureOf(first.error).exitCode, message);
 }

@@ -36,6 +36,12 @@ export interface ProgressOptions {
   readonly now: () => number;
 }
 
+/** Progress that is not shown. */
+export function hiddenProgress(): Progress {
+  const ignore = () => undefined;
+  return { add: ignore, skip: ignore, keep: ignore, label: ignore, wait: ignore, end: ignore };
+}
+
 /** Shows nothing with --quiet, or with --json outside a terminal. @throws never */
 export function startProgress(options: ProgressOptions): Progress {
   const { terminal, total, now } = options;

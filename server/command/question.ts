@@ -16,18 +16,6 @@ export async function agrees(
   return answer === undefined ? undefined : isYes(answer);
 }
 
-/** Asks a question unless it is among those that were declined, which it joins after a no. */
-export async function confirms(
-  command: Pick<Command, "terminal" | "signal">,
-  question: string,
-  declined: Set<string>,
-): Promise<boolean> {
-  if (declined.has(question)) return false;
-  const answer = await agrees(command, question);
-  if (answer === false) declined.add(question);
-  return answer === true;
-}
-
 /** The first names and how many others there are. @throws never */
 export function someOf(names: readonly string[]): string {
   const shown = names.slice(0, namesShown).join(", ");

@@ -24,14 +24,14 @@ export async function recordAbsentFolders(
   pass: Pass,
   { here, there, common, held }: Survey,
 ): Promise<void> {
-  const { command, state, remarks } = pass;
+  const { context, state, remarks } = pass;
   const gone = [...foldersOf([...common.keys()].filter((name) => there.has(name)))]
     .filter((name) => !here.has(name) && foldersAbove(name).every((above) => here.has(above)))
     .filter((name) => topOf(name, held) === undefined);
   if (gone.length === 0) return;
   const root = `${pass.folder}/`;
   const asked = gone.length === 1 ? root + gone[0] : root;
-  const { attached = [], hasHidden } = await ifKnown(command.client.folders.info(asked)) ?? {};
+  const { attached = [], hasHidden } = await ifKnown(context.client.folders.info(asked)) ?? {};
   const names = new Set<string>();
   for (const name of gone) {
     const items = attachedWithin(attached, root + name).filter(({ kind }) => kind !== "file-link");
@@ -77,7 +77,7 @@ export function nextPauseAt({ absentFolders }: SyncState): number {
 }
 
 async function pauseInPool(pass: Pass, { name, since }: AbsentFolder): Promise<void> {
-  const { command: { client: { folders } }, remarks } = pass;
+  const { context: { client: { folders } }, remarks } = pass;
   const folder = `${pass.folder}/${name}`;
   try {
     // If a parent folder was renamed in the meantime, the links and shares have moved with it.
@@ -87,9 +87,11 @@ async function pauseInPool(pass: Pass, { name, since }: AbsentFolder): Promise<v
     remarks.add(`paused until ${to ?? folder} is restored: ${someOf(paused.map(attachmentLine))}`);
   } catch (error) {
     if (!isRefusal(error) || isFailureOfPool(error)) throw error;
-    pass.command.terminal.warn(
-      `the links and shares of the deleted folder ${folder} were not paused, and apply to any ` +
+    pass.context.emit({
+      kind: "warning",
+      text:
+        `the links and shares of the deleted folder ${folder} were not paused, and apply to any ` +
         `new folder with its name: ${messageOf(error)}`,
-    );
+    });
   }
 }

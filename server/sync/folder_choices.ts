@@ -1,7 +1,6 @@
 // Applies the user's requests to select, deselect or free a subfolder during a sync pass.
 
 import { deselectFolder, isInAny, selectFolder } from "../../shared/sync/folder_selection.ts";
-import { folderActions } from "../../shared/team/computers/sync_settings.ts";
 import {
   flagMissingFiles,
   innerName,
@@ -24,10 +23,10 @@ export class StateReopened extends Error {}
  * that pass would upload excluded files, or reveal hidden names. @throws {CliFailure}
  */
 export function requireUsualArguments(
-  { command, root, host, state }: Pick<Pass, "command" | "root" | "host" | "state">,
+  { context, root, host, state }: Pick<Pass, "context" | "root" | "host" | "state">,
   binding: Binding,
 ): void {
-  const action = folderActions.find((flag) => command.args.flags.has(flag));
+  const action = context.options.choices[0]?.action;
   if (action === undefined || state.pool === "") return;
   const refusal = (why: string) =>
     cannotSync(root, `${why}; add --${action} to your usual sync command`);

@@ -9,7 +9,7 @@ import { undefinedIf } from "../../shared/base/errors.ts";
 import { lastSegment } from "../../shared/base/name.ts";
 import { formatCount, formatSize } from "../../shared/base/units.ts";
 import { type Content, foldersAbove, isFolder } from "../../shared/sync/sides.ts";
-import { changesAtOnce, type Command, isFailureOfPool } from "../command/command.ts";
+import { changesAtOnce, isFailureOfPool } from "../command/command.ts";
 import { someOf } from "../command/question.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
@@ -24,12 +24,13 @@ import type { ChoiceOutcome } from "./sync_controls.ts";
 import { createSession, type Pass, type SyncedFolder } from "./sync_pass.ts";
 import { lockRoot, requireSameRoot, seeRoot } from "./sync_root.ts";
 import { commitState, loadState } from "./sync_state.ts";
+import type { SyncContext } from "./sync_context.ts";
 
-type Freeing = Pick<Pass, "command" | "root" | "folder" | "seen" | "state" | "scanner" | "store">;
+type Freeing = Pick<Pass, "context" | "root" | "folder" | "seen" | "state" | "scanner" | "store">;
 
 /** Frees a scanned subfolder. If the state was only in memory, the caller must reopen it. */
 export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOutcome> {
-  const { command, store, state, state: { database } } = pass;
+  const { context, store, state, state: { database } } = pass;
   database.run(
     `UPDATE synced SET wasIgnored = coalesce(wasIgnored, ${freedValue}) WHERE name >= ? AND name < ?`,
     ...rangeOf(inner),
@@ -49,7 +50,7 @@ export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOu
         freed.files++;
         freed.bytes += bytes;
       } catch (error) {
-        command.signal.throwIfAborted();
+        context.signal.throwIfAborted();
         if (isFailureOfPool(error) || error instanceof StateFailure) throw error;
         const isUnsent = error instanceof ChangedMeanwhile;
         kept.push(`${name} (${isUnsent ? "unsent" : reasonOf(error)})`);
@@ -68,18 +69,18 @@ export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOu
 
 /** Frees all or part of a folder that no engine is syncing, such as a deselected share. */
 export async function freeStoppedFolder(
-  command: Command,
+  context: SyncContext,
   { inner, ...synced }: SyncedFolder & { readonly inner: string },
 ): Promise<ChoiceOutcome> {
-  const session = createSession(command, synced);
-  using _lock = await lockRoot(session.root, command.signal);
+  const session = createSession(context, synced);
+  using _lock = await lockRoot(session.root, context.signal);
   using _store = { [Symbol.dispose]: () => session.store.close() };
   const attempt = async (failure?: StateFailure) => {
     using opened = session.store.open(failure);
     const state = loadState(opened.database);
     session.scanner.update(state);
     state.needsSpaceCheck = true;
-    return await freeFolder({ ...session, command, state, seen: seeRoot(session.root) }, inner);
+    return await freeFolder({ ...session, context, state, seen: seeRoot(session.root) }, inner);
   };
   return await attempt().catch((error) => {
     if (!(error instanceof StateFailure)) throw error;
@@ -98,7 +99,7 @@ async function freeFile(pass: Freeing, name: string): Promise<number | undefined
   if (row.skipped !== undefined || isEvicted(path)) return undefined;
   const content = await fetchConfirmedContent(pass, name);
   pass.store.emptyIfOutdated();
-  await requireContent(pass.command, { path, content });
+  await requireContent(pass.context, { path, content });
   // A synced folder with an identical file may have been moved to this path since the scan.
   if (!isInPlace(pass, name)) throw new Error("its folder was moved");
   Deno.removeSync(path);
@@ -110,7 +111,7 @@ async function freeFile(pass: Freeing, name: string): Promise<number | undefined
  * @throws unless the pool has every block of the version that is returned
  */
 async function fetchConfirmedContent(
-  { command: { client: { files } }, folder, state: { database } }: Freeing,
+  { context: { client: { files } }, folder, state: { database } }: Freeing,
   name: string,
 ): Promise<Content> {
   const base = database.synced.get(name);

@@ -171,7 +171,7 @@ export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promi
 
 /** Asks the pool which of the planned uploads it has stored. */
 async function findUploads(
-  { command: { client }, folder, state: { common, database } }: Pass,
+  { context: { client }, folder, state: { common, database } }: Pass,
   steps: readonly PlannedStep[],
 ): Promise<Map<PlannedStep, Content>> {
   const uploads = new Map<PlannedStep, Content>();
@@ -226,16 +226,16 @@ async function sentVersion(
   return isEdited || await matches(pass, found, file) ? commonOf(local, file) : undefined;
 }
 
-async function matches({ command }: Pass, local: LocalEntry, content: Content): Promise<boolean> {
+async function matches({ context }: Pass, local: LocalEntry, content: Content): Promise<boolean> {
   if (local.size !== content.size || kindOf(local) !== kindOf(content)) return false;
   if (isEvicted(local.path)) return false;
-  command.signal.throwIfAborted();
+  context.signal.throwIfAborted();
   try {
-    const isSame = await hasContent(command, { local, content, hashes: new Map() });
+    const isSame = await hasContent(context, { local, content, hashes: new Map() });
     requireAsFound(local.path, local);
     return isSame;
   } catch (error) {
-    if (isFailureOfPool(error) || command.signal.aborted) throw error;
+    if (isFailureOfPool(error) || context.signal.aborted) throw error;
     return false; // The next round handles a file that has changed or is unreadable.
   }
 }

@@ -3,13 +3,13 @@
 import { join } from "node:path";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import type { Step } from "../../shared/sync/sides.ts";
-import type { Command } from "../command/command.ts";
 import { infoAt, type LocalEntry } from "../transfer/local/local_entry.ts";
 import { type Hashes, hashOf } from "../transfer/same_content.ts";
 import { isEvicted } from "./evicted_files.ts";
 import { pathOfRow } from "./local_scanner.ts";
 import type { StateDatabase } from "./state_database.ts";
 import type { Survey } from "./sync_survey.ts";
+import type { SyncContext } from "./sync_context.ts";
 
 /** A temporary folder of hard links, which keep replaced or deleted files available for reuse. */
 const linkFolderName = ".skyring-reuse";
@@ -75,7 +75,7 @@ export class DownloadSources implements Disposable {
 
 /** Returns the CID of a local file if a synced file has the same content. */
 export async function syncedCidOf(
-  command: Command,
+  context: SyncContext,
   local: LocalEntry,
   { database: { synced }, hashes }: {
     readonly database: StateDatabase;
@@ -85,7 +85,7 @@ export async function syncedCidOf(
   const [[, sample] = []] = synced.where("size = ? LIMIT 1", local.size);
   if (sample === undefined || local.size === 0 || kindOf(local) !== "file") return undefined;
   // Ignore a read error here, since the attempt to upload the file will report it.
-  const cid = await hashOf(command, local, { chunkBytes: sample.chunkBytes, hashes })
+  const cid = await hashOf(context, local, { chunkBytes: sample.chunkBytes, hashes })
     .catch(() => "");
   return synced.names("size = ? AND cid = ? LIMIT 1", local.size, cid).length > 0 ? cid : undefined;
 }

@@ -20,7 +20,6 @@ import {
 } from "../../shared/sync/sides.ts";
 import { readStart } from "../platform/disk/text_file.ts";
 import { sha256, toHex } from "../../shared/base/hash.ts";
-import type { Command } from "../command/command.ts";
 import { ignoreBytesMax } from "../transfer/local/ignore_file.ts";
 import {
   ignoreFileName,
@@ -54,6 +53,7 @@ import { conditions, type LocalRow, rangeOf, StateFailure, within } from "./stat
 import { hasLegacyState } from "./state_file.ts";
 import { seeRoot } from "./sync_root.ts";
 import { containerMarker, identityOf, stateName, type SyncState } from "./sync_state.ts";
+import type { SyncContext } from "./sync_context.ts";
 
 /** How much of a folder to scan: children reported as changed, all children, or all descendants. */
 type Reach = "reported" | "children" | "descendants";
@@ -103,7 +103,7 @@ export class LocalScanner {
   lastFullScan = { at: 0, ms: 0 };
   /** Increases whenever a scan finds a change. */
   changes = 0;
-  readonly #command: Command;
+  readonly #context: SyncContext;
   readonly #root: string;
   readonly #id = crypto.randomUUID();
   readonly #habits = new Map<string, DiskHabits>();
@@ -115,10 +115,10 @@ export class LocalScanner {
   /** The root folder's identity at the last full scan; undefined if a full scan is needed. */
   #scanned: string | undefined;
 
-  constructor(command: Command, root: string) {
-    this.#command = command;
+  constructor(context: SyncContext, root: string) {
+    this.#context = context;
     this.#root = root;
-    this.rules = ignoreRulesOf(command, { hasLitter: true });
+    this.rules = ignoreRulesOf(context.options.excludes, { hasLitter: true });
   }
 
   /** The names of all files that exclude other files from upload, such as ignore files. */
@@ -156,7 +156,10 @@ export class LocalScanner {
         : this.#controls.get(path)?.hash === hashOfControl(path);
     });
     if (isCurrent) return false;
-    const rules = ignoreRulesOf(this.#command, { hasLitter: true, synced: this.spared });
+    const rules = ignoreRulesOf(this.#context.options.excludes, {
+      hasLitter: true,
+      synced: this.spared,
+    });
     for (const parent of parents) addIgnoreFile(rules, parent);
     return rules.ignores(entry.inner);
   }
@@ -200,9 +203,12 @@ export class LocalScanner {
 
   #scanAll(state: SyncState, root: string): void {
     const { database } = state;
-    const startedAt = this.#command.now();
+    const startedAt = this.#context.now();
     this.spared = sparedNames(database);
-    this.rules = ignoreRulesOf(this.#command, { hasLitter: true, synced: this.spared });
+    this.rules = ignoreRulesOf(this.#context.options.excludes, {
+      hasLitter: true,
+      synced: this.spared,
+    });
     this.unsent = [];
     this.stopped.clear();
     this.ignoredFolders.clear();
@@ -214,7 +220,7 @@ export class LocalScanner {
       SELECT name FROM remote WHERE name NOT IN (SELECT name FROM synced)
       UNION ALL SELECT name FROM synced WHERE wasIgnored`);
     [this.#scanned, state.scanId] = [root, this.#id];
-    this.lastFullScan = { at: this.#command.now(), ms: this.#command.now() - startedAt };
+    this.lastFullScan = { at: this.#context.now(), ms: this.#context.now() - startedAt };
   }
 
   #changedFolders({ database }: SyncState): string[] {

@@ -116,7 +116,7 @@ function hasOldNames(database: StateDatabase, { from, to }: FolderRename): boole
  * omits subfolders that only moved along with their parent.
  */
 async function lookUpMoves(pass: Pass): Promise<FolderRename[]> {
-  const { command, folder, state: { database, hidesNames, filesBeforeGap } } = pass;
+  const { context, folder, state: { database, hidesNames, filesBeforeGap } } = pass;
   // With --hide-names, the pool cannot rename folders: a file's encrypted name depends on its path.
   if (hidesNames) return [];
   // The entry of an ignored file may be long outdated. A freed file has the same flag, but counts.
@@ -141,7 +141,7 @@ async function lookUpMoves(pass: Pass): Promise<FolderRename[]> {
   const current = new Map<string, string>();
   await forEachConcurrent([...lastWrites], askedAtOnce, async ([from, at]) => {
     const asked = moved.get(from)?.formerName ?? from;
-    const move = await ifKnown(command.client.folders.movedSince(`${folder}/${bare(asked)}`, at));
+    const move = await ifKnown(context.client.folders.movedSince(`${folder}/${bare(asked)}`, at));
     const to = move?.to?.startsWith(`${folder}/`) ? move.to.slice(folder.length + 1) : "";
     if (to !== "") current.set(from, to);
     else if (move?.isMoved === false) current.set(from, asked);

@@ -125,7 +125,7 @@ async function applyRename(
  * @param places the expected local paths of `from`, before and after the pool's move
  */
 function detachMovedFolders(
-  { command, state, state: { database } }: Pass,
+  { context, state, state: { database } }: Pass,
   { from, places }: { readonly from: string; readonly places: readonly string[] },
 ): void {
   for (const name of database.folders.names(...within(from)).sort()) {
@@ -133,9 +133,10 @@ function detachMovedFolders(
     const place = locateFolder(state, name);
     if (places.some((one) => name === from ? place === one : place.startsWith(one))) continue;
     for (const tree of [database.folders, database.synced]) tree.deleteWhere(...within(name));
-    command.terminal.warn(
-      `${name} was moved both here and in the pool; keeping ${place} as a separate copy`,
-    );
+    context.emit({
+      kind: "warning",
+      text: `${name} was moved both here and in the pool; keeping ${place} as a separate copy`,
+    });
   }
 }
 
@@ -215,7 +216,7 @@ async function makeWay(
 
 /** Renames a local folder. @returns false if its files must be moved one by one instead */
 function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
-  const { command, root, scanner, state: { database } } = pass;
+  const { context, root, scanner, state: { database } } = pass;
   const { from, to } = rename;
   const { here, held, mounts, away } = loadSides(pass, [from, to]);
   const source = here.get(from);
@@ -227,7 +228,7 @@ function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
     ...rangeOf(from),
   )
     .map(([name, { isDirectory }]) => isDirectory ? `${name}/` : name);
-  const excluded = ignoreRulesOf(command, { hasLitter: false });
+  const excluded = ignoreRulesOf(context.options.excludes, { hasLitter: false });
   const losesExclusion = skipped
     .some((name) => excluded.ignores(name) && !excluded.ignores(renamed(name, rename)));
   if (source === undefined || isBlocked || losesExclusion) return false;
@@ -236,7 +237,12 @@ function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
     // Patterns that name the old folder no longer match its ignored files. This search takes time,
     // so it must precede the check that the folders are still in place.
     if (skipped.length + away.length > 0) {
-      listIgnored(command, { root, folders: [from], away, synced: scanner.spared });
+      listIgnored(context.options.excludes, {
+        root,
+        folders: [from],
+        away,
+        synced: scanner.spared,
+      });
     }
   } catch (error) {
     if (error instanceof ChangedMeanwhile) throw error;
@@ -261,7 +267,7 @@ function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
     return false; // The steps for single files report what is wrong.
   }
   removeEmptyFolders(pass, foldersAbove(from).filter((name) => !database.remote.hasWithin(name)));
-  if (!command.terminal.quiet) command.terminal.say(`renamed ${from} to ${to} locally`);
+  context.emit({ kind: "changed", text: `renamed ${from} to ${to} locally` });
   return true;
 }
 

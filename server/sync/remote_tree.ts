@@ -10,9 +10,9 @@ import { waitFor } from "../../shared/peer/wait.ts";
 import { bare, isFolder } from "../../shared/sync/sides.ts";
 import type { ChangeOptions, ChangePage, RenameCondition } from "../../web/client/changes.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
-import type { Command } from "../command/command.ts";
 import type { SyncState } from "./sync_state.ts";
 import { requireRoute } from "../../web/client/old_node.ts";
+import type { SyncContext } from "./sync_context.ts";
 
 /** One busy node is enough for an incomplete list, and `--once` has no later pass. */
 const retryPausesMs = [250, 1_000];
@@ -30,7 +30,7 @@ const checkpointEveryMs = 3_600_000;
 export class RemoteTree {
   /** How many changes of files it has recorded. */
   changes = 0;
-  readonly #command: Command;
+  readonly #context: SyncContext;
   readonly #prefix: string;
   readonly #state: SyncState;
   readonly #closesGaps: boolean;
@@ -44,14 +44,14 @@ export class RemoteTree {
   #check: Promise<void> | undefined;
   #hasRenames = false;
 
-  constructor(command: Command, { folder, state, closesGaps = true }: {
+  constructor(context: SyncContext, { folder, state, closesGaps = true }: {
     folder: string;
     state: SyncState;
     /** False for a temporary copy of the state, which neither uses nor renews the checkpoint. */
     closesGaps?: boolean;
   }) {
     this.#closesGaps = closesGaps;
-    this.#command = command;
+    this.#context = context;
     this.#prefix = `${folder}/`;
     this.#state = state;
   }
@@ -61,7 +61,7 @@ export class RemoteTree {
    * @throws {SkyringError} no_quorum or not_ready if some may be missing
    */
   async update(): Promise<void> {
-    const { signal, now } = this.#command;
+    const { signal, now } = this.#context;
     // Let a background read of the feed finish, so that its pages are applied in order.
     await this.#check;
     for (const pauseMs of [...retryPausesMs, undefined]) {
@@ -86,7 +86,7 @@ export class RemoteTree {
    * `waits` is false, it returns the last known result and reads the feed in the background.
    */
   async hasNewRenames({ waits = true } = {}): Promise<boolean> {
-    const { now } = this.#command;
+    const { now } = this.#context;
     if (now() - this.#checkedAt > renameCheckMs) {
       this.#checkedAt = Infinity;
       this.#check = this.#readAhead().catch(() => true).then((hasRenames) => {
@@ -208,7 +208,7 @@ export class RemoteTree {
     options: ChangeOptions = {},
   ): Promise<ChangePage | undefined> {
     try {
-      const page = this.#command.client.files.changes(this.#prefix, { ...options, cursor });
+      const page = this.#context.client.files.changes(this.#prefix, { ...options, cursor });
       return await requireRoute("sync", page);
     } catch (error) {
       // `not_ready` means that the node that issued the change feed cursor is down. Drop the cursor
@@ -268,7 +268,7 @@ export class RemoteTree {
       state.database.names("SELECT iif(spelling = '', name, spelling) AS name FROM remote"),
     );
     const options = { copies: false, onDoubts: requireComplete };
-    for await (const file of this.#command.client.files.list(prefix, options)) {
+    for await (const file of this.#context.client.files.list(prefix, options)) {
       this.record({ name: file.name, file });
       missing.delete(file.name.slice(prefix.length));
     }

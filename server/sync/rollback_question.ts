@@ -5,7 +5,7 @@
 import { formatCount } from "../../shared/base/units.ts";
 import { awaitsDecision } from "../../shared/sync/lost_versions.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
-import { confirms, someOf } from "../command/question.ts";
+import { someOf } from "../command/question.ts";
 import type { Pass } from "./sync_pass.ts";
 
 const choices = [
@@ -19,7 +19,7 @@ const choices = [
  * @returns "answered" if the files must be planned again, or the failure to report while they wait
  */
 export async function askAboutVanished(
-  { command, folder, questions, state, state: { database } }: Pass,
+  { context, folder, questions, state, state: { database } }: Pass,
 ): Promise<"answered" | CliFailure | undefined> {
   questions.clear("rollback");
   const { synced, local, remote } = database;
@@ -32,8 +32,7 @@ export async function askAboutVanished(
     `The pool no longer has the synced content of ${formatCount(names.length, "file")} ` +
     `in ${folder}/: ${someOf(names)}. Either someone deleted or replaced that content and it has ` +
     "expired, or the pool was rolled back";
-  const agrees = (question: string) =>
-    confirms(command, `${text}. ${question}`, questions.declined);
+  const agrees = (question: string) => questions.confirms(context, `${text}. ${question}`);
   const answer = await questions.ask({ kind: "rollback", text, names, choices }, async () => {
     if (await agrees("Delete or replace the local files, which may be the last copies?")) {
       return "discard";

@@ -25,6 +25,7 @@ import type { Pass } from "./sync_pass.ts";
 import { requirePresent, requireSameRoot } from "./sync_root.ts";
 import type { Survey } from "./sync_survey.ts";
 import { bringsPatterns } from "./sync_unsent.ts";
+import { hiddenProgress } from "../command/progress.ts";
 
 const checkMs = 1_000;
 /** Limits each batch of small files, because the next saved file has to wait for it. */
@@ -58,14 +59,14 @@ export class SaveLane {
 
   /** Starts syncing saves. @returns a function that stops it, and throws any fatal error */
   open(busy: BusyRound): () => Promise<void> {
-    const [{ command, state }, changed, stop] = [this.#pass, this.#changed, new AbortController()];
+    const [{ context, state }, changed, stop] = [this.#pass, this.#changed, new AbortController()];
     state.database.onSet = (name) => {
       if (changed.add(name).size > reportedMax) this.#drop([...changed].slice(0, reportedMax / 2));
     };
     // These include the files that were still being written when the round was planned.
     for (const [name, { why }] of busy.survey.held) if (why === undefined) changed.add(name);
     const ended = Promise.allSettled([
-      this.#run(busy, AbortSignal.any([command.signal, stop.signal])),
+      this.#run(busy, AbortSignal.any([context.signal, stop.signal])),
     ]);
     return async () => {
       stop.abort(workIsOver);
@@ -147,19 +148,19 @@ export class SaveLane {
 
 /** Copies a pass. The copy shares the database and the scanner, and shows no progress. */
 function forkPass(pass: Pass): Pass {
-  const { client, signal, terminal } = pass.command;
-  const command = {
-    ...pass.command,
+  const { client, signal } = pass.context;
+  const context = {
+    ...pass.context,
     // A new client has its own upload window, which the long transfers do not fill.
     client: client.withSignal(signal),
-    terminal: { ...terminal, complain: () => undefined },
+    startProgress: hiddenProgress,
   };
   const state = { ...pass.state, renames: [...pass.state.renames] };
   return {
     ...pass,
-    command,
+    context,
     state,
-    remote: new RemoteTree(command, { folder: pass.folder, state, closesGaps: false }),
+    remote: new RemoteTree(context, { folder: pass.folder, state, closesGaps: false }),
     host: { ...pass.host, onStatus: () => undefined },
     failures: new Map(),
     // Planning must not hash large files.

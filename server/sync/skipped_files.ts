@@ -18,7 +18,7 @@ export interface SkippedState extends Hold {
 }
 
 /** Classifies an entry that the scan has skipped. */
-export function stateOfSkipped({ command }: Pass, { kind, error, path }: LeftOut): SkippedState {
+export function stateOfSkipped({ context }: Pass, { kind, error, path }: LeftOut): SkippedState {
   switch (kind) {
     case "unread":
       return { why: String(error), isFault: true };
@@ -28,7 +28,7 @@ export function stateOfSkipped({ command }: Pass, { kind, error, path }: LeftOut
         remark: `${path} is skipped: it is a FIFO, socket or device`,
       };
     case "nested":
-      return stateOfNested(path, { isWholeView: command.args.flags.has("all") });
+      return stateOfNested(path, { isWholeView: context.options.isWholeView });
     case "ignored":
     case "own":
       return { why: "an ignored local file or folder has this name" };

@@ -3,7 +3,6 @@
 import { formatSize } from "../../shared/base/units.ts";
 import type { Step } from "../../shared/sync/sides.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
-import { confirms } from "../command/question.ts";
 import { usableBytes } from "../transfer/local/space_budget.ts";
 import { rangeOf } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
@@ -16,7 +15,7 @@ const choices = [
 
 /** Holds back the new files of a newly selected share until they fit, or the user has decided. */
 export async function withSpaceConsent(
-  { command, root, folder, host, questions, state, state: { database } }: Pass,
+  { context, root, folder, host, questions, state, state: { database } }: Pass,
   steps: readonly Step[],
 ): Promise<{ readonly allowed: readonly Step[]; readonly refusal?: CliFailure }> {
   if (host.deselect === undefined || !state.needsSpaceCheck) return { allowed: steps };
@@ -31,13 +30,11 @@ export async function withSpaceConsent(
   // The text omits the free space, since each change of it would be stored in the pool.
   const text = `The share ${folder}/ needs ${formatSize(needed)}, which does not fit on this ` +
     "disk. Deselect some of its subfolders, or free up space";
-  const prompt = () => confirms(command, `${text}. Download what fits?`, questions.declined);
-  const answer = needed <= usable || command.args.flags.has("force")
-    ? "download"
-    : await questions.ask(
-      { kind: "space", text, names: [], choices },
-      async () => await prompt() ? "download" : undefined,
-    );
+  const prompt = () => questions.confirms(context, `${text}. Download what fits?`);
+  const answer = needed <= usable || context.options.isForced ? "download" : await questions.ask(
+    { kind: "space", text, names: [], choices },
+    async () => await prompt() ? "download" : undefined,
+  );
   if (answer === "download") {
     state.needsSpaceCheck = false;
     return { allowed: steps };

@@ -8,7 +8,7 @@ import { formatCount } from "../../shared/base/units.ts";
 import { bare, foldersAbove, foldersAround, isFolder, type Step } from "../../shared/sync/sides.ts";
 import { CliFailure } from "../command/cli_failure.ts";
 import { isFailureOfPool, transferEach } from "../command/command.ts";
-import { type Progress, startProgress } from "../command/progress.ts";
+import type { Progress } from "../command/progress.ts";
 import { ReaderGone } from "../command/terminal.ts";
 import { pathFinder } from "../transfer/local/local_disk.ts";
 import { entryAt, reasonOf } from "../transfer/local/local_entry.ts";
@@ -59,7 +59,7 @@ export async function runSteps(
     readonly openLane?: ((unfinished: ReadonlySet<string>) => () => Promise<void>) | undefined;
   },
 ): Promise<void> {
-  const { command, root, scanner, state: { database, common } } = pass;
+  const { context, root, scanner, state: { database, common } } = pass;
   const sized = steps.map((step) => {
     const isFetched = step.deed === "pull" || step.deed === "keep both";
     const side = step.deed === "push" ? survey.here : isFetched ? survey.there : undefined;
@@ -67,7 +67,7 @@ export async function runSteps(
   });
   const uploads = steps.filter(({ deed, name }) => deed === "push" && !isFolder(name))
     .flatMap(({ name }) => survey.here.get(name) ?? []);
-  const flushes = await flushBeforeUpload(uploads, command.signal);
+  const flushes = await flushBeforeUpload(uploads, context.signal);
   const operation = randomBytes(8).toString("hex");
   const progress = trackProgress(pass, sized);
   using sources = new DownloadSources(steps, { root, database, survey, isNested });
@@ -92,15 +92,16 @@ export async function runSteps(
     const attempt = (attempts.get(step.name) ?? 0) + 1;
     attempts.set(step.name, attempt);
     try {
-      const line = await carryOut(round, step);
+      const change = await carryOut(round, step);
       pass.failures.delete(step.name);
-      if (line !== undefined) pass.tally.addChange();
-      if (line !== undefined && !command.terminal.quiet) command.terminal.say(line);
+      if (change === undefined) return;
+      pass.tally.addChange();
+      context.emit({ kind: "changed", ...change });
     } catch (cause) {
       if (cause instanceof ReaderGone) throw cause;
       if (!(cause instanceof SkyringError && isMeanwhile(cause))) await keepForRecovery(step.name);
       // A transfer that a pause interrupts has not failed, and must resume without a retry delay.
-      command.signal.throwIfAborted();
+      context.signal.throwIfAborted();
       if (!isMeanwhile(cause) && hasSameFolders(round, step.name)) {
         throw recordFailure(round, { step, cause });
       }
@@ -125,7 +126,7 @@ export async function runSteps(
       // A folder is deleted after the folders in it.
       const ordered = some[0]?.deed.startsWith("delete") ? some.toReversed() : some;
       const isBatched = ({ deed }: Step) => deed === "push";
-      const { signal } = command;
+      const { signal } = context;
       const closeLane = turn === transferTurn ? openLane?.(unfinished) : undefined;
       // Otherwise a few large files would take all transfer slots ahead of the small ones.
       if (closeLane) ordered.sort((a, b) => Math.floor(a.size / MiB) - Math.floor(b.size / MiB));
@@ -170,7 +171,7 @@ function recordFailure(round: Round, { step, cause }: { step: Step; cause: unkno
   const error = isOwn ? cause : new Error(reasonOf(cause), { cause });
   const count = isFailureOfPool(error) ? 0 : (round.failures.get(step.name)?.count ?? 0) + 1;
   const waitMs = count === 0 ? 0 : backoffMs(count - 1, { firstMs: retryMsMin, maxMs: retryMsMax });
-  const retryAt = round.command.now() + waitMs;
+  const retryAt = round.context.now() + waitMs;
   let neededBytes: number | undefined;
   if (/no space left/i.test(reasonOf(cause))) {
     const [size, usable] = [round.survey.there.get(step.name)?.size ?? 0, knownSpace(round.root)];
@@ -198,13 +199,13 @@ function knownSpace(root: string): number {
   return usable === Infinity ? 0 : usable;
 }
 
-/** Reports transfer progress in a terminal progress bar and through `host.onStatus`. */
+/** Reports transfer progress to the caller, and through `host.onStatus`. */
 function trackProgress(
-  { command: { terminal, now }, host, status }: Pass,
+  { context: { startProgress }, host, status }: Pass,
   steps: readonly { readonly size: number }[],
 ): Progress & { finishStep(): void } {
   const total = steps.reduce((sum, { size }) => sum + size, 0);
-  const bar = startProgress({ label: formatCount(steps.length, "file"), total, terminal, now });
+  const bar = startProgress({ label: formatCount(steps.length, "file"), total });
   const done = { files: 0, filesTotal: steps.length, bytes: 0, bytesTotal: total };
   const report = () =>
     void host.onStatus?.({ ...status, phase: "transferring", progress: { ...done } });

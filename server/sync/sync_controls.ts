@@ -7,15 +7,14 @@ import * as v from "valibot";
 import { workIsOver } from "../../shared/peer/wait.ts";
 import {
   type FolderChoice,
-  parseSyncRate,
   type SyncRequest,
   withRequest,
 } from "../../shared/team/computers/sync_settings.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
-import type { Command } from "../command/command.ts";
 import { reasonOf, removeFiles } from "../transfer/local/local_entry.ts";
 import { replaceText } from "../transfer/local/local_files.ts";
 import { Throttle } from "../transfer/throttle.ts";
+import type { SyncContext } from "./sync_context.ts";
 
 /** The message of a paused sync. */
 export const pausedText = "sync is paused; resume it in the dashboard, or with --resume";
@@ -67,9 +66,9 @@ export class SyncControls {
   onChange?: (change: { readonly isInterrupt: boolean }) => void;
   /** The rate limit of the current settings. Its signal aborts when they change. */
   throttle: Throttle;
-  readonly #command: Command;
+  readonly #context: SyncContext;
   readonly #root: string;
-  /** The pending choices, in order. Those from flags have an empty ID. */
+  /** The pending choices, in order. Those from the options have an empty ID. */
   #pending: SyncRequest[] = [];
   readonly #received = new Set<string>();
   readonly #outcomes = new Map<string, ChoiceOutcome & { at: number }>();
@@ -78,14 +77,12 @@ export class SyncControls {
   #saved: Saved;
   #settings: Saved;
 
-  constructor(
-    command: Command,
-    { root, choices }: { root: string; choices: readonly FolderChoice[] },
-  ) {
-    const { flags } = command.args;
-    [this.#command, this.#root, this.#saved] = [command, root, readSettings(root)];
-    const rate = flags.get("limit-rate");
-    this.#settings = { ...this.#saved, ...rate !== undefined && { rate: parseSyncRate(rate) } };
+  constructor(context: SyncContext, root: string) {
+    const { rate, choices } = context.options;
+    this.#context = context;
+    this.#root = root;
+    this.#saved = readSettings(root);
+    this.#settings = { ...this.#saved, ...rate !== undefined && { rate } };
     this.throttle = this.#newThrottle();
     this.#pending = choices.map((choice) => ({ id: "", choice }));
   }
@@ -96,7 +93,7 @@ export class SyncControls {
 
   /** The user's --exclude patterns, without those that `sync --all` adds for each engine. */
   get excludes(): string[] {
-    return this.#command.args.flags.get("exclude")?.split("\n") ?? [];
+    return [...this.#context.options.excludes];
   }
 
   /** Whether a continuous sync must not start a pass. */
@@ -140,13 +137,14 @@ export class SyncControls {
     if (changed.length > 0) this.#apply(Object.fromEntries(changed));
   }
 
-  /** Records and prints the outcome of a choice. */
+  /** Records and reports the outcome of a choice. */
   finish(choice: FolderChoice, outcome: ChoiceOutcome): void {
-    const [{ terminal }, { action, folder }] = [this.#command, choice];
+    const { emit } = this.#context;
+    const { action, folder } = choice;
     this.#pending = this.#pending.filter((one) => one.choice !== choice);
     this.#outcomes.set(folder, { ...outcome, at: Date.now() });
-    if (outcome.error !== undefined) terminal.warn(outcome.error);
-    else if (!terminal.quiet) terminal.say(outcome.note ?? `${action}ed ${folder}`);
+    if (outcome.error !== undefined) emit({ kind: "warning", text: outcome.error });
+    else emit({ kind: "changed", text: outcome.note ?? `${action}ed ${folder}` });
     this.onChange?.({ isInterrupt: false });
   }
 
@@ -172,7 +170,10 @@ export class SyncControls {
       saveSettings(this.#root, change);
       this.#saved = { ...this.#saved, ...change };
     } catch (error) {
-      this.#command.terminal.warn(`the new setting lasts until sync exits: ${reasonOf(error)}`);
+      this.#context.emit({
+        kind: "warning",
+        text: `the new setting lasts until sync exits: ${reasonOf(error)}`,
+      });
     }
   }
 
@@ -185,7 +186,7 @@ export class SyncControls {
   }
 
   #newThrottle(): Throttle {
-    const signal = AbortSignal.any([this.#command.signal, this.#interrupt.signal]);
+    const signal = AbortSignal.any([this.#context.signal, this.#interrupt.signal]);
     return new Throttle(this.#settings.rate, signal);
   }
 }

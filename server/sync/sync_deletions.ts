@@ -17,7 +17,7 @@ import {
 import type { Sides, Step } from "../../shared/sync/sides.ts";
 import { isConversionName } from "../../shared/jobs/undo/file_evidence.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
-import { confirms, someOf } from "../command/question.ts";
+import { someOf } from "../command/question.ts";
 import type { RestoreGuard } from "./sync_restores.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
@@ -46,14 +46,14 @@ export async function withConsent(
   pass: Guarded,
   { steps, survey: { unplanned } }: { readonly steps: readonly Step[]; readonly survey: Sides },
 ): Promise<Consent | undefined> {
-  const { command, folder, questions, state, restores } = pass;
-  const { flags } = command.args;
+  const { context, folder, questions, state, restores } = pass;
+  const { options } = context;
   const doubted = steps.filter((step) => !restores.explains(step));
   const mass = massDeletion(doubted, { ...state, unplanned, now: Date.now() });
   if (mass === undefined) {
     if (state.wereRefused) [state.wereRefused, state.windows] = [false, []];
     // Each run of a script is judged by itself, since it cannot answer for earlier ones.
-    const isCounted = !flags.has("once") && !flags.has("force");
+    const isCounted = !options.isOnce && !options.isForced;
     const losses = isCounted ? lossesIn(doubted, state.common) : [];
     return { ...await withoutSuspects(pass, steps), losses };
   }
@@ -67,7 +67,7 @@ export async function withConsent(
   const warning = deletionWarning({ isFromPool, similar: suspects.length });
   const what = deletionWords(mass, folder);
   const prompt = `${what}${warning}. Delete them on the other side, too?`;
-  const answer = flags.has("force") ? "delete" : await questions.ask(
+  const answer = options.isForced ? "delete" : await questions.ask(
     {
       kind: "deletion",
       text: what + warning,
@@ -75,7 +75,7 @@ export async function withConsent(
       choices,
       suspicious: suspects.length,
     },
-    async () => await confirms(command, prompt, questions.declined) ? "delete" : undefined,
+    async () => await questions.confirms(context, prompt) ? "delete" : undefined,
   );
   state.wereRefused = answer === undefined;
   if (answer !== undefined) state.windows = [];
@@ -100,7 +100,7 @@ export async function withConsent(
  * files stay withheld even after --reset, or after the files that they replaced are restored.
  */
 async function withoutSuspects(
-  { command, questions, state }: Pass,
+  { context, questions, state }: Pass,
   steps: readonly Step[],
 ): Promise<Omit<Consent, "losses">> {
   const { local, remote } = state.database;
@@ -110,8 +110,8 @@ async function withoutSuspects(
   if (names.length === 0) return { allowed: steps };
   const text = `Ransomware may have written ${formatCount(names.length, "file")}, which sync has ` +
     `not uploaded: ${someOf(names)}. If so, remove the malware, and delete those files`;
-  const prompt = () => confirms(command, `${text}. Upload them anyway?`, questions.declined);
-  const answer = command.args.flags.has("force") || await questions.ask({
+  const prompt = () => questions.confirms(context, `${text}. Upload them anyway?`);
+  const answer = context.options.isForced || await questions.ask({
     kind: "deletion",
     text,
     names,

@@ -17,13 +17,13 @@ import {
 import { commonOf } from "../../shared/sync/sync_plan.ts";
 import { flushContents, flushesAtOnce, flushNames } from "../platform/disk/flush.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
-import type { Command } from "../command/command.ts";
 import { someOf } from "../command/question.ts";
 import { pathFinder } from "../transfer/local/local_disk.ts";
 import { entryAt, type LocalEntry } from "../transfer/local/local_entry.ts";
 import { pathOfRow } from "./local_scanner.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
+import type { SyncContext } from "./sync_context.ts";
 
 /** The outcome of flushing each file, by name. A file that was moved meanwhile has none. */
 export type Flushes = Map<string, Pick<CommonFile, "isFlushed" | "flushError">>;
@@ -147,7 +147,7 @@ export async function flushMovedFiles(
  * earlier release recorded them as synced without flushing them.
  */
 export function recoverLostWrites(
-  { terminal }: Command,
+  { emit }: SyncContext,
   { here, there, held, common }: Sides & Pick<SyncState, "common">,
 ): void {
   const damaged: string[] = [];
@@ -169,10 +169,12 @@ export function recoverLostWrites(
     }
   }
   if (damaged.length === 0) return;
-  terminal.warn(
-    `${someOf(damaged.sort())} lost content without being edited, probably in a power failure; ` +
+  emit({
+    kind: "warning",
+    text:
+      `${someOf(damaged.sort())} lost content without being edited, probably in a power failure; ` +
       "downloading again from the pool",
-  );
+  });
 }
 
 function hasLeftPath([name, file]: Entry, pathOf: (name: string) => string): boolean {

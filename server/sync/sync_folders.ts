@@ -12,8 +12,8 @@ import {
   temporaryName,
 } from "../../shared/sync/folder_renames.ts";
 import { bare, foldersAbove, type Hold, isFolder, topOf } from "../../shared/sync/sides.ts";
-import { type Command, isFailureOfPool } from "../command/command.ts";
-import { confirms, someOf } from "../command/question.ts";
+import { isFailureOfPool } from "../command/command.ts";
+import { someOf } from "../command/question.ts";
 import { ifKnown } from "../command/folder_reports.ts";
 import { namesOfFolder, takenInPool } from "./local_folders.ts";
 import { conditions, type StateDatabase, within } from "./state_database.ts";
@@ -24,6 +24,7 @@ import { recordAbsentFolders } from "./absent_folders.ts";
 import { awaitsMissedRenames } from "./sync_state.ts";
 import { requireSendable } from "./upload_guard.ts";
 import { ChangedMeanwhile } from "../transfer/local/local_entry.ts";
+import type { SyncContext } from "./sync_context.ts";
 
 /**
  * Applies local folder renames to the pool.
@@ -131,7 +132,7 @@ async function renameInPool(
   rename: FolderRename,
   { here }: Pick<Survey, "here">,
 ): Promise<void> {
-  const { command, folder, refused, state, state: { database } } = pass;
+  const { context, folder, refused, state, state: { database } } = pass;
   const [from, to] = [`${folder}/${rename.from}`, `${folder}/${rename.to}`];
   if ([from, to].some((name) => pass.host.isReadOnly?.(name))) {
     return void refused.set(rename.from, readOnlyReason);
@@ -143,14 +144,13 @@ async function renameInPool(
       throw new SkyringError("exists", "the pool has a file in its place");
     }
     requireSendable(pass, { name: rename.to, from: rename.from, here, isFolderRename: true });
-    const { stayed: [stayed], carried = [], ended = [] } = await command.client.files
+    const { stayed: [stayed], carried = [], ended = [] } = await context.client.files
       .move(from, to, { confirm, ...pass.remote.condition });
     if (stayed !== undefined) throw new SkyringError("conflict", stayed.detail);
     pass.tally.addChange();
-    for (const line of ended) command.terminal.warn(`revoked: ${line}`);
-    if (command.terminal.quiet) return;
-    command.terminal.say(`renamed ${rename.from} to ${rename.to} in the pool`);
-    for (const line of carried) command.terminal.say(`  moved with it: ${line}`);
+    for (const line of ended) context.emit({ kind: "warning", text: `revoked: ${line}` });
+    context.emit({ kind: "changed", text: `renamed ${rename.from} to ${rename.to} in the pool` });
+    for (const line of carried) context.emit({ kind: "changed", text: `  moved with it: ${line}` });
   };
   try {
     await move(false).catch(async (error) => {
@@ -160,7 +160,7 @@ async function renameInPool(
       const choices = [{ value: "rename", label: "Rename it anyway" }];
       const answer = await pass.questions.ask(
         { kind: "rename", text, names: [text], choices },
-        async () => await confirms(command, text, pass.questions.declined) ? "rename" : undefined,
+        async () => await pass.questions.confirms(context, text) ? "rename" : undefined,
       );
       if (answer === undefined) throw error;
       await move(true);
@@ -183,13 +183,13 @@ async function renameInPool(
     const [isInside, ...bounds] = within(rename.to);
     const isReplaced =
       database.synced.names(`${isInside} AND wasIgnored IS NULL LIMIT 1`, ...bounds).length > 0;
-    refused.set(rename.from, await reasonToWait(command, { from, to, error, isReplaced }));
+    refused.set(rename.from, await reasonToWait(context, { from, to, error, isReplaced }));
   }
 }
 
 /** @returns "" if nothing is lost when the files move one by one */
 async function reasonToWait(
-  command: Command,
+  context: SyncContext,
   { from, to, error, isReplaced }: FolderRename & {
     readonly error: SkyringError;
     /** Whether the user has removed a synced folder of the new name to make way. */
@@ -203,7 +203,7 @@ async function reasonToWait(
   if (obstacles) return advice(`the rename needs confirmation: ${obstacles}`, "--yes");
   if (hasCode(error, "not_found")) return "";
   if (!hasCode(error, "exists")) return advice(`the pool refused the rename: ${messageOf(error)}`);
-  const opened = isReplaced ? "" : await attachedTo(command, to);
+  const opened = isReplaced ? "" : await attachedTo(context, to);
   if (opened) {
     return advice(
       `the new name is taken, and its access and settings would apply to the moved files: ` +
@@ -211,7 +211,7 @@ async function reasonToWait(
       "--force",
     );
   }
-  const attached = await attachedTo(command, from);
+  const attached = await attachedTo(context, from);
   return attached &&
     advice(
       `the new name is taken, and the old name's access and settings would not move: ${attached}`,
@@ -224,7 +224,7 @@ function obstaclesIn(error: unknown): string {
   return Array.isArray(obstacles) ? obstacles.join("; ") : "";
 }
 
-async function attachedTo({ client }: Command, folder: string): Promise<string> {
+async function attachedTo({ client }: SyncContext, folder: string): Promise<string> {
   const { attached = [] } = await ifKnown(client.folders.info(folder)) ?? {};
   return someOf(attached.filter((one) => one.folder.startsWith(folder)).map(({ text }) => text));
 }

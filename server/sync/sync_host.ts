@@ -8,6 +8,7 @@ import type { WatchThread } from "../platform/disk/watch_thread.ts";
 import type { SpaceBudget } from "../transfer/local/space_budget.ts";
 import type { FolderChoice } from "../../shared/team/computers/sync_settings.ts";
 import type { SyncControls } from "./sync_controls.ts";
+import type { SyncContext } from "./sync_context.ts";
 
 /** The error message for a local change in a folder that is read-only for the user. */
 export const readOnlyReason =
@@ -100,8 +101,7 @@ export interface SyncHost {
 
 /** Passes questions to the host, and collects those that remain unanswered. */
 export class Questions {
-  /** The prompts that were declined at the terminal. They are not shown again. */
-  readonly declined = new Set<string>();
+  readonly #declined = new Set<string>();
   readonly #open = new Map<string, SyncQuestion>();
   readonly #host: SyncHost;
 
@@ -113,7 +113,7 @@ export class Questions {
     return [...this.#open.values()];
   }
 
-  /** Returns the host's answer, or else the result of `prompt`, which asks at the terminal. */
+  /** Returns the host's answer, or else the result of `prompt`, which asks the user directly. */
   async ask(
     { names, ...rest }: Omit<SyncQuestion, "id"> & { readonly names: readonly string[] },
     prompt: () => Promise<string | undefined>,
@@ -123,6 +123,14 @@ export class Questions {
     const answer = rest.choices.some(({ value }) => value === given) ? given : await prompt();
     if (answer === undefined) this.#open.set(id, { ...rest, id });
     return answer;
+  }
+
+  /** Asks the user a yes-or-no question, unless they have declined it before. */
+  async confirms({ confirm, signal }: SyncContext, question: string): Promise<boolean> {
+    if (this.#declined.has(question)) return false;
+    const answer = await confirm(question, signal);
+    if (answer === false) this.#declined.add(question);
+    return answer === true;
   }
 
   /** Discards unanswered questions of these kinds. Sync asks again if they still apply. */

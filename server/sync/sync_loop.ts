@@ -3,12 +3,7 @@
 
 import { waitFor } from "../../shared/peer/wait.ts";
 import { type ExitCode, exitCodes, failureOf } from "../command/cli_failure.ts";
-import {
-  type Command,
-  failureLine,
-  isFailureOfPool,
-  requireNoneFailed,
-} from "../command/command.ts";
+import { failureLine, isFailureOfPool, reportFailures } from "../command/command.ts";
 import type { LocalEntry } from "../transfer/local/local_entry.ts";
 import { OutwardLink } from "../transfer/local/local_files.ts";
 import { retryWhatFits } from "./step_runner.ts";
@@ -20,6 +15,7 @@ import { runSync, scanForChanges } from "./sync_run.ts";
 import { pollMs, SyncWatch } from "./sync_watch.ts";
 import { ReaderGone } from "../command/terminal.ts";
 import { pausedText } from "./sync_controls.ts";
+import type { SyncContext } from "./sync_context.ts";
 
 /** Programs often write several files at once. */
 const gatherMs = 500;
@@ -38,43 +34,46 @@ const [scanEveryMsMin, scanEveryMsMax] = [60_000, 3_600_000];
 const passEveryMsMax = 6 * 3_600_000;
 
 /**
- * Syncs a folder until the command's signal aborts, or for one pass with --once.
+ * Syncs a folder until the signal aborts, or for one pass with --once.
  * @throws {CliFailure} with --once, if anything was not synced
  */
 export async function syncFolder(
-  command: Command,
+  context: SyncContext,
   synced: SyncedFolder & { readonly host?: SyncHost },
 ): Promise<ExitCode | void> {
-  const { args: { flags }, terminal } = command;
-  const session = createSession(command, synced);
+  const { options, emit } = context;
+  const session = createSession(context, synced);
   using _store = { [Symbol.dispose]: () => session.store.close() };
-  if (!flags.has("once")) return await keepInStep(command, session);
+  if (!options.isOnce) return await keepInStep(context, session);
   session.host.controls?.requireResumed();
   requireAvailable(session);
   createRoot(session.root);
-  let result = await runPass(command, session);
-  if (result.awaitsRename) terminal.remark("waiting for the pool to finish renaming a folder");
-  while (result.awaitsRename) {
-    await waitFor(gatherMs, command.signal);
-    command.signal.throwIfAborted();
-    result = await runPass(command, session);
+  let result = await runPass(context, session);
+  if (result.awaitsRename) {
+    emit({ kind: "note", text: "waiting for the pool to finish renaming a folder" });
   }
-  terminal.give(session.tally.take(session.folder, result));
+  while (result.awaitsRename) {
+    await waitFor(gatherMs, context.signal);
+    context.signal.throwIfAborted();
+    result = await runPass(context, session);
+  }
+  emit({ kind: "summary", summary: session.tally.take(session.folder, result) });
   const { failed, remarks, refusal, count } = result;
-  for (const line of remarks) terminal.remark(line);
-  if (refusal === undefined) return requireNoneFailed(command, { verb: "sync", failed, count });
-  for (const file of failed) terminal.warn(failureLine(file));
+  for (const line of remarks) emit({ kind: "note", text: line });
+  const warn = (text: string) => emit({ kind: "warning", text });
+  if (refusal === undefined) return reportFailures(warn, { verb: "sync", failed, count });
+  for (const file of failed) warn(failureLine(file));
   throw refusal;
 }
 
-async function runPass(command: Command, session: SyncSession): Promise<RunResult> {
+async function runPass(context: SyncContext, session: SyncSession): Promise<RunResult> {
   const report = (change: Partial<SyncStatus>) => {
     session.status = { ...session.status, folder: session.folder, error: undefined, ...change };
     return session.host.onStatus?.(session.status);
   };
   void report({ phase: "scanning" });
   session.questions.clear("rename");
-  const limited = session.host.controls?.throttle.bind(command) ?? command;
+  const limited = session.host.controls?.throttle.bind(context) ?? context;
   try {
     const result = await runSync(limited, session);
     const { failed, conflicts, remarks, hasStoppedFiles } = result;
@@ -101,68 +100,72 @@ function requireAvailable(session: SyncSession): void {
   if (!session.resets) requireItsDisk(session.root);
 }
 
-async function keepInStep(command: Command, given: SyncSession): Promise<ExitCode> {
-  const { signal, terminal } = command;
-  const { endRun, ...rest } = restWatch(command.now);
+async function keepInStep(context: SyncContext, given: SyncSession): Promise<ExitCode> {
+  const { signal, emit } = context;
+  const { endRun, ...rest } = restWatch(context.now);
   const awaitRemovals = () => watch.awaitRemovals();
   const scheduleScan = (): void => {
-    if (watch.hasLostEvents || command.now() >= nextScanAt(given, watch)) {
+    if (watch.hasLostEvents || context.now() >= nextScanAt(given, watch)) {
       given.scanner.invalidate();
     }
     watch.hasLostEvents = false;
   };
   const session: SyncSession = { ...given, ...rest, awaitRemovals, scheduleScan };
+  let last: RunResult | undefined;
   let told = new Set<string>();
   const tell = (lines: readonly string[]) => {
-    for (const line of lines) if (!told.has(line)) terminal.warn(line);
+    for (const text of lines.filter((line) => !told.has(line))) {
+      emit({ kind: last?.remarks.includes(text) ? "skipped" : "warning", text });
+    }
     told = new Set(lines);
   };
-  terminal.say(`syncing ${session.root} with ${session.folder}/; press Ctrl-C to stop`);
+  emit({ kind: "started", root: session.root, folder: session.folder });
   while (!signal.aborted && !hasRoot(session, tell)) await waitFor(retryMs, signal);
   if (signal.aborted) return exitCodes.interrupted;
-  const watch = new SyncWatch(command, session);
-  let last: RunResult | undefined;
+  const watch = new SyncWatch(context, session);
   const linesOf = (result: RunResult | undefined) => [
     ...result?.failed.map(failureLine) ?? [],
     ...result?.refusal === undefined ? [] : [result.refusal.message],
-    ...terminal.quiet ? [] : result?.remarks ?? [],
+    ...result?.remarks ?? [],
   ];
   try {
     await watch.start();
     while (!signal.aborted) {
-      await awaitResume(command, session);
+      await awaitResume(context, session);
       const interrupt = session.host.controls?.throttle.signal;
       let waitMsMax = retryMs;
       try {
-        last = await runPass(command, session);
+        last = await runPass(context, session);
         const isNews = linesOf(last).some((line) => !told.has(line));
         if (isNews || !session.tally.isEmpty) {
-          terminal.give(session.tally.take(session.folder, last));
+          emit({ kind: "summary", summary: session.tally.take(session.folder, last) });
         }
         tell(linesOf(last));
         watch.follow({ ...last, rules: session.scanner.rules });
-        waitMsMax = pauseAfter(last, { session, now: command.now() });
+        waitMsMax = pauseAfter(last, { session, now: context.now() });
       } catch (error) {
         if (signal.aborted) break;
         if (error instanceof ReaderGone) throw error;
         if (interrupt?.aborted) continue;
         tell([...linesOf(last), `${failureOf(error).message}; trying again`]);
       }
-      await awaitChange(command, { session, watch, msMax: endRun() ? restMs : waitMsMax });
+      await awaitChange(context, { session, watch, msMax: endRun() ? restMs : waitMsMax });
     }
   } finally {
     await watch.stop();
     const names = last?.failed.map(({ name }) => name) ?? [];
-    if (names.length > 0) terminal.warn(`not synced: ${names.join(", ")}`);
+    if (names.length > 0) emit({ kind: "warning", text: `not synced: ${names.join(", ")}` });
   }
   return exitCodes.interrupted;
 }
 
 /** Waits while sync is paused, or another command is using the folder. */
-async function awaitResume({ signal, terminal }: Command, session: SyncSession): Promise<void> {
+async function awaitResume({ signal, emit }: SyncContext, session: SyncSession): Promise<void> {
   const { host, host: { controls }, scanner } = session;
   while (controls?.isSuspended && !signal.aborted) {
-    if (controls.report.isPaused && host.deselect === undefined) terminal.remark(pausedText);
+    if (controls.report.isPaused && host.deselect === undefined) {
+      emit({ kind: "note", text: pausedText });
+    }
     // A suspended sync misses changes, so it must not report that it is up to date.
     void host.onStatus?.({ ...session.status, phase: "scanning" });
     scanner.invalidate();
@@ -185,10 +188,10 @@ function pauseAfter(
 
 /** Waits until an event or a periodic scan shows a change, for at most `msMax`. */
 async function awaitChange(
-  command: Command,
+  context: SyncContext,
   { session, watch, msMax }: { session: SyncSession; watch: SyncWatch; msMax: number },
 ): Promise<void> {
-  const { now, signal } = command;
+  const { now, signal } = context;
   const scanAt = () => nextScanAt(session, watch);
   // No event reports that space was freed, so it is polled while a download is waiting for it.
   const needsSpace = session.failures.values().some((one) => one.neededBytes !== undefined);
@@ -199,7 +202,7 @@ async function awaitChange(
     if (signal.aborted || now() + gatherMs >= end) break;
     if (needsSpace && now() < scanAt()) continue;
     watch.mayHaveOverflowed = false;
-    if (await scanForChanges(command, session)) break;
+    if (await scanForChanges(context, session)) break;
   }
   await waitFor(gatherMs, signal);
   session.scheduleScan?.();

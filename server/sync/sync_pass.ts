@@ -1,6 +1,5 @@
 // The context that the parts of the sync engine share, for one process and for one pass.
 
-import type { Command } from "../command/command.ts";
 import type { LocalEntry } from "../transfer/local/local_entry.ts";
 import { SpaceBudget } from "../transfer/local/space_budget.ts";
 import { LocalScanner } from "./local_scanner.ts";
@@ -10,6 +9,7 @@ import { Questions, type SyncHost, type SyncStatus } from "./sync_host.ts";
 import type { SeenRoot } from "./sync_root.ts";
 import type { SyncState } from "./sync_state.ts";
 import { SyncTally } from "./sync_summary.ts";
+import type { SyncContext } from "./sync_context.ts";
 
 /** A folder on this disk, and its name in the pool. */
 export interface SyncedFolder {
@@ -64,7 +64,7 @@ export interface SyncSession extends SyncedFolder {
 
 /** One pass, during which the folder is locked and its state is open. */
 export interface Pass extends Readonly<SyncSession> {
-  readonly command: Command;
+  readonly context: SyncContext;
   readonly state: SyncState;
   readonly remote: RemoteTree;
   readonly seen: SeenRoot;
@@ -79,7 +79,7 @@ export interface Pass extends Readonly<SyncSession> {
 
 /** Creates the context that all sync passes of a folder share. It starts no file watcher. */
 export function createSession(
-  command: Command,
+  context: SyncContext,
   { root, folder, host = {} }: SyncedFolder & { readonly host?: SyncHost },
 ): SyncSession {
   return {
@@ -89,16 +89,16 @@ export function createSession(
     host,
     questions: new Questions(host),
     store: new StateStore(root),
-    scanner: new LocalScanner(command, root),
+    scanner: new LocalScanner(context, root),
     space: host.space ?? new SpaceBudget(),
     batchSize: 1_500,
     isRestless: () => false,
     countRestless: () => 0,
     awaitRemovals: () => Promise.resolve(false),
     failures: new Map(),
-    tally: new SyncTally({ showsSizes: command.terminal.outputIsTerminal }),
+    tally: new SyncTally(),
     status: { phase: "scanning", folder, failed: [], conflicts: [], questions: [], remarks: [] },
-    resets: command.args.flags.has("reset"),
+    resets: context.options.resets,
     restoresMissing: host.restoresMissing === true,
   };
 }

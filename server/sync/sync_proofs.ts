@@ -11,20 +11,20 @@ import { awaitsDecision, doubtedVersions } from "../../shared/sync/lost_versions
 import { isFolder, type Sides, topOf } from "../../shared/sync/sides.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
-import type { Command } from "../command/command.ts";
 import { someOf } from "../command/question.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { Listing } from "./sync_survey.ts";
 import { nodeTooOld } from "../../web/client/old_node.ts";
 import { isOlderRelease, oldestPeerVersion } from "../../shared/base/version.ts";
 import { conditions } from "./state_database.ts";
+import type { SyncContext } from "./sync_context.ts";
 
 const askedAtOnce = 4;
 const statusShape = fieldsOf(statusAnswer, ["roster", "bootId", "version"]);
 
 /** Which pool answers, and which start of which node. @throws {SkyringError} as nodeTooOld() */
 export async function statusOf(
-  { client }: Command,
+  { client }: SyncContext,
 ): Promise<{ readonly roster: { readonly lineage: string }; readonly bootId: string }> {
   const status = readShape(statusShape, await client.json("GET", "/api/status"));
   if (isOlderRelease(status.version, { than: oldestPeerVersion })) throw nodeTooOld("sync");
@@ -36,7 +36,7 @@ export async function statusOf(
  * cause a deletion: the pool has it as an earlier version, or under another name.
  */
 export async function forgetForeignFiles(
-  { command: { client }, folder, state }: Pass,
+  { context: { client }, folder, state }: Pass,
   { here, there, held }: Sides,
 ): Promise<void> {
   const { common } = state;
@@ -89,11 +89,11 @@ function isMostlyHere(here: Sides["here"], common: Sides["common"]): boolean {
  * that is old enough to have left the trash is held until the user decides (rollback_question.ts).
  */
 export async function protectLostVersions(pass: Pass, sides: Listing): Promise<void> {
-  const { command, command: { client, terminal }, folder, state } = pass;
+  const { context, context: { client, emit }, folder, state } = pass;
   const vanished = new Set(state.vanished);
   const doubted = doubtedVersions(sides).filter(({ name }) => !vanished.has(name));
   const mayBeRolledBack = doubted.length > 0 && state.hasUncheckedListing &&
-    (await statusOf(command)).bootId !== state.bootId;
+    (await statusOf(context)).bootId !== state.bootId;
   const trashCutoff = mayBeRolledBack ? Date.now() - await trashPeriodMs(client) : -Infinity;
   const lost: string[] = [];
   await forEachConcurrent(doubted, askedAtOnce, async ({ name, base, isOlderThere }) => {
@@ -116,14 +116,18 @@ export async function protectLostVersions(pass: Pass, sides: Listing): Promise<v
     sides.held.set(name, { why: "the pool no longer has its synced content", isFault: true });
   }
   if (lost.length === 0) return;
-  terminal.warn(
-    `the pool no longer has the last synced content of ${someOf(lost.sort())}; the pool may have ` +
+  emit({
+    kind: "warning",
+    text:
+      `the pool no longer has the last synced content of ${
+        someOf(lost.sort())
+      }; the pool may have ` +
       "been restored to an earlier state, so the local content is uploaded again",
-  );
+  });
 }
 
 /** How long the trash lasts. For a caller who may not read the settings, it assumes the default. */
-async function trashPeriodMs(client: Command["client"]): Promise<number> {
+async function trashPeriodMs(client: SyncContext["client"]): Promise<number> {
   const answer = await client.json("GET", "/api/settings").catch((error) => {
     if (!hasCode(error, "forbidden", "not_found")) throw error;
   });
@@ -133,7 +137,7 @@ async function trashPeriodMs(client: Command["client"]): Promise<number> {
 }
 
 /** The CIDs of the earlier versions of a name. */
-async function versionsOf(client: Command["client"], name: string): Promise<string[]> {
+async function versionsOf(client: SyncContext["client"], name: string): Promise<string[]> {
   const past = await client.files.versions(name).catch((error) => {
     if (!hasCode(error, "not_found", "bad_name")) throw error;
   });

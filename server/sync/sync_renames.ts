@@ -4,11 +4,11 @@
 
 import { parentOf } from "../../shared/jobs/folders/attachment.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
-import type { Command } from "../command/command.ts";
 import { ifKnown } from "../command/folder_reports.ts";
 import { conditions } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import { type Binding, mismatchOf, type SyncState } from "./sync_state.ts";
+import type { SyncContext } from "./sync_context.ts";
 
 /** The pool's folder has another name now. `next` is that name, if `sync` may follow it. */
 export class RootRenamed extends CliFailure {
@@ -25,7 +25,7 @@ export class RootRenamed extends CliFailure {
  * @throws {RootRenamed}
  */
 export async function requireNotRenamed(
-  { command, root, folder, givenFolder, host: { namedAt }, state }: Pass,
+  { context, root, folder, givenFolder, host: { namedAt }, state }: Pass,
   { isForbidden }: { readonly isForbidden: boolean },
 ): Promise<void> {
   const gone = `SELECT synced.* FROM dirty CROSS JOIN synced USING (name) WHERE NOT EXISTS (
@@ -33,8 +33,8 @@ export async function requireNotRenamed(
   const hasFiles = () =>
     state.database.synced.names(`NOT ${conditions.isFolder} LIMIT 1`).length > 0;
   const move = namedAt !== undefined && folder === givenFolder && !hasFiles()
-    ? await ifKnown(command.client.folders.movedSince(folder, namedAt))
-    : await moveSince(command, { folder, state, files: isForbidden ? "synced" : gone });
+    ? await ifKnown(context.client.folders.movedSince(folder, namedAt))
+    : await moveSince(context, { folder, state, files: isForbidden ? "synced" : gone });
   if (!move?.isMoved) return;
   const why = move.to === null
     ? "was moved to a folder that you cannot read"
@@ -49,12 +49,12 @@ export async function requireNotRenamed(
 
 /** Whether the pool folder recorded in the sync state has been renamed to `binding.folder`. */
 export async function wasRenamedTo(
-  command: Command,
+  context: SyncContext,
   { state, binding }: { readonly state: SyncState; readonly binding: Binding },
 ): Promise<boolean> {
   const { folder = binding.folder } = state;
   if (folder === binding.folder || mismatchOf(state, { ...binding, folder })) return false;
-  const move = await moveSince(command, { folder, state, files: "synced" });
+  const move = await moveSince(context, { folder, state, files: "synced" });
   return move?.to === `${binding.folder}/`;
 }
 
@@ -63,7 +63,7 @@ export async function wasRenamedTo(
  * @param files the SQL table or query that lists the folder's known files
  */
 async function moveSince(
-  { client }: Command,
+  { client }: SyncContext,
   { folder, state, files }: { folder: string; state: SyncState; files: string },
 ): Promise<{ readonly isMoved: boolean; readonly to: string | null } | undefined> {
   const at = state.database.number(

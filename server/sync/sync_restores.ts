@@ -8,15 +8,15 @@ import { foldersOf } from "../../shared/sync/folder_renames.ts";
 import { bare, foldersAbove, isFolder, type Step } from "../../shared/sync/sides.ts";
 import { utcText } from "../../shared/jobs/undo/hold.ts";
 import type { RestoreList } from "../../web/client/undo.ts";
-import { CliFailure, exitCodes, misuse } from "../command/cli_failure.ts";
-import type { Command } from "../command/command.ts";
-import { confirms, someOf } from "../command/question.ts";
+import { CliFailure, exitCodes } from "../command/cli_failure.ts";
+import { someOf } from "../command/question.ts";
 import { timeText } from "../command/terminal.ts";
 import { infoAt, reasonOf } from "../transfer/local/local_entry.ts";
 import { ifKnown } from "../command/folder_reports.ts";
 import { removeEmptyFolders } from "./local_folders.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { Survey } from "./sync_survey.ts";
+import type { SyncContext } from "./sync_context.ts";
 
 /** The folder for replaced local files. Its name keeps it from being synced (local_name.ts). */
 const asideName = ".skyring-aside";
@@ -37,16 +37,9 @@ export const sendingDeeds: ReadonlySet<Step["deed"]> = new Set(
   ] as const,
 );
 
-/** The value of --after-undo. @throws {SkyringError} bad_setting */
-export function choiceAfterUndo(flags: Command["args"]["flags"]): "replace" | "upload" | undefined {
-  const choice = flags.get("after-undo");
-  if (choice === undefined || choice === "replace" || choice === "upload") return choice;
-  throw misuse(`Cannot use --after-undo ${choice}: expected replace or upload`);
-}
-
 /** The restores that one run has to respect. */
 export class RestoreGuard {
-  readonly #command: Command;
+  readonly #context: SyncContext;
   readonly #pass: Pass;
   readonly #settled: Set<string>;
   /** Undefined before update(), or if the key may not read the folder's restores. */
@@ -54,7 +47,7 @@ export class RestoreGuard {
   #replacements = 0;
 
   constructor(pass: Pass) {
-    this.#command = pass.command;
+    this.#context = pass.context;
     this.#pass = pass;
     this.#settled = new Set(pass.state.restores?.settled);
   }
@@ -68,7 +61,7 @@ export class RestoreGuard {
   async update(): Promise<void> {
     const { folder, state: { restores } } = this.#pass;
     const asked = { since: restores?.next, author: restores?.author };
-    this.#list = await ifKnown(this.#command.client.files.undo.restores(folder, asked));
+    this.#list = await ifKnown(this.#context.client.files.undo.restores(folder, asked));
   }
 
   /** Whether a step deletes a file that a restore has removed. Its user has confirmed that. */
@@ -138,8 +131,8 @@ export class RestoreGuard {
 
   async #choose(text: string, names: readonly string[]): Promise<string | undefined> {
     const { questions } = this.#pass;
-    const given = this.#replacements > 0 ? "replace" : choiceAfterUndo(this.#command.args.flags);
-    const ask = (question: string) => confirms(this.#command, question, questions.declined);
+    const given = this.#replacements > 0 ? "replace" : this.#context.options.afterUndo;
+    const ask = (question: string) => questions.confirms(this.#context, question);
     const download = `Download the pool's files, keeping yours in ${asideName}`;
     const choices = [
       { value: "replace", label: download },
@@ -181,7 +174,7 @@ export class RestoreGuard {
       }
     }
     for (const place of places) {
-      this.#command.terminal.warn(`your local files are kept in ${place}`);
+      this.#context.emit({ kind: "warning", text: `your local files are kept in ${place}` });
     }
   }
 }

@@ -206,8 +206,8 @@ async function runLaneRound(outer: Rounds, { pass, names, held, run }: LaneRound
   if (rounds.restores.isHolding) return;
   await pauseAbsentFolders(outer);
   await recoverSteps(rounds, { isNested: true }).catch(flushErrorHandler(rounds));
-  const context = namesToPlan(rounds, { batch: { after: "", through: "" }, held });
-  await runRound(rounds, { names: [...names, ...context], held, isLast: false, run });
+  const related = namesToPlan(rounds, { batch: { after: "", through: "" }, held });
+  await runRound(rounds, { names: [...names, ...related], held, isLast: false, run });
   outer.flushError ??= rounds.flushError;
 }
 
@@ -253,7 +253,7 @@ async function runRound(
     run?: LaneRound["run"];
   },
 ): Promise<boolean> {
-  const { command, state } = rounds;
+  const { context, state } = rounds;
   const sides = withoutDeselected(state, loadSides(rounds, names));
   for (const name of holdEvicted(rounds, sides)) rounds.evicted.add(name);
   const stored = new Map(sides.common);
@@ -263,8 +263,8 @@ async function runRound(
   markIgnored(sides);
   await forgetForeignFiles(rounds, sides);
   await protectLostVersions(rounds, sides);
-  recoverLostWrites(command, sides);
-  const checked = await checkContents(command, sides);
+  recoverLostWrites(context, sides);
+  const checked = await checkContents(context, sides);
   // Rescan files that have moved since the scan, or their old names would be planned as deletions.
   rounds.scanner.report(checked.replaced);
   const isOutdated = checked.replaced.length > 0 && !isLast;
@@ -308,7 +308,7 @@ async function runPlan(
   const { folder, failures, attempts, state } = rounds;
   const deletes = plan.steps.some(({ deed }) => deed === "delete there");
   if (deletes && !isLast && await rounds.awaitRemovals()) return false;
-  if (deletes) await rounds.host.beforeDeleting?.(rounds.command.signal);
+  if (deletes) await rounds.host.beforeDeleting?.(rounds.context.signal);
   rounds.questions.clear("deletion", "restore", "space");
   const guarded = await rounds.restores.guard(plan.steps, survey);
   const consent = guarded && await withConsent(rounds, { steps: guarded.allowed, survey });
@@ -438,10 +438,10 @@ async function restoreReadOnly(
 }
 
 function resultOf(rounds: Rounds): RunResult {
-  const { command, root, folder, seen, flushError, refusal, state: { database, cursor, renames } } =
+  const { context, root, folder, seen, flushError, refusal, state: { database, cursor, renames } } =
     rounds;
   const failed = [...rounds.failed].map(([name, error]) => ({ name, error }));
-  const count = failed.length === 0 || !command.args.flags.has("once") ? 0 : database.number(
+  const count = failed.length === 0 || !context.options.isOnce ? 0 : database.number(
     `SELECT count(*) FROM (
       SELECT name FROM local WHERE skipped IS NULL AND NOT ${conditions.isFolder}
       UNION SELECT name FROM remote WHERE NOT ${conditions.isFolder}

@@ -1,7 +1,6 @@
 // Begins and ends one sync pass: it checks and locks the local folder, opens its state, and makes
 // sure that the state belongs to this pool folder. sync_rounds.ts does the work in between.
 
-import type { Command } from "../command/command.ts";
 import { reasonOf } from "../transfer/local/local_entry.ts";
 import { RemoteTree } from "./remote_tree.ts";
 import { detectRestore } from "./restored_folder.ts";
@@ -33,6 +32,7 @@ import {
 } from "./sync_state.ts";
 import { requireUsualArguments, StateReopened } from "./folder_choices.ts";
 import { upgradeFreedFlags } from "./deselected_folders.ts";
+import type { SyncContext } from "./sync_context.ts";
 
 /** The context for retrying a sync pass after a pool folder rename or a state database failure. */
 interface Attempt {
@@ -42,10 +42,10 @@ interface Attempt {
 }
 
 /** Brings both sides in sync, as far as it can. @throws {CliFailure}, SkyringError of the pool */
-export async function runSync(command: Command, session: SyncSession): Promise<RunResult> {
+export async function runSync(context: SyncContext, session: SyncSession): Promise<RunResult> {
   for (const attempt: Attempt = { session };;) {
     try {
-      return await attemptPass(command, attempt);
+      return await attemptPass(context, attempt);
     } catch (error) {
       if (error instanceof StateReopened) delete attempt.failure;
       else if (error instanceof StateFailure && !attempt.failure) attempt.failure = error;
@@ -57,15 +57,17 @@ export async function runSync(command: Command, session: SyncSession): Promise<R
 }
 
 /** Scans the whole folder without contacting the pool. @returns whether a pass is needed */
-export async function scanForChanges(command: Command, session: SyncSession): Promise<boolean> {
+export async function scanForChanges(context: SyncContext, session: SyncSession): Promise<boolean> {
   const { root, scanner, store, scanner: { changes } } = session;
   scanner.invalidate();
   try {
     const seen = checkRoot(session);
-    using _lock = await lockRoot(root, command.signal);
+    using _lock = await lockRoot(root, context.signal);
     using opened = store.open();
     const state = loadState(opened.database);
-    if (opened.damage) command.terminal.warn(`${root} will be merged again: ${opened.damage}`);
+    if (opened.damage) {
+      context.emit({ kind: "warning", text: `${root} will be merged again: ${opened.damage}` });
+    }
     const { scanId } = state;
     scanner.update(state);
     if (scanner.changes === changes && scanId === state.scanId) return false;
@@ -89,15 +91,15 @@ function checkRoot(session: SyncSession): SeenRoot {
   return session.seen = seen;
 }
 
-async function attemptPass(command: Command, attempt: Attempt): Promise<RunResult> {
+async function attemptPass(context: SyncContext, attempt: Attempt): Promise<RunResult> {
   const { session, session: { root, givenFolder } } = attempt;
   const seen = checkRoot(session);
-  const { roster, bootId } = await statusOf(command);
-  using _lock = await lockRoot(root, command.signal);
+  const { roster, bootId } = await statusOf(context);
+  using _lock = await lockRoot(root, context.signal);
   requireSameRoot(root, seen);
   requirePresent(session); // The previous holder of the lock may have deselected this share.
   using opened = session.store.open(attempt.failure);
-  const state = await bindState(command, { ...attempt, opened, pool: roster.lineage });
+  const state = await bindState(context, { ...attempt, opened, pool: roster.lineage });
   const { folder } = session;
   const remarks = new Set<string>();
   if (state.formerName) remarks.add(`${givenFolder}/ was renamed; syncing with ${folder}/ instead`);
@@ -121,9 +123,9 @@ async function attemptPass(command: Command, attempt: Attempt): Promise<RunResul
     session.resets = session.restoresMissing = false;
     session.seen = { ...seen, hasState: seeRoot(root).hasState };
   };
-  const remote = new RemoteTree(command, { folder, state });
-  const shared = { command, state, remote, seen, remarks, commit };
-  const pass: Pass = { ...session, ...shared, startedAt: command.now(), refused: new Map() };
+  const remote = new RemoteTree(context, { folder, state });
+  const shared = { context, state, remote, seen, remarks, commit };
+  const pass: Pass = { ...session, ...shared, startedAt: context.now(), refused: new Map() };
   try {
     const result = await runRounds(pass);
     // 0.8.0 ignores `vanished`. After a downgrade, the old ID keeps it from deleting those files.
@@ -145,7 +147,7 @@ async function attemptPass(command: Command, attempt: Attempt): Promise<RunResul
  * `session.folder`.
  */
 async function bindState(
-  command: Command,
+  context: SyncContext,
   { session, renamedTo, opened, pool }: Attempt & { opened: OpenState; pool: string },
 ): Promise<SyncState> {
   const { root, givenFolder } = session;
@@ -153,20 +155,21 @@ async function bindState(
   const followed = state.formerName === givenFolder ? state.folder : undefined;
   const folder = session.folder = renamedTo ?? followed ?? givenFolder;
   const formerName = folder === givenFolder ? undefined : givenFolder;
-  const binding = { pool, folder, hidesNames: command.args.flags.has("hide-names"), formerName };
-  if (!session.resets && await wasRenamedTo(command, { state, binding })) {
+  const binding = { pool, folder, hidesNames: context.options.hidesNames, formerName };
+  if (!session.resets && await wasRenamedTo(context, { state, binding })) {
     Object.assign(state, { folder, isUnbound: true, cursor: undefined, checkpoint: undefined });
   }
-  if (!session.resets) requireUsualArguments({ ...session, command, state }, binding);
+  if (!session.resets) requireUsualArguments({ ...session, context, state }, binding);
   const mismatch = opened.damage ?? mismatchOf(state, binding);
   const { restores, suspects, mounts, deselected } = state;
   // Even with --reset, keep the record of folder restores and the list of suspected ransomware
   // files. Both prevent sync from uploading damaged files.
   if (session.resets) state = resetState(state, mismatch ? {} : { restores, suspects, deselected });
   else if (mismatch !== undefined) {
-    command.terminal.warn(
-      `${root} will be merged with ${folder}/, and nothing will be deleted: ${mismatch}`,
-    );
+    context.emit({
+      kind: "warning",
+      text: `${root} will be merged with ${folder}/, and nothing will be deleted: ${mismatch}`,
+    });
     state = resetState(state, { mounts });
   }
   const user = session.host.userId ? await session.host.userId() : state.user;

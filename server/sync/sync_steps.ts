@@ -42,6 +42,8 @@ import type { SyncState } from "./sync_state.ts";
 import type { Survey } from "./sync_survey.ts";
 import type { LinkOptions } from "../../web/client/files.ts";
 import { isExcluded, requireSendable } from "./upload_guard.ts";
+import type { SyncChange } from "./sync_context.ts";
+import type { Transfer } from "./sync_summary.ts";
 
 /** What all steps of a round share. */
 export interface Round extends Pass {
@@ -97,16 +99,24 @@ export function noteSettled(
   note({ survey, common }, { name, local: { ...local, isRecent: isRecent === true }, file });
 }
 
-/** Carries out one step. @returns the line that tells it, if it is worth one */
-export async function carryOut(round: Round, step: Step): Promise<string | undefined> {
+/** Carries out one step. @returns what to report, if anything */
+export async function carryOut(round: Round, step: Step): Promise<SyncChange | undefined> {
   const { deed, name, from = name } = step;
   requireSameFolders(round, name);
   if (from !== name) requireSameFolders(round, from);
+  if (deed === "push") return { text: `uploaded ${name}`, transfer: await push(round, name) };
+  if (deed === "pull") return { text: `downloaded ${name}`, transfer: await pull(round, name) };
+  const text = await rearrange(round, { ...step, deed });
+  return text === undefined ? undefined : { text };
+}
+
+/** Carries out any step other than a plain transfer. @returns its description */
+async function rearrange(
+  round: Round,
+  step: Step & { readonly deed: Exclude<Step["deed"], "push" | "pull"> },
+): Promise<string | undefined> {
+  const { deed, name, from = name } = step;
   switch (deed) {
-    case "push":
-      return await push(round, name);
-    case "pull":
-      return await pull(round, name);
     case "keep both":
       return await keepBoth(round, name);
     case "set aside":
@@ -200,12 +210,12 @@ function stored({ remote }: Round, file: KnownFile): KnownFile {
 }
 
 async function deleteInPool(
-  { command, remote, host }: Round,
+  { context, remote, host }: Round,
   { name, cid, moved = false }: Pick<KnownFile, "name" | "cid"> & { moved?: boolean | string },
 ): Promise<void> {
   const operation = moved ? undefined : host.tagDeletion?.();
   const options = { cid, moved, ...operation && { operation }, ...remote.condition };
-  await command.client.files.delete(name, options);
+  await context.client.files.delete(name, options);
   remote.record({ name, file: null });
 }
 
@@ -233,7 +243,7 @@ async function renameInPool(
   { name: formerly, cid }: KnownFile,
   { to, ...options }: LinkOptions & { readonly to: string },
 ): Promise<KnownFile> {
-  const { command: { client }, remote, folder, survey: { here } } = round;
+  const { context: { client }, remote, folder, survey: { here } } = round;
   const innerOf = (name: string) => name.slice(folder.length + 1).normalize("NFC");
   requireSendable(round, { name: innerOf(to), from: innerOf(formerly), here });
   const move = { ...options, ...remote.condition, formerly, move: true };
@@ -242,8 +252,8 @@ async function renameInPool(
   return file;
 }
 
-async function push(round: Round, name: string): Promise<string> {
-  const { command, survey, progress } = round;
+async function push(round: Round, name: string): Promise<Transfer> {
+  const { context, survey, progress } = round;
   const [found, old] = [sideOf(survey.here, name), survey.there.get(name)];
   // A log may never be as it was found. Any other file that has changed can wait for its rest.
   const send = found.isRecent ? pushLatest : pushFile;
@@ -251,7 +261,7 @@ async function push(round: Round, name: string): Promise<string> {
   const local = { ...found, mode: modeToSend(round, { name, from: name }) };
   const source = { name: await composedName(round, name), local };
   const hashes = survey.hashes.get(name) ?? new Map();
-  const cid = await syncedCidOf(command, found, { database: round.state.database, hashes });
+  const cid = await syncedCidOf(context, found, { database: round.state.database, hashes });
   const outgoing = { name, here: survey.here };
   const beforeSending = () => {
     requireSendable(round, outgoing);
@@ -276,9 +286,10 @@ async function push(round: Round, name: string): Promise<string> {
     hashes,
     guard: { beforeSending, beforeLastBytes },
     isBatched: true,
+    partBytes: context.options.partBytes,
     operation: round.operation,
   };
-  const file = await send(command, { ...upload, ...counting, ...round.remote.condition }).catch(
+  const file = await send(context, { ...upload, ...counting, ...round.remote.condition }).catch(
     (error) => {
       throw infoAt(found.path) === undefined ? changedMeanwhile(found.path) : error;
     },
@@ -289,18 +300,19 @@ async function push(round: Round, name: string): Promise<string> {
   const flush = { isFlushed: isFlushed && !found.isRecent, flushError };
   round.common.set(name, { ...sideOf(round.common, name), ...flush });
   if (!isFolder(name)) round.host.onUploaded?.(found.mtime);
-  return `uploaded ${name}${round.tally.addTransfer("uploaded", { bytes: file.size, keptBytes })}`;
+  const transfer = { bytes: file.size, keptBytes };
+  round.tally.addTransfer("uploaded", transfer);
+  return transfer;
 }
 
-/** Downloads a file. @returns the transfer size as text to print for the user, or "" */
 async function fetchInto(
   round: Round,
   { name, onPlace }: { name: string; onPlace: (path: string) => Promise<void> | void },
-): Promise<string> {
-  const { command, survey, progress, claims, root } = round;
+): Promise<Transfer> {
+  const { context, survey, progress, claims, root } = round;
   const [file, path] = [sideOf(survey.there, name), newPlaceOf(round, name)];
   if (isFolder(name) && infoAt(path)?.isDirectory === false) throw changedMeanwhile(path);
-  const { size: bytes, resumed, unchanged = 0 } = await pullFile(command, {
+  const { size: bytes, resumed, unchanged = 0 } = await pullFile(context, {
     file,
     name: file.name,
     size: file.size,
@@ -329,10 +341,12 @@ async function fetchInto(
   if (placed !== undefined && kindOf(file) === "file" && isDurableDownload(round, placed)) {
     round.common.set(name, { ...sideOf(round.common, name), isFlushed: true });
   }
-  return round.tally.addTransfer("downloaded", { bytes, keptBytes: resumed + unchanged });
+  const transfer = { bytes, keptBytes: resumed + unchanged };
+  round.tally.addTransfer("downloaded", transfer);
+  return transfer;
 }
 
-async function pull(round: Round, name: string): Promise<string> {
+async function pull(round: Round, name: string): Promise<Transfer> {
   const onPlace = (path: string) => {
     if (round.survey.here.has(name)) {
       return requireCommon(round, name).then(() => withholdIgnored(round, name));
@@ -340,14 +354,14 @@ async function pull(round: Round, name: string): Promise<string> {
     withholdIgnored(round, name);
     return requireAsFound(path, undefined);
   };
-  return `downloaded ${name}${await fetchInto(round, { name, onPlace })}`;
+  return await fetchInto(round, { name, onPlace });
 }
 
 /** Requires that a local file has the common content, whatever its stamp says. */
-async function requireCommon({ command, survey, common }: Round, name: string): Promise<void> {
+async function requireCommon({ context, survey, common }: Round, name: string): Promise<void> {
   const content = sideOf(common, name);
   try {
-    await requireContent(command, { path: sideOf(survey.here, name).path, content });
+    await requireContent(context, { path: sideOf(survey.here, name).path, content });
   } catch (error) {
     common.set(name, { ...content, ctime: undefined });
     throw error;
@@ -359,11 +373,17 @@ async function requireCommon({ command, survey, common }: Round, name: string): 
  * right before the change, because the user may save such a file during a download.
  */
 function withholdIgnored(round: Round, name: string): void {
-  const { command, root, survey: { away, rules } } = round;
+  const { context, root, survey: { away, rules } } = round;
   const folders = round.patternChanges.get(name);
   if (folders === undefined) return;
   const found = entryAt(placeOf(round, name));
-  listIgnored(command, { root, folders, away, earlierRules: rules, synced: round.scanner.spared });
+  listIgnored(context.options.excludes, {
+    root,
+    folders,
+    away,
+    earlierRules: rules,
+    synced: round.scanner.spared,
+  });
   // The caller may have checked the file already, and a large folder takes time to read.
   requireSameFolders(round, name);
   if (found !== undefined && kindOf(found) !== "folder") requireAsFound(found.path, found);
@@ -391,7 +411,7 @@ function setAside(round: Round, name: string): string {
 }
 
 async function deleteHere(round: Round, name: string): Promise<string | undefined> {
-  const { command, survey, common, folder } = round;
+  const { context, survey, common, folder } = round;
   const { path } = sideOf(survey.here, name);
   if (isFolder(name)) {
     // No wait comes before this, so the folders of a turn go in their order: the innermost first.
@@ -402,7 +422,7 @@ async function deleteHere(round: Round, name: string): Promise<string | undefine
   // A list may lack a name after a crash of the pool. "Not found" needs a majority.
   const found = await undefinedIf(
     "not_found",
-    command.client.files.info(`${folder}/${name}`, { copies: false }),
+    context.client.files.info(`${folder}/${name}`, { copies: false }),
   );
   if (found !== undefined) throw changedMeanwhile(stored(round, found).name);
   await requireCommon(round, name);
@@ -547,7 +567,7 @@ function setModeHere(round: Round, name: string): string {
 }
 
 async function setModeThere(round: Round, { deed, name }: Step): Promise<string> {
-  const { command: { client }, survey, common } = round;
+  const { context: { client }, survey, common } = round;
   const [local, { cid, name: known }] = [sideOf(survey.here, name), sideOf(survey.there, name)];
   if (deed === "delete mark") {
     await deleteInPool(round, { name: known, cid, moved: true });

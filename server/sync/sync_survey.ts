@@ -20,7 +20,7 @@ import {
 import { type CheckedSides, contentChecks } from "../../shared/sync/sync_plan.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
-import { type Command, isFailureOfPool } from "../command/command.ts";
+import { isFailureOfPool } from "../command/command.ts";
 import type { IgnoreRules } from "../transfer/local/ignore_rules.ts";
 import { entryAt, isAbsence, type LocalEntry, reasonOf } from "../transfer/local/local_entry.ts";
 import { leadsInside } from "../transfer/local/local_files.ts";
@@ -34,6 +34,7 @@ import { stateOfSkipped } from "./skipped_files.ts";
 import type { Pass } from "./sync_pass.ts";
 import { withContext } from "./sync_scope.ts";
 import type { SyncState } from "./sync_state.ts";
+import type { SyncContext } from "./sync_context.ts";
 
 /** Both sides, before any file is read. */
 export interface Listing extends Omit<Survey, "cids" | "hashes" | "replaced"> {
@@ -242,7 +243,7 @@ function holdLinkedFolders({ here, there, common, held }: Loading, root: string)
 }
 
 /** Reads the local files whose stamp does not show what they contain. */
-export async function checkContents(command: Command, listing: Listing): Promise<Survey> {
+export async function checkContents(context: SyncContext, listing: Listing): Promise<Survey> {
   const sides = { ...listing, held: new Map(listing.held) };
   const cids = new Map<string, string[]>();
   const all = new Map<string, Hashes>();
@@ -251,20 +252,20 @@ export async function checkContents(command: Command, listing: Listing): Promise
     const { name, contents, chunkSizes } = check;
     const [local, hashes] = [sides.here.get(name), new Map<number, string>()];
     if (local === undefined) return;
-    command.signal.throwIfAborted();
+    context.signal.throwIfAborted();
     try {
       const found: string[] = [];
       for (const content of contents) {
-        if (await hasContent(command, { local, content, hashes })) found.push(content.cid);
+        if (await hasContent(context, { local, content, hashes })) found.push(content.cid);
       }
-      for (const chunkBytes of chunkSizes) await hashOf(command, local, { chunkBytes, hashes });
+      for (const chunkBytes of chunkSizes) await hashOf(context, local, { chunkBytes, hashes });
       if (local.born && local.inode && !isSameIdentity(local, entryAt(local.path))) {
         throw new Deno.errors.NotFound();
       }
       cids.set(name, [...new Set([...hashes.values(), ...found])]);
       all.set(name, hashes);
     } catch (error) {
-      if (isFailureOfPool(error) || command.signal.aborted) throw error;
+      if (isFailureOfPool(error) || context.signal.aborted) throw error;
       if (isAbsence(error)) replaced.push(name);
       sides.held.set(name, isAbsence(error) ? {} : { why: reasonOf(error), isFault: true });
     }
@@ -273,11 +274,12 @@ export async function checkContents(command: Command, listing: Listing): Promise
 }
 
 /** `sync Mine` means the top folder Mine/, which is rarely open to a member. */
-export async function suggestOwnFolder({ command: { client, args }, folder }: Pass): Promise<void> {
+export async function suggestOwnFolder(
+  { context: { client, options }, folder }: Pass,
+): Promise<void> {
   const me = await client.json("GET", "/api/me");
-  const [dir = ""] = args.operands;
   if (typeof me["name"] !== "string" || me["isLimited"] || folder.includes("/")) return;
   const text = `Cannot sync ${folder}/: you have no access there. To sync to your home folder, ` +
-    `run: ${shellCommand("sync", [dir, `${me["name"]}/${folder}`])}`;
+    `run: ${shellCommand("sync", [options.typedRoot, `${me["name"]}/${folder}`])}`;
   throw new SkyringError("forbidden", text, { data: { name: `${folder}/` } });
 }

@@ -6,7 +6,6 @@ import { basename, join, relative, sep } from "node:path";
 import { changeWaitSecondsMax } from "../../shared/api/change_answers.ts";
 import { waitFor, workIsOver } from "../../shared/peer/wait.ts";
 import { parentFolder } from "../../shared/sync/sides.ts";
-import type { Command } from "../command/command.ts";
 import { type WatchListener, WatchThread } from "../platform/disk/watch_thread.ts";
 import { untilAborted } from "../platform/work/until_aborted.ts";
 import { type IgnoreRules, ignoreRulesOf } from "../transfer/local/ignore_rules.ts";
@@ -16,6 +15,7 @@ import { findIgnoredFolders } from "../transfer/local/local_tree.ts";
 import { unsentListName } from "../transfer/local/unsent_list.ts";
 import type { SyncedFolder, SyncSession } from "./sync_pass.ts";
 import { containerMarker } from "./sync_state.ts";
+import type { SyncContext } from "./sync_context.ts";
 
 /** The polling interval for a local folder that cannot be watched. */
 export const pollMs = 10_000;
@@ -40,7 +40,7 @@ export class SyncWatch implements WatchListener {
   /** Whether events may have been dropped without notice since the last full scan. */
   mayHaveOverflowed = false;
   isWatchingDisk = true;
-  readonly #command: Command;
+  readonly #context: SyncContext;
   readonly #synced: Watched;
   readonly #stopping = new AbortController();
   readonly #signal: AbortSignal;
@@ -54,17 +54,17 @@ export class SyncWatch implements WatchListener {
   #cursor: string | undefined;
   #removals = { firstAt: -Infinity, lastAt: -Infinity };
 
-  constructor(command: Command, synced: Watched) {
-    this.#command = command;
+  constructor(context: SyncContext, synced: Watched) {
+    this.#context = context;
     this.#synced = synced;
-    this.#signal = AbortSignal.any([command.signal, this.#stopping.signal]);
+    this.#signal = AbortSignal.any([context.signal, this.#stopping.signal]);
     this.#thread = synced.host?.watchThread ?? new WatchThread();
     this.#watchingHost = this.#watchHost();
   }
 
   /** Waits until the disk is watched or polled. The caller must then run a full pass. */
   async start(): Promise<void> {
-    const rules = ignoreRulesOf(this.#command, { hasLitter: true });
+    const rules = ignoreRulesOf(this.#context.options.excludes, { hasLitter: true });
     this.#watchDisk(() => findIgnoredFolders(this.#synced.root, rules));
     await untilAborted(this.#started.promise, this.#signal);
     [this.hasLostEvents, this.#change] = [false, new AbortController()];
@@ -84,10 +84,12 @@ export class SyncWatch implements WatchListener {
     if (!this.isWatchingDisk) return;
     this.isWatchingDisk = false;
     this.#started.resolve();
-    this.#command.terminal.warn(
-      `checking ${this.#synced.root} for changes every ${pollMs / 1000} seconds, because it ` +
+    this.#context.emit({
+      kind: "warning",
+      text:
+        `checking ${this.#synced.root} for changes every ${pollMs / 1000} seconds, because it ` +
         `cannot be watched: ${reasonOf(reason)}`,
-    );
+    });
     this.#noteLostEvents();
   }
 
@@ -198,7 +200,7 @@ export class SyncWatch implements WatchListener {
     const options = { waitMs: changeWaitSecondsMax * 1_000, limit: 1, signal };
     try {
       while (this.#cursor !== undefined && !signal.aborted) {
-        const { items, renames, cursor } = await this.#command.client.files
+        const { items, renames, cursor } = await this.#context.client.files
           .changes(`${this.#synced.folder}/`, { ...options, cursor: this.#cursor });
         const hasChanges = items.length + renames.length > 0;
         // After a change, stop polling until a sync pass supplies a new cursor. Otherwise, if the

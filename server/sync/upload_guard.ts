@@ -18,7 +18,7 @@ import { awaitsMissedRenames } from "./sync_state.ts";
 interface Outgoing extends Pick<Step, "name" | "from"> {
   /** The local entries as they were when the change was planned. */
   readonly here: Survey["here"];
-  /** Whether a whole folder is renamed. That sends no content, and applies to deselected folders. */
+  /** Whether a whole folder is renamed, which is allowed even if it is deselected. */
   readonly isFolderRename?: boolean;
 }
 

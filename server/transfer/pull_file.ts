@@ -10,15 +10,14 @@ import type { Doubts, KnownFile } from "../../web/client/file_info.ts";
 import type { DecryptWith, FileContent } from "../../web/client/skyring_client.ts";
 import { measureSpace, type SpaceBudget } from "./local/space_budget.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
-import type { Command } from "../command/command.ts";
 import { ChangedMeanwhile, infoAt, reasonOf } from "./local/local_entry.ts";
 import { type LinkTarget, makeLink, setAttributes, setMode } from "./local/local_files.ts";
 import { type Claims, openPart, type PartFile } from "./local/part_file.ts";
 import type { Progress } from "../command/progress.ts";
 import { copyOf } from "./same_content.ts";
 import type { Target } from "./pull_plan.ts";
-import { decryptionOf } from "../command/secrets.ts";
 import type { DownloadPace } from "../../web/client/download.ts";
+import type { TransferContext } from "./transfer_context.ts";
 
 /** The result of one pull. */
 export interface Pulled {
@@ -36,6 +35,7 @@ export interface Pulled {
 export interface PullOptions extends Target, Pick<LinkTarget, "expectsFolder"> {
   readonly progress: Progress;
   readonly claims: Claims;
+  readonly decrypt?: DecryptWith | undefined;
   /** If given, the download must leave a reserve on the disk. */
   readonly space?: SpaceBudget | undefined;
   readonly pace?: DownloadPace | undefined;
@@ -56,30 +56,29 @@ const linkBytesMax = 64 * 1024;
 const permissionsOfOwner = 0o600;
 
 /** Gets one file, link or empty folder. @throws {CliFailure} and the errors of the client */
-export async function pullFile(command: Command, options: PullOptions): Promise<Pulled> {
-  const { file, path, claims } = options;
+export async function pullFile(context: TransferContext, options: PullOptions): Promise<Pulled> {
+  const { file, path, claims, decrypt } = options;
   let part: PartFile | undefined;
   try {
     if (kindOf(file) === "folder") {
       await Deno.mkdir(path, { recursive: true });
       setAttributes(path, file);
-    } else if (kindOf(file) === "link") await pullLink(command, options);
+    } else if (kindOf(file) === "link") await pullLink(context, options);
     if (kindOf(file) !== "file") {
       return { name: file.name, path, size: file.size, cid: file.cid, resumed: 0 };
     }
-    const decrypt = decryptionOf(command);
     const mark = decrypt === undefined ? "" : " decrypted";
     part = await openPart(path, { cid: file.cid + mark, claims });
-    return await fillPart(command, { ...options, part, mark, decrypt });
+    return await fillPart(context, { ...options, part, mark });
   } catch (error) {
     const isOwn = error instanceof CliFailure || error instanceof SkyringError;
     // Bytes are worth keeping only if the transfer broke. After a fault of the disk they waste it.
     const isEmpty = part !== undefined && infoAt(part.path)?.size === 0;
-    if (!command.signal.aborted && (!isOwn || isEmpty || error instanceof ChangedMeanwhile)) {
+    if (!context.signal.aborted && (!isOwn || isEmpty || error instanceof ChangedMeanwhile)) {
       part?.discard();
     }
     if (isOwn) throw error;
-    if (command.signal.aborted) {
+    if (context.signal.aborted) {
       throw new CliFailure(
         exitCodes.interrupted,
         "Interrupted; run the same command again to continue",
@@ -104,11 +103,11 @@ function refusalOf(error: unknown): string {
   return reasonOf(error);
 }
 
-async function pullLink(command: Command, options: PullOptions): Promise<void> {
+async function pullLink(context: TransferContext, options: PullOptions): Promise<void> {
   const { file, path, root, expectsFolder, onAnswer, onPlace = () => undefined } = options;
   if (file.size > linkBytesMax) throw new Error("it is a symbolic link whose target is too long");
-  const content = await command.client.files.get(file.name, {
-    decrypt: decryptionOf(command),
+  const content = await context.client.files.get(file.name, {
+    decrypt: options.decrypt,
     at: file.at,
   });
   const target = await content.text();
@@ -118,14 +117,13 @@ async function pullLink(command: Command, options: PullOptions): Promise<void> {
 
 /** Gets the missing bytes of a part file and gives it its final name. */
 async function fillPart(
-  command: Command,
+  context: TransferContext,
   { file, path, progress, part, mark, decrypt, source, space, pace, onAnswer, onPlace }:
     & PullOptions
     & {
       readonly part: PartFile;
       /** Follows the CID of a part, because encrypted and decrypted bytes differ. */
       readonly mark: string;
-      readonly decrypt: DecryptWith | undefined;
     },
 ): Promise<Pulled> {
   // This also fails for a name that the disk cannot have, before any byte is fetched.
@@ -146,7 +144,7 @@ async function fillPart(
   const isSmall = pace !== undefined && !copy && file.size - from <= pace.rangeBytes;
   if (isSmall) await pace.admit(file.size - from);
   let [kept, counted] = [0, 0];
-  const content = await command.client.files.get(file.name, {
+  const content = await context.client.files.get(file.name, {
     pace: isSmall ? undefined : pace,
     old: copy ? copyOf(copy) : undefined,
     onProgress: (state) => kept = state.kept ?? 0,

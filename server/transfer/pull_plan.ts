@@ -10,6 +10,7 @@ import { entryAt, type LocalEntry, reasonOf, requireAsFound } from "./local/loca
 import { setAttributes } from "./local/local_files.ts";
 import { agrees, someOf } from "../command/question.ts";
 import { clockSlackMs, compare, hasContent, type Hashes, requireContent } from "./same_content.ts";
+import { transferContextOf } from "./transfer_context.ts";
 
 /** A file of the pool and its local path. */
 export interface Target {
@@ -57,7 +58,10 @@ export async function planPull(command: Command, all: readonly Target[]): Promis
     if (likeness !== "other") return same.add(target);
     const content = await earlierContent(command, { local, known: file });
     if (content !== undefined) {
-      return checks.set(target, () => requireContent(command, { path, content }));
+      return checks.set(
+        target,
+        () => requireContent(transferContextOf(command), { path, content }),
+      );
     }
     others.add(target);
     return checks.set(target, () => requireAsFound(path, local));
@@ -97,7 +101,12 @@ function likenessOf(command: Command, { local, known }: Pair) {
   // Encrypted content has only its date to go by, and ctime is cut to whole seconds.
   const isNewer = known.modifiedAt > local.ctime + (isEncrypted ? 2_000 : -clockSlackMs);
   const isThorough = flags.has("force") || !(flags.has("recursive") || isEncrypted);
-  return compare(command, { local, known, isEncrypted, trustsDate: !isNewer && !isThorough });
+  return compare(transferContextOf(command), {
+    local,
+    known,
+    isEncrypted,
+    trustsDate: !isNewer && !isThorough,
+  });
 }
 
 /** The earlier version of the same name that has the local content. */
@@ -109,7 +118,9 @@ async function earlierContent(
   const hashes: Hashes = new Map();
   for (const { cid, size, chunkBytes } of (await command.client.files.versions(known.name)).items) {
     const content = { cid, size, chunkBytes };
-    if (await hasContent(command, { local, content, isLikely: false, hashes })) return content;
+    if (await hasContent(transferContextOf(command), { local, content, isLikely: false, hashes })) {
+      return content;
+    }
   }
   return undefined;
 }

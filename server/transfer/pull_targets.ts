@@ -9,7 +9,12 @@ import { bare, foldersAround } from "../../shared/sync/sides.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import { type Command, type FailedFile, isFailureOfPool } from "../command/command.ts";
 import { ignoreBytesMax } from "./local/ignore_file.ts";
-import { ignoreFileName, type IgnoreRules, ignoreRulesOf } from "./local/ignore_rules.ts";
+import {
+  excludesOf,
+  ignoreFileName,
+  type IgnoreRules,
+  ignoreRulesOf,
+} from "./local/ignore_rules.ts";
 import { habitsOf, pathFinder } from "./local/local_disk.ts";
 import { infoAt } from "./local/local_entry.ts";
 import { addIgnoreFile } from "./local/local_tree.ts";
@@ -63,7 +68,7 @@ export async function targetsOf(
 
 /** The ignore files on this disk count. Where there is none yet, the one that will come does. */
 async function rulesOf(command: Command, { files, folder, root }: Folder): Promise<IgnoreRules> {
-  const rules = ignoreRulesOf(command, { hasLitter: false });
+  const rules = ignoreRulesOf(excludesOf(command), { hasLitter: false });
   const byInner = new Map(files.map((file) => [file.name.slice(folder.length + 1), file]));
   const pathOf = pathFinder(root);
   const hasLocal = (above: string) => {

@@ -12,8 +12,6 @@ import type { Content } from "../../web/client/sent_body.ts";
 import type { EncryptFor } from "../../web/client/skyring_client.ts";
 import { batchedBytesMax } from "../../web/client/upload_batches.ts";
 import { CliFailure, exitCodes, misuse } from "../command/cli_failure.ts";
-import { formOfFlags } from "../command/file_form.ts";
-import type { Command } from "../command/command.ts";
 import {
   ChangedMeanwhile,
   entryOf,
@@ -26,6 +24,8 @@ import type { Progress } from "../command/progress.ts";
 import type { Source, Task } from "./push_plan.ts";
 import { type Hashes, hashOf } from "./same_content.ts";
 import { type Growth, readSteady, rereadBytesMax } from "./local/steady_read.ts";
+import type { CliArguments } from "../command/cli_arguments.ts";
+import type { TransferContext } from "./transfer_context.ts";
 
 /** Bytes per read from standard input. */
 const chunkBytes = 256 * 1024;
@@ -37,7 +37,7 @@ const patienceMs = 60_000;
  */
 const unaskedFiles = 15;
 const unaskedBytesMax = 16 * MiB;
-const unaskedLeft = new WeakMap<Command, number>();
+const unaskedLeft = new WeakMap<TransferContext, number>();
 
 /** A file that changed while it was read is tried this often, unless it is large. */
 const attemptsMax = 3;
@@ -55,6 +55,9 @@ export interface PushOptions extends Pick<WriteOptions, "unlessRenamed" | "opera
   readonly task: Task;
   readonly encrypt: EncryptFor | undefined;
   readonly progress: Progress;
+  readonly form?: Pick<WriteOptions, "replicas" | "need">;
+  readonly chunkSize?: string | undefined;
+  readonly partBytes?: number | undefined;
   readonly onlyIf?: WriteOptions["onlyIf"];
   /** The hashes of the file as it was found, which save reading it again. */
   readonly hashes?: Hashes;
@@ -72,10 +75,13 @@ export interface PushOptions extends Pick<WriteOptions, "unlessRenamed" | "opera
 }
 
 /** Pushes a file as it is now, also if it has changed since it was found. */
-export async function pushLatest(command: Command, options: PushOptions): Promise<FileInfo> {
+export async function pushLatest(
+  context: TransferContext,
+  options: PushOptions,
+): Promise<FileInfo> {
   for (let attempt = 1, { task } = options;; attempt++) {
     try {
-      return await pushFile(command, { ...options, task, isAgain: attempt > 1 });
+      return await pushFile(context, { ...options, task, isAgain: attempt > 1 });
     } catch (error) {
       const { local } = task.source;
       if (!(error instanceof ChangedMeanwhile) || local === undefined) throw error;
@@ -93,29 +99,30 @@ export async function pushLatest(command: Command, options: PushOptions): Promis
  * @throws {ChangedMeanwhile}, and then nothing is stored; the errors of disk and client
  */
 export async function pushFile(
-  command: Command,
+  context: TransferContext,
   given: PushOptions,
 ): Promise<FileInfo> {
   const { task, encrypt, progress, onlyIf, guard, onUnsent, onGrown = () => undefined } = given;
-  const { args: { flags }, client } = command;
+  const { client } = context;
+  const { form, chunkSize, partBytes } = given;
   const { source, name } = task;
   const options = {
     patienceMs,
     mtime: source.local?.mtime,
     mode: source.local?.mode,
-    ...formOfFlags(flags),
-    onlyIf: flags.has("no-overwrite") ? "absent" as const : onlyIf,
+    ...form,
+    onlyIf,
     unlessRenamed: given.unlessRenamed,
     operation: given.operation,
     onWait: ({ message }: Error) => progress.wait(printable(`${name} is waiting: ${message}`)),
   };
   // Encrypted content is new each time, and blocks of another size have other hashes.
-  const isOwn = encrypt !== undefined || flags.has("chunk-size");
+  const isOwn = encrypt !== undefined || chunkSize !== undefined;
   const known = task.deed === "name"
     ? task.cid
     : isOwn
     ? undefined
-    : await knownCid(command, source, given.isAgain ? undefined : given.hashes);
+    : await knownCid(context, source, given.isAgain ? undefined : given.hashes);
   if (known !== undefined) {
     guard?.beforeSending();
     const file = await client.files.link(name, known, options).catch(sendInstead);
@@ -133,8 +140,8 @@ export async function pushFile(
     ...options,
     batch,
     encrypt,
-    chunkSize: flags.get("chunk-size"),
-    partBytes: partBytesIn(flags),
+    chunkSize,
+    partBytes,
     resume: source.local !== undefined,
     onProgress: (at) => {
       // An encrypted file is longer than the local one.
@@ -156,7 +163,7 @@ export const partSizeHelp: Readonly<Record<string, string>> = {
 };
 
 /** What --part-size asks for. @throws {CliFailure} usage */
-export function partBytesIn(flags: Command["args"]["flags"]): number | undefined {
+export function partBytesIn(flags: CliArguments["flags"]): number | undefined {
   const text = flags.get("part-size");
   if (text === undefined) return undefined;
   const bytes = Number(/^([1-9]\d{0,3}) ?MiB$/i.exec(text)?.[1]) * MiB;
@@ -169,20 +176,22 @@ export function partBytesIn(flags: Command["args"]["flags"]): number | undefined
  * hash them takes a tenth of the time that sending takes.
  */
 async function knownCid(
-  command: Command,
+  context: TransferContext,
   { local }: Source,
   hashes: Hashes | undefined,
 ): Promise<string | undefined> {
   if (local === undefined || local.size < chunkBytesLarge) return undefined;
-  const left = unaskedLeft.get(command) ?? 0;
-  if (left > 0 && local.size < unaskedBytesMax) return void unaskedLeft.set(command, left - 1);
+  const left = unaskedLeft.get(context) ?? 0;
+  if (left > 0 && local.size < unaskedBytesMax) {
+    return void unaskedLeft.set(context, left - 1);
+  }
   try {
     const first = firstCidOfLocal(local.path, chunkBytesLarge);
-    await command.client.request("HEAD", `/api/blocks/${first}?quick=1`);
-    unaskedLeft.delete(command);
-    return await hashOf(command, local, { chunkBytes: chunkBytesLarge, hashes });
+    await context.client.request("HEAD", `/api/blocks/${first}?quick=1`);
+    unaskedLeft.delete(context);
+    return await hashOf(context, local, { chunkBytes: chunkBytesLarge, hashes });
   } catch {
-    unaskedLeft.set(command, unaskedFiles);
+    unaskedLeft.set(context, unaskedFiles);
     return undefined; // the pool does not have it, or else sending tells what is wrong
   }
 }

@@ -8,6 +8,7 @@ import type { Command } from "../command/command.ts";
 import type { LocalEntry } from "./local/local_entry.ts";
 import { agrees, someOf } from "../command/question.ts";
 import { clockSlackMs, compare, type Likeness } from "./same_content.ts";
+import { transferContextOf } from "./transfer_context.ts";
 
 /** A local file and its name in the pool. Without `local` it is standard input. */
 export interface Source {
@@ -90,7 +91,9 @@ async function likenessOf(
   const isTouched = local.ctime > known.modifiedAt - (isEncrypted ? 0 : clockSlackMs);
   const trustsDate = !isTouched && !flags.has("force");
   // If it cannot be compared, sending it tells what is wrong, and fails this file alone.
-  return await compare(command, { local, known, isEncrypted, trustsDate }).catch(() => "other");
+  return await compare(transferContextOf(command), { local, known, isEncrypted, trustsDate }).catch(
+    () => "other",
+  );
 }
 
 async function mayReplace(

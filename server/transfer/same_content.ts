@@ -11,8 +11,6 @@ import { dateOf, kindOf } from "../../shared/files/file_attributes.ts";
 import { type Content, isSameStamp } from "../../shared/sync/sides.ts";
 import { type OldCopy, PoolVersion, readerOf } from "../../web/client/changed_leaves.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
-import type { Command } from "../command/command.ts";
-import { startProgress } from "../command/progress.ts";
 import {
   changedMeanwhile,
   cidOfLocal,
@@ -21,6 +19,7 @@ import {
   type LocalEntry,
   requireAsFound,
 } from "./local/local_entry.ts";
+import type { TransferContext } from "./transfer_context.ts";
 
 /** same: content, date and permissions. dated: only the content. other: not the content. */
 export type Likeness = "same" | "dated" | "other";
@@ -40,7 +39,7 @@ const progressBytesMin = 128 * MiB;
  * @throws the system's error
  */
 export async function compare(
-  command: Command,
+  context: TransferContext,
   { local, known, isEncrypted, trustsDate }: {
     readonly local: LocalEntry;
     readonly known: KnownFile;
@@ -55,7 +54,7 @@ export async function compare(
     return isDated && trustsDate && known.size > local.size ? "same" : "other";
   }
   const isSame = isFolder || (isDated && trustsDate && local.size === known.size) ||
-    await hasContent(command, { local, content: known, isLikely: isDated });
+    await hasContent(context, { local, content: known, isLikely: isDated });
   if (!isSame) return "other";
   return isDated && !hasOtherMode(local, known) ? "same" : "dated";
 }
@@ -67,7 +66,7 @@ function hasOtherMode(local: LocalEntry, known: KnownFile): boolean {
 
 /** The CID of a local file in blocks of this size. @throws the system's error */
 export async function hashOf(
-  { terminal, now, signal }: Command,
+  { startProgress, signal }: TransferContext,
   local: LocalEntry,
   { chunkBytes, hashes }: { readonly chunkBytes: number; readonly hashes?: Hashes | undefined },
 ): Promise<string> {
@@ -76,7 +75,7 @@ export async function hashOf(
   const label = printable(`comparing ${basename(local.path)}`);
   const progress = local.size < progressBytesMin
     ? undefined
-    : startProgress({ label, total: local.size, terminal, now });
+    : startProgress({ label, total: local.size });
   try {
     const hash = await cidOfLocal(local, chunkBytes, (bytes) => {
       signal.throwIfAborted();
@@ -95,7 +94,7 @@ export async function hashOf(
  * @throws the system's error, SkyringError
  */
 export async function hasContent(
-  command: Command,
+  context: TransferContext,
   { local, content, isLikely = true, hashes = new Map() }: {
     readonly local: LocalEntry;
     readonly content: Content;
@@ -103,10 +102,10 @@ export async function hasContent(
     readonly hashes?: Hashes;
   },
 ): Promise<boolean> {
-  const { client } = command;
+  const { client } = context;
   const { cid, size } = content;
   if (local.size !== size || kindOf(local) !== kindOf(content)) return false;
-  const hash = await hashOf(command, local, {
+  const hash = await hashOf(context, local, {
     chunkBytes: content.chunkBytes || chunkBytesOf(size),
     hashes,
   });
@@ -164,12 +163,12 @@ async function hasBytes(local: LocalEntry, body: ReadableStream<Uint8Array>): Pr
  * @throws {ChangedMeanwhile}; the system's error, SkyringError
  */
 export async function requireContent(
-  command: Command,
+  context: TransferContext,
   { path, content }: { readonly path: string; readonly content: Content },
 ): Promise<void> {
   const local = entryAt(path);
   const isLinked = (infoAt(path)?.nlink ?? 1) > 1;
-  if (local === undefined || !await hasContent(command, { local, content })) {
+  if (local === undefined || !await hasContent(context, { local, content })) {
     throw changedMeanwhile(path);
   }
   requireAsFound(path, local);

@@ -4,10 +4,10 @@
 import { KiB } from "../../shared/base/limits.ts";
 import type { SentBody } from "../../web/client/sent_body.ts";
 import type { SkyringClient } from "../../web/client/skyring_client.ts";
-import type { Command } from "../command/command.ts";
 import { type Pace, paceOf } from "../platform/work/pace.ts";
 import type { DownloadPace } from "../../web/client/download.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
+import type { TransferContext } from "./transfer_context.ts";
 
 const sliceBytes = 16 * KiB;
 /** A range arrives at full speed, so its size is the largest burst. */
@@ -19,8 +19,9 @@ export class Throttle {
   readonly signal: AbortSignal;
   /** Undefined without a limit. */
   readonly downloads: DownloadPace | undefined;
+  /** Each client measures the connection's speed, so it is reused from pass to pass. */
+  readonly #bound = new WeakMap<TransferContext, TransferContext>();
   readonly #uploads: Pace | undefined;
-  readonly #commands = new WeakMap<Command, Command>();
 
   /** @param rate bytes per second, or 0 for no limit */
   constructor(rate: number, signal: AbortSignal) {
@@ -29,24 +30,24 @@ export class Throttle {
     this.downloads = rate > 0 ? downloadPaceOf(rate, signal) : undefined;
   }
 
-  /** Returns a copy of a command whose uploads are limited, and which also aborts with `signal`. */
-  bind(command: Command): Command {
-    const known = this.#commands.get(command);
-    if (known !== undefined) return known;
-    const signal = AbortSignal.any([command.signal, this.signal]);
+  /** Returns a copy of a context whose uploads are limited, and which also aborts with `signal`. */
+  bind<Context extends TransferContext>(context: Context): Context {
+    const known = this.#bound.get(context);
+    if (known !== undefined) return known as Context;
+    const signal = AbortSignal.any([context.signal, this.signal]);
     const pace = this.#uploads;
     const wrapBody = pace && ((body: SentBody) => pacedBody(body, pace));
     let last: { readonly source: SkyringClient; readonly client: SkyringClient } | undefined;
-    // The command's client changes after a new login.
+    // The context's client changes after a new login.
     const get = (): SkyringClient => {
-      const source = command.client;
+      const source = context.client;
       if (last?.source !== source) {
         last = { source, client: source.withSignal(signal, { wrapBody }) };
       }
       return last.client;
     };
-    const bound = Object.defineProperty({ ...command, signal }, "client", { get });
-    this.#commands.set(command, bound);
+    const bound = Object.defineProperty({ ...context, signal }, "client", { get });
+    this.#bound.set(context, bound);
     return bound;
   }
 }

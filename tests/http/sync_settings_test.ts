@@ -271,7 +271,13 @@ Deno.test("folders can be chosen by their local paths, and are listed if the poo
     await once();
     assert.match(await list("dora/café".normalize("NFD")), /dora\/café\/ +1 B +selected/);
     change(root, "drafts/a", "unsent");
-    await run("sync", "--all", `--deselect=${root}/drafts/`, `--deselect=${shared}`, root);
+    await run(
+      "sync",
+      "--all",
+      `--deselect=${root}/drafts/`,
+      `--deselect=${shared}/offers (team)`,
+      root,
+    );
     assert.match(await list("team/offers"), /team\/offers\/ .* deselected/);
     assert.match(await list(root), /dora\/drafts\/ +0 B +deselected, only on this computer/);
     assert.match(await pageOf(bench, "dora/"), /drafts only on this computer, not synced/);

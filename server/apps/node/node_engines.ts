@@ -175,11 +175,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     poolRecords: createPoolRecords({ ...files, pool, useFeature }),
     sets: createSets({ ...service, workers, writable, channel }),
     keys: createKeys({ ...service, members: () => network.netmap.roster()?.members.length ?? 0 }),
-    changes: await makeChangeFeed(options, {
-      ...service,
-      own,
-      isSplit: (names) => isSplit(own, names),
-    }),
+    changes: await makeChangeFeed(options, { ...service, own }),
     presence: makePresence(options, named),
     holdersOf: (cids) => sourcesOf(ports, cids),
   };
@@ -187,10 +183,10 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
 
 async function makeChangeFeed(
   { disk, network: { self, host, netmap, shareKey } }: EngineParts,
-  names: NodeCatalog & Pick<ChangeFeedPorts, "assertReadable" | "isSplit" | "own">,
+  names: NodeCatalog & Pick<ChangeFeedPorts, "assertReadable" | "own">,
 ): Promise<ChangeFeed> {
   const { catalog } = names;
-  const source = { ...names, changeLog: new ChangeLog(disk.database, disk.runs) };
+  const source = { ...names, isSplit: (prefixes: readonly string[]) => isSplit(names.own, prefixes), changeLog: new ChangeLog(disk.database, disk.runs) };
   await source.changeLog.start();
   // The wall clock may have been set back while the node was stopped.
   for (const name of await source.changeLog.lastNames()) {

@@ -5,7 +5,6 @@ import { waitFor, workIsOver } from "../../../shared/peer/wait.ts";
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { homeFolder } from "../../platform/program/program.ts";
 import { failureOf } from "../../command/cli_failure.ts";
-import type { Command } from "../../command/command.ts";
 import { loginPath } from "../../command/login_file.ts";
 import type { SyncedAccount } from "../sync_state.ts";
 import {
@@ -16,6 +15,7 @@ import {
   requireFolderAccount,
 } from "./folder_account.ts";
 import { statusOf } from "../sync_proofs.ts";
+import type { SyncContext, SyncOptions } from "../sync_context.ts";
 
 const checkMs = 2_000;
 const startRetryMs = 5_000;
@@ -28,14 +28,14 @@ export class CurrentLogin implements AsyncDisposable {
   /** Called whenever the saved login is checked, so that other checks need no timer. */
   onCheck?: () => void;
   readonly #stop = new AbortController();
-  readonly #command: Command;
+  readonly #context: SyncContext;
   #following: Promise<void> | undefined;
   #userId: string | undefined;
   #isSuspect = false;
 
-  constructor(command: Command) {
-    this.#command = command;
-    this.client = command.client;
+  constructor(context: SyncContext) {
+    this.#context = context;
+    this.client = context.client;
   }
 
   /**
@@ -44,8 +44,8 @@ export class CurrentLogin implements AsyncDisposable {
    * @throws the signal's reason; with --once, as statusOf()
    */
   async start(root: string): Promise<void> {
-    const { reconnect, now, args: { flags } } = this.#command;
-    if (flags.has("once")) return void await statusOf(this.#command);
+    const { reconnect, now, options } = this.#context;
+    if (options.isOnce) return void await statusOf(this.#context);
     if (reconnect === undefined) return;
     let [saved, triedAt] = [savedLogin(), now()];
     let first = saved;
@@ -56,8 +56,8 @@ export class CurrentLogin implements AsyncDisposable {
       }
       // A service may start before the user's first login, which then replaces nothing.
       first ??= saved;
-      const source = sourceOf(flags, { saved, first });
-      const account = await requireFolderAccount(this.commandWith({}), { root, source });
+      const source = sourceOf(options, { saved, first });
+      const account = await requireFolderAccount(this.contextWith({}), { root, source });
       [this.#userId, this.#isSuspect] = [account.user, false];
       this.#following = this.#follow(account, { reconnect, saved });
     });
@@ -68,15 +68,15 @@ export class CurrentLogin implements AsyncDisposable {
    * or network is ready. @throws the signal's reason; with --once, the step's first error
    */
   async retry<Result>(step: () => Promise<Result>): Promise<Result> {
-    const { signal, terminal, args: { flags } } = this.#command;
+    const { signal, emit, options } = this.#context;
     for (let warned = "";; await waitFor(startRetryMs, signal)) {
       signal.throwIfAborted();
       try {
         return await step();
       } catch (error) {
-        if (flags.has("once") || signal.aborted) throw error;
+        if (options.isOnce || signal.aborted) throw error;
         const { message } = failureOf(error);
-        if (message !== warned) terminal.warn(`${message}; trying again`);
+        if (message !== warned) emit({ kind: "warning", text: `${message}; trying again` });
         warned = message;
         this.recheck();
       }
@@ -85,15 +85,15 @@ export class CurrentLogin implements AsyncDisposable {
 
   /** Returns the ID of the logged-in user, or "" for the admin token. */
   async userId(): Promise<string> {
-    return this.#userId ??= await fetchUserId(this.commandWith({}));
+    return this.#userId ??= await fetchUserId(this.contextWith({}));
   }
 
   /**
-   * Copies the command context and applies `changes`. The copy's `client` always uses the latest
+   * Copies the context and applies `changes`. The copy's `client` always uses the latest
    * login, and aborts its requests when `changes.signal` aborts.
    */
-  commandWith(changes: Partial<Command>): Command {
-    const command = { ...this.#command, ...changes };
+  contextWith(changes: Partial<SyncContext>): SyncContext {
+    const context = { ...this.#context, ...changes };
     let bound: { readonly source: SkyringClient; readonly client: SkyringClient } | undefined;
     const get = (): SkyringClient => {
       const source = this.client;
@@ -101,7 +101,7 @@ export class CurrentLogin implements AsyncDisposable {
       if (bound?.source !== source) bound = { source, client: source.withSignal(changes.signal) };
       return bound.client;
     };
-    return Object.defineProperty(command, "client", { get });
+    return Object.defineProperty(context, "client", { get });
   }
 
   /**
@@ -120,8 +120,8 @@ export class CurrentLogin implements AsyncDisposable {
     account: SyncedAccount,
     { reconnect, saved }: { reconnect: () => Promise<SkyringClient>; saved: string | undefined },
   ): Promise<void> {
-    const { now, terminal } = this.#command;
-    const signal = AbortSignal.any([this.#command.signal, this.#stop.signal]);
+    const { now, emit } = this.#context;
+    const signal = AbortSignal.any([this.#context.signal, this.#stop.signal]);
     for (let triedAt = now(), refused = ""; !signal.aborted; await waitFor(checkMs, signal)) {
       this.onCheck?.();
       const latest = savedLogin();
@@ -129,15 +129,16 @@ export class CurrentLogin implements AsyncDisposable {
       [saved, triedAt, this.#isSuspect] = [latest, now(), false];
       try {
         const client = await reconnect();
-        const offered = await fetchAccount({ ...this.#command, client: client.withSignal(signal) });
+        const offered = await fetchAccount({ ...this.#context, client: client.withSignal(signal) });
         if (matchesAccount(offered, account)) {
           this.client = client;
           this.onSwitch?.();
         } else if (JSON.stringify(offered) !== refused) {
           refused = JSON.stringify(offered);
-          terminal.warn(
-            "the new login is for another pool or user, so this sync keeps the previous one",
-          );
+          emit({
+            kind: "warning",
+            text: "the new login is for another pool or user, so this sync keeps the previous one",
+          });
         }
       } catch {
         this.#isSuspect = true;
@@ -155,11 +156,10 @@ function savedLogin(): string | undefined {
 }
 
 function sourceOf(
-  flags: Command["args"]["flags"],
+  { explicitLogin }: SyncOptions,
   { saved, first }: Record<"saved" | "first", string | undefined>,
 ): LoginSource {
-  if (flags.get("token") || Deno.env.get("SKYRING_TOKEN")) return "explicit";
+  if (explicitLogin.token) return "explicit";
   if (saved !== first) return "replaced";
-  const hasNode = flags.get("node") || Deno.env.get("SKYRING_NODE");
-  return hasNode && saved === undefined ? "explicit" : "saved";
+  return explicitLogin.node && saved === undefined ? "explicit" : "saved";
 }

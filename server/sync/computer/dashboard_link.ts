@@ -4,7 +4,6 @@
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { waitFor, workIsOver } from "../../../shared/peer/wait.ts";
 import { failureOf } from "../../command/cli_failure.ts";
-import type { Command } from "../../command/command.ts";
 import type { SyncHost, SyncStatus } from "../sync_host.ts";
 import type { CurrentLogin } from "./current_login.ts";
 import { type Instructions, PoolUpdates } from "./pool_updates.ts";
@@ -17,6 +16,7 @@ import { shareKey } from "../../../shared/team/computers/shares.ts";
 import { reportLimits, type SyncReport } from "../../../shared/team/computers/sync_report.ts";
 import type { SyncControls } from "../sync_controls.ts";
 import { cannotSync } from "../sync_root.ts";
+import type { SyncContext } from "../sync_context.ts";
 
 /** A synced folder that is shown in the dashboard, with its callbacks and latest status. */
 export interface LinkedFolder {
@@ -42,7 +42,7 @@ const exitReportMsMax = 500;
 
 /** A computer's connection to the dashboard. Disposal stops polling and sends a final report. */
 export class DashboardLink implements AsyncDisposable {
-  readonly #command: Command;
+  readonly #context: SyncContext;
   readonly #options: LinkOptions;
   readonly #updates: PoolUpdates;
   readonly #reporter: SyncReporter;
@@ -55,13 +55,13 @@ export class DashboardLink implements AsyncDisposable {
   #poll = new AbortController();
   #polling: Promise<void> | undefined;
 
-  constructor(command: Command, options: LinkOptions) {
+  constructor(context: SyncContext, options: LinkOptions) {
     const { login, overview, controls } = options;
-    const { args: { flags }, signal, now } = command;
-    [this.#command, this.#options, this.#overview] = [command, options, overview];
+    const { signal, now } = context;
+    [this.#context, this.#options, this.#overview] = [context, options, overview];
     this.#updates = new PoolUpdates({
       id: overview.id,
-      watchesFolders: flags.has("all"),
+      watchesFolders: context.options.isWholeView,
       client: () => login.client,
       onChange: (names) => {
         for (const { status: { folder }, wakeup } of this.#folders) {
@@ -92,8 +92,8 @@ export class DashboardLink implements AsyncDisposable {
 
   /** Starts polling for the dashboard's instructions. With --once, it fetches them only once. */
   async start(): Promise<void> {
-    const signal = AbortSignal.any([this.#command.signal, this.#stop.signal]);
-    if (this.#command.args.flags.has("once")) {
+    const signal = AbortSignal.any([this.#context.signal, this.#stop.signal]);
+    if (this.#context.options.isOnce) {
       // Prefetch the user's ID to save a round trip. If that fails, the sync pass retries.
       await Promise.all([this.#receive(signal), this.#options.login.userId().catch(() => "")]);
     } else this.#polling = this.#keepPolling(signal);
@@ -131,7 +131,7 @@ export class DashboardLink implements AsyncDisposable {
    * callbacks to syncFolder().
    */
   attach(folder: string): LinkedFolder {
-    const isWholeView = this.#command.args.flags.has("all");
+    const isWholeView = this.#context.options.isWholeView;
     const wakeup = new Wakeup();
     const nudged = (signal: AbortSignal) => wakeup.wait(signal);
     const given = new Map<string, number>();
@@ -156,9 +156,10 @@ export class DashboardLink implements AsyncDisposable {
       // With --all, refer the user to the dashboard, since --force would apply to every folder.
       const isNewQuestion = status.questions.length > previous.questions.length;
       if (isNewQuestion && isWholeView) {
-        this.#command.terminal.remark(
-          `${status.folder}/ needs a decision; answer in the dashboard, under "Computers"`,
-        );
+        this.#context.emit({
+          kind: "note",
+          text: `${status.folder}/ needs a decision; answer in the dashboard, under "Computers"`,
+        });
       }
       this.#reporter.schedule(
         status.questions.length === previous.questions.length ? undefined : 0,
@@ -225,13 +226,14 @@ export class DashboardLink implements AsyncDisposable {
   }
 
   #report(): SyncReport {
-    const [{ flags }, overview] = [this.#command.args, this.#overview];
+    const { options } = this.#context;
+    const overview = this.#overview;
     const folders = [...this.#folders];
     const isStarting = folders.length === 0 || folders.some((one) => !one.hasFinishedPass);
     const finished = folders.flatMap((one) => one.hasFinishedPass ? [one.status.folder] : []);
     const statuses = folders.map(({ status }) => status);
     const { isPaused, rate, applied, notes } = this.#options.controls.report;
-    const named = flags.has("hide-names") ? [] : folders;
+    const named = options.hidesNames ? [] : folders;
     const localOnly = named
       .flatMap((one) => one.localOnly?.map((name) => `${one.status.folder}/${name}`) ?? [])
       .filter((name) => name.length <= reportLimits.line).slice(0, reportLimits.lines);
@@ -248,7 +250,7 @@ export class DashboardLink implements AsyncDisposable {
       ...localOnly.length > 0 && { localOnly },
     };
     notes.push(...overview.notes ?? []);
-    return reportOf(statuses, { ...overview, settings, notes, flags, isStarting, finished });
+    return reportOf(statuses, { ...overview, settings, notes, options, isStarting, finished });
   }
 
   async #receive(signal: AbortSignal): Promise<void> {
@@ -261,7 +263,7 @@ export class DashboardLink implements AsyncDisposable {
   }
 
   async #keepPolling(stop: AbortSignal): Promise<void> {
-    const { terminal, args: { flags } } = this.#command;
+    const { emit, options } = this.#context;
     for (let failures = 0; !stop.aborted;) {
       this.#poll = new AbortController();
       const signal = AbortSignal.any([stop, this.#poll.signal]);
@@ -275,8 +277,8 @@ export class DashboardLink implements AsyncDisposable {
       } catch (error) {
         if (!signal.aborted) this.#options.login.recheck();
         // Warn only with --all. A single-folder sync reports connection failures itself.
-        if (!signal.aborted && failures === 0 && flags.has("all")) {
-          terminal.warn(`${failureOf(error).message}; trying again`);
+        if (!signal.aborted && failures === 0 && options.isWholeView) {
+          emit({ kind: "warning", text: `${failureOf(error).message}; trying again` });
         }
         await waitFor(backoffMs(failures++, { firstMs: retryMsMin, maxMs: retryMsMax }), signal);
       }

@@ -3,11 +3,11 @@
 
 import { lineageBeginning } from "../../../shared/base/ids.ts";
 import { ifKnown } from "../../command/folder_reports.ts";
-import type { Command } from "../../command/command.ts";
 import { readSyncedAccount } from "../state_file.ts";
 import { statusOf } from "../sync_proofs.ts";
 import { cannotSync, lockRoot, requireItsDisk } from "../sync_root.ts";
 import type { SyncedAccount } from "../sync_state.ts";
+import type { SyncContext } from "../sync_context.ts";
 
 /**
  * Where a login comes from: the command's own flags or variables, the login that was saved when the
@@ -16,13 +16,13 @@ import type { SyncedAccount } from "../sync_state.ts";
 export type LoginSource = "explicit" | "saved" | "replaced";
 
 /** Fetches the ID of the client's user. @returns "" if there is none, as for the admin token */
-export async function fetchUserId({ client }: Command): Promise<string> {
+export async function fetchUserId({ client }: SyncContext): Promise<string> {
   return String((await ifKnown(client.json("GET", "/api/me")))?.["id"] ?? "");
 }
 
 /** Fetches the pool and user of the command's client. */
-export async function fetchAccount(command: Command): Promise<SyncedAccount> {
-  return { pool: (await statusOf(command)).roster.lineage, user: await fetchUserId(command) };
+export async function fetchAccount(context: SyncContext): Promise<SyncedAccount> {
+  return { pool: (await statusOf(context)).roster.lineage, user: await fetchUserId(context) };
 }
 
 /** Whether `account` has the expected pool, and the expected user if one is recorded. */
@@ -36,15 +36,15 @@ export function matchesAccount(account: SyncedAccount, expected: SyncedAccount):
  * @throws {CliFailure} if it may not, or the disk is not mounted
  */
 export async function requireFolderAccount(
-  command: Command,
+  context: SyncContext,
   { root, source }: { readonly root: string; readonly source: LoginSource },
 ): Promise<SyncedAccount> {
-  const { signal, args: { flags } } = command;
-  if (!flags.has("reset")) requireItsDisk(root);
-  const account = await fetchAccount(command);
+  const { signal, options } = context;
+  if (!options.resets) requireItsDisk(root);
+  const account = await fetchAccount(context);
   // Existing scripts switch a folder to another account by logging in and starting sync again. With
   // --all, the folder is one user's home, so a different saved login is almost certainly a mistake.
-  const switchesAtStart = !flags.has("all") || flags.has("reset");
+  const switchesAtStart = !options.isWholeView || options.resets;
   if (source === "explicit" || (source === "saved" && switchesAtStart)) return account;
   using _lock = await lockRoot(root, signal);
   const recorded = readSyncedAccount(root);

@@ -5,13 +5,13 @@ import { workIsOver } from "../../../shared/peer/wait.ts";
 import { WatchThread } from "../../platform/disk/watch_thread.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import { failureOf } from "../../command/cli_failure.ts";
-import type { Command } from "../../command/command.ts";
 import { ReaderGone } from "../../command/terminal.ts";
 import { SpaceBudget } from "../../transfer/local/space_budget.ts";
 import type { SyncHost } from "../sync_host.ts";
 import { syncFolder } from "../sync_loop.ts";
 import type { CurrentLogin } from "./current_login.ts";
 import type { DashboardLink, LinkedFolder } from "./dashboard_link.ts";
+import type { SyncContext } from "../sync_context.ts";
 
 /** One folder to sync. */
 export interface FolderPlan {
@@ -22,8 +22,8 @@ export interface FolderPlan {
   readonly folder: string;
   /** Subfolders to exclude because they are synced separately, as paths relative to `root`. */
   readonly skipped: readonly string[];
-  /** The prefix for this folder's lines of terminal output. */
-  readonly label: string;
+  /** The share's local name, which its events carry. Absent for the home folder. */
+  readonly share?: string;
   readonly host: SyncHost;
   /** Called when the user has confirmed a mass deletion in the dashboard. */
   readonly onDeletionConfirmed?: () => void;
@@ -48,17 +48,17 @@ const restartMs = 60_000;
 
 /** The running sync engines. Disposal stops them all. */
 export class FolderEngines implements AsyncDisposable {
-  readonly #command: Command;
+  readonly #context: SyncContext;
   readonly #ports: EnginePorts;
   readonly #engines = new Map<string, Engine>();
   readonly #turns: Semaphore;
   readonly #shared = { space: new SpaceBudget(), watchThread: new WatchThread() };
   #hasStarted = false;
 
-  constructor(command: Command, ports: EnginePorts) {
-    [this.#command, this.#ports] = [command, ports];
+  constructor(context: SyncContext, ports: EnginePorts) {
+    [this.#context, this.#ports] = [context, ports];
     // With --once, folders take turns, so that questions and progress bars do not overlap.
-    this.#turns = new Semaphore(() => command.args.flags.has("once") ? 1 : scansAtOnce);
+    this.#turns = new Semaphore(() => context.options.isOnce ? 1 : scansAtOnce);
   }
 
   /** Starts syncing each folder in `plans`, and stops syncing all others. @throws {ReaderGone} */
@@ -67,7 +67,7 @@ export class FolderEngines implements AsyncDisposable {
     const wanted = new Map(plans.map((plan) => [keyOf(plan), plan]));
     await this.stop((plan) => {
       const failedAt = this.#engines.get(keyOf(plan))?.failure?.at ?? Infinity;
-      return !wanted.has(keyOf(plan)) || this.#command.now() - failedAt >= restartMs;
+      return !wanted.has(keyOf(plan)) || this.#context.now() - failedAt >= restartMs;
     });
     for (const [key, plan] of wanted) {
       if (this.#engines.has(key)) continue;
@@ -112,8 +112,8 @@ export class FolderEngines implements AsyncDisposable {
 
   async #sync(engine: Engine): Promise<void> {
     const { plan, linked } = engine;
-    const command = this.#commandFor(engine);
-    const isOnce = command.args.flags.has("once");
+    const context = this.#contextFor(engine);
+    const isOnce = context.options.isOnce;
     let endTurn: (() => void) | undefined;
     const onStatus: SyncHost["onStatus"] = async (status) => {
       if (!isOnce && status.phase !== "scanning") endTurn = void endTurn?.();
@@ -127,13 +127,14 @@ export class FolderEngines implements AsyncDisposable {
     const host = { ...this.#shared, ...linked.host, ...plan.host, onStatus, ask };
     try {
       endTurn = await this.#turns.take();
-      command.signal.throwIfAborted();
-      await syncFolder(command, { ...plan, host });
+      context.signal.throwIfAborted();
+      await syncFolder(context, { ...plan, host });
     } catch (error) {
-      if (command.signal.aborted) return;
-      engine.failure = { error, at: command.now() };
+      if (context.signal.aborted) return;
+      engine.failure = { error, at: context.now() };
       if (error instanceof ReaderGone) return;
-      command.terminal.warn(plan.label + failureOf(error).message);
+      const { message } = failureOf(error);
+      context.emit({ kind: "warning", text: plan.share ? `${plan.share}: ${message}` : message });
       // With --once, a finished sync pass has already reported which files failed. Keep that status
       // instead of overwriting it with this less specific error.
       if (isOnce && linked.hasFinishedPass) return;
@@ -143,24 +144,17 @@ export class FolderEngines implements AsyncDisposable {
     }
   }
 
-  #commandFor({ plan: { skipped, label }, stop }: Engine): Command {
-    const { args, terminal, signal } = this.#command;
-    const flags = new Map(args.flags);
+  #contextFor({ plan: { skipped, share }, stop }: Engine): SyncContext {
+    const { options, emit, signal } = this.#context;
     const patterns = skipped.map((name) => `/${name.replace(/[\\*?[\]]/g, "\\$&")}/`);
-    if (patterns.length > 0) {
-      flags.set("exclude", [flags.get("exclude") ?? [], patterns].flat().join("\n"));
-    }
-    if (this.#hasStarted) flags.delete("reset");
-    // Disable prompts and progress bars when several folders sync at once in the same terminal.
-    const unattended = { errorIsTerminal: false, ask: () => Promise.resolve(undefined) };
-    return this.#ports.login.commandWith({
-      args: { ...args, flags },
-      signal: AbortSignal.any([signal, stop.signal]),
-      terminal: {
-        ...terminal,
-        ...!flags.has("once") && unattended,
-        say: (line) => terminal.say(label + line),
+    return this.#ports.login.contextWith({
+      options: {
+        ...options,
+        excludes: [...options.excludes, ...patterns],
+        resets: options.resets && !this.#hasStarted,
       },
+      signal: AbortSignal.any([signal, stop.signal]),
+      emit: (event) => emit({ ...event, share }),
     });
   }
 }

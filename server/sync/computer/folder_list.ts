@@ -3,7 +3,6 @@
 import { isAbsolute, join, relative, resolve, sep } from "node:path";
 import { isInAny } from "../../../shared/sync/folder_selection.ts";
 import { foldersAbove } from "../../../shared/sync/sides.ts";
-import type { Command } from "../../command/command.ts";
 import { infoAt } from "../../transfer/local/local_entry.ts";
 import { conditions } from "../state_database.ts";
 import { hasState, StateStore } from "../state_file.ts";
@@ -13,6 +12,7 @@ import { lockRoot } from "../sync_root.ts";
 import { loadState, viewName } from "../sync_state.ts";
 import { shareOf } from "./share_choices.ts";
 import { readView } from "./share_folders.ts";
+import type { SyncContext } from "../sync_context.ts";
 
 interface ListedFolder {
   readonly name: string;
@@ -24,7 +24,7 @@ interface ListedFolder {
 
 /** Lists a folder and its direct subfolders, including those that exist only on this computer. */
 export async function listFolders(
-  { client, signal }: Pick<Command, "client" | "signal">,
+  { client, signal }: Pick<SyncContext, "client" | "signal">,
   { root, folder: typed }: SyncedFolder,
 ): Promise<ListedFolder[]> {
   const folder = typed.normalize("NFC");

@@ -4,7 +4,7 @@
 import { join } from "node:path";
 import { shareKey } from "../../../shared/team/computers/shares.ts";
 import type { FolderChoice } from "../../../shared/team/computers/sync_settings.ts";
-import { type Command, isFailureOfPool } from "../../command/command.ts";
+import { isFailureOfPool } from "../../command/command.ts";
 import { reasonOf } from "../../transfer/local/local_entry.ts";
 import { selectedWithParents } from "../folder_choices.ts";
 import { freeStoppedFolder } from "../free_space.ts";
@@ -12,9 +12,10 @@ import type { ChoiceOutcome, SyncControls } from "../sync_controls.ts";
 import { lockRoot } from "../sync_root.ts";
 import type { FolderEngines } from "./folder_engines.ts";
 import { isShareFolder, type LocalShare, type Offer, readView } from "./share_folders.ts";
+import type { SyncContext } from "../sync_context.ts";
 
 interface ChoicePorts {
-  readonly command: Command;
+  readonly context: SyncContext;
   readonly root: string;
   readonly controls: SyncControls;
   readonly engines: FolderEngines;
@@ -47,7 +48,7 @@ export function choicesFor({ root, controls }: ChoicePorts, id?: string): Folder
  * @returns an error message for each such deselection
  */
 export async function applyShareChoices(ports: ChoicePorts, list: ShareList): Promise<string[]> {
-  const { command, root, controls, engines } = ports;
+  const { context, root, controls, engines } = ports;
   const unsaved = new Map<string, string>();
   for (const choice of controls.choices) {
     const [{ action, folder }, { shares, container }] = [choice, readView(root)];
@@ -60,7 +61,7 @@ export async function applyShareChoices(ports: ChoicePorts, list: ShareList): Pr
     await engines.stop((plan) => plan.root === path);
     // Retrying a local failure forever would block later choices.
     const refuse = (error: unknown) => {
-      if (command.signal.aborted || isFailureOfPool(error)) throw error;
+      if (context.signal.aborted || isFailureOfPool(error)) throw error;
       return { error: `Cannot ${action} ${folder}: ${reasonOf(error)}` };
     };
     let outcome = await applyChoice(ports, choice, { ...list, share, path }).catch(refuse);
@@ -73,9 +74,9 @@ export async function applyShareChoices(ports: ChoicePorts, list: ShareList): Pr
       }
       // Wait for another process to end its pass, which could still send local changes.
       try {
-        if (isShareFolder(path, share.id)) (await lockRoot(path, command.signal))[Symbol.dispose]();
+        if (isShareFolder(path, share.id)) (await lockRoot(path, context.signal))[Symbol.dispose]();
       } catch {
-        command.signal.throwIfAborted();
+        context.signal.throwIfAborted();
         const error = `${folder} is deselected, but still being synced; stop the other process`;
         outcome = { error, ...outcome };
       }
@@ -92,13 +93,13 @@ export function willStop(share: LocalShare, choices: readonly FolderChoice[]): b
 
 /** Selects or frees all or part of a stopped share. @throws the reason for a refusal */
 async function applyChoice(
-  { command, controls }: ChoicePorts,
+  { context, controls }: ChoicePorts,
   { action, folder }: FolderChoice,
   { offered, arrange, share, path }: ShareList & { share: LocalShare; path: string },
 ): Promise<ChoiceOutcome> {
   const [inner, hasCopy] = [folder.slice(share.folder.length), isShareFolder(path, share.id)];
   if (!offered.includes(share.folder)) throw new Error("it is no longer shared with you");
-  if (inner !== "" && !await existsInPool(command, folder)) {
+  if (inner !== "" && !await existsInPool(context, folder)) {
     throw new Error("there is no such folder in the pool");
   }
   if (action !== "free" && willStop(share, controls.choices)) return {};
@@ -107,7 +108,7 @@ async function applyChoice(
   if (action === "free") {
     const freed = { root: path, folder: share.folder.slice(0, -1), inner: name };
     return hasCopy
-      ? await freeStoppedFolder(command, freed)
+      ? await freeStoppedFolder(context, freed)
       : { note: `${folder} has no local files` };
   }
   const only = { id: crypto.randomUUID(), name };
@@ -115,7 +116,7 @@ async function applyChoice(
   return inner === "" ? {} : { note: selectedWithParents(folder) };
 }
 
-async function existsInPool({ client }: Command, folder: string): Promise<boolean> {
+async function existsInPool({ client }: SyncContext, folder: string): Promise<boolean> {
   for await (const _ of client.files.list(folder, { copies: false })) return true;
   return false;
 }

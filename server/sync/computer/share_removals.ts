@@ -8,11 +8,11 @@
 import { hasCode } from "../../../shared/base/errors.ts";
 import { formatCount } from "../../../shared/base/units.ts";
 import { failureOf } from "../../command/cli_failure.ts";
-import type { Command } from "../../command/command.ts";
 import { someOf } from "../../command/question.ts";
 import type { SyncStatus } from "../sync_host.ts";
 import { editShare, type LocalShare, type ShareDeletions } from "./share_folders.ts";
 import { randomBytes } from "../../platform/work/random.ts";
+import type { SyncContext } from "../sync_context.ts";
 
 /**
  * The longest pause within one removal. A longer limit would more often restore files that the user
@@ -28,7 +28,7 @@ const transitMsMax = 60_000;
 
 /** Tracks the recent deletions in the shares of one `sync --all`. Shares are specified by ID. */
 export class ShareRemovals {
-  readonly #command: Command;
+  readonly #context: SyncContext;
   readonly #root: string;
   /** The shares whose last pass has finished and left no question open. */
   readonly #idle = new Set<string>();
@@ -38,14 +38,14 @@ export class ShareRemovals {
   readonly #restored = new Map<string, number>();
   readonly #notes = new Map<string, string>();
 
-  constructor(command: Command, root: string) {
-    [this.#command, this.#root] = [command, root];
+  constructor(context: SyncContext, root: string) {
+    [this.#context, this.#root] = [context, root];
   }
 
   /** Records that a deletion is about to be sent. @returns its operation ID, unless it is final */
   recordDeletion(id: string): string | undefined {
     // A single pass exits too soon to see whether the folder stays, so its deletions are final.
-    if (this.#command.args.flags.has("once") || this.#confirmed.has(id)) return undefined;
+    if (this.#context.options.isOnce || this.#confirmed.has(id)) return undefined;
     return editShare(this.#root, id, ({ recentDeletions: recent }) => {
       if (recent !== undefined && ageOf(recent) < saveEveryMs) return {};
       const at = Date.now();
@@ -98,7 +98,7 @@ export class ShareRemovals {
           await this.#restore({ id, folder }, removal);
           if (age < transitMsMax) continue;
         } catch (error) {
-          this.#command.signal.throwIfAborted();
+          this.#context.signal.throwIfAborted();
           errors.push(
             `Cannot restore the files that were deleted from ${folder} during the removal of its ` +
               `local folder: ${failureOf(error).message}`,
@@ -117,7 +117,7 @@ export class ShareRemovals {
     { id, folder }: Pick<LocalShare, "id" | "folder">,
     removal: ShareDeletions,
   ): Promise<void> {
-    const [{ client, signal }, { operation }] = [this.#command, removal];
+    const [{ client, signal }, { operation }] = [this.#context, removal];
     const { files, taken } = ageOf(removal) < ageMsMax
       ? await client.files.trash.restore(folder, { operation, signal })
       : { files: 0, taken: [] };

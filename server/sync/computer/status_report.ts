@@ -14,6 +14,7 @@ import {
 import { failureOf } from "../../command/cli_failure.ts";
 import { failureLine } from "../../command/command.ts";
 import type { SyncProgress, SyncQuestion, SyncStatus } from "../sync_host.ts";
+import type { SyncOptions } from "../sync_context.ts";
 
 /** The part of a report that does not come from the sync engines. */
 export interface Overview {
@@ -25,6 +26,13 @@ export interface Overview {
   readonly settings?: SyncDetails["settings"];
   readonly errors?: readonly string[];
   readonly notes?: readonly string[];
+}
+
+interface ReportFacts extends Overview {
+  readonly options: Pick<SyncOptions, "isOnce" | "hidesNames">;
+  readonly isStarting: boolean;
+  /** The pool folders that have finished their first pass. */
+  readonly finished?: readonly string[];
 }
 
 /** Generic texts for sync's confirmation prompts, sent to the dashboard with --hide-names. */
@@ -50,18 +58,10 @@ export function questionIdOf(folder: string, { id }: SyncQuestion): string {
 }
 
 /** Builds a report. With --hide-names, it has counts but no file or folder names. */
-export function reportOf(
-  statuses: readonly SyncStatus[],
-  { flags, isStarting, finished = [], id, root, folder, shares, settings, errors = [], notes = [] }:
-    & Overview
-    & {
-      readonly flags: ReadonlyMap<string, string>;
-      readonly isStarting: boolean;
-      /** The pool folders that have finished their first pass. */
-      readonly finished?: readonly string[];
-    },
-): SyncReport {
-  const isHidden = flags.has("hide-names");
+export function reportOf(statuses: readonly SyncStatus[], facts: ReportFacts): SyncReport {
+  const { id, root, folder, shares, settings, errors = [], notes = [] } = facts;
+  const { options, isStarting, finished = [] } = facts;
+  const isHidden = options.hidesNames;
   const name = (text: string) => isHidden ? "" : shorten(text, reportLimits.name);
   const first = <Item>(all: readonly Item[]) => all.slice(0, isHidden ? 0 : reportLimits.lines);
   const lines = (all: string[]) => first(all).map((line) => shorten(line, reportLimits.line));
@@ -90,7 +90,7 @@ export function reportOf(
     id,
     computer: shorten(hostname(), reportLimits.name),
     folder: name(folder ?? statuses[0]?.folder ?? ""),
-    isContinuous: !flags.has("once"),
+    isContinuous: !options.isOnce,
     failed: failed.length,
     isWaiting: questions.length > 0,
     details: {

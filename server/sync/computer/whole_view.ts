@@ -13,7 +13,7 @@ import {
   failureOf,
   misuse,
 } from "../../command/cli_failure.ts";
-import { changesAtOnce, type Command } from "../../command/command.ts";
+import { changesAtOnce } from "../../command/command.ts";
 import { ReaderGone } from "../../command/terminal.ts";
 import { reasonOf } from "../../transfer/local/local_entry.ts";
 import { cannotSync, createRoot, requireItsDisk } from "../sync_root.ts";
@@ -38,9 +38,10 @@ import { type Overview, syncIdOf } from "./status_report.ts";
 import { Wakeup } from "./wakeup.ts";
 import type { SyncControls } from "../sync_controls.ts";
 import { applyShareChoices, choicesFor, willStop } from "./share_choices.ts";
+import type { SyncContext } from "../sync_context.ts";
 
 interface View {
-  readonly command: Command;
+  readonly context: SyncContext;
   readonly root: string;
   readonly link: DashboardLink;
   readonly controls: SyncControls;
@@ -68,16 +69,16 @@ export async function syncWholeView(
   login: CurrentLogin,
   { root, controls }: Pick<View, "root" | "controls">,
 ): Promise<ExitCode | void> {
-  const command = login.commandWith({});
-  const { signal, args: { flags } } = command;
+  const context = login.contextWith({});
+  const { signal, options } = context;
   await login.start(root);
   const caller = await login.retry(() => {
-    if (!flags.has("reset")) requireItsDisk(root);
-    return fetchCaller(command.client, signal);
+    if (!options.resets) requireItsDisk(root);
+    return fetchCaller(context.client, signal);
   });
   const state = openRoot(root, caller);
   const wakeup = new Wakeup();
-  await using link = new DashboardLink(command, {
+  await using link = new DashboardLink(context, {
     login,
     controls,
     overview: { id: state.id, root, folder: state.user.name, shares: selectionOf(root, state) },
@@ -86,12 +87,12 @@ export async function syncWholeView(
       wakeup.notify();
     },
   });
-  await using engines = new FolderEngines(command, { login, link });
-  const removals = new ShareRemovals(command, root);
+  await using engines = new FolderEngines(context, { login, link });
+  const removals = new ShareRemovals(context, root);
   const parts = { link, controls, engines, removals, wakeup };
-  const view: View = { command, root, ...parts, caller, warned: new Set() };
+  const view: View = { context, root, ...parts, caller, warned: new Set() };
   await link.start();
-  if (flags.has("once")) {
+  if (options.isOnce) {
     controls.requireResumed();
     const problems = await update(view);
     const [failure] = await engines.finish();
@@ -132,12 +133,12 @@ export function openRoot(root: string, caller: Caller): ViewState {
  * each one. @returns the number of errors found
  */
 async function update(view: View): Promise<number> {
-  const { command, root, engines, link, latest } = view;
+  const { context, root, engines, link, latest } = view;
   if (latest === undefined) return 0;
   const [before, isNew] = [readView(root), latest !== view.applied];
-  const caller = isNew ? await fetchCaller(command.client, command.signal) : view.caller;
+  const caller = isNew ? await fetchCaller(context.client, context.signal) : view.caller;
   const moves = isNew && !differsOnlyInAnswers(view, { latest, caller })
-    ? await findMoves(command, { known: before.shares, ...latest })
+    ? await findMoves(context, { known: before.shares, ...latest })
     : new Map();
   const leaving = before.shares.filter(({ id, folder }) =>
     moves.has(id) || !latest.shares.includes(folder)
@@ -158,7 +159,7 @@ async function update(view: View): Promise<number> {
   );
   const host = { isReadOnly: () => !view.caller.mayWrite, choices: () => choicesFor(view) };
   await engines.run([
-    { root, folder: user.name, skipped: [container], label: "", host },
+    { root, folder: user.name, skipped: [container], host },
     ...active.map((share) => planOf(view, { share, active, container })),
   ]);
   // Apply the user's new permissions only after the restarts above. A share that was read-only may
@@ -167,7 +168,7 @@ async function update(view: View): Promise<number> {
   view.caller = caller;
   link.describe({ shares: selectionOf(root, state) });
   if (isNew) link.retryStuck();
-  if (isNew || container !== before.container) view.clash = await findClash(command, state);
+  if (isNew || container !== before.container) view.clash = await findClash(context, state);
   view.applied = latest;
   const undone = await view.removals.undo(shares);
   const errors = [
@@ -208,7 +209,7 @@ function planOf(view: View, { share, active, container }: {
     root,
     generation: JSON.stringify([identity, writable]),
     folder: folder.slice(0, -1),
-    label: `${name}: `,
+    share: name,
     skipped: active.filter((other) => other !== share && other.folder.startsWith(folder))
       .map((inner) => inner.folder.slice(folder.length, -1)),
     onDeletionConfirmed: () => view.removals.confirmDeletions(id),
@@ -256,7 +257,7 @@ function planOf(view: View, { share, active, container }: {
 
 /** Asks the pool which of the known shares have been renamed, so that none is downloaded twice. */
 async function findMoves(
-  { client, signal }: Command,
+  { client, signal }: SyncContext,
   { known, shares, now }: Instructions & { readonly known: readonly LocalShare[] },
 ): Promise<Offer["moves"]> {
   const moves = new Map<string, string | null>();
@@ -293,12 +294,12 @@ async function findMoves(
 }
 
 async function findClash(
-  command: Command,
+  context: SyncContext,
   { user, container }: ViewState,
 ): Promise<string | undefined> {
   const prefix = `${user.name}/${container}/`;
   const query = new URLSearchParams({ prefix, limit: "2" });
-  const { items } = await command.client.json("GET", `/api/files?${query}`);
+  const { items } = await context.client.json("GET", `/api/files?${query}`);
   if (!Array.isArray(items) || items.every(({ name }) => name === prefix)) return undefined;
   return `${prefix} in the pool is not synced, because the local folder of that name contains ` +
     "your shares; rename either folder";
@@ -331,9 +332,11 @@ function notesOn(
 
 /** Sends the current errors and notes to the dashboard, and prints those not yet printed. */
 function publish(view: View, lines: Readonly<Record<"errors" | "notes", string[]>>): void {
-  const { terminal } = view.command;
-  for (const line of lines.errors) if (!view.warned.has(line)) terminal.warn(line);
-  for (const line of lines.notes) if (!view.warned.has(line)) terminal.remark(line);
+  const { emit } = view.context;
+  for (const line of lines.errors) {
+    if (!view.warned.has(line)) emit({ kind: "warning", text: line });
+  }
+  for (const line of lines.notes) if (!view.warned.has(line)) emit({ kind: "note", text: line });
   view.warned = new Set([...lines.errors, ...lines.notes]);
   view.link.describe(lines);
 }

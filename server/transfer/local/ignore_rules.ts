@@ -58,21 +58,26 @@ export interface IgnoreRules {
   readonly warnings: string[];
 }
 
+/** The patterns of a command's --exclude flags. */
+export function excludesOf({ args: { flags } }: Pick<Command, "args">): string[] {
+  return flags.get("exclude")?.split("\n") ?? [];
+}
+
 /**
- * Rules with the command's --exclude, and without any file yet. An ignore file among the `synced`
+ * Rules with these --exclude lines, and without any file yet. An ignore file among the `synced`
  * names cannot leave itself out. Else a line `*` would keep its own correction from arriving.
  * One of the `serverFolders` is not ignored by default if it is among those names.
  */
 export function ignoreRulesOf(
-  { args: { flags } }: Pick<Command, "args">,
+  excludes: readonly string[],
   { hasLitter, synced }: {
     readonly hasLitter: boolean;
     readonly synced?: Pick<ReadonlySet<string>, "has"> | undefined;
   },
 ): IgnoreRules {
   // Shells complete a name to `./build`, which gitignore does not understand.
-  const given = flags.get("exclude")?.split("\n")
-    .map((line) => patternLineOf(line.replace(/^\.\//, "/"), "--exclude")) ?? [];
+  const given = excludes
+    .map((line) => patternLineOf(line.replace(/^\.\//, "/"), "--exclude"));
   const excluded = matcherOf(given.flatMap(({ patterns }) => patterns));
   const listed = matcherOf(hasLitter ? litter : []);
   const warnings = warningsOf(given);

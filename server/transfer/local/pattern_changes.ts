@@ -4,7 +4,7 @@
 import { basename, dirname, join, resolve } from "node:path";
 import { bare, foldersAbove, isFolder, topOf } from "../../../shared/sync/sides.ts";
 import type { Command } from "../../command/command.ts";
-import { ignoreFileName, type IgnoreRules, ignoreRulesOf } from "./ignore_rules.ts";
+import { excludesOf, ignoreFileName, type IgnoreRules, ignoreRulesOf } from "./ignore_rules.ts";
 import { changedMeanwhile, entryAt, infoAt, type LocalEntry, reasonOf } from "./local_entry.ts";
 import { type LeftOut, readTree } from "./local_tree.ts";
 import { readUnsent, type UnsentList, writeUnsent } from "./unsent_list.ts";
@@ -49,7 +49,7 @@ export function listIgnored(...given: Parameters<typeof listOnce>): void {
  * @returns the name and identity of each folder, or undefined if one was moved during the scan
  */
 function listOnce(
-  { args }: Pick<Command, "args">,
+  excludes: readonly string[],
   { root, folders, away = [], earlierRules, synced }: {
     readonly root: string;
     readonly folders: readonly string[];
@@ -61,11 +61,11 @@ function listOnce(
   },
 ): Set<string> | undefined {
   // --exclude must hide nothing here, since the next command may lack it.
-  const rules = ignoreRulesOf({ args: { ...args, flags: new Map() } }, {
+  const rules = ignoreRulesOf([], {
     hasLitter: true,
     synced: { has: (name) => isFolder(name) && synced?.has(name) === true },
   });
-  const excluded = ignoreRulesOf({ args }, { hasLitter: false });
+  const excluded = ignoreRulesOf(excludes, { hasLitter: false });
   let isComplete = true;
   const onVanished = () => void (isComplete = false);
   const { entries, left } = readTree(root, rules, { within: folders, onVanished });
@@ -154,10 +154,10 @@ export function guardPatterns(
     ["", ...folders].flatMap((folder) => patternSources(join(root, folder, ignoreFileName))),
   );
   if (!paths.some((path) => sources.has(basename(path))) || !infoAt(root)) return undefined;
-  listIgnored(command, { root, folders: [""] });
+  listIgnored(excludesOf(command), { root, folders: [""] });
   return {
     [Symbol.dispose]: () => {
-      const rules = ignoreRulesOf(command, { hasLitter: true });
+      const rules = ignoreRulesOf(excludesOf(command), { hasLitter: true });
       for (const line of shortenLists({ ...readTree(root, rules), rules })) {
         command.terminal.warn(line);
       }

@@ -20,7 +20,7 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
   "trust-the-plan": { ...noGuard, invariant: "ignored", scenario: "pattern-added-after-planning" },
   "replace-unchecked": {
     file: "sync_steps.ts",
-    from: "await requireContent(command, { path: sideOf(survey.here, name).path, content });",
+    from: "await requireContent(context, { path: sideOf(survey.here, name).path, content });",
     to: "",
     invariant: "loss",
     scenario: "edit-during-download",
@@ -156,7 +156,7 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
   },
   "free-unchecked": {
     file: "free_space.ts",
-    from: "await requireContent(pass.command, { path, content });",
+    from: "await requireContent(pass.context, { path, content });",
     to: "",
     invariant: "state",
     scenario: "free-and-rename",

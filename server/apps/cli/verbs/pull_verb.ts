@@ -21,7 +21,7 @@ import { localPath } from "../../../transfer/local/local_name.ts";
 import type { Claims } from "../../../transfer/local/part_file.ts";
 import { guardPatterns } from "../../../transfer/local/pattern_changes.ts";
 import { type Progress, startProgress, unchangedWords } from "../../../command/progress.ts";
-import { bodyOf, type Pulled, pullFile } from "../../../transfer/pull_file.ts";
+import { bodyOf, type Pulled, pullFile, type PullOptions } from "../../../transfer/pull_file.ts";
 import { planPull, type PullPlan, type Wanted } from "../../../transfer/pull_plan.ts";
 import { targetsOf } from "../../../transfer/pull_targets.ts";
 import { someOf } from "../../../command/question.ts";
@@ -31,6 +31,7 @@ import { holeWords, newHoles, pastFolderOf } from "../../../command/past_folder.
 import { flushNames } from "../../../platform/disk/flush.ts";
 import { joinListings } from "../../../../shared/names/repeated_listing.ts";
 import { pageSize } from "../../../../web/client/pages.ts";
+import { transferContextOf } from "../../../transfer/transfer_context.ts";
 
 /** The verb `download`. */
 export const pullVerb: Verb = {
@@ -77,7 +78,7 @@ async function pullSingle(command: Command): Promise<void> {
     using _guard = guardPatterns(command, { root: dirname(path), folders: [], paths });
     const pulled = wanted === undefined
       ? { name: file.name, path, size: file.size, cid: file.cid, resumed: 0 }
-      : await pullFile(command, { ...wanted, progress, claims: new Set(), root: dirname(path) });
+      : await download(command, { ...wanted, progress, claims: new Set(), root: dirname(path) });
     await flushNames([path]);
     progress.end();
     const resumed = pulled.resumed > 0 ? `, ${formatSize(pulled.resumed)} of it resumed` : "";
@@ -132,7 +133,7 @@ async function pullFolder(command: Command): Promise<void> {
   });
   const work = async (wanted: Wanted) => {
     const onAnswer = ({ stale }: Doubts) => void (stale && doubted.add(wanted.name));
-    pulled.push(await pullFile(command, { ...wanted, progress, claims, root, onAnswer }));
+    pulled.push(await download(command, { ...wanted, progress, claims, root, onAnswer }));
     progress.label(label());
   };
   let failed: readonly FailedFile[] = [...placed.refused, ...plan.failed];
@@ -222,4 +223,8 @@ async function pullToStdout(
     await terminal.writeBytes(chunk);
     progress.add(chunk.length);
   }
+}
+
+function download(command: Command, options: PullOptions): Promise<Pulled> {
+  return pullFile(transferContextOf(command), { ...options, decrypt: decryptionOf(command) });
 }

@@ -17,17 +17,29 @@ import {
   transferEach,
   type Verb,
 } from "../../../command/command.ts";
-import { holdersText } from "../../../command/file_form.ts";
-import { excludeHelp, ignoreRulesOf, litterMatcher } from "../../../transfer/local/ignore_rules.ts";
+import { formOfFlags, holdersText } from "../../../command/file_form.ts";
+import {
+  excludeHelp,
+  excludesOf,
+  ignoreRulesOf,
+  litterMatcher,
+} from "../../../transfer/local/ignore_rules.ts";
 import { entryOf, infoAt, reasonOf } from "../../../transfer/local/local_entry.ts";
 import { readTree } from "../../../transfer/local/local_tree.ts";
 import { whyUnsent } from "../../../transfer/local/unsent_list.ts";
 import { type Progress, startProgress, unchangedWords } from "../../../command/progress.ts";
-import { partBytesIn, partSizeHelp, pushLatest, statLocal } from "../../../transfer/push_file.ts";
+import {
+  partBytesIn,
+  partSizeHelp,
+  pushLatest,
+  type PushOptions,
+  statLocal,
+} from "../../../transfer/push_file.ts";
 import { planPush, type PushPlan, type Source, type Task } from "../../../transfer/push_plan.ts";
 import { someOf } from "../../../command/question.ts";
 import { checkedNewName } from "../../../command/remote_file.ts";
 import { encryptionOf } from "../../../command/secrets.ts";
+import { transferContextOf } from "../../../transfer/transfer_context.ts";
 
 /** The verb `upload`. */
 export const pushVerb: Verb = {
@@ -82,6 +94,7 @@ async function push(command: Command): Promise<void> {
   const grown = new Set<string>();
   const isBatched = ({ deed }: Task) =>
     deed === "send" && tasks.length > 1 && encrypt === undefined;
+  const context = transferContextOf(command);
   const work = async (task: Task) => {
     const onGrown = () => void grown.add(task.name);
     const onUnsent = () => unsent++;
@@ -94,8 +107,9 @@ async function push(command: Command): Promise<void> {
       onKept,
       onGrown,
       isBatched: isBatched(task),
+      ...storageOptionsIn(command.args.flags),
     };
-    const file = await pushLatest(command, options);
+    const file = await pushLatest(context, options);
     pushed.push(file);
     progress.label(label(pushed.length));
     if (!terminal.quiet && sources.length === 1) tell(command, progress, file);
@@ -222,7 +236,7 @@ function collectFolder(
   command: Command,
   { path, name }: { readonly path: string; readonly name: string },
 ): Omit<Collected, "isGuess"> {
-  const rules = ignoreRulesOf(command, { hasLitter: false });
+  const rules = ignoreRulesOf(excludesOf(command), { hasLitter: false });
   const { entries, left, unsent } = readTree(path, rules);
   for (const line of rules.warnings) command.terminal.warn(line);
   const withheld = new Set(unsent.flatMap(({ above, names }) => names.map((each) => above + each)));
@@ -287,4 +301,15 @@ function secondAsName(command: Command): string | undefined {
   if (args.operands.length !== 2 || second === undefined) return undefined;
   if (first === "-") return second;
   return infoAt(resolve(userFolder, second)) === undefined ? second : undefined;
+}
+
+function storageOptionsIn(
+  flags: Command["args"]["flags"],
+): Pick<PushOptions, "form" | "chunkSize" | "partBytes" | "onlyIf"> {
+  return {
+    form: formOfFlags(flags),
+    chunkSize: flags.get("chunk-size"),
+    partBytes: partBytesIn(flags),
+    onlyIf: flags.has("no-overwrite") ? "absent" : undefined,
+  };
 }

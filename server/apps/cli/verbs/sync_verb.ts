@@ -6,14 +6,13 @@ import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/c
 import type { Command, Verb } from "../../../command/command.ts";
 import { excludeHelp } from "../../../transfer/local/ignore_rules.ts";
 import { checkedNewName } from "../../../command/remote_file.ts";
-import { partBytesIn, partSizeHelp } from "../../../transfer/push_file.ts";
+import { partSizeHelp } from "../../../transfer/push_file.ts";
 import { syncFolder } from "../../../sync/sync_loop.ts";
-import { choiceAfterUndo } from "../../../sync/sync_restores.ts";
 import { CurrentLogin } from "../../../sync/computer/current_login.ts";
 import { DashboardLink } from "../../../sync/computer/dashboard_link.ts";
 import { syncIdOf } from "../../../sync/computer/status_report.ts";
 import { syncWholeView } from "../../../sync/computer/whole_view.ts";
-import { folderActions, parseSyncRate } from "../../../../shared/team/computers/sync_settings.ts";
+import { folderActions } from "../../../../shared/team/computers/sync_settings.ts";
 import { listFolders, poolNameOf } from "../../../sync/computer/folder_list.ts";
 import { hasState } from "../../../sync/state_file.ts";
 import { borrowFolder, saveSettings, SyncControls } from "../../../sync/sync_controls.ts";
@@ -21,6 +20,8 @@ import { infoAt } from "../../../transfer/local/local_entry.ts";
 import type { SyncedFolder } from "../../../sync/sync_pass.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { tableLines } from "../../../command/terminal.ts";
+import { syncContextOf, syncOptionsOf } from "./sync_terminal.ts";
+import type { SyncContext } from "../../../sync/sync_context.ts";
 
 /** Flags with which the command syncs nothing. */
 const standaloneFlags = ["folders", "pause", "resume"];
@@ -61,10 +62,9 @@ export const syncVerb: Verb = {
 };
 
 /** Validates the arguments before anything is synced. @throws {SkyringError} bad_setting */
-export function checkSyncArguments({ operands, flags }: Command["args"]): void {
-  partBytesIn(flags);
-  choiceAfterUndo(flags);
-  parseSyncRate(flags.get("limit-rate") ?? "");
+export function checkSyncArguments(args: Command["args"]): void {
+  const { operands, flags } = args;
+  syncOptionsOf(args);
   const alone = standaloneFlags.find((flag) => flags.has(flag));
   const other = [...syncControlFlags, "once", "reset", "limit-rate"]
     .find((flag) => flag !== alone && flags.has(flag));
@@ -104,7 +104,8 @@ async function sync(command: Command): Promise<ExitCode | void> {
       folder: poolNameOf(one, place),
     }))
   );
-  const controls = new SyncControls(command, { root, choices });
+  const context = syncContextOf(command, syncOptionsOf(args, choices));
+  const controls = new SyncControls(context, root);
   const hasChoices = controls.choices.length > 0;
   if (flags.has("limit-rate") && !flags.has("once") && !hasChoices && hasState(root)) {
     terminal.remark(
@@ -113,8 +114,7 @@ async function sync(command: Command): Promise<ExitCode | void> {
     );
   }
   using _turn = hasChoices ? borrowFolder(root) : undefined;
-  const once = hasChoices && { args: { ...args, flags: new Map(flags).set("once", "") } };
-  const code = await syncRoot({ ...command, ...once }, { root, controls });
+  const code = await syncRoot(context, { root, name: args.operands[1], controls });
   if (!command.signal.aborted) controls.requireApplied();
   return code;
 }
@@ -133,12 +133,11 @@ async function printFolders(command: Command, listed: SyncedFolder): Promise<voi
 }
 
 async function syncRoot(
-  command: Command,
-  { root, controls }: { readonly root: string; readonly controls: SyncControls },
+  context: SyncContext,
+  { root, name, controls }: { root: string; name: string | undefined; controls: SyncControls },
 ): Promise<ExitCode | void> {
-  const { operands: [, name], flags } = command.args;
-  await using login = new CurrentLogin(command);
-  if (flags.has("all")) return await syncWholeView(login, { root, controls });
+  await using login = new CurrentLogin(context);
+  if (context.options.isWholeView) return await syncWholeView(login, { root, controls });
   if (name === undefined && basename(root) === "") {
     throw misuse(`Cannot sync ${root}: it has no name; specify a folder in the pool`);
   }
@@ -153,11 +152,11 @@ async function syncRoot(
   }
   await login.start(root);
   const overview = { id: syncIdOf(root), root };
-  await using link = new DashboardLink(command, { login, controls, overview });
+  await using link = new DashboardLink(context, { login, controls, overview });
   const { host } = link.attach(folder);
   await link.start().catch((error) => {
     // Sync works without the dashboard, so ignore every error except an unreachable pool.
     if (hasCode(error, "unreachable")) throw error;
   });
-  return await syncFolder(login.commandWith({}), { root, folder, host });
+  return await syncFolder(login.contextWith({}), { root, folder, host });
 }

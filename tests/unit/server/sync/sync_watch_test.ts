@@ -17,18 +17,14 @@ async function startWatch() {
   for (const name of [".skyringignore", "app/build/x/f", "app/src/x/f"]) {
     change(root, name, "build/");
   }
-  const command = {
-    args: { flags: new Map() },
-    signal: new AbortController().signal,
-    terminal: { warn: () => {} },
-  } as unknown as Command;
+  const context = { options: { excludes: [] }, signal: new AbortController().signal, emit() {} };
   const scanner = {
     ignoredFolders: new Set([join(root, "app/build")]),
     report: ([name]: string[]) => reported.add(name),
     reportMoved: (name: string) => reported.add(name),
   };
-  const watch = new SyncWatch(command, { root, folder: "dir", scanner: scanner as never });
-  const rules = ignoreRulesOf(command, { hasLitter: true });
+  const watch = new SyncWatch(context, { root, folder: "dir", scanner: scanner as never });
+  const rules = ignoreRulesOf([], { hasLitter: true });
   rules.add("", new TextEncoder().encode("build/"));
   const follow = () => watch.follow({ disks: "", rules });
   await watch.start();

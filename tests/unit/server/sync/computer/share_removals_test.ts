@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { mock } from "node:test";
-import type { Command } from "../../../../../server/command/command.ts";
 import { arrangeShares, openView } from "../../../../../server/sync/computer/share_folders.ts";
 import { ShareRemovals } from "../../../../../server/sync/computer/share_removals.ts";
 import { tempFolder } from "../../../../temp_folder.ts";
@@ -13,8 +12,7 @@ Deno.test("a share that is never idle does not undo old deletions along with new
   openView(root.path, { id: "1", name: "dora" });
   const offer = { shares: ["team/"], writable: ["team/"], now, moves: new Map() };
   const id = arrangeShares(root.path, offer).shares[0]?.id ?? "";
-  const command = { args: { flags: new Map() } } as unknown as Command;
-  const removals = new ShareRemovals(command, root.path);
+  const removals = new ShareRemovals({ options: { isOnce: false } }, root.path);
   const deleteAfter = (minutes: number) => {
     now += minutes * 60_000;
     return removals.recordDeletion(id);

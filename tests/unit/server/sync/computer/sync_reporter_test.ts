@@ -22,7 +22,7 @@ const idle: SyncStatus = {
   questions: [],
   remarks: [],
 };
-const overview = { id: "a", root: "/a", flags: new Map(), isStarting: false };
+const overview = { id: "a", root: "/a", options: {}, isStarting: false };
 
 Deno.test("SyncReporter never makes a hanging pass look healthy", async () => {
   let [status, time] = [idle, 0];
@@ -71,14 +71,17 @@ Deno.test("reportOf() fits a request, and has no names with --hide-names", () =>
   const report = v.parse(syncReportShape, reportOf(statuses, { ...overview, root: name }));
   assert.ok(new Blob([JSON.stringify(report)]).size < httpJsonBytesMax / 2);
   assert.deepEqual([report.failed, report.details?.conflictCount], [200, 200]);
-  const flags = new Map([["hide-names", ""]]);
-  assert.doesNotMatch(JSON.stringify(reportOf(statuses, { ...overview, root: name, flags })), /秘/);
+  const options = { hidesNames: true };
+  assert.doesNotMatch(
+    JSON.stringify(reportOf(statuses, { ...overview, root: name, options })),
+    /秘/,
+  );
 });
 
 Deno.test("a computer with a postponed file is syncing, unless another file has failed", () => {
   const stateWith = (change: Partial<SyncStatus>) => {
     const idle = { folder: "a", failed: [], conflicts: [], questions: [], remarks: [] };
-    const overview = { id: "1", root: "/a", flags: new Map(), isStarting: false };
+    const overview = { id: "1", root: "/a", options: {}, isStarting: false };
     const report = reportOf([{ phase: "idle", ...idle, ...change }], overview);
     return computerState({ report, seenAt: 0 }, 0);
   };

@@ -11,8 +11,7 @@ import { change, storedNames, textsOf } from "../../sync/synced_folders.ts";
 import { withVerbs } from "../../apps/cli/verb_bench.ts";
 
 Deno.test("the file of a deeper folder counts for that folder, and overrides those above", () => {
-  const args = { verb: "sync", operands: [], flags: new Map() };
-  const rules = ignoreRulesOf({ args }, { hasLitter: false });
+  const rules = ignoreRulesOf([], { hasLitter: false });
   rules.add("", Buffer.from("*.log\nbuild/\n/top\n"));
   rules.add("a [1]*/", Buffer.from("# note\n\n!keep.log\n!build/\n/only\nx/y\ncache/\n\\#hash\n"));
   const inner = (name: string) => `a [1]*/${name}`;
@@ -28,8 +27,7 @@ Deno.test("the file of a deeper folder counts for that folder, and overrides tho
 });
 
 function rulesOf(content: string | Uint8Array): IgnoreRules {
-  const args = { verb: "sync", operands: [], flags: new Map() };
-  const rules = ignoreRulesOf({ args }, { hasLitter: false });
+  const rules = ignoreRulesOf([], { hasLitter: false });
   rules.add("a/", typeof content === "string" ? Buffer.from(content) : content);
   return rules;
 }

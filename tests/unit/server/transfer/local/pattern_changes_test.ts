@@ -5,8 +5,7 @@ import { inFolder } from "../../../../temp_folder.ts";
 
 Deno.test("listIgnored() fails while a folder is renamed during every scan", () =>
   inFolder(async (root) => {
-    const command = { args: { verb: "sync", operands: [], flags: new Map() } };
-    const list = () => listIgnored(command, { root, folders: [""] });
+    const list = () => listIgnored([], { root, folders: [""] });
     const { readDirSync } = Deno;
     let renames = 0;
     await Deno.mkdir(`${root}/0`);
