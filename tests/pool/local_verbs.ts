@@ -1,5 +1,5 @@
 // The command line in the process of a test: the real verbs and client, without the second that a
-// process needs to start. There is no terminal, so nobody answers a question.
+// process needs to start. By default, nobody answers a question.
 
 import assert from "node:assert/strict";
 import { parseCliArguments } from "../../server/command/cli_arguments.ts";
@@ -12,8 +12,22 @@ import { SkyringClient } from "../../web/client/skyring_client.ts";
 /** Runs `skyring WORDS` in `folder`. @returns its exit code, and both outputs as one text */
 export async function runVerb(
   words: readonly string[],
-  { url, token, folder, stop = new AbortController(), verb: given, onText, reconnects }: {
+  {
+    url,
+    token,
+    folder,
+    stop = new AbortController(),
+    verb: given,
+    onText,
+    reconnects,
+    fallbacks = [],
+    answer,
+  }: {
     readonly url: string;
+    /** Other nodes to fail over to. */
+    readonly fallbacks?: readonly string[];
+    /** What a person at the terminal types in response to a question. */
+    readonly answer?: (question: string) => string | undefined;
     readonly token: string;
     readonly folder: string;
     /** Ends the command, as Ctrl-C does. */
@@ -36,13 +50,16 @@ export async function runVerb(
     const verb = given ?? verbs[args.verb];
     assert.ok(verb, `there is no verb ${args.verb}`);
     const { signal } = stop;
-    const client = new SkyringClient(url, { token, signal, patienceMs: 30_000 });
+    const client = new SkyringClient([url, ...fallbacks], { token, signal, patienceMs: 30_000 });
     const code = await verb.run({
       args,
       client,
       ...reconnects && { reconnect: () => Promise.resolve(client) },
       addresses: { urls: [url], tokens: { [url]: token } },
-      terminal: terminalOf(write, args.flags.has("json")),
+      terminal: {
+        ...terminalOf(write, args.flags.has("json")),
+        ask: (question) => Promise.resolve(answer?.(question)),
+      },
       userFolder: folder,
       cacheRoot: folder,
       signal,
@@ -58,7 +75,7 @@ export async function runVerb(
   }
 }
 
-function terminalOf(write: (text: string) => void, json: boolean): Terminal {
+function terminalOf(write: (text: string) => void, json: boolean): Omit<Terminal, "ask"> {
   const warn = (line: string) => write(`skyring: ${line}\n`);
   const say = (line: string) => write(json ? "" : `${line}\n`);
   const give = (value: unknown) => write(json ? `${JSON.stringify(value)}\n` : "");
@@ -82,6 +99,5 @@ function terminalOf(write: (text: string) => void, json: boolean): Terminal {
     complain: write,
     warn,
     remark: warn,
-    ask: () => Promise.resolve(undefined),
   };
 }

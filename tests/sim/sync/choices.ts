@@ -27,7 +27,8 @@ export async function selectPartOfShare(office: Office, computer: Computer): Pro
   const { ledger, ledger: { world: { prng } }, colleague } = office;
   const names = [...(await colleague.contents()).keys()].sort();
   const folder = prng.pick(names.filter(isFolder)) ?? "";
-  const isFreeable = (name: string) => !isFolder(name) && !isIgnored(name) && name !== ignoreFile;
+  const isFreeable = (name: string) =>
+    !isFolder(name) && !isIgnored(name) && !name.endsWith(ignoreFile);
   const present = () => [...computer.place.contents().keys()].filter(isFreeable).sort();
   const wanted = names.filter(isFreeable)
     .filter((name) => name.startsWith(folder) || folder.startsWith(parentFolder(name)));
@@ -58,7 +59,7 @@ export function shrinkDisk({ ledger, machine, place }: Computer): void {
 
 /** Gives every computer enough space, and selects all of its folders again. */
 export async function selectEverything({ ledger, computers }: Office): Promise<void> {
-  ledger.faults = [];
+  await ledger.endFaults();
   for (const computer of computers) {
     computer.machine.disk.freeBytes = undefined;
     while (computer.isChoosing) await ledger.world.root.sleep(200);

@@ -15,6 +15,7 @@ interface Setup {
   readonly name: string;
   readonly root: string;
   readonly url: string;
+  readonly fallbacks: readonly string[];
   readonly token: string;
   readonly verb: Verb;
   readonly hasBirthTimes: boolean;
@@ -90,10 +91,14 @@ export class Computer {
       const taken = takenName.exec(text)?.[1];
       if (taken !== undefined) this.takenNames.add(taken);
       const isFailure = /trying again|internal error|is damaged/.test(text);
-      ledger.check("error", !isFailure || text.includes("Cannot reach"), text);
+      const isOutage = text.includes("Cannot reach") ||
+        ledger.world.now < ledger.outageUntil && !/internal error|is damaged/.test(text);
+      ledger.check("error", !isFailure || isOutage, text);
     };
     const words = ["sync", "--force", ...flags, root, syncsAll ? "--all" : poolFolder];
-    const options = { ...login, folder: root, onText, reconnects: true };
+    // No simulated pool is rolled back, so a file that has vanished from it was deleted.
+    const answer = (question: string) => question.includes("Delete or replace") ? "y" : undefined;
+    const options = { ...login, folder: root, onText, answer, reconnects: true };
     const result = await process.run(() => runVerb(words, options));
     await process.sleep(0);
     if (!flags.includes("--once")) ledger.violate("error", `sync has ended: ${result.text}`);

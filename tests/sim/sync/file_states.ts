@@ -4,7 +4,7 @@
 import { bare, foldersAbove, isFolder } from "../../../shared/sync/sides.ts";
 import type { Computer } from "./computer.ts";
 import { poolFolder } from "./ledger.ts";
-import { ignoreFile, pattern } from "./user.ts";
+import { ignoreFile, nestedPattern, pattern } from "./user.ts";
 
 /** Runs a pass, during which no user may act. `pool` has the pool's files after that pass. */
 export async function syncAndCheckStates(
@@ -21,8 +21,11 @@ export async function syncAndCheckStates(
     if (isFolder(name) || remote.get(name) === content) continue;
     const tops = [...foldersAbove(name), name].map(bare);
     const hasFailed = code !== 0 && tops.some((top) => text.includes(`${poolFolder}${top}: `));
-    const isMatched = name.endsWith(pattern.slice(1)) && !remote.has(name) &&
-      ["", ...foldersAbove(name)].some((folder) => local.get(folder + ignoreFile) === pattern);
+    const isMatched = !remote.has(name) &&
+      [pattern, nestedPattern].some((one) =>
+        name.endsWith(one.slice(1)) &&
+        ["", ...foldersAbove(name)].some((folder) => local.get(folder + ignoreFile) === one)
+      );
     const isRemarked = remarked.some((one) => tops.includes(bare(one)));
     const isExplained = hasFailed || isMatched || isRemarked || unnamed-- > 0;
     computer.ledger.check(

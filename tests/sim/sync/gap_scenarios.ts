@@ -3,6 +3,8 @@
 import { expectFiles, selectEverything } from "./choices.ts";
 import type { Computer } from "./computer.ts";
 import { type Scenarios, swap } from "./scene.ts";
+import { failNode } from "./pool_faults.ts";
+import { returnAfterMonths } from "./episodes.ts";
 
 export const gapScenarios: Scenarios = {
   async "deleted-after-killed-upload"({ ledger, computer, user, colleague }) {
@@ -44,6 +46,24 @@ export const gapScenarios: Scenarios = {
       expectFiles(computer, folder, [`${folder}new`]);
     }
     await computer.sync("--once", "--select=home");
+  },
+  async "failover-during-swap"({ office, ledger, computer, user, colleague }) {
+    user.write("b/new", ledger.newText("secret"));
+    await computer.sync("--once", "--free=home/b");
+    await colleague(({ rename }) => rename(["a/", "t/"]));
+    await computer.sync("--once");
+    failNode(office, { node: office.pool.node(1), ms: 15_000 });
+    await colleague(({ rename }) => rename(["b/", "a/"], ["t/", "b/"]));
+    await computer.sync("--once");
+    expectFiles(computer, "a/", ["a/new"]);
+    await selectEverything(office);
+  },
+  async "long-absence"({ office, ledger, user, colleague }) {
+    user.write("b/new", ledger.newText("secret"));
+    await returnAfterMonths(office, async () => {
+      await colleague(({ remove }) => remove("b/x/"));
+      await colleague(swap);
+    });
   },
   async "swap-without-replay"({ ledger, computer, user, colleague }) {
     user.write("b/new", ledger.newText("secret"));

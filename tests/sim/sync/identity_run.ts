@@ -6,6 +6,7 @@ import { FileIds } from "./file_ids.ts";
 import type { Fault } from "./ledger.ts";
 import { differenceOf, type Office, settle } from "./office.ts";
 import { type Act, act, chainActs, mirrored, renameActs } from "./user.ts";
+import { failNode } from "./pool_faults.ts";
 
 interface Batch {
   readonly acts: readonly Act[];
@@ -15,7 +16,7 @@ interface Batch {
 
 const passes = 6;
 const mildFaults: readonly Fault[] = ["lost lookup", "delayed request"];
-const faults: readonly Fault[] = [...mildFaults, "kill", "lost request"];
+const faults: readonly Fault[] = [...mildFaults, "kill", "lost request", "node failure"];
 const onAnyDisk: readonly Batch[] = [
   { acts: ["save", "save with backup", "edit", "duplicate"], countMax: 3, faults },
   { acts: ["extract again", "extract again", "rename all", "move file"], countMax: 1, faults },
@@ -63,9 +64,11 @@ async function syncWithFaults(office: Office, faults: readonly Fault[]): Promise
   if (isFull) await office.setQuota("full");
   ledger.faults = faults;
   computer.onEvent = (event) => {
-    if (/^(PUT|POST|DELETE) /.test(event) && ledger.fault("kill", 0.1)) computer.kill();
+    if (!/^(PUT|POST|DELETE) /.test(event)) return;
+    if (ledger.fault("kill", 0.1)) computer.kill();
+    if (ledger.fault("node failure", 0.05)) failNode(office);
   };
   await computer.syncUntilExit();
-  ledger.faults = [];
+  await ledger.endFaults();
   if (isFull) await office.setQuota("ample");
 }

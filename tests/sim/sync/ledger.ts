@@ -17,12 +17,14 @@ export const allFaults = [
   "kill",
   "power failure",
   "expired cursor",
+  "node failure",
 ] as const;
 export type Fault = typeof allFaults[number];
 /** office.ts describes them. */
 export const invariants = [
   "convergence",
   "loss",
+  "deletion",
   "audience",
   "history",
   "ignored",
@@ -56,6 +58,8 @@ export class Ledger {
   faults: readonly Fault[] = [];
   /** Enables every kind of fault, and makes each much more likely until it has happened. */
   isHarsh = false;
+  /** Until when sync may report that the pool is unavailable, in virtual time. */
+  outageUntil = -Infinity;
   allowsTransfers = true;
   allowsLargeFiles = true;
   /** The path last touched by a user or a transfer. Users favor it, to provoke races. */
@@ -92,6 +96,12 @@ export class Ledger {
     const happens = this.faults.includes(kind) && this.world.prng.chance(probability);
     if (happens) this.count(kind);
     return happens;
+  }
+
+  /** Stops causing faults, and waits until every node runs again. */
+  async endFaults(): Promise<void> {
+    this.faults = [];
+    while (this.outageUntil === Infinity) await this.world.root.sleep(1_000);
   }
 
   /** A secret text must not reach the share, and an ignored one must not reach the pool. */

@@ -1,6 +1,6 @@
 // `deno task sim:sync [--seed N] [--runs N | --seconds N] [--mutant M] [--scenario S] [--trace]`
 // Without --seed, it starts at a random one. `--trace` prints every operation and fault.
-// `--harsh` enables every kind of fault in each run.
+// `--harsh` enables every kind of fault in each run. `--nodes` sets the size of the pool.
 // `--seconds` counts CPU time, so that a busy or suspended machine does not shorten a campaign.
 
 import process from "node:process";
@@ -16,6 +16,7 @@ const { values } = parseArgs({
   options: {
     seed: text,
     runs: text,
+    nodes: text,
     seconds: text,
     mutant: text,
     scenario: text,
@@ -23,7 +24,8 @@ const { values } = parseArgs({
     trace: { type: "boolean" },
   },
 });
-const options = { ...values, print: values.trace ? console.log : undefined };
+const nodes = values.nodes === undefined ? undefined : Number(values.nodes);
+const options = { ...values, nodes, print: values.trace ? console.log : undefined };
 const first = Number(values.seed ?? Math.floor(Math.random() * 2 ** 30));
 const runsMax = Number(values.runs ?? (values.seconds ? Infinity : values.seed ? 1 : 100));
 const secondsMax = Number(values.seconds ?? Infinity);

@@ -125,6 +125,13 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     invariant: "audience",
     scenario: "swap-with-expired-cursor",
   },
+  "distrust-expired-deletions": {
+    file: "sync_proofs.ts",
+    from: "if (!state.isUnbound && !isAllGone) return;",
+    to: "",
+    invariant: "deletion",
+    scenario: "long-absence",
+  },
   "replay-twice": {
     file: "remote_tree.ts",
     from: "seen.has(rename.id)",

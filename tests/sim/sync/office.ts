@@ -1,8 +1,9 @@
-// A node, the computers that sync with it, a colleague who works in the pool, and a guest who can
+// A pool, the computers that sync with it, a colleague who works in the pool, and a guest who can
 // read one shared folder. These invariants must hold:
 //
 //   convergence   all disks and the pool get the same files, and a further pass does nothing
 //   loss          every text that no user has discarded still exists
+//   deletion      what others deleted during a long absence stays deleted (episodes.ts)
 //   audience      the guest can never read a secret
 //   history       nor is there a secret in the trash or versions that the guest can read
 //   ignored       a file that was ignored when it was written never reaches the pool
@@ -27,6 +28,7 @@ import { syncAndCheckStates } from "./file_states.ts";
 import { type Ledger, poolFolder, textOf } from "./ledger.ts";
 import { PoolUser } from "./pool_user.ts";
 import { ignoreFile, isIgnored, pattern, type Place, sharedAnchor } from "./user.ts";
+import { untilSettled } from "../../pool/deadlines.ts";
 
 export interface Office {
   readonly ledger: Ledger;
@@ -46,13 +48,17 @@ const quietMs = 8_000;
 const rescanMs = 70_000;
 const settleMsMax = 300_000;
 
-/** Starts a node, and syncs its first files to one computer for each of `verbs`. */
+/**
+ * Starts a pool, and syncs its first files to one computer for each of `verbs`. The colleague and
+ * the guest use the first node, which does not crash. Computers prefer the others.
+ */
 export async function openOffice(
   ledger: Ledger,
   verbs: readonly Verb[],
-  { hasBirthTimes = true, lastSyncsAll = false } = {},
+  { hasBirthTimes = true, lastSyncsAll = false, nodes = 1 } = {},
 ): Promise<Office> {
-  const pool = await LocalPool.start({ nodes: 1 });
+  const pool = await LocalPool.start({ nodes });
+  if (nodes > 1) await untilSettled(pool);
   const { url } = pool.node(0);
   const headers = { "content-type": "application/json" };
   const post = (path: string, body: object) =>
@@ -80,10 +86,13 @@ export async function openOffice(
   const token = await addUser("owner", { folder: poolFolder.slice(0, -1), access: "write" });
   const computers = verbs.map((verb, at) => {
     const name = "ABC".charAt(at);
+    const others = pool.nodes.slice(1).map((node) => node.url);
+    const [preferred, ...fallbacks] = [...at % 2 ? others.reverse() : others, url];
     return new Computer(ledger, {
       name,
       root: join(pool.folder, name),
-      url,
+      url: preferred,
+      fallbacks,
       token,
       verb,
       hasBirthTimes,
@@ -106,7 +115,7 @@ export async function openOffice(
 export async function settle(office: Office, writer?: Place): Promise<void> {
   const { ledger, computers, colleague, guest } = office;
   ledger.trace("SETTLING");
-  ledger.faults = [];
+  await ledger.endFaults();
   await converge(office, writer);
   for (const computer of computers) computer.kill();
   const contents = await colleague.contents();

@@ -5,6 +5,44 @@ import { corrupt } from "../../pool/years/data_folder.ts";
 import { poolFolder } from "./ledger.ts";
 import type { Office } from "./office.ts";
 
+const dayMs = 86_400_000;
+/** A request that was sent during an outage can take this long to fail. */
+const patienceMs = 60_000;
+
+/** Crashes a node that computers use, and restarts it later. Only one is down at a time. */
+export function failNode(
+  { ledger, ledger: { world }, pool }: Office,
+  { node = world.prng.pick(pool.nodes.slice(1)), ms = world.prng.between(500, 25_000) } = {},
+): void {
+  if (node === undefined || ledger.outageUntil === Infinity) return;
+  ledger.outageUntil = Infinity;
+  ledger.trace(`NODE ${node.name} fails`);
+  ledger.count("outage");
+  if (world.prng.chance(0.5)) node.kill();
+  else node.machine.cutPower();
+  world.root.sleep(ms).then(async () => {
+    await node.start();
+    await pool.formed();
+    ledger.trace(`NODE ${node.name} is back`);
+    ledger.outageUntil = world.now + patienceMs;
+  }).catch((error) => ledger.violate("error", `${node.name} does not restart: ${error}`));
+}
+
+/** Lets days pass, in which the trash expires and the computers' nodes restart. */
+export async function skipDays({ ledger, ledger: { world }, pool }: Office, days: number) {
+  // Skipped time runs no timers, so the last changes must reach every node first.
+  await world.root.sleep(15_000);
+  ledger.trace(`${days} DAYS pass`);
+  world.epochMs += days * dayMs;
+  await world.root.sleep(2_000);
+  await pool.formed();
+  for (const node of pool.nodes.slice(1)) {
+    await node.stop();
+    await node.start();
+    await pool.formed();
+  }
+}
+
 /** Corrupts a small file on these nodes, and reads it there so that they notice. */
 export async function loseBlocks(
   { ledger, colleague }: Office,

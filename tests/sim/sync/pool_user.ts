@@ -25,8 +25,9 @@ export class PoolUser {
         for (const file of changed) onText(await this.#read(file) ?? "", file.name);
         cursor = page.cursor;
       } catch (error) {
-        if (!hasCode(error, "cursor_expired")) throw error;
-        cursor = undefined;
+        if (hasCode(error, "cursor_expired")) cursor = undefined;
+        else if (this.#isOutage(error)) await this.ledger.world.root.sleep(200);
+        else throw error;
       }
     }
   }
@@ -104,14 +105,19 @@ export class PoolUser {
       },
       rename: renameAll,
       recreate: renameAll,
+      flush: () => {},
     });
     try {
       for (const step of steps) await step();
     } catch (error) {
-      if (!isRefusal(error) && !hasCode(error, "conflict")) throw error;
+      if (!isRefusal(error) && !hasCode(error, "conflict") && !this.#isOutage(error)) throw error;
       ledger.trace(`USER pool is refused: ${error}`);
       for (const text of unwritten.difference(ledger.stored)) ledger.wanted.delete(text);
     }
+  }
+
+  #isOutage(error: unknown): boolean {
+    return this.ledger.world.now < this.ledger.outageUntil && error.retriable === true;
   }
 
   async #look() {

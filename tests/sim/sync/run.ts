@@ -14,6 +14,8 @@ import { differenceOf, type Office, openOffice, settle } from "./office.ts";
 import { playScenario } from "./scenarios.ts";
 import { act, allActs, chainActs, mirrored, type Place, renameActs } from "./user.ts";
 import { chooseRandomly, selectEverything, selectPartOfShare, shrinkDisk } from "./choices.ts";
+import { playAbsence, playLostBlocks } from "./episodes.ts";
+import { failNode } from "./pool_faults.ts";
 
 interface Options {
   /** The name of a bug to inject. */
@@ -22,6 +24,8 @@ interface Options {
   readonly scenario?: string | undefined;
   /** Makes all users act, under every kind of fault. */
   readonly harsh?: boolean | undefined;
+  /** By default, three in random runs and failover scenarios, otherwise one. */
+  readonly nodes?: number | undefined;
   readonly print?: ((line: string) => void) | undefined;
 }
 
@@ -57,7 +61,9 @@ export async function simulateSync(seed: number, options: Options = {}): Promise
     : scenario?.startsWith("batches-")
     ? [await syncInSmallBatches()]
     : [syncVerb, syncVerb, syncVerb, await syncInSmallBatches()];
-  const command = `deno task sim:sync --seed ${seed} --trace` + (harsh ? " --harsh" : "") +
+  const { nodes = !scenario || scenario.startsWith("failover-") ? 3 : 1 } = options;
+  const command = `deno task sim:sync --seed ${seed} --nodes ${nodes} --trace` +
+    (harsh ? " --harsh" : "") +
     (mutant ? ` --mutant ${mutant}` : "") + (scenario ? ` --scenario ${scenario}` : "");
   return await simulate(seed, async (world) => {
     const ledger = new Ledger(world, print);
@@ -68,7 +74,7 @@ export async function simulateSync(seed: number, options: Options = {}): Promise
     const playRandomly = isAboutIds ? playIdentities : playPhases;
     const lastSyncsAll = scenario?.startsWith("all-") ?? seed % 6 === 5;
     const hasBirthTimes = !isAboutIds || seed % 9 !== 0;
-    const run = openOffice(ledger, chosen, { hasBirthTimes, lastSyncsAll })
+    const run = openOffice(ledger, chosen, { hasBirthTimes, lastSyncsAll, nodes })
       .then((office) => scenario ? playScenario(office, scenario) : playRandomly(office));
     const text = await Promise.race([ledger.violation.promise, run]);
     const violation = text ? `${text}\n  repeat with: ${command}` : undefined;
@@ -113,6 +119,9 @@ async function playPhases(office: Office): Promise<void> {
     await selectPartOfShare(office, computer);
     await settle(office);
   }
+  for (const computer of computers) computer.onEvent = undefined;
+  if (ledger.isHarsh || prng.chance(0.3)) await playAbsence(office);
+  if (ledger.isHarsh || prng.chance(0.2)) await playLostBlocks(office);
 }
 
 async function play(office: Office, { writer, acts, faults, hasChoices }: Phase): Promise<void> {
@@ -132,6 +141,7 @@ async function play(office: Office, { writer, acts, faults, hasChoices }: Phase)
     if (ledger.fault("kill", probability)) computer.kill();
     if (ledger.fault("power failure", probability)) computer.cutPower();
     if (ledger.fault("expired cursor", probability)) computer.isCursorExpired = true;
+    if (ledger.fault("node failure", probability)) failNode(office);
   };
   ledger.faults = faults;
   const choosers = computers.filter(({ place }) => hasChoices && place.owner !== writer?.owner);
@@ -145,7 +155,7 @@ async function play(office: Office, { writer, acts, faults, hasChoices }: Phase)
         maybeFail(computer, 0.008);
       } else if (own.owner === computer.place.owner && prng.chance(0.02)) {
         // A file that appears during the last scan before its pattern changes cannot be withheld.
-        maybeAct(own, acts.filter((one) => one !== "ignore"));
+        maybeAct(own, acts.filter((one) => !one.includes("ignore")));
       }
     };
   }

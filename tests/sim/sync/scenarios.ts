@@ -1,6 +1,7 @@
 // Races that are provoked on purpose. Each waits for an event of sync, so it happens with any seed.
 // They start from the files in office.ts, where a/ is shared, and end with the usual invariants.
-// The name prefix "all-" selects `sync --all`, and "batches-" very small batches.
+// The name prefix "all-" selects `sync --all`, "batches-" tiny batches, and "failover-" a pool of
+// three nodes.
 
 import { saveSettings } from "../../../server/sync/sync_controls.ts";
 import type { Computer } from "./computer.ts";

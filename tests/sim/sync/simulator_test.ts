@@ -10,7 +10,17 @@ import { scenarios } from "./scenarios.ts";
 
 const seed = 1 + Number(Deno.env.get("SKYRING_SIM_SEED") ?? 0);
 /** What random runs must reach. Only `sync --all` selects a part of a share. */
-const randomEvents = [...allFaults, "full quota", "link check", "part of share"];
+const randomEvents = [
+  ...allFaults,
+  "full quota",
+  "link check",
+  "part of share",
+  "outage",
+  "long absence",
+  "lost blocks",
+  "nested ignore file",
+  "local ignore edit",
+];
 /** Further runs are harsh, because an ordinary one has only a few kinds of faults. */
 const ordinaryRuns = 3;
 const randomRunsMax = 30;
@@ -29,14 +39,16 @@ Deno.test("sync keeps its invariants in random runs, and one seed gives one trac
   // Any change to the product changes what a seed does, so the number of seeds is not fixed.
   while (missing.size > 0 && traces.length < randomRunsMax) {
     const harsh = traces.length >= ordinaryRuns;
-    const { violation, trace, counts } = await simulateSync(seed + traces.length, { harsh });
+    // Three nodes are much slower, so they are used only until one has failed.
+    const nodes = harsh && missing.has("outage") ? 3 : 1;
+    const { violation, trace, counts } = await simulateSync(seed + traces.length, { harsh, nodes });
     assert.ifError(violation);
     traces.push(trace);
     for (const event of Object.keys(counts)) missing.delete(event);
   }
   assert.deepEqual([...missing], [], "no run has reached these");
   assert.equal(new Set(traces).size, traces.length);
-  assert.equal((await simulateSync(seed)).trace, traces[0]);
+  assert.equal((await simulateSync(seed, { nodes: 1 })).trace, traces[0]);
 });
 
 Deno.test("a simulated user's copy of a torn file has the same bytes", () => {

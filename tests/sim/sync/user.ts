@@ -17,9 +17,13 @@ export interface Place {
   rename(...pairs: readonly (readonly [string, string])[]): void;
   /** Deletes files, then writes their contents under new names, as unpacking an archive does. */
   recreate(...pairs: readonly (readonly [string, string])[]): void;
+  /** Makes all earlier changes survive a power failure. */
+  flush(): void;
 }
 
 export const [ignoreFile, pattern] = [".skyringignore", "*.env"];
+/** The pattern of the ignore files in subfolders. It matches names that `pattern` does not. */
+export const nestedPattern = "*.key";
 export const sharedAnchor = "anchor-shared";
 /** The user actions that sync should replicate without transferring file content. */
 export const renameActs = [
@@ -57,6 +61,10 @@ export const allActs = [
   "ignore",
   "ignore",
   "ignore",
+  "ignore nested",
+  "ignore nested",
+  "edit ignore file",
+  "edit ignore file",
 ] as const;
 export type Act = typeof allActs[number];
 
@@ -81,6 +89,7 @@ export function onDisk(machine: Machine, root: string): Place {
     });
   return {
     owner: machine.name,
+    flush: () => machine.disk.flushAll(),
     contents: () => new Map(walk("").sort()),
     write: (name, text) =>
       run(() => {
@@ -122,7 +131,9 @@ export function act(ledger: Ledger, given: Place, acts: readonly Act[]): void {
   const tops = anchors.map(topOf);
   const isPrivate = (name: string) => !contents.has(topOf(name) + sharedAnchor);
   const usable = names.filter((name) => tops.includes(topOf(name)) && !anchors.includes(name));
-  const files = usable.filter((name) => !isFolder(name) && !name.endsWith("~"));
+  const files = usable.filter((name) =>
+    !isFolder(name) && !name.endsWith("~") && !name.includes(ignoreFile)
+  );
   const file = pick(files);
   const folder = pick(usable.filter((name) => isFolder(name) && !tops.includes(name)));
   const parent = pick(usable.filter((name) => isFolder(name) && name.split("/").length < 5));
@@ -157,13 +168,7 @@ export function act(ledger: Ledger, given: Place, acts: readonly Act[]): void {
       if (!folder || tops.includes(above)) return;
       place.rename([folder, between], [above, `${topOf(folder)}old-${spare}/`], [between, above]);
     },
-    "ignore": () => {
-      const isActive = contents.get(ignoreFile) === pattern;
-      if (given.owner !== "pool") {
-        if (isActive) place.write(`${parent}${spare}.env`, ledger.newText("ignored"));
-      } else if (isActive && prng.chance(0.5)) place.remove(ignoreFile);
-      else place.write(ignoreFile, isActive ? "*.other" : pattern);
-    },
+    ...ignoreActs(ledger, given, { parent, spare }),
     "copy": () => {
       for (const name of canMove(folder, newFolder) ? inside : []) {
         place.write(newFolder + name.slice(folder.length), contents.get(name) ?? "");
@@ -171,6 +176,45 @@ export function act(ledger: Ledger, given: Place, acts: readonly Act[]): void {
     },
   };
   if (parent !== "") perform[prng.pick(acts) ?? "create"]();
+}
+
+/** The actions on ignore files, and on the files that they exclude. */
+function ignoreActs(ledger: Ledger, given: Place, { parent, spare }: Record<string, string>) {
+  const { prng } = ledger.world;
+  const contents = given.contents();
+  const place = recording(ledger, given);
+  const isLocal = given.owner !== "pool";
+  const toggle = (name: string) => {
+    const active = name === ignoreFile ? pattern : nestedPattern;
+    // Removing a pattern rightly uploads the user's own files, so they delete those first.
+    for (const one of contents.keys()) {
+      if (one.startsWith(parentFolder(name)) && one.endsWith(active.slice(1))) place.remove(one);
+    }
+    given.flush();
+    if (contents.get(name) !== active) place.write(name, active);
+    else if (prng.chance(0.5)) place.remove(name);
+    else place.write(name, "*.other");
+    given.flush();
+  };
+  return {
+    "ignore": () => {
+      if (!isLocal) toggle(ignoreFile);
+      else if (contents.get(ignoreFile) === pattern) {
+        place.write(`${parent}${spare}.env`, ledger.newText("ignored"));
+      }
+    },
+    "ignore nested": () => {
+      ledger.count("nested ignore file");
+      if (contents.get(parent + ignoreFile) !== nestedPattern) toggle(parent + ignoreFile);
+      if (isLocal) place.write(`${parent}${spare}.env.key`, ledger.newText("ignored"));
+    },
+    "edit ignore file": () => {
+      if (isLocal) ledger.count("local ignore edit");
+      toggle(
+        prng.pick([...contents.keys()].filter((one) => one.endsWith(ignoreFile))) ?? ignoreFile,
+      );
+    },
+  };
 }
 
 interface Selection {
@@ -235,7 +279,10 @@ function topOf(name: string): string {
  * Wraps a user's file operations to log each one. Contents that the user overwrites or deletes are
  * excluded from the data loss check.
  */
-export function recording(ledger: Ledger, place: Place): Omit<Place, "owner" | "contents"> {
+export function recording(
+  ledger: Ledger,
+  place: Place,
+): Omit<Place, "owner" | "contents" | "flush"> {
   const note = (line: string, discarded: readonly string[]) => {
     ledger.count("user operation");
     ledger.trace(`USER ${place.owner}: ${line}`);
@@ -284,6 +331,7 @@ export function mirrored(ledger: Ledger, place: Place): Place {
   return {
     owner: place.owner,
     contents: copy.contents,
+    flush: place.flush,
     write: (name, text) => both((one) => one.write(name, text)),
     remove: (name) => both((one) => one.remove(name)),
     rename: (...pairs) => both((one) => one.rename(...pairs)),

@@ -1,0 +1,68 @@
+// Rare events that start from a settled office: a long absence, and the loss of a file's blocks.
+
+import { parentFolder } from "../../../shared/sync/sides.ts";
+import { selectEverything } from "./choices.ts";
+import { poolFolder } from "./ledger.ts";
+import { type Office, settle } from "./office.ts";
+import { loseBlocks, skipDays } from "./pool_faults.ts";
+import { act, allActs, recording } from "./user.ts";
+
+/** The computers are off for months, with unsent edits, while the colleague keeps working. */
+export async function playAbsence(office: Office): Promise<void> {
+  const { ledger, ledger: { world: { prng } }, computers, colleague } = office;
+  ledger.count("long absence");
+  for (const { place } of computers) {
+    for (let left = prng.int(4); left > 0; left--) act(ledger, place, ["create", "edit", "ignore"]);
+  }
+  await returnAfterMonths(office, async () => {
+    for (let left = 2 + prng.int(6); left > 0; left--) {
+      const acts = prng.chance(0.5) ? allActs : ["delete", "delete folder", "swap"] as const;
+      await colleague.change((place) => act(ledger, place, acts));
+    }
+  });
+  await settle(office);
+}
+
+/** Changes the pool, syncs months later, and checks that no discarded text has come back. */
+export async function returnAfterMonths(office: Office, change: () => Promise<void>) {
+  const { ledger, ledger: { world: { prng } }, computers, colleague } = office;
+  const readTexts = async () =>
+    new Set((await colleague.contents()).values().filter((text) => /^(public|secret)/.test(text)));
+  const before = await readTexts();
+  await change();
+  const discarded = before.difference(await readTexts());
+  await skipDays(office, 45 + prng.int(300));
+  for (const computer of computers) {
+    // A busy pool has trimmed its change log by now.
+    const expires = prng.chance(0.7);
+    computer.onEvent = (event) => {
+      if (event === "GET /api/status") computer.isCursorExpired = expires;
+    };
+    await computer.sync("--once");
+    computer.onEvent = undefined;
+  }
+  const after = await readTexts();
+  for (const text of discarded) ledger.check("deletion", !after.has(text), `${text} has come back`);
+}
+
+/** Some or all nodes lose a synced file's blocks. A user frees its folder, and renames it. */
+export async function playLostBlocks(office: Office): Promise<void> {
+  const { ledger, ledger: { world: { prng } }, pool, computers, colleague } = office;
+  const anchor = (await colleague.contents()).keys().find((name) => name.endsWith("anchor-2"));
+  const folder = `${parentFolder(anchor)}damaged/`;
+  const name = `${folder}f`;
+  // The suffix keeps the text from being a part of any other.
+  const text = `${ledger.newText("secret")} fragile`;
+  ledger.wanted.delete(text.replace(" fragile", ""));
+  await colleague.change(({ write }) => write(name, text));
+  for (const computer of computers) await computer.sync("--once");
+  const nodes = prng.chance(0.6) ? pool.nodes : pool.nodes.slice(1);
+  await loseBlocks(office, { name, nodes });
+  const computer = prng.pick(computers);
+  await computer.sync("--once", `--free=${poolFolder}${folder}`);
+  await selectEverything(office);
+  ledger.check("loss", computer.place.contents().get(name) === text, `${text} was freed`);
+  ledger.wanted.add(text);
+  recording(ledger, computer.place).rename([name, `${folder}g`]);
+  await settle(office);
+}
