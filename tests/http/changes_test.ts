@@ -73,6 +73,30 @@ Deno.test("the feed reports each rename once, and hides a destination without ac
     assert.deepEqual([...items, ...renames], []);
   }));
 
+Deno.test("a checkpoint replays renames with the feed's IDs, and only for its own view", () =>
+  withOffice(async ({ anna, carl, admin, order }) => {
+    const move = async (to: string) => {
+      await order("PUT /api/files/team/offers/sub/c", "c");
+      const { status } = await rename(admin, { from: "team/offers/sub/", to, confirm: true });
+      assert.equal(status, 200);
+    };
+    await move("team/offers/old/");
+    const { token, seen } = (await anna("GET /api/changes?checkpoint=1")).json.checkpoint;
+    const readFeed = await follow(anna);
+    for (const to of ["team/offers/new/", "team/secret/"]) await move(to);
+    const { json: { replayed }, text } = await anna(`GET /api/changes?replay=${token}`);
+    const missed = replayed.filter(({ id }) => !seen.includes(id));
+    assert.deepEqual(missed.map(({ to }) => to), ["team/offers/new/", null]);
+    const reported = (await readFeed()).renames.map(({ id }) => id);
+    assert.deepEqual(missed.map(({ id }) => id), [...new Set(reported)]);
+    assert.doesNotMatch(text, /secret/);
+    const rewound = token.replace(/^\d+/, (time) => time - 1);
+    for (const [ask, given] of [[carl, token], [anna, rewound], [anna, "nonsense"]]) {
+      const { status, json } = await ask(`GET /api/changes?replay=${given}`);
+      assert.deepEqual([status, json.replayed], [200, undefined]);
+    }
+  }));
+
 Deno.test("the feed refuses internal names, and a cursor that it did not issue for this view", () =>
   withOffice(async ({ anna, carl, admin }) => {
     const { cursor } = (await anna("GET /api/changes")).json;
