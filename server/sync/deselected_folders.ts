@@ -9,7 +9,7 @@ import { formatCount } from "../../shared/base/units.ts";
 import { renamed } from "../../shared/jobs/folders/attachment.ts";
 import type { FolderRename } from "../../shared/sync/folder_renames.ts";
 import { isInAny } from "../../shared/sync/folder_selection.ts";
-import { bare, isFolder, topOf } from "../../shared/sync/sides.ts";
+import { bare, topOf } from "../../shared/sync/sides.ts";
 import { someOf } from "../command/question.ts";
 import { isTakenByOther } from "./local_folders.ts";
 import { conditions, freedValue, rangeOf, type StateDatabase } from "./state_database.ts";

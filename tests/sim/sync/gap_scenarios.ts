@@ -3,7 +3,7 @@
 import { expectFiles, selectEverything } from "./choices.ts";
 import type { Computer } from "./computer.ts";
 import { type Scenarios, swap } from "./scene.ts";
-import { failNode } from "./pool_faults.ts";
+import { failNode, skipDays } from "./pool_faults.ts";
 import { returnAfterMonths } from "./episodes.ts";
 
 export const gapScenarios: Scenarios = {
@@ -71,7 +71,7 @@ export const gapScenarios: Scenarios = {
     computer.isCursorExpired = true;
     computer.hasOldNodes = true;
   },
-  async "folder-replaced-without-replay"({ ledger, computer, user, colleague }) {
+  async "folder-replaced-over-a-year-ago"({ office, ledger, computer, user, colleague }) {
     const text = ledger.newText("secret");
     user.write("b/x/new", text);
     await colleague(({ remove, write }) => {
@@ -79,7 +79,7 @@ export const gapScenarios: Scenarios = {
       write("b/x/other", ledger.newText("public"));
     });
     computer.isCursorExpired = true;
-    computer.hasOldNodes = true;
+    await skipDays(office, 400);
     for (let pass = 0; pass < 2; pass++) {
       const { code, text: output } = await computer.sync("--once");
       ledger.check("audience", !ledger.stored.has(text), "a file went to an unknown folder");

@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { mock } from "node:test";
-import type { Command } from "../../../../server/command/command.ts";
 import { SyncWatch } from "../../../../server/sync/sync_watch.ts";
 import { ignoreRulesOf } from "../../../../server/transfer/local/ignore_rules.ts";
 import { until } from "../../../e2e/until.ts";
