@@ -186,7 +186,11 @@ async function makeChangeFeed(
   names: NodeCatalog & Pick<ChangeFeedPorts, "assertReadable" | "own">,
 ): Promise<ChangeFeed> {
   const { catalog } = names;
-  const source = { ...names, isSplit: (prefixes: readonly string[]) => isSplit(names.own, prefixes), changeLog: new ChangeLog(disk.database, disk.runs) };
+  const source = {
+    ...names,
+    isSplit: (prefixes: readonly string[]) => isSplit(names.own, prefixes),
+    changeLog: new ChangeLog(disk.database, disk.runs),
+  };
   await source.changeLog.start();
   // The wall clock may have been set back while the node was stopped.
   for (const name of await source.changeLog.lastNames()) {
