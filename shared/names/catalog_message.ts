@@ -154,6 +154,8 @@ const replyParts = {
     changes: v.optional(entries),
     /** Whether there are changes after the mark. */
     more: v.optional(v.boolean()),
+    /** See CatalogAge. It can be encoded only after `changes`, and 0.8.0 ignores it. */
+    stoppedAt: v.optional(count),
   },
   entries: { entries },
   page: { entries, more: v.boolean() },
@@ -206,6 +208,7 @@ export function encodeCatalogReply(reply: CatalogReply): Uint8Array {
         reply.answers.map(wireAnswer),
         ...present(reply.mark),
         ...(reply.changes === undefined ? [] : [encodeEntries(reply.changes), reply.more === true]),
+        ...present(reply.stoppedAt),
       ]);
     case "entries":
       return encode(["entries", encodeEntries(reply.entries)]);
@@ -253,7 +256,7 @@ function readParts(
   return read;
 }
 
-const present = (of: JournalMark | undefined) => of === undefined ? [] : [of];
+const present = (of: JournalMark | number | undefined) => of === undefined ? [] : [of];
 const wireMark = ({ point, id }: EntryMark) => [point, id];
 const wireRange = ({ depth, index }: TreeRange) => [depth, index];
 const wirePrint = ({ count: held, sum }: Fingerprint) => [held, sum];

@@ -1,9 +1,10 @@
-// `sync` tells deletions that have left the trash from a node that was rolled back.
+// Deleted files stay deleted when a computer or the whole pool returns after months.
 
 import assert from "node:assert/strict";
 import { cpSync, existsSync } from "node:fs";
 import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
+import { untilSettled } from "./deadlines.ts";
 import { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
@@ -55,4 +56,31 @@ simulatedTest("sync repeats an expired deletion, and repairs a rollback", async 
   assert.deepEqual(await stored(), ["team/kept"]);
   await sync("--reset");
   assert.deepEqual(await stored(), ["team/kept", "team/lost"]);
+});
+
+simulatedTest("a pool that is off for months keeps its last deletions", async (_, world) => {
+  await using pool = await LocalPool.start({ nodes: 3 });
+  await untilSettled(pool);
+  const onEach = (init) =>
+    Promise.all(pool.nodes.map((node) => node.json(`/api/files/${node.name}`, init)));
+  for (const stop of ["suspended", "switched off"]) {
+    await onEach({ method: "PUT", body: stop });
+    await world.root.sleep(6_000);
+    await onEach({ method: "DELETE" });
+    if (stop === "switched off") { for (const node of pool.nodes) node.machine.cutPower(); }
+    world.epochMs += 300 * 86_400_000;
+    if (stop === "switched off") await Promise.all(pool.nodes.map((node) => node.start()));
+    let complete = 0;
+    for (let seconds = 0; seconds < 20; seconds++) {
+      await world.root.sleep(1_000);
+      for (const node of pool.nodes) {
+        const response = await node.fetch("/api/files");
+        const { items } = await response.json();
+        if (!response.ok || response.headers.has("skyring-stale")) continue;
+        assert.deepEqual(items, [], `${stop}, after ${seconds} s on ${node.name}`);
+        complete++;
+      }
+    }
+    assert.ok(complete > 0, stop);
+  }
 });

@@ -1,6 +1,7 @@
 // How this program writes and reads each format of format_samples.ts.
 
 import { Buffer } from "node:buffer";
+import * as v from "valibot";
 import { decodeLeaf, encodeShards } from "../../server/engine/blocks/shards/coder.ts";
 import { pointOfShard } from "../../server/engine/blocks/shards/shard_format.ts";
 import { headerOf, parseHeader } from "../../server/engine/blocks/store/segment_format.ts";
@@ -28,6 +29,7 @@ import { decodeTicket, encodeTicket } from "../../shared/peer/ticket_text.ts";
 import * as repair from "../../shared/upkeep/replication/repair_message.ts";
 import { decodeSetRequest, encodeSetRequest } from "../../shared/files/sets/set_message.ts";
 import { decodeSetRecord, encodeSetRecord } from "../../shared/files/sets/set_record.ts";
+import { pauseShape } from "../../shared/jobs/folders/access_pause.ts";
 import { samples } from "./format_samples.ts";
 
 /** `read` also gets the sample, for what a real reader knows from elsewhere, such as a count. */
@@ -60,6 +62,10 @@ const codecs: Record<keyof typeof samples, Codec> = {
   "set record": [encodeSetRecord, decodeSetRecord],
   "stored value": [encodeValue, decodeValue],
   "roster": [roster.encodeRoster, roster.decodeRoster],
+  "pause of a link or permission": [
+    (pause) => JSON.stringify(v.parse(pauseShape, pause)),
+    (bytes) => v.parse(pauseShape, JSON.parse(textOf(bytes))),
+  ],
   "council state": [roster.encodeCouncilState, roster.decodeCouncilState],
   "record of a backup": [
     (record) => JSON.stringify(jsonOfRecord(record)),

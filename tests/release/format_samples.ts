@@ -280,6 +280,10 @@ export const samples = {
       features: [{ name: "erasure", since: 3 }],
     },
   },
+  "pause of a link or permission": {
+    plain: { at, depth: 0 },
+    full: { at, depth: 2, operation: "0a1b2c3d", hasForeignFiles: true },
+  },
   "council state": { accepted: { promised: seat, accepted: { ballot: [4, b, 1], roster } } },
   "record of a backup": {
     key: {
@@ -303,7 +307,17 @@ export const samples = {
   "roster message": byKind(rosterBodies, inEnvelope),
   "roster change": byKind(rosterChanges, (change) => inEnvelope({ kind: "want", change })),
   "catalog request": byKind(catalogRequests, (request) => ({ lineage, request })),
-  "catalog reply": byKind(catalogReplies),
+  "catalog reply": {
+    ...byKind(catalogReplies),
+    "after a stop": {
+      kind: "answers",
+      answers: [],
+      mark: ["journal", 9],
+      changes: [],
+      more: false,
+      stoppedAt: at,
+    },
+  },
   "control request": {
     ...byKind(controlRequests),
     kill: { kind: "stop", dryRun: false, kill: true },

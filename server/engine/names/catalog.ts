@@ -380,13 +380,14 @@ export class Catalog extends CatalogRows implements CatalogView {
 
   /**
    * Whether merge() discards an entry because it is an expired tombstone. Such a tombstone is
-   * needed only to replace an entry that would never expire.
+   * needed only to replace an entry that would never expire. An emptied catalog may still receive
+   * such an entry from a member that missed the deletion.
    */
   ignores({ key, value }: CatalogEntry): boolean {
     const { now, tombstoneAgeMs } = this.#options;
     if (!expires(value) || value.stamp[0] >= now() - tombstoneAgeMs) return false;
     const present = this.getAny(key);
-    return present === undefined || expires(present.value);
+    return present === undefined ? !this.rebuilding : expires(present.value);
   }
 
   /** Drops tombstones past their age. Registers have their own rule (T2). */

@@ -6,6 +6,7 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Lineage, NodeId } from "../../../shared/base/ids.ts";
 import { catalogDigestEntriesMax, catalogPageEntriesMax } from "../../../shared/base/limits.ts";
+import type { CatalogAge } from "../../../shared/names/catalog_age.ts";
 import type { CatalogEntry, EntryMark } from "../../../shared/names/catalog_entry.ts";
 import {
   claimsAfterCopy,
@@ -118,18 +119,15 @@ export class CatalogComparison {
     return { taken, ...(mark && { mark }), isLast: answers.length === 0 && !more };
   }
 
-  /**
-   * When a member last compared its catalog. Infinity: it is complete and recent. An empty
-   * comparison asks for this. @throws as run() when it does not answer, or has no such time
-   */
-  async comparedAt(peer: NodeId, signal: AbortSignal | undefined): Promise<number> {
+  /** Asks how old a member's catalog is, with an empty comparison. @throws as run() */
+  async ageOf(peer: NodeId, signal: AbortSignal | undefined): Promise<CatalogAge> {
     try {
-      await this.#compare(peer, [], signal);
-      return Infinity;
+      const { stoppedAt } = await this.#compare(peer, [], signal);
+      return { comparedAt: Infinity, stoppedAt };
     } catch (error) {
       const at = error instanceof SkyringError ? error.data["comparedAt"] : undefined;
       if (typeof at !== "number") throw error;
-      return at;
+      return { comparedAt: at };
     }
   }
 

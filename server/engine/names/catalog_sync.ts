@@ -15,6 +15,7 @@ import {
 } from "../../../shared/base/limits.ts";
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import type { Prng } from "../../../shared/base/prng.ts";
+import { comparedNoteMs, planRenewal } from "../../../shared/names/catalog_age.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { sameFingerprint } from "../../../shared/names/fingerprint_tree.ts";
 import type { OfferedValue } from "../../../shared/cluster/consensus/offer.ts";
@@ -31,8 +32,11 @@ import {
 import {
   putCatalogLineage,
   putComparedAt,
+  putRenewal,
   readCatalogLineage,
   readComparedAt,
+  readRenewal,
+  type Renewal,
 } from "./catalog_table.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import { CatalogComparison, type CatalogComparisonOptions } from "./catalog_comparison.ts";
@@ -73,8 +77,6 @@ const everyMs = 5_000;
 const auditedRangesPerStep = 64;
 /** How often an unchanged catalog is compared with a distant peer's: rarely, to save traffic. */
 const distantEveryMs = 30_000;
-/** How often an idle node saves the time of its last catalog sync: daily, so its disk can sleep. */
-const comparedNoteMs = catalogStaleMsMax / 15;
 /**
  * How often a busy node saves the time of its last catalog sync. After an outage, that time shows
  * whether the catalog is outdated (rule T4 in shared/cluster/consensus/CONSENSUS.md).
@@ -105,6 +107,7 @@ export class CatalogSync {
   #suggested: NodeId | undefined;
   /** The lineage of the catalog's entries. Each operation on a register asks for it. */
   #copied: Lineage | undefined;
+  #renewal: Renewal | undefined;
   #wake: () => void = () => undefined;
 
   constructor(options: CatalogSyncOptions) {
@@ -112,6 +115,7 @@ export class CatalogSync {
     this.#options = options;
     this.#startedAt = options.now();
     this.#copied = readCatalogLineage(options.database);
+    this.#renewal = readRenewal(options.database);
     this.#comparison = new CatalogComparison({ catalog, channel, lineage: () => this.#lineage() });
     this.#news = new CatalogNews({ ...options, lineage: () => this.#lineage() });
   }
@@ -129,24 +133,27 @@ export class CatalogSync {
   }
 
   /**
-   * Decides whether this node may compare its catalog now. A catalog that was not compared for long
-   * may lack tombstones that have been dropped everywhere. A comparison would bring the deleted
-   * names back (T4). If any member has a recent catalog, this node empties its own. After a long
-   * stop of the whole pool nobody has, and then the newest ones are used.
+   * Puts an outdated catalog back into use, after emptying it if necessary (catalog_age.ts).
    * @returns whether this node may compare its catalog now
    */
   async renewOld(signal: AbortSignal): Promise<boolean> {
     const { database, living, inTouch, now } = this.#options;
     if (!this.isOld()) return true;
     const own = readComparedAt(database) ?? 0;
-    const asked = living().map((peer) => this.#comparison.comparedAt(peer, signal));
+    const asked = living().map((peer) => this.#comparison.ageOf(peer, signal));
     const answers = await Promise.allSettled(asked);
     const others = answers.map((one) => one.status === "fulfilled" ? one.value : undefined);
-    if (others.includes(Infinity)) {
-      await this.#emptyCatalog();
-    } else if (!inTouch() || !others.every((at) => at !== undefined && at <= own)) return false;
-    await database.write([putComparedAt(now())]);
+    const plan = planRenewal(own, { others, hasQuorum: inTouch() });
+    if (plan.action === "wait") return false;
+    if (plan.action === "empty") await this.#emptyCatalog();
+    const renewal = { at: now(), stoppedAt: plan.action === "keep" ? plan.stoppedAt : null };
+    this.#renewal = renewal;
+    await database.write([putComparedAt(renewal.at), putRenewal(renewal)]);
     return true;
+  }
+
+  #wasRenewedWithin(ms: number): boolean {
+    return Math.abs(this.#options.now() - (this.#renewal?.at ?? Infinity)) < ms;
   }
 
   /** Whether the catalog's entries were decided in the present chain. */
@@ -289,6 +296,12 @@ export class CatalogSync {
     if (asksForAge && (!at || this.#options.catalog.rebuilding)) {
       return encodeCatalogReply({ kind: "old", at: 0 });
     }
+    // The second half of the wait lets a returning member get the tombstones before they expire.
+    const stoppedAt = this.#renewal?.stoppedAt;
+    if (asksForAge && stoppedAt && this.#wasRenewedWithin(tombstoneRestMs / 2)) {
+      const { mark } = this.#options.catalog;
+      return encodeCatalogReply({ kind: "answers", answers: [], mark, changes: [], stoppedAt });
+    }
     if (request.kind === "news") {
       await this.#options.catalog.merge(request.entries);
       return undefined;
@@ -352,7 +365,9 @@ export class CatalogSync {
           "waiting: this node's file catalog is outdated, and most nodes are not responding",
       };
     }
-    if (now() - this.#startedAt >= tombstoneRestMs) await catalog.dropOldTombstones();
+    if (now() - this.#startedAt >= tombstoneRestMs && !this.#wasRenewedWithin(tombstoneRestMs)) {
+      await catalog.dropOldTombstones();
+    }
     await catalog.audit(this.#synced ? auditedRangesPerStep : 1);
     const suggested = this.#suggested;
     this.#suggested = undefined;
@@ -423,7 +438,7 @@ export class CatalogSync {
 
   /** Resolves when a peer answers, however busy its catalog is. @throws as compareWith() */
   async ping(peer: NodeId, signal: AbortSignal): Promise<void> {
-    await this.#comparison.comparedAt(peer, signal);
+    await this.#comparison.ageOf(peer, signal);
   }
 
   /** Takes what the peer's catalog got since the last comparison. @throws as compareWith() */

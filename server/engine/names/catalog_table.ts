@@ -48,7 +48,17 @@ export const catalogMigrations: Migrations = {
     `ALTER TABLE catalog ADD COLUMN content BLOB;
      CREATE INDEX catalog_content ON catalog (kind, name) WHERE content IS NOT NULL;`,
   ],
+  additions: `CREATE TABLE IF NOT EXISTS catalog_renewal (
+    one INTEGER PRIMARY KEY CHECK (one = 1), at INTEGER NOT NULL, stopped_at INTEGER
+  )`,
 };
+
+/** When an outdated catalog was last put back into use. Times are in ms since the epoch. */
+export interface Renewal {
+  readonly at: number;
+  /** The pool's last comparison before all its nodes stopped; null if the catalog was emptied. */
+  readonly stoppedAt: number | null;
+}
 
 interface Row {
   readonly kind: RecordKind;
@@ -473,6 +483,18 @@ export function readComparedAt(database: Database): number | undefined {
 /** Stores the time of a whole comparison. */
 export function putComparedAt(at: number): Statement {
   return { sql: "INSERT OR REPLACE INTO catalog_compared (one, at) VALUES (1, ?)", params: [at] };
+}
+
+/** The last renewal; undefined if the catalog has never been outdated. */
+export function readRenewal(database: Database): Renewal | undefined {
+  const sql = "SELECT at, stopped_at AS stoppedAt FROM catalog_renewal";
+  return database.readMemoized<Renewal>(sql)[0];
+}
+
+/** Stores a renewal. */
+export function putRenewal({ at, stoppedAt }: Renewal): Statement {
+  const sql = "INSERT OR REPLACE INTO catalog_renewal (one, at, stopped_at) VALUES (1, ?, ?)";
+  return { sql, params: [at, stoppedAt] };
 }
 
 /** The lineage whose records the catalog copies; undefined before the first. */

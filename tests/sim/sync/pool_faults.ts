@@ -30,8 +30,6 @@ export function failNode(
 
 /** Lets days pass, in which the trash expires and the computers' nodes restart. */
 export async function skipDays({ ledger, ledger: { world }, pool }: Office, days: number) {
-  // Skipped time runs no timers, so the last changes must reach every node first.
-  await world.root.sleep(15_000);
   ledger.trace(`${days} DAYS pass`);
   world.epochMs += days * dayMs;
   await world.root.sleep(2_000);

@@ -2,7 +2,7 @@
 // its old tombstones.
 
 import assert from "node:assert/strict";
-import { entry, openNode, until, Wire } from "./catalog_nodes.ts";
+import { entry, inStep, openNode, until, Wire } from "./catalog_nodes.ts";
 import { recordOfHistory } from "../../../../record_bytes.ts";
 
 Deno.test("a comparison that was noted by a wrong clock is noted again", async () => {
@@ -42,5 +42,48 @@ Deno.test("a tombstone with kept versions is taken at any age, and never dropped
     assert.deepEqual(names(), ["early", "late"]);
   } finally {
     await stop();
+  }
+});
+
+/** Stops a pool for months, just after a deletion that only the catalog of `b` has received. */
+async function afterLongStop(test, { lagMs = 1 } = {}) {
+  const time = { at: Date.now() };
+  const pool = { wire: new Wire(), now: () => time.at, start: false };
+  const a = await openNode("a", { ...pool, peers: [] });
+  const b = await openNode("b", { ...pool, peers: ["a"] });
+  try {
+    await a.catalog.merge([entry("gone", 1)]);
+    await b.catalog.merge([entry("gone", 2, true), entry("new", 1)]);
+    await b.markCompared();
+    time.at += lagMs;
+    await a.markCompared();
+    time.at += 300 * 86_400_000;
+    await a.sync.start();
+    await until(() => !a.sync.isOld());
+    await test({ a, b, time });
+  } finally {
+    await Promise.all([a.stop(), b.stop()]);
+  }
+}
+
+Deno.test("catalogs that stopped together are merged, with their expired tombstones", () =>
+  afterLongStop(async ({ a, b }) => {
+    await b.sync.start();
+    await until(inStep(a, b));
+    assert.equal(a.catalog.get({ kind: "file", name: "gone" }), undefined);
+    assert.ok(a.catalog.get({ kind: "file", name: "new" }));
+  }));
+
+Deno.test("a catalog that stopped earlier or returns later than the pool is emptied", async () => {
+  for (const { lagMs, lateMs } of [{ lagMs: 3 * 86_400_000, lateMs: 0 }, { lateMs: 660_000 }]) {
+    await afterLongStop(async ({ b, time }) => {
+      time.at += lateMs;
+      assert.ok(await b.sync.renewOld(new AbortController().signal));
+      assert.equal(b.catalog.count("file"), 0);
+      // The sweep may find the tombstone in a register before the stale entry is copied.
+      await b.catalog.merge([entry("gone", 2, true)]);
+      await b.catalog.merge([entry("gone", 1)]);
+      assert.equal(b.catalog.count("file"), 0);
+    }, { lagMs });
   }
 });
