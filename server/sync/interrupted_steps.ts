@@ -2,10 +2,11 @@
 // it starts, but its results only at the end. Without those results, a file that changes again
 // before the next pass would look new on both sides, and become a duplicate or a conflict copy.
 // Failed steps are recovered too, because the pool may have applied a request whose reply was lost.
-// An upload is recognized by its operation ID, even if someone has since replaced or deleted it.
+// A transfer is recognized by transfer_log.ts, or else by the operation ID that the pool stored
+// with it, even if someone has since replaced or deleted the file.
 //
-// Invariant: a result is recovered only if the local file still exists, or was flushed. A file that
-// a power failure has lost must not count as deleted.
+// Invariant: a result is recovered only if the local file still exists, was flushed, or was written
+// since the last boot. A file that a power failure has lost must not count as deleted.
 
 import * as v from "valibot";
 import { kindOf } from "../../shared/files/file_attributes.ts";
@@ -17,6 +18,7 @@ import {
   type Step,
 } from "../../shared/sync/sides.ts";
 import { commonOf } from "../../shared/sync/sync_plan.ts";
+import { CliFailure } from "../command/cli_failure.ts";
 import { isFailureOfPool } from "../command/command.ts";
 import { type LocalEntry, requireAsFound } from "../transfer/local/local_entry.ts";
 import { hasContent } from "../transfer/same_content.ts";
@@ -31,6 +33,8 @@ import {
 } from "./sync_durability.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { Survey } from "./sync_survey.ts";
+import { readTransferLog } from "./transfer_log.ts";
+import { noteUnconfirmedUploads } from "./unconfirmed_uploads.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { isRefusal } from "../../shared/base/errors.ts";
 
@@ -44,8 +48,10 @@ const stepShape = v.object({
   baseCid: text,
   /** The local file, if the step changes the pool. */
   local: v.optional(v.object({ ...attributes, mtime: v.number(), inode: number, born: number })),
-  /** The ID that an upload carries. */
+  /** The ID of the round, which its uploads carry. */
   operation: text,
+  /** When an upload was planned, unless it is known to have failed. */
+  plannedAt: number,
   /** Whether the local mtime is the time of the last write, and was not set by a program. */
   hasWriteTime: v.boolean(),
   /** Whether the local file was flushed, so that only the user can have removed or replaced it. */
@@ -80,7 +86,7 @@ export function recordPlan(
     readonly operation: string;
     readonly flushes: Flushes;
   },
-): (name: string) => Promise<void> {
+): (name: string, error: unknown) => Promise<void> {
   const [{ state }, outgoing] = [pass, new Map<string, PlannedStep>()];
   const save = (key: string, step: PlannedStep) =>
     state.database.settings.set(key, { json: JSON.stringify(step) });
@@ -90,9 +96,9 @@ export function recordPlan(
     if (isFolder(name) || !(isIncoming || deed === "push" || deed.startsWith("move"))) continue;
     const [base, file] = [state.common.get(from), survey.here.get(name)];
     const source = isIncoming
-      ? { remote: survey.there.get(name) }
+      ? { remote: survey.there.get(name), operation }
       : deed === "push"
-      ? { local: file, operation, isFlushed: flushes.get(name)?.isFlushed }
+      ? { local: file, operation, plannedAt: Date.now(), isFlushed: flushes.get(name)?.isFlushed }
       : { local: base };
     const hasWriteTime = file !== undefined && file.mtime !== base?.mtime &&
       Math.abs(file.ctime - file.mtime) <= ctimeStepMs;
@@ -100,13 +106,14 @@ export function recordPlan(
     save(prefixes[isNested ? "lane" : "outer"] + String(at).padStart(9, "0"), step);
     if (!isIncoming) outgoing.set(name, step);
   }
-  return async (name) => {
+  return async (name, error) => {
     const [step, file] = [outgoing.get(name), survey.here.get(name)];
     if (step === undefined || file === undefined) return;
     const isFlushed = flushes.has(name)
       ? step.isFlushed
       : await flushFile(pass, [name, file]).then(() => true, () => false);
-    save(prefixes.failed + name, { ...step, isFlushed });
+    const plannedAt = isRefusal(error) || error instanceof CliFailure ? undefined : step.plannedAt;
+    save(prefixes.failed + name, { ...step, isFlushed, plannedAt });
   };
 }
 
@@ -149,7 +156,11 @@ export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promi
   const byInode = new Map(entries.map((entry) => [entry.inode, entry]));
   const stored = new Map(database.synced.where(`name ${isListed}`, names));
   const common = state.common = new Map(stored);
-  const uploads = await findUploads(pass, steps);
+  const log = readTransferLog(root);
+  const loggedFor = ({ name, operation }: PlannedStep) =>
+    log.get(name)?.find((one) => one.operation === operation);
+  const uploads = await findUploads(pass, steps.filter((step) => !loggedFor(step)));
+  const unrecognized: PlannedStep[] = [];
   for (const step of steps) {
     const { name, from, local, remote } = step;
     const [base, found] = [
@@ -158,14 +169,20 @@ export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promi
     ];
     // The save lane may have stored this result already, or a later one.
     if (base?.cid !== step.baseCid || base?.isUnflushed) continue;
+    const { downloaded, uploaded = uploads.get(step) } = loggedFor(step) ?? {};
+    const placed = remote && found && await matches(pass, found, remote) ? found : downloaded;
     const result = remote
-      ? found && await matches(pass, found, remote) && commonOf(found, remote)
-      : await sentVersion(pass, step, { candidate: found, uploaded: uploads.get(step) });
-    if (!result) continue;
+      ? placed && commonOf(placed, remote)
+      : await sentVersion(pass, step, { candidate: found, uploaded });
+    if (!result) {
+      unrecognized.push(step);
+      continue;
+    }
     // A move to another disk downloads the file first, and may not have deleted the old one.
     if (local || !byName.has(from) || isSameIdentity(result, base)) common.delete(from);
     common.set(name, result);
   }
+  if (!isNested) await noteUnconfirmedUploads(pass, unrecognized);
   await flushMovedFiles(pass, await storeSyncedVersions(pass, stored));
 }
 
@@ -178,7 +195,7 @@ async function findUploads(
   await forEachConcurrent(steps, askedAtOnce, async (step) => {
     const { name, operation, baseCid, local } = step;
     const current = database.remote.get(name);
-    if (operation === undefined || current && current.cid === baseCid) return;
+    if (!operation || !local || current && current.cid === baseCid) return;
     const past = await client.files.versions(`${folder}/${name}`).catch((error) => {
       if (!isRefusal(error) || isFailureOfPool(error)) throw error;
     });
@@ -189,8 +206,7 @@ async function findUploads(
     const file = cid === current?.cid
       ? current
       : earlier && { ...earlier, id: common.get(name)?.id, modifiedAt: earlier.writtenAt };
-    // A file that changed after it was planned was sent in a state that was never flushed.
-    if (file && file.size === local?.size && file.mtime === local.mtime) uploads.set(step, file);
+    if (file) uploads.set(step, file);
   });
   return uploads;
 }
@@ -213,6 +229,7 @@ async function sentVersion(
     if (found?.inner === from || file.cid !== base.cid) return undefined;
     return { ...base, ctime: undefined, modifiedAt: file.modifiedAt };
   }
+  // A file that changed after it was planned was sent in a state that was never flushed.
   const isUploaded = file.cid !== base?.cid && file.size === local.size &&
     file.mtime === local.mtime;
   if (!isUploaded) return undefined;

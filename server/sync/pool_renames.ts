@@ -304,5 +304,6 @@ function renameInState({ state }: Pass, rename: FolderRename): void {
   state.mounts = state.mounts.map(([name, disk]) => [renamed(name, rename), disk]);
   // The rename can leave such a file behind, so list both names. The unused one is dropped later.
   state.vanished = [...new Set(state.vanished.flatMap((name) => [name, renamed(name, rename)]))];
+  state.unconfirmed = state.unconfirmed.map((name) => renamed(name, rename));
   state.suspects = state.suspects.map((name) => renamed(name, rename));
 }

@@ -31,7 +31,7 @@ export async function askAboutVanished(
   const text =
     `The pool no longer has the synced content of ${formatCount(names.length, "file")} ` +
     `in ${folder}/: ${someOf(names)}. Either someone deleted or replaced that content and it has ` +
-    "expired, or the pool was rolled back";
+    "left the trash, or the pool was rolled back";
   const agrees = (question: string) => questions.confirms(context, `${text}. ${question}`);
   const answer = await questions.ask({ kind: "rollback", text, names, choices }, async () => {
     if (await agrees("Delete or replace the local files, which may be the last copies?")) {
@@ -49,5 +49,6 @@ export async function askAboutVanished(
     database.markDirty(name);
   }
   state.vanished = [];
+  if (answer === "discard") state.discarded = [...state.discarded ?? [], ...names];
   return "answered";
 }

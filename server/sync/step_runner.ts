@@ -27,6 +27,7 @@ import {
 import type { Survey } from "./sync_survey.ts";
 import { patternChanges } from "./sync_unsent.ts";
 import { flushBeforeUpload } from "./sync_durability.ts";
+import { openTransferLog } from "./transfer_log.ts";
 import { randomBytes } from "../platform/work/random.ts";
 
 /** The bounds of the exponential backoff before a failed sync step is retried. */
@@ -85,6 +86,7 @@ export async function runSteps(
   const unfinished = new Set(steps.map(({ name }) => name));
   const planned = sized.toSorted((a, b) => a.turn - b.turn);
   const keepForRecovery = recordPlan(pass, planned, { survey, isNested, operation, flushes });
+  using log = openTransferLog(root, { operation, state: pass.state });
   const work = async (step: Step) => {
     // Downloads do not wait for the check for folder renames, which would stall them for a round
     // trip every second. A download fails by itself if its name no longer has the planned content.
@@ -93,13 +95,16 @@ export async function runSteps(
     attempts.set(step.name, attempt);
     try {
       const change = await carryOut(round, step);
+      log.add(step);
       pass.failures.delete(step.name);
       if (change === undefined) return;
       pass.tally.addChange();
       context.emit({ kind: "changed", ...change });
     } catch (cause) {
       if (cause instanceof ReaderGone) throw cause;
-      if (!(cause instanceof SkyringError && isMeanwhile(cause))) await keepForRecovery(step.name);
+      if (!(cause instanceof SkyringError && isMeanwhile(cause))) {
+        await keepForRecovery(step.name, cause);
+      }
       // A transfer that a pause interrupts has not failed, and must resume without a retry delay.
       context.signal.throwIfAborted();
       if (!isMeanwhile(cause) && hasSameFolders(round, step.name)) {
@@ -116,28 +121,40 @@ export async function runSteps(
   };
   try {
     // Save the sync state before changing files, so folder inodes and the user's answers survive a
-    // crash. A first sync skips this write, so that it can start uploading even from a failing
-    // disk.
-    if (database.synced.hasWithin("")) pass.commit();
-    for (const [turn, some] of Map.groupBy(planned, ({ turn }) => turn)) {
-      const { size } = round.created;
-      createFolders(round, some);
-      if (round.created.size > size) pass.commit();
-      // A folder is deleted after the folders in it.
-      const ordered = some[0]?.deed.startsWith("delete") ? some.toReversed() : some;
-      const isBatched = ({ deed }: Step) => deed === "push";
-      const { signal } = context;
-      const closeLane = turn === transferTurn ? openLane?.(unfinished) : undefined;
-      // Otherwise a few large files would take all transfer slots ahead of the small ones.
-      if (closeLane) ordered.sort((a, b) => Math.floor(a.size / MiB) - Math.floor(b.size / MiB));
-      const failed = await transferEach(ordered, { work, signal, isAlone: false, isBatched })
-        .finally(closeLane);
-      const gone = failed.find(({ error }) => error instanceof ReaderGone);
-      if (gone !== undefined) throw gone.error;
-    }
+    // crash. On a failing disk, a first sync skips this write and rescues the files instead.
+    const isDiskFailing = flushes.values().some(({ flushError }) => flushError !== undefined);
+    if (!isDiskFailing || database.synced.hasWithin("")) pass.commit();
+    await runTurns(round, planned, { work, openLane: () => openLane?.(unfinished) });
   } finally {
     progress.end();
     scanner.report(survey.left.flatMap(({ kind, inner }) => kind === "own" ? [inner] : []));
+  }
+}
+
+/** Runs sorted steps turn by turn, and the steps of each turn concurrently. */
+async function runTurns(
+  round: Round,
+  planned: readonly (Step & { readonly size: number; readonly turn: number })[],
+  { work, openLane }: {
+    readonly work: (step: Step) => Promise<void>;
+    readonly openLane: () => (() => Promise<void>) | undefined;
+  },
+): Promise<void> {
+  for (const [turn, some] of Map.groupBy(planned, ({ turn }) => turn)) {
+    const { size } = round.created;
+    createFolders(round, some);
+    if (round.created.size > size) round.commit();
+    // A folder is deleted after the folders in it.
+    const ordered = some[0]?.deed.startsWith("delete") ? some.toReversed() : some;
+    const isBatched = ({ deed }: Step) => deed === "push";
+    const { signal } = round.context;
+    const closeLane = turn === transferTurn ? openLane() : undefined;
+    // Otherwise a few large files would take all transfer slots ahead of the small ones.
+    if (closeLane) ordered.sort((a, b) => Math.floor(a.size / MiB) - Math.floor(b.size / MiB));
+    const failed = await transferEach(ordered, { work, signal, isAlone: false, isBatched })
+      .finally(closeLane);
+    const gone = failed.find(({ error }) => error instanceof ReaderGone);
+    if (gone !== undefined) throw gone.error;
   }
 }
 

@@ -17,7 +17,7 @@ export const readOnlyReason =
 
 /** A confirmation that sync needs from the user. The affected changes wait for the answer. */
 export interface SyncQuestion {
-  readonly kind: "deletion" | "restore" | "rename" | "rollback" | "space";
+  readonly kind: "deletion" | "restore" | "rename" | "rollback" | "space" | "upload";
   /** The question's ID: a hash of the affected paths, so an answer never applies to other files. */
   readonly id: string;
   readonly text: string;

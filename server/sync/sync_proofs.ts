@@ -1,13 +1,15 @@
 // The state of `sync` says that the pool got certain bytes. Where that is in doubt, the pool must
-// prove it. A version without proof is forgotten, so its local file stays.
+// prove it. Without proof, the local file stays: its version is forgotten, or the user is asked.
 
 import { fieldsOf } from "../../shared/api/fields.ts";
 import { statusAnswer } from "../../shared/api/node_answers.ts";
-import { settingsAnswer } from "../../shared/api/setting_answers.ts";
-import { tombstoneAgeMs } from "../../shared/base/limits.ts";
-import { parseDuration } from "../../shared/base/units.ts";
 import { hasCode, undefinedIf } from "../../shared/base/errors.ts";
-import { awaitsDecision, doubtedVersions } from "../../shared/sync/lost_versions.ts";
+import {
+  awaitsDecision,
+  type DoubtedVersion,
+  doubtedVersions,
+  rolledBackSince,
+} from "../../shared/sync/lost_versions.ts";
 import { isFolder, type Sides, topOf } from "../../shared/sync/sides.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
@@ -55,6 +57,9 @@ export async function forgetForeignFiles(
   const doubted = [...common].filter(([name, { cid, wasIgnored }]) =>
     there.get(name)?.cid !== cid && wasIgnored !== true
   );
+  // In the same folder, files without proof may instead have been deleted and purged.
+  const mayBeDeleted = !state.isUnbound && !state.hidesNames;
+  const asked = new Set([...state.vanished, ...state.discarded ?? []]);
   const isMostlySame = doubted.length < common.size / 2;
   // Any two folders may have an empty file in common.
   const isRelated = [...common.values()].some(({ cid, size }) => size > 0 && cids.has(cid));
@@ -68,7 +73,10 @@ export async function forgetForeignFiles(
   await forEachConcurrent(doubted, askedAtOnce, async ([name, { cid, size }]) => {
     if (there.has(name) ? isMostlySame : isRelated && cids.has(cid)) return;
     if (size > 0 && earlier.has(cid)) return;
-    if (!(await versionsOf(client, `${folder}/${name}`)).includes(cid)) common.delete(name);
+    if (mayBeDeleted && asked.has(name)) return;
+    if ((await versionsOf(client, `${folder}/${name}`)).includes(cid)) return;
+    if (mayBeDeleted && here.has(name) && !isFolder(name)) state.vanished.push(name);
+    else common.delete(name);
   });
   state.isUnbound = false;
 }
@@ -83,10 +91,10 @@ function isMostlyHere(here: Sides["here"], common: Sides["common"]): boolean {
 }
 
 /**
- * Protects the files that the pool may have lost in a rollback (lost_versions.ts), by forgetting
- * their synced versions, so that they are uploaded again. Unless the pool has an older file, a
- * rollback is possible only after a restart that also invalidated the change feed's cursor. A file
- * that is old enough to have left the trash is held until the user decides (rollback_question.ts).
+ * Protects the files that the pool may have lost in a rollback (lost_versions.ts). If the pool has
+ * an older file in place of a synced one, that file and all later ones are uploaded again. Without
+ * such proof, a rollback is possible only after a restart that also invalidated the change feed's
+ * cursor. A purged deletion looks the same, so the user must decide (rollback_question.ts).
  */
 export async function protectLostVersions(pass: Pass, sides: Listing): Promise<void> {
   const { context, context: { client, emit }, folder, state } = pass;
@@ -94,19 +102,25 @@ export async function protectLostVersions(pass: Pass, sides: Listing): Promise<v
   const doubted = doubtedVersions(sides).filter(({ name }) => !vanished.has(name));
   const mayBeRolledBack = doubted.length > 0 && state.hasUncheckedListing &&
     (await statusOf(context)).bootId !== state.bootId;
-  const trashCutoff = mayBeRolledBack ? Date.now() - await trashPeriodMs(client) : -Infinity;
-  const lost: string[] = [];
-  await forEachConcurrent(doubted, askedAtOnce, async ({ name, base, isOlderThere }) => {
+  const missing: DoubtedVersion[] = [];
+  await forEachConcurrent(doubted, askedAtOnce, async (version) => {
+    const { name, base, isOlderThere } = version;
     if (!isOlderThere && !mayBeRolledBack) return;
     if ((await versionsOf(client, `${folder}/${name}`)).includes(base.cid)) return;
     // A file that was moved out of the folder leaves no version behind.
     const block = `/api/blocks/${base.cid}`;
     if (!isOlderThere && await undefinedIf("not_found", client.request("HEAD", block))) return;
-    const mayHaveExpired = !isOlderThere && (base.modifiedAt ?? 0) <= trashCutoff;
-    if (mayHaveExpired && sides.here.has(name)) return void vanished.add(name);
-    state.common.delete(name);
-    if (sides.here.has(name)) lost.push(`${folder}/${name}`);
+    missing.push(version);
   });
+  const lostSince = rolledBackSince(missing);
+  const lost: string[] = [];
+  for (const { name, base: { modifiedAt = 0 } } of missing) {
+    if (modifiedAt < lostSince && sides.here.has(name)) vanished.add(name);
+    else {
+      state.common.delete(name);
+      if (sides.here.has(name)) lost.push(`${folder}/${name}`);
+    }
+  }
   state.vanished = [...vanished];
   for (const name of vanished) {
     const base = sides.common.get(name);
@@ -124,16 +138,6 @@ export async function protectLostVersions(pass: Pass, sides: Listing): Promise<v
       }; the pool may have ` +
       "been restored to an earlier state, so the local content is uploaded again",
   });
-}
-
-/** How long the trash lasts. For a caller who may not read the settings, it assumes the default. */
-async function trashPeriodMs(client: SyncContext["client"]): Promise<number> {
-  const answer = await client.json("GET", "/api/settings").catch((error) => {
-    if (!hasCode(error, "forbidden", "not_found")) throw error;
-  });
-  const { items } = readShape(settingsAnswer, answer ?? { items: [] });
-  const retention = items.find(({ name }) => name === "keep-versions")?.value ?? "";
-  return Math.min(tombstoneAgeMs, parseDuration(retention) ?? Infinity);
 }
 
 /** The CIDs of the earlier versions of a name. */

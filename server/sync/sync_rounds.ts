@@ -53,6 +53,8 @@ import { remarksOnDeselected, withoutDeselected } from "./deselected_folders.ts"
 import { applyChoices, protectMissingFiles } from "./folder_choices.ts";
 import { withSpaceConsent } from "./space_question.ts";
 import { nextPauseAt, pauseAbsentFolders } from "./absent_folders.ts";
+import { removeTransferLog } from "./transfer_log.ts";
+import { askAboutUnconfirmed, holdUnconfirmed } from "./unconfirmed_uploads.ts";
 
 /** How a pass ended. */
 export interface RunResult {
@@ -146,9 +148,11 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
     isFinished = rounds.busyRounds === busyRounds && rounds.remote.changes === changes;
     if (!isFinished) continue;
     rounds.state.hasUncheckedListing = false;
-    const outcome = await askAboutVanished(rounds);
-    if (outcome === "answered") isFinished = false;
-    else rounds.refusal ??= outcome;
+    for (const ask of [askAboutVanished, askAboutUnconfirmed]) {
+      const outcome = await ask(rounds);
+      if (outcome === "answered") isFinished = false;
+      else rounds.refusal ??= outcome;
+    }
   }
   restores.finish();
   for (const name of pass.failures.keys()) {
@@ -263,6 +267,7 @@ async function runRound(
   markIgnored(sides);
   await forgetForeignFiles(rounds, sides);
   await protectLostVersions(rounds, sides);
+  holdUnconfirmed(rounds, sides);
   recoverLostWrites(context, sides);
   const checked = await checkContents(context, sides);
   // Rescan files that have moved since the scan, or their old names would be planned as deletions.
@@ -289,6 +294,7 @@ async function runRound(
     await storeResults();
     clearPlan(rounds, { isNested: run !== undefined });
     rounds.commit();
+    if (run === undefined) removeTransferLog(rounds.root);
   }
 }
 

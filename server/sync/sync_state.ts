@@ -123,6 +123,8 @@ export const settingsShape = v.object({
   hasUncheckedListing: flag,
   /** The files that are held because sync cannot tell a deletion from a rollback. */
   vanished: list(v.string()),
+  /** The files that are held because their upload was interrupted long ago. */
+  unconfirmed: list(v.string()),
   /**
    * The ID of the `sync` process that last scanned the whole local folder. Any other process must
    * do its own full scan, since it may have different exclude patterns.
@@ -168,6 +170,8 @@ export interface SyncState extends v.InferOutput<typeof settingsShape> {
    * written to the database after the planned steps have run.
    */
   common: Map<string, CommonFile>;
+  /** The vanished files that the user has agreed to discard during this pass. */
+  discarded?: readonly string[];
 }
 
 /**

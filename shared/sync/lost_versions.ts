@@ -39,6 +39,12 @@ export function doubtedVersions(
   });
 }
 
+/** The time since which these missing versions prove that writes were lost; otherwise Infinity. */
+export function rolledBackSince(missing: readonly DoubtedVersion[]): number {
+  return missing.filter(({ isOlderThere }) => isOlderThere)
+    .reduce((since, { base }) => Math.min(since, (base.modifiedAt ?? 0) - orderSlackMs), Infinity);
+}
+
 /**
  * Whether a file whose synced content has vanished from the pool still needs the user's decision.
  * It needs none once the content is back, or the local file was deleted or has clearly been edited.

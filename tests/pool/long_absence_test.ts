@@ -8,7 +8,7 @@ import { untilSettled } from "./deadlines.ts";
 import { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
-simulatedTest("sync repeats an expired deletion, and repairs a rollback", async (_, world) => {
+simulatedTest("sync repeats an expired deletion, and asks after a rollback", async (_, world) => {
   await using pool = await LocalPool.start({ nodes: 1 });
   const node = pool.node(0);
   const laptop = `${pool.folder}/laptop`;
@@ -36,20 +36,15 @@ simulatedTest("sync repeats an expired deletion, and repairs a rollback", async 
 
   await put("lost");
   await sync();
-  const rollBack = async ({ afterDays }) => {
+  const rollBack = async () => {
     await node.stop();
-    world.epochMs += afterDays * 86_400_000;
     Deno.removeSync(node.folder, { recursive: true });
     cpSync(snapshot, node.folder, { recursive: true });
     await node.start();
     await pool.formed();
   };
-  await rollBack({ afterDays: 1 });
-  assert.equal((await sync()).code, 0);
-  assert.deepEqual(await stored(), ["team/kept", "team/lost"]);
-
-  // By now, the file could also have been deleted and have left the trash.
-  await rollBack({ afterDays: 45 });
+  // The file could also have been deleted and purged.
+  await rollBack();
   const { code, text } = await sync();
   assert.equal(code, 1);
   assert.match(text, /content of 1 file in team\/: lost\./);

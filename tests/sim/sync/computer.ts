@@ -39,6 +39,8 @@ export class Computer {
   isCursorExpired = false;
   /** Removes the parameters that a node of 0.8.0 would ignore. */
   hasOldNodes = false;
+  /** The questions that the user confirms. No simulated pool is rolled back. */
+  agreesTo = /Delete or replace/;
   /** The total length of the responses that have started to arrive. */
   requestedBytes = 0;
   lostEventAt = -Infinity;
@@ -96,8 +98,7 @@ export class Computer {
       ledger.check("error", !isFailure || isOutage, text);
     };
     const words = ["sync", "--force", ...flags, root, syncsAll ? "--all" : poolFolder];
-    // No simulated pool is rolled back, so a file that has vanished from it was deleted.
-    const answer = (question: string) => question.includes("Delete or replace") ? "y" : undefined;
+    const answer = (question: string) => this.agreesTo.test(question) ? "y" : undefined;
     const options = { ...login, folder: root, onText, answer, reconnects: true };
     const result = await process.run(() => runVerb(words, options));
     await process.sleep(0);

@@ -5,6 +5,7 @@ import type { Computer } from "./computer.ts";
 import { type Scenarios, swap } from "./scene.ts";
 import { failNode, skipDays } from "./pool_faults.ts";
 import { returnAfterMonths } from "./episodes.ts";
+import { ignoreFile } from "./user.ts";
 
 export const gapScenarios: Scenarios = {
   async "deleted-after-killed-upload"({ ledger, computer, user, colleague }) {
@@ -15,7 +16,7 @@ export const gapScenarios: Scenarios = {
       const path = `${computer.setup.root}/${name}`;
       computer.machine.spawn().run(() => Deno.utimeSync(path, date, date));
     }
-    await killAfterUploads(computer);
+    await killWhileStalled(computer, /^response to (PUT|POST .api.uploads)/);
     user.remove("c/deleted-here");
     user.write("c/edited-here", ledger.newText("secret"));
     await colleague(({ remove, write }) => {
@@ -24,6 +25,41 @@ export const gapScenarios: Scenarios = {
     });
     await computer.sync("--once");
     expectFiles(computer, "c/", ["c/anchor-2", "c/edited-here", "c/edited-there"]);
+  },
+  async "deleted-after-killed-download"({ ledger, computer, user, colleague }) {
+    await colleague(({ write }) => {
+      for (const name of ["deleted", "edited", "slow"]) {
+        write(`c/${name}`, ledger.newText("secret"));
+      }
+    });
+    await killWhileStalled(computer, /^GET .*slow/);
+    user.remove("c/deleted");
+    user.write("c/edited", ledger.newText("secret"));
+    await computer.sync("--once");
+    expectFiles(computer, "c/", ["c/anchor-2", "c/edited", "c/slow"]);
+  },
+  async "deleted-after-killed-first-pass"({ ledger, computer, user, colleague }) {
+    // No file is on both sides, so nothing is synced before the upload.
+    for (const name of [".skyring-sync", "b/", "a/", "c/", ignoreFile]) computer.place.remove(name);
+    await colleague(({ remove }) => remove(ignoreFile));
+    user.write("new", ledger.newText("secret"));
+    await killWhileStalled(computer, /^response to PUT|^GET .api.files./);
+    user.remove("new");
+    await computer.sync("--once");
+    expectFiles(computer, "new", []);
+  },
+  async "deleted-long-after-killed-upload"({ office, ledger, computer, user, colleague }) {
+    user.write("c/confirmed", ledger.newText("secret"));
+    user.write("c/unconfirmed", ledger.newText("secret", { isLarge: true }));
+    await killWhileStalled(computer, /^response to PUT .*unconfirmed/);
+    await returnAfterMonths(
+      office,
+      () => colleague(({ remove }) => ["c/confirmed", "c/unconfirmed"].forEach(remove)),
+    );
+    expectFiles(computer, "c/", ["c/anchor-2", "c/unconfirmed"]);
+    const { code, text } = await computer.sync("--once");
+    ledger.check("state", code !== 0 && text.includes("interrupted long ago"), text);
+    computer.agreesTo = /Upload them\?/;
   },
   async "missed-rename-of-emptied-folder"({ office, ledger, computer, user, colleague }) {
     user.write("b/x/new", ledger.newText("secret"));
@@ -89,10 +125,9 @@ export const gapScenarios: Scenarios = {
   },
 };
 
-/** Kills a pass after the pool has stored its uploads, and before their responses arrive. */
-async function killAfterUploads(computer: Computer): Promise<void> {
-  computer.stall = (event) =>
-    /^response to (PUT|POST .api.uploads)/.test(event) ? new Promise(() => {}) : undefined;
+/** Kills a pass once it has finished everything but these requests or responses. */
+async function killWhileStalled(computer: Computer, stalled: RegExp): Promise<void> {
+  computer.stall = (event) => stalled.test(event) ? new Promise(() => {}) : undefined;
   void computer.sync("--once");
   await computer.ledger.world.root.sleep(5_000);
   computer.kill();

@@ -15,7 +15,7 @@ interface Bench extends VerbBench {
 }
 
 /** A bench whose folders `one` and `two` have synced the files `edited` and `kept`. */
-function inStep(test: (bench: Bench) => Promise<void>, retention = "30d"): Promise<void> {
+function inStep(test: (bench: Bench) => Promise<void>): Promise<void> {
   const now = Date.now();
   let boots = 0;
   let isCursorExpired = false;
@@ -34,10 +34,6 @@ function inStep(test: (bench: Bench) => Promise<void>, retention = "30d"): Promi
       return Response.json({ code: "cursor_expired", status: 410, detail: "expired" }, {
         status: 410,
       });
-    }
-    if (new URL(url).pathname === "/api/settings") {
-      const setting = { name: "keep-versions", value: retention, source: "pool", differing: [] };
-      return Response.json({ items: [setting] });
     }
     const isStatus = new URL(url).pathname === "/api/status";
     return isStatus ? Response.json({ ...status, bootId: `boot ${boots}` }) : undefined;
@@ -125,7 +121,7 @@ Deno.test("sync holds files and asks if it cannot tell a deletion from a rollbac
       for (const old of ["first edited", "first gone"]) {
         assert.equal(texts.includes(old), answer === "upload", old);
       }
-    }, "0s");
+    });
   }
 });
 
@@ -157,3 +153,13 @@ Deno.test("sync brings back no file that was deleted on purpose", async () => {
     });
   }
 });
+
+Deno.test("sync asks before it uploads a folder whose files were all purged", () =>
+  inStep(async (bench) => {
+    for (const name of storedNames(bench)) await bench.pool.remove(name, { moved: true });
+    await bench.pool.lose();
+    await assert.rejects(bench.run("sync", "--once", "one", "shared"), /content of 2 files/);
+    bench.answers.push("y");
+    await bench.run("sync", "--once", "--force", "one", "shared");
+    assert.deepEqual([textsOf(bench.one), storedNames(bench)], [{}, []]);
+  }));
