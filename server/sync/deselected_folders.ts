@@ -11,6 +11,7 @@ import type { FolderRename } from "../../shared/sync/folder_renames.ts";
 import { isInAny } from "../../shared/sync/folder_selection.ts";
 import { bare, topOf } from "../../shared/sync/sides.ts";
 import { someOf } from "../command/question.ts";
+import { serverFoldersIn } from "../transfer/local/ignore_rules.ts";
 import { isTakenByOther } from "./local_folders.ts";
 import { conditions, freedValue, rangeOf, type StateDatabase } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
@@ -61,6 +62,7 @@ export function renameDeselected(
       state.database.local.has(name) && !isTakenByOther(state, { name, place: name })
     );
   state.deselected = [...new Set([...before.map((name) => renamed(name, rename)), ...left])];
+  state.spared = state.spared.map((name) => renamed(name, rename));
   if (before.some((one) => one.startsWith(rename.from)) || isInAny(rename.from, before)) {
     for (const folder of [rename.from, rename.to]) state.database.markAllDirty(folder);
   }
@@ -80,6 +82,9 @@ export function settleDeselected(state: SyncState, held: Survey["held"]): void {
   state.deselected = state.deselected.filter((name) => {
     if (state.hasFeedGap || isBeingRenamed(name, held)) return true;
     const range = rangeOf(name);
+    const freed = database.synced.names(`${hasChanged} AND ${isMissing}`, ...range);
+    state.spared = [...new Set([...state.spared, ...freed.flatMap(serverFoldersIn)])]
+      .filter((folder) => database.remote.hasWithin(folder));
     for (const tree of [database.synced, database.folders]) {
       tree.deleteWhere(`${hasChanged} AND ${isMissing}`, ...range);
     }

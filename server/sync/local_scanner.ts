@@ -6,7 +6,7 @@
 // Whenever a known entry vanishes or appears elsewhere, the scanner therefore rereads each folder
 // whose timestamps have changed. It repeats this until it finds no further move.
 
-import { join, relative, resolve } from "node:path";
+import { dirname, join, relative, resolve } from "node:path";
 import { lastSegment } from "../../shared/base/name.ts";
 import { kindOf } from "../../shared/files/file_attributes.ts";
 import { foldCase } from "../../shared/sync/name_clashes.ts";
@@ -49,6 +49,7 @@ import {
   twinsIn,
 } from "../transfer/local/local_tree.ts";
 import { readUnsent, type UnsentList, unsentListName } from "../transfer/local/unsent_list.ts";
+import { cachedByStamp } from "./file_cache.ts";
 import { conditions, type LocalRow, rangeOf, StateFailure, within } from "./state_database.ts";
 import { hasLegacyState } from "./state_file.ts";
 import { seeRoot } from "./sync_root.ts";
@@ -109,6 +110,10 @@ export class LocalScanner {
   readonly #habits = new Map<string, DiskHabits>();
   /** Content hashes of ignore files and other exclusion lists, by path, for detecting edits. */
   readonly #controls = new Map<string, { readonly name: string; readonly hash: string }>();
+  readonly #currentHash = cachedByStamp(hashOfControl);
+  readonly #currentList = cachedByStamp((path) => new Set(readUnsent(dirname(path))));
+  /** The rules that were last compiled from ignore files that are newer than the scan. */
+  #edited: { readonly key: string; readonly rules: IgnoreRules } | undefined;
   #reported = new Set<string>();
   /** The paths of files and folders that may have moved. The next scan reads them recursively. */
   readonly #moved = new Set<string>();
@@ -149,26 +154,27 @@ export class LocalScanner {
   ignoresNow(entry: LocalEntry): boolean {
     if (this.rules.ignores(entry.inner)) return true;
     const parents = parentsOf(entry);
-    const isCurrent = parents.every(({ folder }) => {
-      const path = join(folder, ignoreFileName);
-      return infoAt(path) === undefined
-        ? !this.#controls.has(path)
-        : this.#controls.get(path)?.hash === hashOfControl(path);
-    });
-    if (isCurrent) return false;
-    const rules = ignoreRulesOf(this.#context.options.excludes, {
-      hasLitter: true,
-      synced: this.spared,
-    });
-    for (const parent of parents) addIgnoreFile(rules, parent);
-    return rules.ignores(entry.inner);
+    const files = parents.map(({ folder }) => join(folder, ignoreFileName))
+      .map((path) => ({ path, hash: this.#currentHash(path) }));
+    if (files.every(({ path, hash }) => this.#controls.get(path)?.hash === hash)) return false;
+    const key = JSON.stringify(files.filter(({ hash }) => hash !== undefined));
+    if (this.#edited?.key !== key) {
+      const rules = ignoreRulesOf(this.#context.options.excludes, {
+        hasLitter: true,
+        synced: { has: (name) => this.spared.has(name) },
+      });
+      for (const parent of parents) addIgnoreFile(rules, parent);
+      this.#edited = { key, rules };
+    }
+    return this.#edited.rules.ignores(entry.inner);
   }
 
   /** Whether a list of withheld files on the disk names an entry, or one of its folders. */
   withholdsNow(entry: LocalEntry): boolean {
-    return parentsOf(entry).some(({ folder, above }) =>
-      topOf(entry.inner.slice(above.length), new Set(readUnsent(folder))) !== undefined
-    );
+    return parentsOf(entry).some(({ folder, above }) => {
+      const names = this.#currentList(join(folder, unsentListName));
+      return names !== undefined && topOf(entry.inner.slice(above.length), names) !== undefined;
+    });
   }
 
   /** How the disk that is mounted at a path treats names and permissions. */
@@ -182,6 +188,7 @@ export class LocalScanner {
   update(state: SyncState): void {
     const reported = [...this.#reported, ...state.mounts.map(([name]) => bare(name))];
     this.#reported = new Set();
+    for (const name of state.spared) this.spared.add(name);
     const { inode, born, device } = seeRoot(this.#root);
     const root = `${device} ${inode} ${born}`;
     const isOutdated = () =>
@@ -204,7 +211,7 @@ export class LocalScanner {
   #scanAll(state: SyncState, root: string): void {
     const { database } = state;
     const startedAt = this.#context.now();
-    this.spared = sparedNames(database);
+    this.spared = sparedNames(state);
     this.rules = ignoreRulesOf(this.#context.options.excludes, {
       hasLitter: true,
       synced: this.spared,
@@ -396,14 +403,14 @@ export function pathOfRow(root: string, [name, row]: readonly [string, LocalRow]
   return join(root, row.spelling ?? bare(name));
 }
 
-function sparedNames(database: SyncState["database"]): Set<string> {
+function sparedNames({ database, spared }: SyncState): Set<string> {
   const folders = database.names(
     `SELECT DISTINCT rtrim(name, replace(name, '/', '')) AS name FROM synced
     WHERE ${serverFolders.map(() => "instr(name, ?)").join(" OR ")}`,
     ...serverFolders,
   );
   const ignoreFiles = database.synced.names("instr(name, ?) > 0", ignoreFileName);
-  return new Set([...ignoreFiles, ...folders.flatMap(serverFoldersIn)]);
+  return new Set([...ignoreFiles, ...spared, ...folders.flatMap(serverFoldersIn)]);
 }
 
 /** Whether the folder at a path was synced, even if its parent has been renamed since. */

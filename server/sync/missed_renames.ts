@@ -1,6 +1,6 @@
 // Infers the folder renames in a gap of the change feed, if the pool cannot replay them: a node or
 // the state is from 0.8.0, the checkpoint is invalid, or the records have expired. Inference can
-// miss a rename, so unsent files are withheld unless their folder is recognized in the pool.
+// miss a rename, so replaced_folders.ts checks the folders that seem to have stayed.
 
 import { renamed } from "../../shared/jobs/folders/attachment.ts";
 import { type FolderRename, inSequence } from "../../shared/sync/folder_renames.ts";
@@ -10,11 +10,9 @@ import { ifKnown } from "../command/folder_reports.ts";
 import { takenInPool } from "./local_folders.ts";
 import { conditions, rangeOf, type StateDatabase } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
-import { isStalled, type SyncState } from "./sync_state.ts";
+import { isStalled } from "./sync_state.ts";
 import { isInAny } from "../../shared/sync/folder_selection.ts";
-import { unsentFilesIn } from "./deselected_folders.ts";
-import { pathOfRow } from "./local_scanner.ts";
-import { readUnsent, writeUnsent } from "../transfer/local/unsent_list.ts";
+import { doubtFolders } from "./replaced_folders.ts";
 
 const askedAtOnce = 8;
 const lookupsMax = 5;
@@ -57,46 +55,14 @@ export async function queueMissedRenames(pass: Pass): Promise<boolean> {
     })),
   ];
   if (!state.hasFeedGap) {
-    withholdInUnknownFolders(pass, moves);
+    const followed = moves.flatMap(({ from, to }) => [from, to]);
+    doubtFolders(
+      state,
+      state.database.folders.names("isInPool").filter((name) => !isInAny(name, followed)),
+    );
     state.filesBeforeGap = [];
   }
   return !state.hasFeedGap;
-}
-
-/** Withholds the unsent files of each folder whose name may now belong to another folder. */
-function withholdInUnknownFolders(pass: Pass, moves: readonly FolderRename[]): void {
-  const { root, scanner, state, state: { database } } = pass;
-  if (state.hidesNames) return;
-  const followed = moves.flatMap(({ from, to }) => [from, to]);
-  const unknown = database.folders.names("isInPool")
-    .filter((name) => !isInAny(name, followed) && mayBeOtherFolder(state, name));
-  for (const name of unknown.filter((one) => !isInAny(parentFolder(one), unknown))) {
-    const row = database.local.get(name);
-    const unsent = unsentFilesIn(database, name).map((file) => file.slice(name.length));
-    if (row === undefined || unsent.length === 0) continue;
-    const path = pathOfRow(root, [name, row]);
-    writeUnsent(path, [...readUnsent(path), ...unsent], { isFolderUnknown: true });
-    scanner.invalidate();
-  }
-  if (unknown.length > 0) scanner.update(state);
-}
-
-/** Whether the pool's folder of this name has none of the files that it had before the gap. */
-function mayBeOtherFolder(
-  { database: { remote, synced }, deselected, filesBeforeGap }: SyncState,
-  folder: string,
-): boolean {
-  // A selected folder claims a free name at once. A deselected one could lose it to another folder.
-  if (!remote.hasWithin(folder)) return isInAny(folder, deselected);
-  const hasSyncedFile = synced.names(
-    `name >= ?1 AND name < ?2 AND (${conditions.isUntouched} OR EXISTS (
-      SELECT 1 FROM remote WHERE id = synced.id AND +name >= ?1 AND +name < ?2)) LIMIT 1`,
-    ...rangeOf(folder),
-  ).length > 0;
-  return !hasSyncedFile &&
-    !filesBeforeGap.some(({ name, modifiedAt }) =>
-      name.startsWith(folder) && remote.get(name)?.modifiedAt === modifiedAt
-    );
 }
 
 /**

@@ -23,6 +23,7 @@ import {
   takenInPool,
 } from "./local_folders.ts";
 import { queueMissedRenames } from "./missed_renames.ts";
+import { doubtFolders, queueReplacedFolders } from "./replaced_folders.ts";
 import { conditions, rangeOf, type StateDatabase, within } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import { isStalled, type PoolRename } from "./sync_state.ts";
@@ -41,6 +42,7 @@ export async function followPoolRenames(pass: Pass): Promise<boolean> {
     if (next === undefined) {
       if (state.hasFeedGap && await queueMissedRenames(pass)) continue;
       state.renames = state.renames.filter((one) => !isStalled(one));
+      if (!state.hasFeedGap && queueReplacedFolders(state)) continue;
       return hasApplied;
     }
     const { from, to } = next;
@@ -58,6 +60,7 @@ export async function followPoolRenames(pass: Pass): Promise<boolean> {
       const result = to !== null && await applyRename(pass, { ...next, to });
       next.isBlocked = result === "blocked";
       if (!next.isBlocked) state.renames.splice(at, 1);
+      if (!result && from !== null) doubtFolders(state, [from]);
       if (!next.isBlocked && from && to) {
         renameDeselected(state, { from, to }, { hasMoved: result === "moved" });
       }
@@ -304,6 +307,7 @@ function renameInState({ state }: Pass, rename: FolderRename): void {
   state.mounts = state.mounts.map(([name, disk]) => [renamed(name, rename), disk]);
   // The rename can leave such a file behind, so list both names. The unused one is dropped later.
   state.vanished = [...new Set(state.vanished.flatMap((name) => [name, renamed(name, rename)]))];
-  state.unconfirmed = state.unconfirmed.map((name) => renamed(name, rename));
-  state.suspects = state.suspects.map((name) => renamed(name, rename));
+  for (const list of ["unconfirmed", "doubtedFolders", "suspects"] as const) {
+    state[list] = state[list].map((name) => renamed(name, rename));
+  }
 }

@@ -83,6 +83,8 @@ export const settingsShape = v.object({
   restores: v.optional(v.object({ next: number, author: text, settled: v.array(v.string()) })),
   /** The subfolders that this computer does not sync. */
   deselected: list(v.string()),
+  /** The file servers' folders that were synced before they were freed, and so are not ignored. */
+  spared: list(v.string()),
   /** Written only by 0.8.0: the folders that it freed while their share was stopped. */
   freed: list(v.string()),
   /** The ID of the host's last `onlyFolder` request that `deselected` reflects. */
@@ -148,6 +150,8 @@ export const settingsShape = v.object({
    * the gap. They reveal the renames of folders that have no synced files, such as freed ones.
    */
   filesBeforeGap: list(v.object({ name: v.string(), modifiedAt: v.number() })),
+  /** The local folders whose names may belong to other folders in the pool. */
+  doubtedFolders: list(v.string()),
   /** The folder renames in the pool that this computer has yet to repeat, oldest first. */
   renames: list(renameShape),
   /** The renames that this computer has requested since it last read the feed. */
@@ -182,7 +186,10 @@ export function isStalled({ activeAt }: PoolRename): boolean {
   return Math.abs(Date.now() - activeAt) > stalledMs;
 }
 
-/** Whether any folder may have been renamed: a gap is examined only after the queued renames. */
+/**
+ * Whether the renames in a gap of the change feed are still unknown, so that any folder may have
+ * moved. Sync looks for them only once it has applied the renames from before the gap.
+ */
 export function awaitsMissedRenames({ hasFeedGap, renames }: SyncState): boolean {
   return hasFeedGap && renames.some(({ isCommitted }) => isCommitted);
 }

@@ -270,7 +270,7 @@ async function push(round: Round, name: string): Promise<Transfer> {
     if (old !== undefined && isOther) throw changedMeanwhile(found.path);
   };
   // A folder that was renamed locally during the upload is renamed in the pool afterwards.
-  const beforeLastBytes = () => {
+  const beforeCommit = () => {
     if (isExcluded(round, outgoing)) throw changedMeanwhile(found.path);
   };
   const deed = cid === undefined ? { deed: "send" } as const : { deed: "name", cid } as const;
@@ -284,7 +284,7 @@ async function push(round: Round, name: string): Promise<Transfer> {
     encrypt: undefined,
     onlyIf,
     hashes,
-    guard: { beforeSending, beforeLastBytes },
+    guard: { beforeSending, beforeCommit },
     isBatched: true,
     partBytes: context.options.partBytes,
     operation: round.operation,

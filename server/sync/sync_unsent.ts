@@ -7,7 +7,7 @@ import { unknownToPool } from "../../shared/sync/sync_plan.ts";
 import { someOf } from "../command/question.ts";
 import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
 import { patternSources, shortenLists } from "../transfer/local/pattern_changes.ts";
-import { isForUnknownFolder, type UnsentList, whyUnsent } from "../transfer/local/unsent_list.ts";
+import { whyUnsent } from "../transfer/local/unsent_list.ts";
 import type { Survey } from "./sync_survey.ts";
 
 /** The largest ignore file that may be downloaded into the disk space that sync keeps free. */
@@ -69,15 +69,13 @@ export function holdUnsent(survey: Survey): Pick<Survey, "held" | "remarks"> {
     unsent.flatMap((list) => list.names.map((name) => [list.above + name, list] as const)),
   );
   const shown = new Set<string>();
-  const holds = new Map<UnsentList, Hold>();
   for (const name of unknown) {
     const top = topOf(name, listed) ?? "";
     const list = listed.get(top);
     if (list === undefined || topOf(name, withheld) !== undefined) continue;
-    const hold = holds.get(list) ?? holdFor(list);
-    holds.set(list, hold);
-    withheld.set(bare(name), hold);
-    if (!hold.isFault) shown.add(top);
+    const why = `the pool has different content, and the local file was ${whyUnsent(list)}`;
+    withheld.set(bare(name), { why });
+    shown.add(top);
   }
   for (const [list, names] of Map.groupBy([...shown].sort(), (name) => listed.get(name))) {
     if (list !== undefined) remarks.push(`not sent: ${someOf(names)}: ${whyUnsent(list)}`);
@@ -90,11 +88,4 @@ export function holdUnsent(survey: Survey): Pick<Survey, "held" | "remarks"> {
   remarks.push(...shortenLists({ ...survey, released }));
   const others = [...survey.held].filter(([name]) => topOf(name, withheld) === undefined);
   return { held: new Map([...others, ...withheld]), remarks };
-}
-
-/** A formerly ignored file is meant to stay local, but a file in an unknown folder is a failure. */
-function holdFor(list: UnsentList): Hold {
-  return isForUnknownFolder(list.folder)
-    ? { why: whyUnsent(list), isFault: true }
-    : { why: `the pool has different content, and the local file was ${whyUnsent(list)}` };
 }

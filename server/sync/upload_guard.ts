@@ -1,8 +1,9 @@
 // Decides whether a local file or folder may be sent to the pool. A plan can be hours old when one
 // of its steps runs, so these checks do not trust it: they read the disk and the current state.
 //
-// Invariant: every upload and every move in the pool calls requireSendable() immediately before its
-// request. A refusal changes nothing, and makes sync scan the name and plan it again.
+// Invariant: every upload and every move in the pool calls requireSendable() immediately before it
+// starts. An upload calls isExcluded() again before it is committed. A refusal changes nothing, and
+// makes sync scan the name and plan it again.
 
 import { isInAny } from "../../shared/sync/folder_selection.ts";
 import { foldersAbove, isFolder, type Step } from "../../shared/sync/sides.ts";

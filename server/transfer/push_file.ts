@@ -46,8 +46,8 @@ const attemptsMax = 3;
 interface UploadGuard {
   /** Called before each request that names the content, and each time that the file is opened. */
   beforeSending(): void;
-  /** Called before the last piece of a file that is read in several pieces. */
-  beforeLastBytes(): void;
+  /** Called before the request that stores the file, and before its last piece is sent. */
+  beforeCommit(): void;
 }
 
 /** How one file is pushed. */
@@ -139,6 +139,7 @@ export async function pushFile(
   const stored = await client.files.put(name, content, {
     ...options,
     batch,
+    beforeCommit: guard?.beforeCommit,
     encrypt,
     chunkSize,
     partBytes,
@@ -227,7 +228,7 @@ async function* readFile(
     guard?.beforeSending();
     let done = 0;
     for await (const piece of readSteady(local, growth)) {
-      if (done > 0 && done + piece.length === local.size) guard?.beforeLastBytes();
+      if (done > 0 && done + piece.length === local.size) guard?.beforeCommit();
       done += piece.length;
       yield piece;
     }

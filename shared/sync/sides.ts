@@ -53,8 +53,8 @@ export interface CommonFile extends Content, FileIdentity {
   /** Nobody watched the name for a while, so its absence on one side is no deletion. */
   readonly wasIgnored?: boolean | undefined;
   /**
-   * True if the local file may have been removed to free space. That excuses only its local
-   * absence: `wasIgnored` is set while the file is missing, and a file that stayed syncs as usual.
+   * True if the local file may have been removed to free space. If it is missing, `wasIgnored` is
+   * set, so that the pool's file is not deleted. If it is still there, it syncs as usual.
    */
   readonly isFreed?: boolean | undefined;
   /** True if the transfer has already flushed the file's content. It is not stored. */

@@ -67,6 +67,7 @@ Deno.test("a clone that keeps its machine ID is recognized by its name and adapt
     assert.equal(await countAfterSync("desktop", "aa:01"), 1);
     assert.equal(await countAfterSync("dhcp-17", "aa:01"), 1);
     assert.equal(await countAfterSync("desktop", "aa:02"), 1);
+    assert.equal(await countAfterSync("sync-7d4b9c6f5-x2kqz", "aa:04"), 1);
     assert.equal(await countAfterSync("laptop", "aa:02"), 2);
     assert.equal(await countAfterSync("laptop", "aa:03"), 2);
   }));

@@ -88,6 +88,8 @@ export interface PutOptions extends WriteOptions {
    * which is much faster for many files. It does nothing with `encrypt` or `signal`.
    */
   readonly batch?: boolean | undefined;
+  /** Called just before the request that stores the file. It cancels the upload by throwing. */
+  readonly beforeCommit?: (() => void) | undefined;
   /** A larger file is sent in parts of this size, in whole MiB. Default: 16 MiB. */
   readonly partBytes?: number | undefined;
   /**
@@ -195,6 +197,7 @@ export class Files {
       query: { "chunk-size": chunkSize },
       sent: { body, onProgress, partBytes, key, usesBase: encrypt === undefined },
       batched: isBatched ? content : undefined,
+      beforeCommit: options.beforeCommit,
     });
     const info = await this.#infoOf(answer);
     if (isBatched) onProgress?.({ done: content.length, total: content.length });
@@ -423,7 +426,7 @@ export class Files {
     name: string,
     { replicas, need, onlyIf, unlessRenamed, signal, patienceMs, onWait, mtime, mode, operation }:
       WriteOptions,
-    { query, sent, batched }: {
+    { query, sent, batched, beforeCommit }: Pick<PutOptions, "beforeCommit"> & {
       readonly query: Readonly<Record<string, string | undefined>>;
       readonly sent?: Pick<LargeUpload, "body" | "onProgress" | "partBytes" | "key" | "usesBase">;
       /** The content, if it may share a request. */
@@ -441,11 +444,12 @@ export class Files {
     const hidden = await this.#hidden(name, rules);
     const call = { signal, patienceMs, onWait };
     const sendAlone = async (more: Ask) => {
+      beforeCommit?.();
       const path = `/api/files/${encodeName(hidden)}?${new URLSearchParams(given)}`;
       const ask = { ...sent && { body: sent.body, onSent: sent.onProgress }, ...call, ...more };
       return (await this.#connection.askJson("PUT", path, ask)).value;
     };
-    const upload = { name: hidden, query: Object.fromEntries(given), headers };
+    const upload = { name: hidden, query: Object.fromEntries(given), headers, beforeCommit };
     const sendWhole = (body: SentBody) => sendAlone({ headers, body });
     const infoPath = `/api/files/${encodeName(hidden)}?view=info&copies=estimate`;
     const answer = batched

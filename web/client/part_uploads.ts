@@ -101,6 +101,8 @@ export interface LargeUpload extends CallOptions {
   readonly onProgress: Progress | undefined;
   /** Sends the file in a single request, and gives the answer's JSON. */
   readonly sendWhole: (body: SentBody) => Promise<unknown>;
+  /** Called before the parts are joined. It cancels the upload by throwing. */
+  readonly beforeCommit?: (() => void) | undefined;
   /** Whether to skip the blocks that the replaced version has. */
   readonly usesBase?: boolean;
   /** Retries the first request too. Without it, a node that is down fails the upload at once. */
@@ -358,6 +360,7 @@ export class PartUploads {
     upload: LargeUpload,
     { begun, cids }: { readonly begun: Begun; readonly cids: readonly string[] },
   ): Promise<unknown> {
+    upload.beforeCommit?.();
     const path = `${begun.path}?${new URLSearchParams(upload.query)}`;
     const request = {
       json: { parts: cids },

@@ -37,6 +37,8 @@ export interface SmallUpload extends Omit<BatchedFile, "size"> {
   readonly bytes: Uint8Array;
   /** Cancels it, unless its batch is already being sent. */
   readonly signal?: AbortSignal | undefined;
+  /** Called before its batch is sent. It cancels the upload by throwing. */
+  readonly beforeCommit?: (() => void) | undefined;
   /** Sends it by a request of its own, and gives the answer's JSON. */
   readonly sendAlone: (ask: Pick<Ask, "headers" | "doubt" | "patienceMs">) => Promise<unknown>;
 }
@@ -104,8 +106,17 @@ export class UploadBatches {
   }
 
   /** Never rejects: each upload gets its result or its error. */
-  async #run(uploads: readonly Waiting[]): Promise<void> {
-    if (uploads.length === 1 || performance.now() < this.#pausedUntil) {
+  async #run(taken: readonly Waiting[]): Promise<void> {
+    const uploads = taken.filter(({ beforeCommit, reject }) => {
+      try {
+        beforeCommit?.();
+        return true;
+      } catch (error) {
+        reject(error);
+        return false;
+      }
+    });
+    if (uploads.length <= 1 || performance.now() < this.#pausedUntil) {
       return uploads.forEach((upload) => this.#sendAlone(upload, undefined));
     }
     this.#running++;

@@ -2,8 +2,6 @@
 // before an ignore file is changed, each folder below it gets a list of its ignored names. What
 // is in such a list is not sent. The list is no part of the state of `sync`: it must outlast
 // --reset, move with its folder, count for `upload -r`, and be easy to edit.
-//
-// `sync` also lists the unsent files of a folder that it no longer recognizes in the pool.
 
 import { join } from "node:path";
 import { decodeLines, readStart } from "../../platform/disk/text_file.ts";
@@ -15,9 +13,6 @@ export const unsentListName = ".skyring-unsent";
 
 const heading = "# These were ignored until another computer changed the patterns, and are not " +
   "sent.\n# Delete a line to send that file or folder.\n";
-
-const unknownFolderHeading = "# The pool's folder of this name may be a different one now, so " +
-  "these are not sent.\n# Check who can read it, and delete a line to send that file.\n";
 
 /** The list of one folder. */
 export interface UnsentList {
@@ -38,31 +33,16 @@ export function readUnsent(folder: string): string[] {
 }
 
 /** Replaces the list of a folder, or without names removes it. @throws the system's error */
-export function writeUnsent(
-  folder: string,
-  names: readonly string[],
-  { isFolderUnknown = isForUnknownFolder(folder) } = {},
-): void {
+export function writeUnsent(folder: string, names: readonly string[]): void {
   const path = join(folder, unsentListName);
   // The pool takes no name with a line end.
   const lines = names.filter((name) => !/[\r\n]/.test(name)).map((name) => `/${name}\n`);
-  const start = isFolderUnknown ? unknownFolderHeading : heading;
-  if (lines.length > 0) replaceText(path, start + [...new Set(lines)].join(""));
+  if (lines.length > 0) replaceText(path, heading + [...new Set(lines)].join(""));
   else removeFiles(path);
 }
 
 /** Why the names of a list stay here, and how to send them. */
 export function whyUnsent({ folder }: UnsentList): string {
-  const why = isForUnknownFolder(folder)
-    ? "withheld because its folder may have been replaced in the pool, and may have other readers"
-    : "ignored until another computer changed the patterns";
-  return `${why}; to send it, delete its line in ${join(folder, unsentListName)}`;
-}
-
-/** Whether a folder has a list because sync could not recognize the folder in the pool. */
-export function isForUnknownFolder(folder: string): boolean {
-  const path = join(folder, unsentListName);
-  if (infoAt(path)?.isFile !== true) return false;
-  const [first] = decodeLines(readStart(path, unknownFolderHeading.length));
-  return first === unknownFolderHeading.split("\n")[0];
+  return "ignored until another computer changed the patterns; to send it, delete its line in " +
+    join(folder, unsentListName);
 }

@@ -10,6 +10,8 @@ import { onDisk, type Place } from "./user.ts";
 
 /** A folder cannot take a name if a share would then apply to other files, even deleted ones. */
 const takenName = /home\/(.+?): it was renamed .*(name is taken|only an admin can move)/;
+/** The reasons for which a pass may fail while a node is down. */
+const outageError = /not respond|not ready|is starting|quorum|cursor keeps expiring|connection/;
 
 interface Setup {
   readonly name: string;
@@ -37,7 +39,7 @@ export class Computer {
   intercept: ((event: string) => Response | undefined) | undefined;
   /** Makes the node reject the next cursor with which a pass reads the feed. */
   isCursorExpired = false;
-  /** Removes the parameters that a node of 0.8.0 would ignore. */
+  /** Imitates nodes of 0.8.0, which replay no renames and report no operation IDs. */
   hasOldNodes = false;
   /** The questions that the user confirms. No simulated pool is rolled back. */
   agreesTo = /Delete or replace/;
@@ -94,7 +96,7 @@ export class Computer {
       if (taken !== undefined) this.takenNames.add(taken);
       const isFailure = /trying again|internal error|is damaged/.test(text);
       const isOutage = text.includes("Cannot reach") ||
-        ledger.world.now < ledger.outageUntil && !/internal error|is damaged/.test(text);
+        ledger.world.now < ledger.outageUntil && outageError.test(text);
       ledger.check("error", !isFailure || isOutage, text);
     };
     const words = ["sync", "--force", ...flags, root, syncsAll ? "--all" : poolFolder];
@@ -176,7 +178,7 @@ export class Computer {
       ledger.trace(`${name} has an expired cursor`);
       url.searchParams.set("cursor", "expired");
     }
-    for (const key of this.hasOldNodes ? ["replay", "checkpoint"] : []) {
+    for (const key of this.hasOldNodes ? ["replay", "checkpoint", "version"] : []) {
       url.searchParams.delete(key);
     }
     if (!ledger.allowsTransfers && init.body) {
@@ -204,6 +206,9 @@ export class Computer {
     init.signal?.throwIfAborted();
     travel();
     if (!ledger.allowsTransfers) await inspect(response.clone());
+    if (this.hasOldNodes && url.searchParams.get("view") === "versions" && response.ok) {
+      return Response.json({ ...await response.json(), operations: undefined });
+    }
     return this.intercept?.(event) ?? response;
   }
 }

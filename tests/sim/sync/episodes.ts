@@ -1,11 +1,11 @@
-// Rare events that start from a settled office: a long absence, and the loss of a file's blocks.
+// Rare events that start from a settled office, such as a long absence or the loss of blocks.
 
-import { parentFolder } from "../../../shared/sync/sides.ts";
+import { isFolder, parentFolder } from "../../../shared/sync/sides.ts";
 import { selectEverything } from "./choices.ts";
 import { poolFolder } from "./ledger.ts";
 import { type Office, settle } from "./office.ts";
 import { loseBlocks, skipDays } from "./pool_faults.ts";
-import { act, allActs, recording } from "./user.ts";
+import { act, allActs, ignoreFile, nestedPattern, recording } from "./user.ts";
 
 /** The computers are off for months, with unsent edits, while the colleague keeps working. */
 export async function playAbsence(office: Office): Promise<void> {
@@ -31,7 +31,7 @@ export async function returnAfterMonths(office: Office, change: () => Promise<vo
   const before = await readTexts();
   await change();
   const discarded = before.difference(await readTexts());
-  await skipDays(office, 45 + prng.int(300));
+  await skipDays(office, 45 + prng.int(400));
   for (const computer of computers) {
     // A busy pool has trimmed its change log by now.
     const expires = prng.chance(0.7);
@@ -64,5 +64,26 @@ export async function playLostBlocks(office: Office): Promise<void> {
   ledger.check("loss", computer.place.contents().get(name) === text, `${text} was freed`);
   ledger.wanted.add(text);
   recording(ledger, computer.place).rename([name, `${folder}g`]);
+  await settle(office);
+}
+
+/** A user excludes a new file during a pass, at the latest after its upload has been planned. */
+export async function playLatePattern(office: Office): Promise<void> {
+  const { ledger, ledger: { world: { prng } }, computers } = office;
+  const computer = prng.pick(computers);
+  const user = recording(ledger, computer.place);
+  const folder = `${prng.pick([...computer.place.contents().keys()].filter(isFolder))}late/`;
+  ledger.count("late pattern");
+  user.write(`${folder}late.env.key`, ledger.newText("ignored", { isLarge: prng.chance(0.3) }));
+  const exclude = () => {
+    computer.onEvent = undefined;
+    user.write(folder + ignoreFile, nestedPattern);
+  };
+  computer.onEvent = (event) => {
+    if (/fsync .*late\.env/.test(event) || prng.chance(0.02)) exclude();
+  };
+  await computer.sync("--once");
+  // A parent folder's pattern may have excluded the file already.
+  if (computer.onEvent !== undefined) exclude();
   await settle(office);
 }

@@ -116,12 +116,30 @@ export const gapScenarios: Scenarios = {
     });
     computer.isCursorExpired = true;
     await skipDays(office, 400);
-    for (let pass = 0; pass < 2; pass++) {
-      const { code, text: output } = await computer.sync("--once");
-      ledger.check("audience", !ledger.stored.has(text), "a file went to an unknown folder");
-      ledger.check("state", code !== 0 && output.includes("b/x/new: withheld"), output);
-    }
-    computer.place.remove("b/x/.skyring-unsent");
+    await computer.sync("--once");
+    expectFiles(computer, "b/x/", ["b/x/other"]);
+  },
+  async "renamed-emptied-and-replaced"({ ledger, computer, user, colleague }) {
+    user.write("b/x/f", ledger.newText("secret"));
+    await colleague(({ rename }) => rename(["b/x/", "c/z/"]));
+    await colleague(({ remove, write }) => {
+      remove("c/z/");
+      write("b/x/other", ledger.newText("public"));
+    });
+    computer.isCursorExpired = true;
+    await computer.sync("--once");
+    expectFiles(computer, "b/x/", ["b/x/other"]);
+  },
+  async "freed-moved-out-and-replaced"({ office, ledger, computer, user, colleague }) {
+    user.write("b/x/f", ledger.newText("secret"));
+    await computer.sync("--once", "--free=home/b/x");
+    const { files } = office.colleague.client;
+    await files.move("home/b/x/", "elsewhere/x/", { confirm: true });
+    await computer.sync("--once");
+    await colleague(({ write }) => write("b/x/other", ledger.newText("public")));
+    await selectEverything(office);
+    expectFiles(computer, "b/x/", ["b/x/other"]);
+    await files.move("elsewhere/x/", "home/c/z/", { confirm: true });
   },
 };
 

@@ -18,6 +18,14 @@ export const guardScenarios: Scenarios = {
       user.write(`b/${ignoreFile}`, pattern);
     });
   },
+  async "pattern-added-before-parts-are-joined"({ ledger, computer, user }) {
+    user.remove(ignoreFile);
+    user.write("b/x/1.env", ledger.newText("ignored", { isLarge: true }));
+    computer.stall = (event) => {
+      if (/^response to PUT .api.parts.*\/3$/.test(event)) user.write(`b/${ignoreFile}`, pattern);
+    };
+    await computer.sync("--once", "--part-size=1MiB");
+  },
   async "move-into-share-taken-back"({ ledger, computer, user }) {
     user.rename(["b/x/y/", "a/y/"]);
     // Sync commits its intent to rename just before it sends the request.

@@ -14,7 +14,7 @@ import { differenceOf, type Office, openOffice, settle } from "./office.ts";
 import { playScenario } from "./scenarios.ts";
 import { act, allActs, chainActs, mirrored, type Place, renameActs } from "./user.ts";
 import { chooseRandomly, selectEverything, selectPartOfShare, shrinkDisk } from "./choices.ts";
-import { playAbsence, playLostBlocks } from "./episodes.ts";
+import { playAbsence, playLatePattern, playLostBlocks } from "./episodes.ts";
 import { failNode } from "./pool_faults.ts";
 
 interface Options {
@@ -86,6 +86,10 @@ export async function simulateSync(seed: number, options: Options = {}): Promise
 
 async function playPhases(office: Office): Promise<void> {
   const { ledger, ledger: { world: { prng } }, computers, colleague } = office;
+  if (prng.chance(0.2)) {
+    ledger.count("old nodes");
+    for (const computer of computers) computer.hasOldNodes = true;
+  }
   for (let phase = 0; phase < 2; phase++) {
     const kind = ledger.isHarsh
       ? "all users"
@@ -120,6 +124,7 @@ async function playPhases(office: Office): Promise<void> {
     await settle(office);
   }
   for (const computer of computers) computer.onEvent = undefined;
+  if (ledger.isHarsh || prng.chance(0.3)) await playLatePattern(office);
   if (ledger.isHarsh || prng.chance(0.3)) await playAbsence(office);
   if (ledger.isHarsh || prng.chance(0.2)) await playLostBlocks(office);
 }

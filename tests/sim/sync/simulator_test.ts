@@ -18,6 +18,7 @@ const randomEvents = [
   "outage",
   "long absence",
   "lost blocks",
+  "late pattern",
   "nested ignore file",
   "local ignore edit",
 ];

@@ -17,7 +17,7 @@ export interface Place {
   rename(...pairs: readonly (readonly [string, string])[]): void;
   /** Deletes files, then writes their contents under new names, as unpacking an archive does. */
   recreate(...pairs: readonly (readonly [string, string])[]): void;
-  /** Makes all earlier changes survive a power failure. */
+  /** Makes this user's earlier changes survive a power failure. */
   flush(): void;
 }
 
@@ -75,8 +75,11 @@ export function isIgnored(name: string): boolean {
 /** The files below `root`. Like most programs, the user's never flush what they write. */
 export function onDisk(machine: Machine, root: string): Place {
   let process = machine.spawn();
-  const run = (action: () => void) =>
-    (process = process.isAlive ? process : machine.spawn()).run(action);
+  const flushes: (() => void)[] = [];
+  const run = (action: () => void) => {
+    if (!process.isAlive) process = machine.spawn();
+    flushes.push(machine.disk.track(() => process.run(action)));
+  };
   const path = (name: string) => bare(`${root}/${name}`);
   const makeParent = (name: string) =>
     Deno.mkdirSync(path(parentFolder(name)), { recursive: true });
@@ -89,7 +92,7 @@ export function onDisk(machine: Machine, root: string): Place {
     });
   return {
     owner: machine.name,
-    flush: () => machine.disk.flushAll(),
+    flush: () => flushes.splice(0).forEach((flush) => flush()),
     contents: () => new Map(walk("").sort()),
     write: (name, text) =>
       run(() => {

@@ -114,6 +114,14 @@ export class Disk {
     this.#keep(new Set(this.#unflushed));
   }
 
+  /** Runs `action`. @returns a function that makes the changes of that action durable */
+  track(action: () => void): () => void {
+    const earlier = new Set(this.#unflushed);
+    action();
+    const changes = new Set(this.#unflushed).difference(earlier);
+    return () => this.#keep(changes);
+  }
+
   /** Makes changes durable, together with the earlier ones without which they are impossible. */
   #keep(changes: Set<Change>): void {
     const kept: Change[] = [];

@@ -53,7 +53,7 @@ export function decodeChangeCursor(text: string, signer: CursorSigner): ChangeCu
   return cursor;
 }
 
-/** Encodes the time from which renames can be replayed. Unlike a cursor, it suits every node. */
+/** Encodes the time from which renames can be replayed. Any node accepts the result. */
 export function encodeCheckpoint(since: number, { key, scope }: CursorSigner): string {
   return `${since}.${sign(`renames\n${since}\n${scope}`, key).slice(0, signatureLength)}`;
 }

@@ -172,6 +172,11 @@ Deno.test("sync skips a file server's recycle bins, except for those that it has
     change(root, "new/#recycle/c", "c");
     await sync();
     assert.deepEqual(storedNames(bench), ["a", "b", "c"].map((one) => `nas/last/#recycle/${one}`));
+    await bench.run("sync", "--once", "--deselect", "nas/last", "nas");
+    Deno.removeSync(join(root, "last"), { recursive: true });
+    await sync();
+    await bench.run("sync", "--once", "--select", "nas/last", "nas");
+    assert.equal(textsOf(root)["last/#recycle/a"], "a");
   }));
 
 Deno.test("a full disk has no space, unless macOS can purge some", async () => {

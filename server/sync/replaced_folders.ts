@@ -1,0 +1,53 @@
+// Protects the unsent files of a folder whose rename sync may have missed, or could not follow. If
+// the pool now has an unrelated folder of that name, other people may be able to read it. The local
+// folder then becomes a conflict copy, as if the other one had been renamed to its name.
+
+import { isInAny } from "../../shared/sync/folder_selection.ts";
+import { unsentFilesIn } from "./deselected_folders.ts";
+import { conditions, rangeOf } from "./state_database.ts";
+import type { SyncState } from "./sync_state.ts";
+
+/** Remembers those of these folders that are no longer recognizable in the pool. */
+export function doubtFolders(state: SyncState, names: readonly string[]): void {
+  // With encrypted names, the pool renames no folders.
+  if (state.hidesNames) return;
+  const unknown = names.filter((name) =>
+    state.database.folders.get(name)?.isInPool && !isRecognized(state, name)
+  );
+  state.doubtedFolders = [...new Set([...state.doubtedFolders, ...unknown])].sort();
+}
+
+/**
+ * Queues a conflict name for each doubted folder whose name is taken. Call it after all other
+ * renames, when local and remote names correspond. @returns whether it queued any
+ */
+export function queueReplacedFolders(state: SyncState): boolean {
+  const { database, deselected } = state;
+  const replaced: string[] = [];
+  for (const name of state.doubtedFolders.splice(0)) {
+    if (!database.local.has(name) || isInAny(name, replaced) || isRecognized(state, name)) continue;
+    const isDeselected = isInAny(name, deselected);
+    if (!database.remote.hasWithin(name)) {
+      // A selected folder claims its free name at once. A deselected one can still lose it.
+      if (isDeselected) state.doubtedFolders.push(name);
+    } else if (isDeselected || unsentFilesIn(database, name).length > 0) replaced.push(name);
+  }
+  for (const to of replaced) state.renames.push({ from: null, to, isCommitted: true, activeAt: 0 });
+  return replaced.length > 0;
+}
+
+/** Whether the pool's folder of this name still has a file that sync has seen in it. */
+function isRecognized(
+  { database: { remote, synced }, filesBeforeGap }: SyncState,
+  folder: string,
+): boolean {
+  const hasSyncedFile = synced.names(
+    `name >= ?1 AND name < ?2 AND (${conditions.isUntouched} OR EXISTS (
+      SELECT 1 FROM remote WHERE id = synced.id AND +name >= ?1 AND +name < ?2)) LIMIT 1`,
+    ...rangeOf(folder),
+  ).length > 0;
+  return hasSyncedFile ||
+    filesBeforeGap.some(({ name, modifiedAt }) =>
+      name.startsWith(folder) && remote.get(name)?.modifiedAt === modifiedAt
+    );
+}
