@@ -30,8 +30,8 @@ export async function askAboutVanished(
   if (names.length === 0) return undefined;
   const text =
     `The pool no longer has the synced content of ${formatCount(names.length, "file")} ` +
-    `in ${folder}/: ${someOf(names)}. Either someone deleted or replaced that content and it has ` +
-    "left the trash, or the pool was rolled back";
+    `in ${folder}/: ${someOf(names)}. Either someone moved, deleted or replaced that content ` +
+    "and it is not in the trash, or the pool was rolled back";
   const agrees = (question: string) => questions.confirms(context, `${text}. ${question}`);
   const answer = await questions.ask({ kind: "rollback", text, names, choices }, async () => {
     if (await agrees("Delete or replace the local files, which may be the last copies?")) {

@@ -37,7 +37,7 @@ export function holdUnconfirmed({ state }: Pass, { here, there, held }: Listing)
 }
 
 /**
- * Asks whether to upload those files. It never offers to delete them, since no other copy may exist.
+ * Asks whether to upload those files. It never offers to delete them, as no other copy may exist.
  * @returns "answered" if the files must be planned again, or the failure to report while they wait
  */
 export async function askAboutUnconfirmed(

@@ -68,7 +68,7 @@ Deno.test("sync deletes nothing when its folder has another name, here or in the
       for (const name of ["a", "b", "empty"]) {
         await bench.pool.remove(`shared/${name}`, { renamed: { to: `Post/${name}` } });
       }
-      await bench.run("sync", "--once", "two", "shared");
+      await assert.rejects(bench.run("sync", "--once", "two", "shared"), /content of 3 files/);
       assert.deepEqual(textsOf(bench.two), { a: "1", b: "2", empty: "" });
     });
   }

@@ -48,6 +48,7 @@ async function shiftWrite({ pool }: Bench, { name, ms }: { name: string; ms: num
 Deno.test("sync sends again what the pool has lost when it was put back to a snapshot", () =>
   inStep(async (bench) => {
     const { one, two, pool } = bench;
+    await shiftWrite(bench, { name: "shared/edited", ms: -1 });
     const putBack = pool.snapshot();
     const blocks = () => pool.ports.store.list(undefined, 100).map(({ cid }) => cid);
     const held = blocks();
@@ -156,7 +157,10 @@ Deno.test("sync brings back no file that was deleted on purpose", async () => {
 
 Deno.test("sync asks before it uploads a folder whose files were all purged", () =>
   inStep(async (bench) => {
-    for (const name of storedNames(bench)) await bench.pool.remove(name, { moved: true });
+    for (const name of storedNames(bench)) {
+      const stamp = [(await bench.pool.stat(name)).modifiedAt + 1, 0];
+      await bench.pool.write(name, { deleted: true, body: new Uint8Array(0), stamp });
+    }
     await bench.pool.lose();
     await assert.rejects(bench.run("sync", "--once", "one", "shared"), /content of 2 files/);
     bench.answers.push("y");
