@@ -1,0 +1,35 @@
+// This release and the previous one take turns syncing one folder with a node of the previous one.
+
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import { NodePool } from "../e2e/node_pool.ts";
+import { needing } from "../gate/needs.ts";
+import { cliOf, lastRelease, presentProgram, programOf } from "./releases.ts";
+import { change, textsOf } from "../unit/server/sync/synced_folders.ts";
+
+Deno.test({
+  ...needing(["git"], "sync works with a node and a state of the last release"),
+  async fn() {
+    const old = await programOf(lastRelease);
+    await NodePool.with({ nodes: 1, program: old }, async (pool) => {
+      const node = pool.node(0);
+      const user = { url: node.url, folder: join(pool.folder, "home") };
+      const root = join(user.folder, "team");
+      const sync = (program, ...flags) => cliOf(program, user)("sync", "--once", "team", ...flags);
+      for (const name of ["edited", "deleted", "old/a", "video/a"]) change(root, name, name);
+      await sync(old);
+
+      change(root, "edited", "second");
+      change(root, "old/unsent", "unsent");
+      await node.json("/api/files/team/deleted", { method: "DELETE" });
+      await cliOf(old, user)("mv", "team/old/", "team/new/");
+      await sync(presentProgram, "--free", "team/video");
+      const kept = { "edited": "second", "new/a": "old/a", "new/unsent": "unsent" };
+      assert.deepEqual(textsOf(root), kept);
+
+      await sync(old, "--select", "team/video");
+      assert.deepEqual(textsOf(root), { ...kept, "video/a": "video/a" });
+      assert.match(await sync(presentProgram, "--json"), /"changes":0/);
+    });
+  },
+});
