@@ -92,15 +92,32 @@ export async function lastingAttachments(
   return [...lines.map(attachmentLine), ...info?.hasHidden ? [hiddenText] : []];
 }
 
-/** After a restore, lists the links and shares in a folder that it has not resumed. */
-export async function warnOfPaused({ client, terminal }: Command, folder: string): Promise<void> {
-  if (!folder.endsWith("/")) return;
-  const { paused = [] } = await ifKnown(client.folders.info(folder)) ?? {};
+/** The paused links and shares in a folder; none if the name is that of a file. */
+export async function readPaused(
+  { client }: Command,
+  folder: string,
+): Promise<readonly FolderAttachment[]> {
+  return folder.endsWith("/") ? (await ifKnown(client.folders.info(folder)))?.paused ?? [] : [];
+}
+
+/** After a restore, reports which of the links and shares that were paused `before` it are back. */
+export async function reportPaused(
+  command: Command,
+  folder: string,
+  { before }: { readonly before: readonly FolderAttachment[] },
+): Promise<void> {
+  const { client, terminal } = command;
+  const paused = await readPaused(command, folder);
+  const resumed = new Set(before.map(attachmentLine)).difference(
+    new Set(paused.map(attachmentLine)),
+  );
+  for (const line of resumed) terminal.remark(`resumed: ${line}`);
   for (const [name, items] of Map.groupBy(paused, (item) => item.folder)) {
     if (!(await ifKnown(client.folders.info(name)))?.files) continue;
     for (const item of items) terminal.warn(`still paused: ${attachmentLine(item)}`);
     terminal.warn(
-      `${name} has had other files since it was deleted; to share those too, run ` +
+      `${name} has had other files since it was deleted; to share those too, ` +
+        "including any in its trash, run " +
         shellCommand("share --resume", [name]),
     );
   }

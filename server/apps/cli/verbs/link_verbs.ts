@@ -131,6 +131,9 @@ async function resume({ client, terminal, args: { flags, operands } }: Command):
   if (others.length > 0) throw misuse("Cannot use --resume with more than one folder");
   const resumed = await client.folders.resumeAccess(folder);
   for (const item of resumed) terminal.say(`resumed: ${attachmentLine(item)}`);
+  if (resumed.some(({ kind }) => kind !== "link")) {
+    terminal.warn("these users can also read the folder's trash");
+  }
   terminal.give({ resumed });
   const { name, paused = [] } = await client.folders.info(folder);
   const left = paused.filter((item) => item.folder === name).map(({ text }) => text);

@@ -30,7 +30,7 @@ import { agrees } from "../../../command/question.ts";
 import { checkedName } from "../../../command/remote_file.ts";
 import { timeText } from "../../../command/terminal.ts";
 import { shellCommand, shellWord } from "../../../../shared/base/shell.ts";
-import { warnOfPaused } from "../../../command/folder_reports.ts";
+import { readPaused, reportPaused } from "../../../command/folder_reports.ts";
 
 /** A plan shows so many names of the files that come back, and so many of the others. */
 const [restoredNamesShown, otherNamesShown] = [5, 20];
@@ -145,6 +145,7 @@ export async function restoreFolder(command: Command, asked: PastFolder): Promis
       : "";
     throw new CliFailure(exitCodes.failed, `Nothing was restored${advice}`);
   }
+  const paused = await readPaused(command, folder);
   const progress = startProgress({ label: "begins", total: undefined, terminal, now });
   const onProgress = ({ done, total }: { readonly done: number; readonly total: number }) =>
     progress.label(`${whole(done)} of ${counted(total, "file")}`);
@@ -159,7 +160,7 @@ export async function restoreFolder(command: Command, asked: PastFolder): Promis
       throw new CliFailure(exitCodes.interrupted, "Interrupted; the restore continues on the node");
     }).finally(progress.end);
   terminal.report(job.note, { plan, job: job.id });
-  await warnOfPaused(command, folder);
+  await reportPaused(command, folder, { before: paused });
   await printUndo(command, { folder, ...job });
   // Without a hold, versions may have been given up since the first plan.
   requireNoHoles(await client.files.undo.plan(folder, asked.at, { by }));

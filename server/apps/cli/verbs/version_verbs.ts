@@ -27,7 +27,7 @@ import { checkedName, incompleteListing } from "../../../command/remote_file.ts"
 import { timeText } from "../../../command/terminal.ts";
 import { pastFolderOf } from "../../../command/past_folder.ts";
 import { restoreFolder } from "./undo_verbs.ts";
-import { warnOfPaused } from "../../../command/folder_reports.ts";
+import { readPaused, reportPaused } from "../../../command/folder_reports.ts";
 
 const yesAdvice = "use --yes to accept the warnings";
 
@@ -240,6 +240,7 @@ async function restoreBelow(
       command,
       (options) => client.files.trash.restore(folder, { ...options, confirm, operation }),
     );
+  const paused = await readPaused(command, folder);
   let done = await restoreAll(command.args.flags.has("yes"));
   const { obstacles, unconfirmed: { length } = [] } = done;
   if (
@@ -249,7 +250,7 @@ async function restoreBelow(
     done = { ...rest, files: done.files + rest.files, bytes: done.bytes + rest.bytes };
   }
   terminal.report(`restored ${formatCount(done.files, "file")}, ${formatSize(done.bytes)}`, done);
-  await warnOfPaused(command, folder);
+  await reportPaused(command, folder, { before: paused });
   const unconfirmed = new Set(done.unconfirmed);
   for (const name of done.taken.filter((name) => !unconfirmed.has(name))) {
     terminal.remark(
