@@ -67,6 +67,12 @@ export async function pauseAbsentFolders(pass: Pass): Promise<void> {
       .find((at) => at >= absent.since - clockTickMs) ?? Date.now();
     if (absentUntil - absent.since >= graceMs) await pauseInPool(pass, absent);
     else if (local === undefined) continue;
+    else {
+      pass.remarks.add(
+        `${pass.folder}/${absent.name} was created again within ${graceMinutes} minutes, so its ` +
+          "links and shares apply to the new files",
+      );
+    }
     state.absentFolders = state.absentFolders.filter((other) => other !== absent);
   }
 }

@@ -23,7 +23,7 @@ import {
   takenInPool,
 } from "./local_folders.ts";
 import { queueMissedRenames } from "./missed_renames.ts";
-import { doubtFolders, queueReplacedFolders } from "./replaced_folders.ts";
+import { doubtFolders, doubtRefilledFolders, queueReplacedFolders } from "./replaced_folders.ts";
 import { conditions, rangeOf, type StateDatabase, within } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import { isStalled, type PoolRename } from "./sync_state.ts";
@@ -37,11 +37,14 @@ const { isUntouched } = conditions;
 /** Applies the pool's finished folder renames locally. @returns whether it applied any */
 export async function followPoolRenames(pass: Pass): Promise<boolean> {
   const { state, scanner } = pass;
+  let hasCheckedRefills = false;
   for (let races = 0, hasApplied = false;;) {
     const next = state.renames.find(({ isCommitted }) => isCommitted);
     if (next === undefined) {
       if (state.hasFeedGap && await queueMissedRenames(pass)) continue;
       state.renames = state.renames.filter((one) => !isStalled(one));
+      if (!hasCheckedRefills) await doubtRefilledFolders(pass);
+      hasCheckedRefills = true;
       if (!state.hasFeedGap && queueReplacedFolders(state)) continue;
       return hasApplied;
     }

@@ -1,10 +1,14 @@
-// Protects the unsent files of a folder whose rename sync may have missed, or could not follow. If
+// Protects the unsent files of a folder that was deleted, or moved where sync cannot follow. If
 // the pool now has an unrelated folder of that name, other people may be able to read it. The local
 // folder then becomes a conflict copy, as if the other one had been renamed to its name.
 
+import { opensFolder } from "../../shared/jobs/folders/attachment.ts";
 import { isInAny } from "../../shared/sync/folder_selection.ts";
+import { foldersAround } from "../../shared/sync/sides.ts";
+import { ifKnown } from "../command/folder_reports.ts";
 import { unsentFilesIn } from "./deselected_folders.ts";
 import { conditions, rangeOf } from "./state_database.ts";
+import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
 
 /** Remembers those of these folders that are no longer recognizable in the pool. */
@@ -15,6 +19,28 @@ export function doubtFolders(state: SyncState, names: readonly string[]): void {
     state.database.folders.get(name)?.isInPool && !isRecognized(state, name)
   );
   state.doubtedFolders = [...new Set([...state.doubtedFolders, ...unknown])].sort();
+}
+
+/**
+ * Doubts the folders with unsent files whose synced files were all deleted in the pool, if they now
+ * have other files and their own access settings. Without those, they have their parent's readers.
+ */
+export async function doubtRefilledFolders({ context, folder, state }: Pass): Promise<void> {
+  const { database } = state;
+  if (state.hidesNames || state.renames.length > 0) return;
+  const deleted = database.names(
+    `SELECT min(name) AS name
+    FROM dirty CROSS JOIN synced USING (name) CROSS JOIN local USING (name)
+    WHERE name NOT IN (SELECT name FROM remote) GROUP BY rtrim(name, replace(name, '/', ''))`,
+  );
+  for (const name of foldersAround(deleted)) {
+    if (!database.remote.hasWithin(name) || isRecognized(state, name)) continue;
+    if (unsentFilesIn(database, name).length === 0) continue;
+    const whole = `${folder}/${name}`;
+    const { attached = [], hasHidden } = await ifKnown(context.client.folders.info(whole)) ?? {};
+    const isOpened = attached.some((one) => opensFolder(one) && one.folder.startsWith(whole));
+    if (isOpened || hasHidden) doubtFolders(state, [name]);
+  }
 }
 
 /**

@@ -8,11 +8,6 @@ import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { someOf } from "../command/question.ts";
 import type { Pass } from "./sync_pass.ts";
 
-const choices = [
-  { value: "upload", label: "Upload them again" },
-  { value: "discard", label: "Delete or replace the local files" },
-];
-
 /**
  * Asks about `state.vanished`. Call it after all batches, so that one question covers all files.
  * --force does not answer it, because a script that always passes it could delete the only copies.
@@ -32,16 +27,23 @@ export async function askAboutVanished(
     `The pool no longer has the synced content of ${formatCount(names.length, "file")} ` +
     `in ${folder}/: ${someOf(names)}. Either someone moved, deleted or replaced that content ` +
     "and it is not in the trash, or the pool was rolled back";
-  const agrees = (question: string) => questions.confirms(context, `${text}. ${question}`);
-  const answer = await questions.ask({ kind: "rollback", text, names, choices }, async () => {
-    if (await agrees("Delete or replace the local files, which may be the last copies?")) {
-      return "discard";
-    }
-    return await agrees("Upload the local files again?") ? "upload" : undefined;
+  const verb = names.some((name) => remote.has(name)) ? "Discard" : "Delete";
+  const discard = `${verb} the local files, which may be the last copies`;
+  const choices = [
+    { value: "upload", label: "Upload them again" },
+    { value: "discard", label: discard },
+  ];
+  const question = { kind: "rollback", text: `${text}.`, names, choices } as const;
+  const answer = await questions.ask(question, async () => {
+    const options = `You can upload the local files, ${verb.toLowerCase()} them, or decide later`;
+    if (await questions.confirms(context, `${text}. ${options}. Upload them?`)) return "upload";
+    return await questions.confirms(context, `${discard} (${someOf(names)})?`)
+      ? "discard"
+      : undefined;
   });
   if (answer === undefined) {
-    const advice = "Answer at a terminal or in the dashboard. Alternatively, delete those local " +
-      "files, or upload them again with --reset";
+    const advice = "To decide, use the dashboard, or run sync again at a terminal. In a script, " +
+      "delete those local files, or upload them again with --reset";
     return new CliFailure(exitCodes.failed, `${text}. ${advice}`);
   }
   for (const name of names) {

@@ -51,13 +51,12 @@ export async function askAboutUnconfirmed(
   const text = `The upload of ${formatCount(names.length, "file")} to ${folder}/ was interrupted ` +
     `long ago: ${someOf(names)}. Either they never arrived, or someone has deleted them since`;
   const answer = await questions.ask(
-    { kind: "upload", text, names, choices },
+    { kind: "upload", text: `${text}.`, names, choices },
     async () => await questions.confirms(context, `${text}. Upload them?`) ? "upload" : undefined,
   );
   if (answer === undefined) {
-    const advice =
-      "Answer at a terminal or in the dashboard. Alternatively, move those files out " +
-      "of the folder, or upload them with --reset";
+    const advice = "To decide, use the dashboard, or run sync again at a terminal. In a script, " +
+      "move those files out of the folder, or upload them with --reset";
     return new CliFailure(exitCodes.failed, `${text}. ${advice}`);
   }
   for (const name of state.unconfirmed.splice(0)) database.markDirty(name);

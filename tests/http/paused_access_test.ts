@@ -73,7 +73,7 @@ sharedTest("each way of restoring a folder resumes its access", async (scene) =>
     const ways = [
       (page) => submit(anna, page, "/ui/files/undo"),
       () => post(anna, "trash/restore", { prefix: "anna/" }),
-      () => run("restore", folder),
+      async () => assert.match((await run("restore", folder)).complaints, /resumed: user/),
       (_, at) => run("restore", "--force", `anna/@${at}`),
       (_, at) => run("restore", "--force", "--by", "anna", `anna/@${at}`),
       () => run("restore", `${folder}a`).then(() => run("restore", folder)),

@@ -21,7 +21,7 @@ Deno.test({
 
       change(root, "edited", "second");
       change(root, "old/unsent", "unsent");
-      await node.json("/api/files/team/deleted", { method: "DELETE" });
+      await cliOf(old, user)("rm", "team/deleted");
       await cliOf(old, user)("mv", "team/old/", "team/new/");
       await sync(presentProgram, "--free", "team/video");
       const kept = { "edited": "second", "new/a": "old/a", "new/unsent": "unsent" };

@@ -39,7 +39,8 @@ interface ReportFacts extends Overview {
 const namelessQuestions: Readonly<Record<SyncQuestion["kind"], string>> = {
   deletion: "Many files were deleted on one side.",
   restore: "A restore reverted your changes, and this computer has further changes.",
-  rollback: "Some synced files were either deleted from the pool long ago, or lost in a rollback.",
+  rollback: "Some synced files were either purged from the pool, or lost in a rollback.",
+  upload: "Some uploads were interrupted long ago, and may have been deleted since.",
   space: "A folder does not fit on the disk.",
   rename: "A folder rename needs confirmation.",
 };

@@ -43,6 +43,6 @@ export function writeUnsent(folder: string, names: readonly string[]): void {
 
 /** Why the names of a list stay here, and how to send them. */
 export function whyUnsent({ folder }: UnsentList): string {
-  return "ignored until another computer changed the patterns; to send it, delete its line in " +
-    join(folder, unsentListName);
+  return "ignored until another computer changed the patterns or renamed its folder; add a " +
+    `pattern for it, or to send it, delete its line in ${join(folder, unsentListName)}`;
 }

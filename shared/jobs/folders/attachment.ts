@@ -59,7 +59,7 @@ export function attachedWithin<Item extends Pick<Attachment, "folder">>(
 }
 
 /** Whether it lets somebody reach the files that are stored under its folder's name later. */
-export function opensFolder({ kind, id }: Pick<Attachment, "kind" | "id">): boolean {
+export function opensFolder({ kind, id }: { readonly kind: string; readonly id: string }): boolean {
   if (kind === "setting") return id === "public";
   return kind !== "file-link" && kind !== "storage-policy";
 }

@@ -42,7 +42,7 @@ export class Computer {
   /** Imitates nodes of 0.8.0, which replay no renames and report no operation IDs. */
   hasOldNodes = false;
   /** The questions that the user confirms. No simulated pool is rolled back. */
-  agreesTo = /Delete or replace/;
+  agreesTo = /may be the last copies/;
   /** The total length of the responses that have started to arrive. */
   requestedBytes = 0;
   lostEventAt = -Infinity;

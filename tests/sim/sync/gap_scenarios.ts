@@ -130,6 +130,21 @@ export const gapScenarios: Scenarios = {
     await computer.sync("--once");
     expectFiles(computer, "b/x/", ["b/x/other"]);
   },
+  async "deleted-refilled-and-shared"({ office, ledger, computer, user, colleague }) {
+    user.write("b/x/diary", ledger.newText("secret"));
+    await colleague(({ remove, write }) => {
+      remove("b/x/");
+      write("b/x/other", ledger.newText("public"));
+    });
+    const share = (access) =>
+      office.colleague.client.request("PUT", "/api/rights", {
+        json: { folder: "home/b/x/", user: "guest", access },
+      });
+    await share("read");
+    await computer.sync("--once");
+    expectFiles(computer, "b/x/", ["b/x/other"]);
+    await share("none");
+  },
   async "freed-moved-out-and-replaced"({ office, ledger, computer, user, colleague }) {
     user.write("b/x/f", ledger.newText("secret"));
     await computer.sync("--once", "--free=home/b/x");

@@ -8,16 +8,22 @@ interface Mutant extends Patch {
   readonly invariant: Invariant;
   /** The scenario in which it violates the invariant, whatever the seed. */
   readonly scenario: string;
-  /** Whether the upload guard makes this bug harmless, so that it must be disabled too. */
-  readonly isGuarded?: true;
+  /** Disables the other safeguards that would make this bug harmless. */
+  readonly also?: readonly Patch[];
 }
 
 const smallBatches = { file: "sync_pass.ts", from: "batchSize: 1_500", to: "batchSize: 6" };
 const noGuard = { file: "upload_guard.ts", from: "!isSendable", to: "false" };
+const noCommitCheck = { file: "sync_steps.ts", from: "isExcluded(round, outgoing)", to: "false" };
 const loaded = new Map<Patch, Verb>();
 
 export const syncMutants: Readonly<Record<string, Mutant>> = {
-  "trust-the-plan": { ...noGuard, invariant: "ignored", scenario: "pattern-added-after-planning" },
+  "trust-the-plan": {
+    ...noGuard,
+    also: [noCommitCheck],
+    invariant: "ignored",
+    scenario: "pattern-added-after-planning",
+  },
   "replace-unchecked": {
     file: "sync_steps.ts",
     from: "await requireContent(context, { path: sideOf(survey.here, name).path, content });",
@@ -96,6 +102,13 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     invariant: "choice",
     scenario: "deleted-after-killed-upload",
   },
+  "log-no-transfers": {
+    file: "step_runner.ts",
+    from: "log.add(step);",
+    to: "",
+    invariant: "choice",
+    scenario: "deleted-after-killed-download",
+  },
   "upload-despite-rename": {
     file: "remote_tree.ts",
     from: "return { unlessRenamed: cursor };",
@@ -109,7 +122,7 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     to: "",
     invariant: "audience",
     scenario: "swap-and-saves-during-upload",
-    isGuarded: true,
+    also: [noGuard, noCommitCheck],
   },
   "saves-wait": {
     file: "step_runner.ts",
@@ -124,11 +137,12 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     to: "",
     invariant: "audience",
     scenario: "swap-with-expired-cursor",
+    also: [{ file: "replaced_folders.ts", from: "isOpened || hasHidden", to: "false" }],
   },
   "distrust-expired-deletions": {
     file: "sync_proofs.ts",
     from: "if (!state.isUnbound && !isAllGone) return;",
-    to: "",
+    to: "state.isUnbound = true;",
     invariant: "deletion",
     scenario: "long-absence",
   },
@@ -145,7 +159,7 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     to: "",
     invariant: "ignored",
     scenario: "pattern-removed",
-    isGuarded: true,
+    also: [noGuard, noCommitCheck],
   },
   "ignore-silently": {
     file: "sync_rounds.ts",
@@ -188,7 +202,7 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     to: "open",
     invariant: "ignored",
     scenario: "pattern-added",
-    isGuarded: true,
+    also: [noGuard, noCommitCheck],
   },
   "free-nothing": {
     file: "free_space.ts",
@@ -238,7 +252,7 @@ async function syncWith(patch: Patch & Partial<Mutant>): Promise<Verb> {
       name: "sync",
       folders: ["server/sync"],
       patched: "server/sync",
-      patches: patch.isGuarded ? [patch, noGuard] : [patch],
+      patches: [patch, ...patch.also ?? []],
       files: ["server/apps/cli/verbs/sync_verb.ts"],
     });
     loaded.set(patch, (module as { syncVerb: Verb }).syncVerb);

@@ -114,7 +114,7 @@ Deno.test("sync holds files and asks if it cannot tell a deletion from a rollbac
         assert.deepEqual(textsOf(one), local);
         assert.equal(storedNames(bench).length, stored.length + 1);
       }
-      bench.answers.push(...answer === "discard" ? ["y"] : ["n", "y"]);
+      bench.answers.push(...answer === "upload" ? ["y"] : ["n", "y"]);
       await syncBoth(bench);
       assert.deepEqual(textsOf(two), textsOf(one));
       const texts = Object.values(textsOf(one));
@@ -163,7 +163,7 @@ Deno.test("sync asks before it uploads a folder whose files were all purged", ()
     }
     await bench.pool.lose();
     await assert.rejects(bench.run("sync", "--once", "one", "shared"), /content of 2 files/);
-    bench.answers.push("y");
+    bench.answers.push("n", "y");
     await bench.run("sync", "--once", "--force", "one", "shared");
     assert.deepEqual([textsOf(bench.one), storedNames(bench)], [{}, []]);
   }));
