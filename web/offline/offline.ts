@@ -1,19 +1,23 @@
 // The script for offline files. web/static/offline_loader.js loads it into dashboard pages, where
 // the list is a dialog. In the service worker's page, the list is the whole content.
 
+import { httpFilesCookie } from "../../shared/access/people/session_rules.ts";
 import { messageOf } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
 import { contentHeaders, isPlayedType, typeOfName } from "../../shared/files/media_types.ts";
 import { OfflineStore } from "../tab/offline_store.ts";
 import { blobOf, canWorkerStream } from "./file_response.ts";
 import { isMarked } from "./listing.ts";
-import { labelKeptRows, showSessionEnd } from "./page_hints.ts";
+import { describeIdleTimeout, labelKeptRows, showSessionEnd } from "./page_hints.ts";
 import { listMarkup, panelMarkup } from "./panel.ts";
-import { checkSession } from "./session.ts";
+import { checkSession, type Session } from "./session.ts";
 import { joinTabs } from "./tabs.ts";
 
 /** Tells the loader that this browser keeps files. */
 const flagKey = "skyring-offline";
+/** The selection that web/static/https_switch.js has brought from the HTTP origin. */
+const movedKey = "skyring-offline-moved";
+const yearSeconds = 365 * 86_400;
 /** Progress is reported for every block, but the list is read at most this often. */
 const renderMs = 2_000;
 
@@ -33,7 +37,7 @@ const takeOver = joinTabs(store, {
   onEmpty: uninstall,
   onReport(report) {
     if (report.t === "status") find("[role=status]").textContent = report.text;
-    if (report.t === "session") showSessionEnd(report.leftMs);
+    if (report.t === "session") showSession(report.session);
     if (report.t === "changed") updateHints().catch(showError);
     if (report.t === "changed" || Date.now() - shown.at > renderMs) render().catch(showError);
   },
@@ -47,8 +51,8 @@ if (localStorage.getItem(flagKey) !== null) void install();
 document.addEventListener("skyring-unreachable", (event) => {
   if (event instanceof CustomEvent) openInsteadOf(event.detail).catch(showError);
 });
-const handedOver = new RegExp(`(?:^|; )${flagKey}=([^;]*)`).exec(document.cookie)?.[1];
-if (handedOver === undefined) void takeOver();
+const handedOver = localStorage.getItem(movedKey);
+if (handedOver === null) void takeOver();
 else takeOver(() => adoptSelection(new URLSearchParams(handedOver))).catch(showError);
 Object.assign(globalThis, { skyringOffline: { open, removeAll: () => takeOver(uninstall) } });
 
@@ -85,7 +89,7 @@ function open(name: string, filterText = ""): void {
   showError("");
   const showFailure = (error: unknown) => showError(`Cannot keep ${name}. ${messageOf(error)}.`);
   if (name === "") render().catch(showError);
-  else takeOver(() => keep(name)).catch(showFailure);
+  else takeOver(() => keep([name])).catch(showFailure);
 }
 
 /** Shows the kept copies of a folder or file whose page could not be loaded. */
@@ -95,30 +99,39 @@ async function openInsteadOf({ searchParams }: URL): Promise<void> {
   if (state !== undefined) open("", isMarked(name, state.marks) ? name : "");
 }
 
+function showSession({ leftMs, idleMinutes }: Session): void {
+  showSessionEnd(leftMs);
+  const textContent = describeIdleTimeout(idleMinutes);
+  Object.assign(find("[data-idle]"), { textContent, hidden: textContent === "" });
+}
+
 async function updateHints(): Promise<void> {
   const state = await store.state();
   labelKeptRows(state?.marks ?? []);
   if (state === undefined || state.isLoggedOut) showSessionEnd(Infinity);
 }
 
-/** Keeps what this user kept over HTTP, before web/static/https_switch.js moved the browser. */
+/** Keeps what this user kept over HTTP. The list opens, so that the user sees the new download. */
 async function adoptSelection(selection: URLSearchParams): Promise<void> {
   const { owner } = await checkSession(store);
   if (owner === selection.get("owner")) {
-    for (const name of selection.getAll("name")) await keep(name);
+    await keep(selection.getAll("name"));
+    open("");
   }
-  document.cookie = `${flagKey}=; Max-Age=0; Path=/`;
+  localStorage.removeItem(movedKey);
 }
 
-async function keep(name: string): Promise<void> {
+async function keep(names: readonly string[]): Promise<void> {
   const { owner } = await checkSession(store);
   const secret = toHex(crypto.getRandomValues(new Uint8Array(16)));
-  await store.change(({ marks }) =>
-    isMarked(name, marks) ? {} : {
-      marks: [{ name }, ...marks.filter((mark) => !isMarked(mark.name, [{ name }]))],
-      cursor: undefined,
-      refusedBytes: undefined,
-    }, { owner, secret, marks: [] });
+  for (const name of names) {
+    await store.change(({ marks }) =>
+      isMarked(name, marks) ? {} : {
+        marks: [{ name }, ...marks.filter((mark) => !isMarked(mark.name, [{ name }]))],
+        cursor: undefined,
+        refusedBytes: undefined,
+      }, { owner, secret, marks: [] });
+  }
   void navigator.storage?.persist?.().catch(() => false);
   await install();
 }
@@ -132,7 +145,13 @@ async function stopKeeping(name: string): Promise<void> {
   await store.change(() => ({ marks, cursor: undefined, refusedBytes: undefined }));
 }
 
+function setHttpFilesCookie(seconds: number): void {
+  if (isSecureContext) return;
+  document.cookie = `${httpFilesCookie}=${location.origin}; Max-Age=${seconds}; Path=/`;
+}
+
 async function install(): Promise<void> {
+  setHttpFilesCookie(yearSeconds);
   localStorage.setItem(flagKey, "yes");
   document.documentElement.toggleAttribute("data-keeps-files", true);
   const worker = await workers?.register("/ui/offline/worker.js", { scope: "/" }).catch(() => null);
@@ -141,6 +160,7 @@ async function install(): Promise<void> {
 
 async function uninstall(): Promise<void> {
   await store.clear();
+  setHttpFilesCookie(0);
   localStorage.removeItem(flagKey);
   document.documentElement.removeAttribute("data-keeps-files");
   await (await workers?.getRegistration())?.unregister();

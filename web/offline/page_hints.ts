@@ -14,13 +14,22 @@ export function showSessionEnd(leftMs: number): void {
   const hours = Math.ceil(leftMs / hourMs);
   const left = hours > 48 ? counted(Math.ceil(hours / 24), "day") : counted(hours, "hour");
   const notice = document.createElement("aside");
-  notice.className = "session-ending";
-  notice.innerHTML = `<p class="notice is-wanted"><b>Your session expires within ${left}</b>, which
-    removes your offline files. <a href="/login">Log in again</a> now to keep them.</p>`;
+  notice.className = "offline-hint session-ending";
+  notice.innerHTML =
+    `<p class="notice is-text is-wanted"><b>Your session expires within ${left}</b>,
+    which removes your offline files. <a href="/login">Log in again</a> now to keep them.</p>`;
   // Replacing an unchanged notice would move the focus.
   if (shown?.isEqualNode(notice)) return;
   shown?.remove();
   document.querySelector("main")?.before(notice);
+}
+
+/** Explains the pool's idle timeout, which a new login does not lift. Empty if there is none. */
+export function describeIdleTimeout(minutes: number | undefined): string {
+  if (minutes === undefined) return "";
+  const time = minutes % 60 === 0 ? counted(minutes / 60, "hour") : counted(minutes, "minute");
+  return `Your session also expires after ${time} without using the dashboard. The files are ` +
+    "then removed as soon as the pool is reachable. To keep files longer, connect this computer.";
 }
 
 /** Labels the kept rows of file lists. Unlike an attribute, a style rule survives their updates. */

@@ -20,6 +20,7 @@ export function panelMarkup(exit: string): string {
     <div class="sheet-body">
       <p role="status"></p>
       <p role="alert" class="is-risk tone"></p>
+      <p data-idle hidden></p>
       <p data-no-worker hidden>If the pool is unreachable, you can save these files only from a tab
         that is already open. Reopening the page and playing videos require HTTPS with a trusted
         certificate, or localhost.</p>

@@ -1,7 +1,11 @@
 // Offline files are removed as soon as a node reports that their owner is not logged in. The marks
 // stay until another user logs in, so that the owner's next login downloads the files again.
 
-import { backgroundHeader, sessionLeftHeader } from "../../shared/access/people/session_rules.ts";
+import {
+  backgroundHeader,
+  idleMinutesHeader,
+  sessionLeftHeader,
+} from "../../shared/access/people/session_rules.ts";
 import { fieldsOf } from "../../shared/api/fields.ts";
 import { callerAnswer } from "../../shared/api/people_answers.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
@@ -22,9 +26,10 @@ export async function fetchCaller(): Promise<Response | undefined> {
 }
 
 /** The logged-in user's ID, and the time until the session expires (Infinity if unknown). */
-interface Session {
+export interface Session {
   readonly owner: string;
   readonly leftMs: number;
+  readonly idleMinutes: number | undefined;
 }
 
 /** Removes the files if their owner is not logged in. @throws unless somebody is logged in */
@@ -45,6 +50,7 @@ export async function checkSession(store: OfflineStore): Promise<Session> {
   const session = {
     owner: id,
     leftMs: Number(response.headers.get(sessionLeftHeader) ?? Infinity),
+    idleMinutes: Number(response.headers.get(idleMinutesHeader)) || undefined,
   };
   if (state === undefined) return session;
   if (state.owner !== id) await store.clear();

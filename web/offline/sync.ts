@@ -8,7 +8,7 @@ import { sizeOf } from "../../shared/base/words.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { downloadMissing } from "./download.ts";
 import { readFeed, refreshRecords, type SyncPorts } from "./listing.ts";
-import { checkSession } from "./session.ts";
+import { checkSession, type Session } from "./session.ts";
 
 /** The pause between passes. It batches changes, and grows while passes fail. */
 const pauses = { firstMs: 1_000, maxMs: 30_000 } as const;
@@ -16,7 +16,7 @@ const pauses = { firstMs: 1_000, maxMs: 30_000 } as const;
 /** What the loop tells all tabs. `changed` means that they should read the store again. */
 export type SyncReport = { readonly t: "changed" } | {
   readonly t: "session";
-  readonly leftMs: number;
+  readonly session: Session;
 } | {
   readonly t: "status";
   readonly text: string;
@@ -32,7 +32,7 @@ export async function syncFiles(
   let isComplete = false;
   for (let failures = 0; !node.signal?.aborted;) {
     try {
-      report({ t: "session", leftMs: (await checkSession(store)).leftMs });
+      report({ t: "session", session: await checkSession(store) });
       const state = await store.state();
       if (state === undefined) break;
       const { isStale, hasChanged } = await refreshRecords(ports, state);

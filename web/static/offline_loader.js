@@ -20,7 +20,7 @@
   function keepsFiles() {
     try {
       return localStorage.getItem("skyring-offline") !== null ||
-        document.cookie.includes("skyring-offline=");
+        localStorage.getItem("skyring-offline-moved") !== null;
     } catch {
       return false; // The browser blocks storage for this site.
     }

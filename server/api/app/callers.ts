@@ -2,14 +2,17 @@
 // gateway has no records.
 
 import * as v from "valibot";
-import { sessionLeftHeader } from "../../../shared/access/people/session_rules.ts";
+import {
+  idleMinutesHeader,
+  sessionLeftHeader,
+} from "../../../shared/access/people/session_rules.ts";
 import { text } from "../../../shared/api/fields.ts";
 import {
   callerAnswer,
   visitorAnswer,
   visitorQuestionShape,
 } from "../../../shared/api/people_answers.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { expiryOfSession } from "../../engine/access/auth/credentials.ts";
 import { changePassword } from "../../engine/access/people/invitations.ts";
 import { changeUser } from "../../engine/access/people/users.ts";
@@ -38,7 +41,8 @@ export function routeCallers(app: App, services: Services): void {
     summary: "The caller and their permissions",
     access: "member",
     gives: callerAnswer,
-    handle: ({ req }) => jsonResponse(caller, { headers: sessionHeaders(req.raw, services) }),
+    handle: async ({ req }) =>
+      jsonResponse(caller, { headers: await sessionHeaders(req.raw, services) }),
   });
   routeAction(app, "PATCH /api/me", {
     summary: "Changes the caller's display name",
@@ -86,12 +90,20 @@ export function routeCallers(app: App, services: Services): void {
   });
 }
 
-function sessionHeaders({ headers }: Request, services: Services): Record<string, string> {
+async function sessionHeaders(
+  { headers }: Request,
+  services: Services,
+): Promise<Record<string, string>> {
   const { caller: { sessionId }, config } = services;
   const now = services.now();
   const ids = sessionId
     ? [sessionId]
     : tokenSessionsIn(headers, { tokens: adminTokens(config), now });
   if (ids.length === 0) return {};
-  return { [sessionLeftHeader]: String(Math.max(...ids.map(expiryOfSession)) - now) };
+  const directory = await undefinedIf("not_ready", services.accounts.directory());
+  const idleMinutes = directory?.loginPolicy.idleMinutes;
+  return {
+    [sessionLeftHeader]: String(Math.max(...ids.map(expiryOfSession)) - now),
+    ...idleMinutes && { [idleMinutesHeader]: String(idleMinutes) },
+  };
 }

@@ -333,7 +333,7 @@ async function logInWithToken(
   if (token !== false) {
     logLogin(log, { address, method: "token" });
     const secure = isSecure(headers, config);
-    return goTo(next, [sessionCookie(token, { port, secure, now })]);
+    return goTo(next, [sessionCookie(token, { headers, port, secure, now })]);
   }
   // The user opened a used address again, and is logged in already.
   if (tokenSessionsIn(headers, { tokens, now }).length > 0) return goTo(next, []);

@@ -46,7 +46,7 @@ const assets: ReadonlyMap<string, Asset> = new Map([
     "files.js",
     asset(
       [fileField, find, list, rowMenu, senderScript(), upload, photos, seed, slider, times, visit]
-        .concat(offlineLoader, httpsSwitch).join("\n"),
+        .concat(httpsSwitch, offlineLoader).join("\n"),
       script,
     ),
   ],

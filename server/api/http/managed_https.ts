@@ -5,9 +5,11 @@
 // drop their credentials when they do, so they are still served over plain HTTP.
 
 import type { IncomingMessage, ServerResponse } from "node:http";
+import { httpFilesCookie } from "../../../shared/access/people/session_rules.ts";
 import type { ManagedCertificate } from "../../engine/access/https/managed_certificate.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { hostName } from "./auth.ts";
+import { securedSessionCookies, trustCookie } from "./session.ts";
 import { isHost } from "./target.ts";
 
 /** Serves the pool CA in DER format, so that the file's SHA-256 is the CA's fingerprint. */
@@ -26,12 +28,6 @@ export interface ManagedHttps {
 
 const yearSeconds = 365 * 86_400;
 const challengePath = /^\/\.well-known\/acme-challenge\/([\w-]{1,256})$/;
-/**
- * The cookie that marks a browser as trusting the pool CA. A browser that sends it is redirected to
- * HTTPS. HSTS cannot do this, because it does not apply to IP addresses. Without the redirect,
- * logins over HTTP would fail, since they cannot overwrite the browser's Secure session cookie.
- */
-const trustCookie = "skyring-https=1";
 
 /**
  * Marks a request on a public port as remote, even if it comes from a loopback address. A TCP
@@ -54,6 +50,7 @@ export async function interceptForHttps(
 ): Promise<Response | undefined> {
   const { certificate, publicUrl, publicPorts } = https;
   const { headers, method, url = "", socket } = incoming;
+  const { cookie = "" } = headers;
   const isNavigation = method === "GET" && headers.accept?.includes("text/html") &&
     headers.authorization === undefined && headers["upgrade-insecure-requests"] === "1";
   const isPublicPort = publicPorts.includes(socket.localPort ?? 0);
@@ -63,7 +60,10 @@ export async function interceptForHttps(
     headers["x-forwarded-proto"] = "https";
     if (publicUrl) outgoing.setHeader("strict-transport-security", `max-age=${yearSeconds}`);
     else if (isNavigation) {
-      outgoing.setHeader("set-cookie", `${trustCookie}; Max-Age=${yearSeconds}; Path=/; HttpOnly`);
+      outgoing.setHeader("set-cookie", [
+        `${trustCookie}; Max-Age=${yearSeconds}; Path=/; HttpOnly`,
+        ...securedSessionCookies(new Headers({ cookie }), socket.localPort ?? 0),
+      ]);
     }
   }
   const resource = method === "GET" ? await serveResource(url, certificate) : undefined;
@@ -79,8 +79,9 @@ export async function interceptForHttps(
     return new Response(null, { status, headers: { location, "content-length": "0" } });
   };
   if (isPublicPort) return redirect(308);
-  const isTrusted = certificate.pair !== undefined &&
-    (publicUrl !== undefined || headers.cookie?.includes(trustCookie));
+  // A browser with offline files must load one more page over HTTP, whose script moves them.
+  const hasMoved = cookie.includes(trustCookie) && !cookie.includes(`${httpFilesCookie}=`);
+  const isTrusted = certificate.pair !== undefined && (publicUrl !== undefined || hasMoved);
   // The signature of a presigned S3 URL covers the port, so a redirect would invalidate it.
   const mustStay = headers["x-forwarded-proto"] === "https" || url.includes("Signature=");
   return isNavigation && isCovered && isTrusted && !mustStay ? redirect(307) : undefined;

@@ -13,18 +13,31 @@ import { randomBytes } from "../../platform/work/random.ts";
 const cookiesMax = 50;
 const deviceSeconds = 365 * 86_400;
 const cookieName = /^skyring-\d{1,5}$/;
+const cookieNumberMax = 99_999;
+
+/**
+ * The cookie that marks a browser as trusting the pool CA. A browser that sends it is redirected to
+ * HTTPS. HSTS cannot do this, because it does not apply to IP addresses.
+ */
+export const trustCookie = "skyring-https=1";
+
+/** The request that logs in, and the server's port. */
+interface CookieOptions {
+  readonly headers?: Headers;
+  readonly port: number;
+  readonly secure: boolean;
+}
 
 /** The Set-Cookie value that logs in. `now` in ms since the epoch. @throws never */
 export function sessionCookie(
   token: string,
-  options: { readonly port: number; readonly secure: boolean; readonly now: number },
+  options: CookieOptions & { readonly now: number },
 ): string {
   const expiry = Math.floor((options.now + sessionMs) / 1_000).toString(36);
   // The random part lets a logout end this session alone.
   const id = `${expiry}-${randomBytes(6).toString("hex")}`;
   const value = `${id}.${sealOf(id, { purpose: "session", token })}`;
-  // The port is in the name, so nodes with different tokens do not overwrite each other's cookie.
-  return `skyring-${options.port}=${value}; Max-Age=${sessionMs / 1_000}; ${attributes(options)}`;
+  return `${sessionName(options)}=${value}; Max-Age=${sessionMs / 1_000}; ${attributes(options)}`;
 }
 
 /** The ids of the sessions of these tokens that a request carries, unless they have expired. */
@@ -48,15 +61,23 @@ export function endOfSessions(headers: Headers, options: { readonly secure: bool
 /** The Set-Cookie values that log a user in, and everybody else out. */
 export function userCookies(
   { session, device }: Login,
-  options: { readonly headers: Headers; readonly port: number; readonly secure: boolean },
+  options: Required<CookieOptions>,
 ): string[] {
-  const name = `skyring-${options.port}`;
+  const name = sessionName(options);
   const rest = attributes(options);
   return [
     ...endOfSessions(options.headers, options).filter((end) => !end.startsWith(`${name}=`)),
     `${name}=${session}; Max-Age=${sessionMs / 1_000}; ${rest}`,
     `skyring-device-${nameIn(device)}=${device}; Max-Age=${deviceSeconds}; ${rest}`,
   ];
+}
+
+/** The Set-Cookie values that stop a browser from sending this port's session over HTTP. */
+export function securedSessionCookies(headers: Headers, port: number): string[] {
+  const options = { port, secure: true };
+  return sessionsIn(headers).filter(({ name }) => name === sessionName(options)).map((
+    { name, value },
+  ) => `${name}=${value}; Max-Age=${sessionMs / 1_000}; ${attributes(options)}`);
 }
 
 /** The sessions of users that a request carries. Nothing about them is checked. */
@@ -77,6 +98,14 @@ export function setupCookie(setupId: string, options: { readonly secure: boolean
 /** The second-factor setup that this browser last started. */
 export function setupIdIn(headers: Headers): string | undefined {
   return cookiesIn(headers).find(({ name }) => name === "skyring-setup")?.value;
+}
+
+/** The name depends on the port, so nodes with different tokens keep separate cookies. */
+function sessionName({ headers, port, secure }: CookieOptions): string {
+  // After --https-lan is removed, the browser may still have a Secure cookie, which HTTP cannot
+  // overwrite. The other name is a number too, because 0.8.0 accepts only those.
+  const mayBeTaken = !secure && headers?.get("cookie")?.includes(trustCookie);
+  return `skyring-${mayBeTaken ? cookieNumberMax - port : port}`;
 }
 
 function attributes({ secure }: { readonly secure: boolean }): string {

@@ -6,6 +6,12 @@ export const backgroundHeader = "skyring-background";
 /** The response header of /api/me with the milliseconds until the browser's session expires. */
 export const sessionLeftHeader = "skyring-session-left";
 
+/** The response header of /api/me with the pool's idle timeout, if it has one. */
+export const idleMinutesHeader = "skyring-idle-minutes";
+
+/** Set while a browser stores offline files under an HTTP origin, which is the cookie's value. */
+export const httpFilesCookie = "skyring-http-files";
+
 /** Whether a URL is a folder's page, which opens whether or not the folder exists. */
 export function isFolderPage(
   { pathname, search }: { readonly pathname: string; readonly search: string },

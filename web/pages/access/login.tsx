@@ -27,6 +27,7 @@ export function LoginPage(
     readonly next: string;
   },
 ) {
+  const script = <script data-login>{raw(offlineLogout + httpsSwitch)}</script>;
   if (onward !== null) {
     return (
       <LoneBox title="Open this page" heading="Open this page?">
@@ -34,6 +35,7 @@ export function LoginPage(
           You are logged in. This address was opened from outside the dashboard, so please confirm.
         </p>
         <a class="btn btn-main" href={onward} autofocus>Continue</a>
+        {script}
       </LoneBox>
     );
   }
@@ -76,7 +78,7 @@ export function LoginPage(
           )
           : <TokenForm next={next} hasFocus />}
       </PasswordGate>
-      <script>{raw(offlineLogout + httpsSwitch)}</script>
+      {script}
     </LoneBox>
   );
 }

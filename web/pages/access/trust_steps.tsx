@@ -57,7 +57,8 @@ export function TrustSteps({ ca, url, userAgent, path = "ui/devices" }: TrustVie
         </details>
       ))}
       <p>
-        Then continue at <a href={url + path}>{url}</a>, which should open without a warning.
+        Then continue at{" "}
+        <a href={url + path} data-continue>{url}</a>, which should open without a warning.
       </p>
     </Section>
   );

@@ -49,7 +49,8 @@ export function routeRevocationPages(app: App, ui: Ui): void {
     const { unconfirmed } = await revokeMachines(services, request);
     const answer = await remaining.show(asked, unconfirmed);
     if (services.caller.kind === "token") {
-      answer.headers.append("set-cookie", sessionCookie(token, { ...config, secure, now: now() }));
+      const options = { headers: asked.request.headers, port: config.port, secure, now: now() };
+      answer.headers.append("set-cookie", sessionCookie(token, options));
     }
     return answer;
   });

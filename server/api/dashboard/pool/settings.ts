@@ -108,7 +108,8 @@ export function routeSettingsPage(app: App, ui: Ui): void {
     const secure = visitedOrigin(asked.request, config).startsWith("https:");
     const answer = await page.show(asked, { unconfirmed: await services.changeToken(token) });
     if (services.caller.kind === "token") {
-      answer.headers.append("set-cookie", sessionCookie(token, { ...config, secure, now: now() }));
+      const options = { headers: asked.request.headers, port: config.port, secure, now: now() };
+      answer.headers.append("set-cookie", sessionCookie(token, options));
     }
     return answer;
   });
