@@ -141,9 +141,9 @@ export async function connectComputer(visit: Visit, approveAt = visit.origin): P
 export async function mountDrive(visit: Visit): Promise<void> {
   const page = await browserOf(visit)("/ui/devices", { label: "Drive" });
   const mount = copied(page, /rclone mount/).replace("5G", "1M --vfs-cache-poll-interval 1s");
-  // This host has no mDNS resolver, so it needs a node's address instead of the pool's name.
-  const fallback = page.includes("config update") ? copied(page, /rclone config update/) : "true";
-  const configure = `${copied(page, /rclone config create/)} && ${fallback}`;
+  // This host has no mDNS resolver, so the switch to the pool's name must fail without effect.
+  const useName = page.includes("rclone lsd") ? copied(page, /rclone lsd/) : "true";
+  const configure = `${copied(page, /rclone config create/)}; ${useName}`;
   // Each command of a lab host has its own mounts, so one script does everything.
   await mustRun(
     visit.host,

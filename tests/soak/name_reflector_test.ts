@@ -1,4 +1,4 @@
-// The pool's mDNS name across Avahi's reflector, over IPv6, and on a recreated interface.
+// The pool's mDNS name across Avahi's reflector, over IPv6, and on changing interfaces.
 
 import assert from "node:assert/strict";
 import { mustRun } from "../e2e/device_steps.ts";
@@ -64,5 +64,51 @@ Deno.test(
     await resolves("ff02::fb%eth0", second);
     await recreateInterface();
     await resolves("224.0.0.251", second);
+  },
+);
+
+Deno.test(
+  needing(
+    ["ip", "avahi-daemon", "python3", "curl"],
+    "a node with three interfaces answers each LAN",
+  ),
+  async () => {
+    await using lab = new Lab();
+    const left = await lab.lan(3);
+    const right = await lab.lan(2);
+    const server = left.host(0);
+    for (const [device, donor] of [["eth1", left.host(1)], ["eth2", right.host(0)]]) {
+      await mustRun(donor, `ip link set eth0 down name ${device} netns ${server.space}`);
+      await mustRun(
+        server,
+        `ip addr add ${donor.address}/24 dev ${device}; ip link set ${device} up`,
+      );
+    }
+    const node = server.node([labSecret]);
+    await node.start();
+    const detail = () => node.output();
+    const resolves = async (client, group, { address }) =>
+      (await client.run(`python3 -Sc '${lookup}' ${group} ${address}`)).code === 0;
+    for (const [client, own] of [[left.host(2), server], [right.host(1), right.host(0)]]) {
+      await until("an IPv6 response", () => resolves(client, "ff02::fb%eth0", own), { detail });
+    }
+    assert.ok(!await resolves(right.host(1), "ff02::fb%eth0", server));
+
+    const laptop = right.host(1);
+    const enter = await startAvahi(laptop, "laptop");
+    const startedAt = performance.now();
+    const found = await mustRun(laptop, `${enter} getent -A -s mdns_minimal ahosts skyring.local`);
+    console.log(`the dual-stack lookup took ${Math.round(performance.now() - startedAt)} ms`);
+    const mapped = `::ffff:${right.host(0).address}`;
+    assert.ok(found.includes(mapped), found);
+    await mustRun(laptop, `curl -fsS http://[${mapped}]:8080/health`);
+
+    await mustRun(
+      server,
+      "echo 1 > /proc/sys/net/ipv6/conf/all/disable_ipv6; ip link set eth0 down",
+    );
+    await until("the second interface", () => resolves(left.host(2), "224.0.0.251", left.host(1)), {
+      detail,
+    });
   },
 );

@@ -30,6 +30,7 @@ import {
   lanInterfaces,
   onePerSubnet,
 } from "../../platform/net/lan_interfaces.ts";
+import { findDisabled } from "../../platform/net/mdns_socket.ts";
 import { NameResponder } from "../../platform/net/name_responder.ts";
 import { containerId } from "../launch/machine.ts";
 import type { CommonParts } from "./engine_parts.ts";
@@ -47,6 +48,7 @@ export class NodeAddress {
   readonly #parts: AddressParts;
   readonly #usesMdns: boolean;
   #interfaces: readonly LanInterface[] = [];
+  #disabledIps: readonly string[] = [];
   #responders: readonly NameResponder[] = [];
   /** The inputs from which the responders were created, as JSON. */
   #inputs = "";
@@ -96,7 +98,7 @@ export class NodeAddress {
     const lan = stored ?? this.#proposal();
     const name = member && lan?.port === seat.port ? lan.name : undefined;
     this.#checkInterfaces(addresses);
-    const places = onePerSubnet(this.#interfaces);
+    const places = onePerSubnet(this.#interfaces, this.#disabledIps);
     const inputs = JSON.stringify([name, readOnly, roster?.lineage, addresses, places]);
     if (inputs === this.#inputs) {
       if (stored === undefined && lan !== undefined && !readOnly) this.#settle(lan);
@@ -111,8 +113,10 @@ export class NodeAddress {
     this.#responders = name === undefined ? [] : places.map((place) =>
       new NameResponder({
         ...place,
-        // Deno does not report on which interface an IPv6 query arrived.
-        ipv6Zone: places.length === 1 ? place.ipv6Zone : undefined,
+        // An IPv6 query does not show which of an interface's subnets its client is on.
+        ipv6Zone: place === places.find(({ ipv6Zone }) => ipv6Zone === place.ipv6Zone)
+          ? place.ipv6Zone
+          : undefined,
         name,
         pool: this.#poolTag(),
         priority,
@@ -130,6 +134,8 @@ export class NodeAddress {
     this.#lastCheck = check;
     this.#interfaces = lanInterfaces().filter(({ ip }) => hostsOf(addresses).includes(ip));
     this.#responders.forEach((responder) => responder.checkSocket());
+    const sharesSubnet = onePerSubnet(this.#interfaces).length < this.#interfaces.length;
+    if (sharesSubnet) void findDisabled(this.#interfaces).then((ips) => this.#disabledIps = ips);
   }
 
   /** Includes offline members, whose records a reflector may still have in its cache. */

@@ -39,7 +39,8 @@ export function lanInterfaces(all = networkInterfaces()): LanInterface[] {
     if (internalBridge.test(name) || hostOnlyAdapter.test(name)) return [];
     if (mac === tunnelMac || virtualBoxMac.test(mac)) return [];
     const linkLocal = siblings.find(({ address }) => address.startsWith("fe80:"));
-    const ipv6Zone = linkLocal && (Deno.build.os === "windows" ? String(linkLocal.scopeid) : name);
+    const zone = Deno.build.os === "windows" ? String(linkLocal?.scopeid) : name;
+    const ipv6Zone = linkLocal && zone;
     return addresses.flatMap(({ address: ip, cidr }) =>
       cidr && !cidr.endsWith("/32") && isInRanges(ip, lanRanges) ? [{ ip, cidr, ipv6Zone }] : []
     );
@@ -47,11 +48,13 @@ export function lanInterfaces(all = networkInterfaces()): LanInterface[] {
 }
 
 /** Keeps one interface of each subnet, so that a node cannot be its own standby. */
-export function onePerSubnet(interfaces: readonly LanInterface[]): LanInterface[] {
+export function onePerSubnet(
+  interfaces: readonly LanInterface[],
+  disabledIps: readonly string[] = [],
+): LanInterface[] {
   return interfaces.filter((one) => {
     const candidates = interfaces.filter(({ cidr }) => isInRanges(one.ip, [cidr]));
-    // Deno also lists disabled interfaces. They keep their IPv4 address, but lose the IPv6 one.
-    return one === (candidates.find(({ ipv6Zone }) => ipv6Zone !== undefined) ?? candidates[0]);
+    return one === (candidates.find(({ ip }) => !disabledIps.includes(ip)) ?? candidates[0]);
   });
 }
 

@@ -2,6 +2,7 @@
 // and polls for new ones.
 
 import { createSocket, type RemoteInfo, type Socket } from "node:dgram";
+import { once } from "node:events";
 // @ts-types="@types/multicast-dns"
 import multicastDns from "multicast-dns";
 import { isInRanges } from "./address_ranges.ts";
@@ -11,6 +12,7 @@ import type { LanInterface } from "./lan_interfaces.ts";
 export const mdnsPort = 5353;
 const multicastGroup = "224.0.0.251";
 const ipv6Group = "ff02::fb";
+const discardPort = 9;
 
 export type MdnsQuery = multicastDns.QueryPacket;
 export type MdnsResponse = multicastDns.ResponseOutgoingPacket;
@@ -55,7 +57,10 @@ export function openMdnsSocket(
     query: (questions) => ipv4.query(questions),
     respond(response, to) {
       if (to?.family !== "IPv6") ipv4.respond(response, to);
-      if (to?.family !== "IPv4") ipv6?.respond(response, to);
+      if (to?.family === "IPv4") return;
+      // Deno does not report on which interface an IPv6 query arrived. Every responder replies
+      // through its own, so that only the reply on the client's network arrives.
+      ipv6?.respond(response, to && { ...to, address: `${to.address.split("%")[0]}%${ipv6Zone}` });
     },
     isOrphaned() {
       try {
@@ -70,6 +75,28 @@ export function openMdnsSocket(
       ipv4.destroy(onClosed);
     },
   };
+}
+
+/** Returns the IP addresses of the disabled interfaces, which Deno lists like any other. */
+export async function findDisabled(interfaces: readonly LanInterface[]): Promise<string[]> {
+  const found = await Promise.all(interfaces.map(async ({ ip }) => await canSend(ip) ? [] : [ip]));
+  return found.flat();
+}
+
+/** Tries to send one byte. Only multicast lets a socket choose its interface. */
+async function canSend(ip: string): Promise<boolean> {
+  const socket = createSocket("udp4");
+  try {
+    await once(socket.bind(0, ip), "listening");
+    socket.setMulticastInterface(ip);
+    return await new Promise((resolve) =>
+      socket.send(new Uint8Array(1), discardPort, multicastGroup, (error) => resolve(!error))
+    );
+  } catch {
+    return false; // Some systems already refuse to bind to a disabled interface.
+  } finally {
+    socket.close();
+  }
 }
 
 /** Joins `group` on the interface `local`, and reports the queries that come from `cidr`. */

@@ -10,6 +10,7 @@ import {
   type ClaimState,
   resolveClaim,
 } from "../../../shared/cluster/membership/name_claim.ts";
+import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { Log } from "../work/log.ts";
 import type { LanInterface } from "./lan_interfaces.ts";
 import {
@@ -33,6 +34,9 @@ const announcementMs = 1_200;
 const responseGapMs = 200;
 /** The wait for the TXT record of a reflected address. It ends before the remaining probes do. */
 const identifyMs = 600;
+/** When Avahi repeats a query that it considers unanswered. */
+const retryMs = { min: 700, max: 3_000 } as const;
+const askersMax = 64;
 
 interface ResponderOptions extends LanInterface {
   readonly name: string;
@@ -51,6 +55,8 @@ export class NameResponder {
   /** The next probe or announcement. */
   #timer: ReturnType<typeof setTimeout> | undefined;
   #respondedAt = -Infinity;
+  /** When each client last asked for an IPv6 address. */
+  readonly #askedForIpv6 = new RecentMap<string, number>(askersMax);
   /** A reflected address whose TXT record has been requested. */
   #unidentified: { readonly ip: string; readonly timer: ReturnType<typeof setTimeout> } | undefined;
 
@@ -119,8 +125,23 @@ export class NameResponder {
     if (this.#state !== "answering") return this.probe();
     if (from.port !== mdnsPort) {
       this.#socket?.respond({ id, questions, ...this.#response({ flush: false }) }, from);
+    } else if (questions?.[0]?.type === "AAAA" && this.#isIpv6Retry(from)) {
+      // Avahi ignores NSEC, and would wait five seconds. Nodes listen only on IPv4, so it gets that
+      // address in IPv6 notation. Clients that accept NSEC do not ask again.
+      const { name, ip } = this.#options;
+      const data = `::ffff:${ip}`;
+      return this.#socket?.respond({
+        answers: [{ name, type: "AAAA", ttl: ttlSeconds, flush: true, data }],
+      });
     }
     this.#multicast();
+  }
+
+  #isIpv6Retry({ address }: RemoteInfo): boolean {
+    const now = performance.now();
+    const elapsedMs = now - (this.#askedForIpv6.get(address) ?? -Infinity);
+    this.#askedForIpv6.set(address, now);
+    return elapsedMs >= retryMs.min && elapsedMs <= retryMs.max;
   }
 
   #onRecords(records: MdnsResponse["answers"], from: RemoteInfo): void {

@@ -118,7 +118,9 @@ function Drive({ url, name }: DevicesView) {
 /** rclone names its cache after the remote. With a saved remote, unsent edits survive a restart. */
 function CachedDrive({ url, fallbackUrl, name, made, ca, userAgent }: DevicesView) {
   const isWindows = /Windows/.test(userAgent);
-  const settings = [`url=${url}dav/`, `user=${name}`].map(isWindows ? windowsWord : shellWord);
+  // On Linux, the build from rclone.org cannot resolve .local names.
+  const firstUrl = /Windows|Mac OS/.test(userAgent) ? url : fallbackUrl ?? url;
+  const settings = [`url=${firstUrl}dav/`, `user=${name}`].map(isWindows ? windowsWord : shellWord);
   const create = `rclone config create skyring-drive webdav vendor=owncloud ${settings.join(" ")}`;
   // Unix shells save their history on disk, so the secret is not part of the command there.
   const configure = isWindows
@@ -131,6 +133,10 @@ function CachedDrive({ url, fallbackUrl, name, made, ca, userAgent }: DevicesVie
   // By default, rclone waits five minutes for a silent node before it resolves the name again.
   const timeout = "--timeout 1m";
   const trust = ca && !isWindows ? " --ca-cert ~/skyring-ca.pem" : "";
+  const named = shellWord(`${url}dav/`);
+  const useName =
+    `rclone lsd skyring-drive: --webdav-url ${named} --low-level-retries 1${trust} && ` +
+    `rclone config update skyring-drive url=${named}`;
   return (
     <Details summary="A drive with a cache, for folders that you do not sync">
       <ol class="steps">
@@ -141,17 +147,15 @@ function CachedDrive({ url, fallbackUrl, name, made, ca, userAgent }: DevicesVie
           {isWindows ? "Command Prompt" : "a terminal"}, give it the key's secret:
           <Command text={configure} />
         </li>
-        {fallbackUrl && fallbackUrl !== url && !isWindows && (
+        {ca && <li>Follow the steps under "Trust this pool's certificate".</li>}
+        {firstUrl !== url && (
           <li>
-            On Linux, use your distribution's package, because the build from rclone.org cannot
-            resolve .local names. If rclone reports a failed lookup, switch to one machine's
-            address:
-            <Command
-              text={`rclone config update skyring-drive ${shellWord(`url=${fallbackUrl}dav/`)}`}
-            />
+            Switch to the pool's name, so that the drive keeps working when one machine fails. This
+            needs your distribution's rclone package. With the build from rclone.org, it reports a
+            failed lookup and changes nothing:
+            <Command text={useName} />
           </li>
         )}
-        {ca && <li>Follow the steps under "Trust this pool's certificate".</li>}
         <li>
           Mount the drive until you press Ctrl-C. Files are downloaded when you open them. The cache
           is trimmed to 5 GiB, except for open files and unsent edits:

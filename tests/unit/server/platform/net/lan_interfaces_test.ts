@@ -44,10 +44,13 @@ Deno.test("visitors behind a VPN, router or forwarded port are not on the LAN", 
 Deno.test("aliases count as LANs, unlike disabled interfaces and host-only adapters", () => {
   const found = lanInterfaces({
     disabled0: at("192.168.1.2"),
-    eth0: [...at("192.168.1.3"), ...at("fe80::3")],
+    eth0: at("192.168.1.3"),
     "eth0:1": at("192.168.2.3", "00:00:00:00:00:00"),
     "vEthernet (WSL)": at("172.20.0.1"),
     "Ethernet 2": at("192.168.56.1", "0a:00:27:00:00:05"),
   });
-  assert.deepEqual(onePerSubnet(found).map(({ ip }) => ip), ["192.168.1.3", "192.168.2.3"]);
+  assert.deepEqual(onePerSubnet(found, ["192.168.1.2"]).map(({ ip }) => ip), [
+    "192.168.1.3",
+    "192.168.2.3",
+  ]);
 });

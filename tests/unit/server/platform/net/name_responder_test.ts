@@ -128,3 +128,25 @@ simulatedTest("a reflected address is a conflict only if it is a stranger's", as
   cached.add("10.0.0.1");
   assert.deepEqual(await settle([first, start(2)]), ["answering", "standby"]);
 });
+
+simulatedTest("only a client that ignores NSEC gets the address in IPv6 notation", async () => {
+  let listener;
+  let last;
+  const responder = new NameResponder({ name, ip: "10.0.0.1", log }, (_, given) => {
+    listener = given;
+    return { query() {}, respond: ({ answers }) => last = answers[0].data };
+  });
+  await settle([responder]);
+  for (
+    const [delayMs, address, expected] of [
+      [0, "10.0.0.8", "10.0.0.1"],
+      [1_000, "10.0.0.9", "10.0.0.1"],
+      [0, "10.0.0.8", "::ffff:10.0.0.1"],
+      [10_000, "10.0.0.8", "10.0.0.1"],
+    ]
+  ) {
+    await waitFor(delayMs);
+    listener.onQuery({ questions: [{ name, type: "AAAA" }] }, { address, port: 5353 });
+    assert.equal(last, expected);
+  }
+});
