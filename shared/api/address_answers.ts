@@ -27,7 +27,10 @@ export const echoAnswer = answer(
   v.object({
     proof: v.pipe(text, v.description("Lets another node recognize its own pool")),
     origin: v.pipe(text, v.description("The origin that the visitor seems to have used")),
-    seesVisitor: v.pipe(v.boolean(), v.description("False if a proxy hides the visitor's address")),
+    seesVisitor: v.pipe(
+      v.nullable(v.boolean()),
+      v.description("False if a proxy hides the visitor's address; null if it may"),
+    ),
   }),
 );
 

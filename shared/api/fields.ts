@@ -44,7 +44,10 @@ export const link = {
     v.pipe(text, v.description("The same path under the pool's or --advertise URL")),
   ),
   poolAddress: v.optional(
-    v.pipe(text, v.description("The same path under the address for people, which may need mDNS")),
+    v.pipe(
+      text,
+      v.description("The same path under the address that the dashboard shows; may need mDNS"),
+    ),
   ),
 };
 

@@ -101,12 +101,16 @@ Deno.test(
 
 Deno.test(needing(needs, "with --https-lan, the commands of Connect a device work"), async (t) => {
   await using lab = new Lab();
-  const lan = await lab.lan(2);
+  const lan = await lab.lan(3);
   const [host, server] = [lan.host(0), lan.host(1)];
-  const node = server.node(["--https-lan"]);
+  const balancer = lan.host(2);
+  const flags = ["--https-lan", `--proxy-protocol=${balancer.address}`];
+  const node = server.node(flags);
   await node.start();
   const gateway = server.start(
-    `SKYRING_HOME=~ skyring gateway ${common} --host 0.0.0.0 --https-lan --nodes ${node.url}`,
+    `SKYRING_HOME=~ skyring gateway ${common} --host 0.0.0.0 ${
+      flags.join(" ")
+    } --nodes ${node.url}`,
   );
   const entrances = [node.url, `http://${server.address}:8000`];
   const detail = () => node.output() + gateway.output();
@@ -140,6 +144,10 @@ Deno.test(needing(needs, "with --https-lan, the commands of Connect a device wor
       `curl -fsS --cacert skyring-ca.pem ${secure}/health`,
     );
   }
+  await t.step(
+    "nodes and gateways read the PROXY header",
+    () => checkProxyHeader(balancer, entrances),
+  );
   const wrongCa = await host.run(
     `rm skyring-ca.*; skyring connect ${node.url} --ca ${"0".repeat(64)}`,
   );
@@ -159,6 +167,29 @@ Deno.test(needing(needs, "with --https-lan, the commands of Connect a device wor
   await mustRun(host, visitWith("new.pem"));
   assert.equal(await node.stop(), 0);
 });
+
+/** The approval link of a device login shows which address the pool saw. */
+async function checkProxyHeader(balancer: LabHost, urls: readonly string[]): Promise<void> {
+  const body = '{"computer":"desk"}';
+  for (const { host, hostname, port } of urls.map((url) => new URL(url))) {
+    await Deno.writeTextFile(
+      `${balancer.home}/request`,
+      [
+        `PROXY TCP4 203.0.113.9 ${hostname} 5000 ${port}`,
+        "POST /api/device-logins HTTP/1.1",
+        `Host: ${host}`,
+        "Connection: close",
+        "Content-Type: application/json",
+        `Content-Length: ${body.length}`,
+        "",
+        body,
+      ].join("\r\n"),
+    );
+    const response = await mustRun(balancer, `curl -sS telnet://${host} < request`);
+    assert.match(response, /from=203\.0\.113\.9&/);
+    assert.notEqual((await balancer.run(`curl -s http://${host}/health`)).code, 0);
+  }
+}
 
 /** The fingerprint of the certificate on port 443, even if it has expired. */
 async function servedBy({ address: host }: LabHost): Promise<string | undefined> {

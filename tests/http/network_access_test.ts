@@ -22,7 +22,11 @@ const notes = {
   machine: /works on this machine only/,
   network: /works on this network only/,
   anyone: /is a public address/,
+  unconfirmed: /only if files.example.org is open/,
 };
+const poolCaFor = () => Array(32).fill("AB").join(":");
+const mdns = "http://office.local:8080";
+const secure = (url) => url.replace("http", "https");
 
 /** Returns a function that sends a request to `url` as an admin, or with another token. */
 function connect({ url, config = {}, headers = {}, hasGateway = false }) {
@@ -70,24 +74,43 @@ const visits = {
   },
   "directly": { url: lan, reach: "network" },
   "through a gateway": { url: "http://gateway.lan:8000", hasGateway: true, reach: "network" },
-  "behind a TLS proxy": { url: outside, headers: proxied, reach: "anyone" },
+  "behind a TLS proxy": { url: outside, headers: proxied, reach: "unconfirmed" },
   "behind a TLS proxy and a gateway": {
     url: outside,
     headers: proxied,
     hasGateway: true,
-    reach: "anyone",
+    reach: "unconfirmed",
   },
   "beside a public name": {
     url: lan,
     config: { publicUrl: outside },
-    expected: outside,
+    links: [outside],
     reach: "anyone",
+    deviceReach: "network",
+  },
+  "with the pool's address": {
+    url: lan,
+    config: { poolOrigin: () => ({ url: outside, needsMdns: false }) },
+    links: [outside],
+    devices: [outside],
+    reach: "anyone",
+  },
+  "with the mDNS name and --https-lan": {
+    url: secure(lan),
+    headers: { "x-forwarded-proto": "https" },
+    config: { poolCaFor, hasLanHttps: true, poolOrigin: () => ({ url: mdns, needsMdns: true }) },
+    links: [mdns, lan],
+    // The CA is downloaded over HTTP.
+    machines: [lan, secure(lan)],
+    devices: [lan, secure(lan), secure(mdns)],
+    reach: "network",
   },
 };
 
 for (const [how, visit] of Object.entries(visits)) {
   Deno.test(`every printed URL is right ${how}`, async () => {
-    const { url, expected = url, reach } = visit;
+    const { url, links = [url], machines = [url], devices = [url], reach, deviceReach = reach } =
+      visit;
     const ask = connect(visit);
     const post = async (path, body = {}) => await (await ask(path, { body })).json();
     await ask("/api/files/a.txt", { method: "PUT", body: "a" });
@@ -95,11 +118,11 @@ for (const [how, visit] of Object.entries(visits)) {
     const { secret, endpoint } = await post("/api/users/anna/keys", { label: "desk" });
     assert.equal(endpoint, url);
     for (
-      const [path, form, token] of [
-        ["/ui/share", "name=a.txt&days=1"],
-        ["/ui/person/invite", "name=anna"],
-        ["/ui/invite", "system=linux"],
-        ["/ui/devices", undefined, secret],
+      const { path, form, token, expected, note } of [
+        { path: "/ui/share", form: "name=a.txt&days=1", expected: links, note: notes[reach] },
+        { path: "/ui/person/invite", form: "name=anna", expected: links, note: notes[reach] },
+        { path: "/ui/invite", form: "system=linux", expected: machines },
+        { path: "/ui/devices", token: secret, expected: devices, note: notes[deviceReach] },
       ]
     ) {
       const page = await (await ask(path, { token, body: form && new URLSearchParams(form) }))
@@ -107,9 +130,9 @@ for (const [how, visit] of Object.entries(visits)) {
       const origins = (page.match(/\b(http|dav)s?:\/\/[\w.:-]+/g) ?? [])
         .filter((one) => !/(nodejs|rclone|w3)\.org/.test(one))
         .map((one) => one.replace(/^dav/, "http"));
-      assert.deepEqual([...new Set(origins)], [expected], path);
-      if (path !== "/ui/invite") assert.match(page, notes[reach], path);
-      if (reach !== "anyone") assert.doesNotMatch(page, /Ready to share/);
+      assert.deepEqual(new Set(origins), new Set(expected), path);
+      if (note) assert.match(page, note, path);
+      if (["machine", "network"].includes(reach)) assert.doesNotMatch(page, /Ready to share/);
     }
     const link = await post("/api/links", {
       kind: "files",
@@ -118,7 +141,7 @@ for (const [how, visit] of Object.entries(visits)) {
     });
     for (const answer of [link, await post("/api/users/anna/invitation")]) {
       const print = (terminal) => sharedLinkIn(answer, { client: { url }, terminal });
-      assert.equal(print({ outputIsTerminal: true, remark() {} }), expected + answer.url);
+      assert.equal(print({ outputIsTerminal: true, remark() {} }), links[0] + answer.url);
       assert.equal(print({}), url + answer.url);
     }
     const overview = await (await ask("/")).text();
@@ -153,7 +176,7 @@ Deno.test("a tag that a compressing proxy altered saves once, and resumes no ran
 Deno.test("reachOf() tells private hosts from public ones that resemble them", () => {
   const hosts = {
     machine: "localhost a.localhost 127.1.2.3 [::1]",
-    network: "nas nas.local. nas.fritz.box 172.31.0.1 100.64.0.1 [fd00::1] [fe80::1]",
+    network: "nas nas.local. nas.fritz.box nas.a.ts.net 172.31.0.1 100.64.0.1 [fd00::1] [fe80::1]",
     anyone: "172.32.0.1 100.128.0.1 10.1.1.1.example.org local.example.org [2001:db8::1]",
   };
   for (const [reach, list] of Object.entries(hosts)) {
@@ -205,6 +228,8 @@ Deno.test("the check of a public name reports each fault", async () => {
       [proxy({ "x-forwarded-for": "203.0.113.9" }), /^failed.*X-Forwarded-Proto/],
       [proxy({ "x-forwarded-proto": "https" }), /^failed.*one IP address/],
       [proxy(proxied, "172.17.0.1"), /^failed.*--trusted-proxy/],
+      [proxy({ ...proxied, "x-forwarded-for": "10.0.0.10" }, "10.0.0.1"), /^failed.*one IP/],
+      [proxy({ "x-forwarded-proto": "https" }, "172.17.0.1"), /^unknown.*private address/],
       [{ request: () => new Response("", { status: 502 }) }, /^failed.*502/],
       [rejecting("invalid peer certificate"), /^failed.*certificate/],
       [rejecting("timed out"), /^unknown.*cannot connect/],

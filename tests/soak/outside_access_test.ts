@@ -25,9 +25,14 @@ for (const [kind, program] of [["nginx", "nginx"], ["Apache", "apache2"], ["Cadd
     const server = await lab.host("server");
     await server.setHostEntry(publicName, server.address);
     const ca = await startProxy(server, kind);
-    const { output } = server.start(
-      `NODE_EXTRA_CA_CERTS=${ca} ${node} --allow-host ${publicName} --advertise ${origin}`,
-    );
+    // Apache follows the dashboard's steps, which set the pool's address instead of flags.
+    const setsAddress = kind === "Apache";
+    const flags = setsAddress
+      ? `--allow-host ${server.reachedAt}`
+      : `--allow-host ${publicName} --advertise ${origin}`;
+    const command = setsAddress ? node.replace("0.0.0.0", "127.0.0.1") : node;
+    const { output } = server.start(`NODE_EXTRA_CA_CERTS=${ca} ${command} ${flags}`);
+    if (setsAddress) await useName(server, output);
     await useFromOutside(lab, { server, front: server, ca, output });
   });
 }
@@ -82,6 +87,23 @@ Deno.test(
   },
 );
 
+/** Clicks "Use this name" on a loopback node, and forwards its port for the test's own requests. */
+async function useName(server, detail) {
+  const post =
+    `curl -fs -H 'Authorization: Bearer ${testToken}' -d 'way=proxy&name=${publicName}' ` +
+    "http://127.0.0.1:8080/ui/network/address";
+  await until("the address", async () => (await server.run(post)).code === 0, {
+    detail,
+    everyMs: 1_000,
+  });
+  await mustRun(server, "echo 1 > /proc/sys/net/ipv4/conf/all/route_localnet");
+  const rule = `ip daddr ${server.reachedAt} tcp dport 8080 dnat to 127.0.0.1;`;
+  await server.must([
+    "nft",
+    `table ip admin { chain in { type nat hook prerouting priority 0; ${rule} }; }`,
+  ]);
+}
+
 async function useFromOutside(lab, { server, front, ca, output: detail }) {
   const host = await lab.host("laptop", { behind: await lab.router("hotel") });
   const customer = await lab.host("customer", { behind: await lab.router("firm") });
@@ -110,7 +132,8 @@ async function useFromOutside(lab, { server, front, ca, output: detail }) {
   const untrusting = await host.run(`skyring connect --no-sync ${publicName}/files/`);
   assert.match(untrusting.text, /path \/files\/.*Cannot reach https:\/\/files.*certificate/s);
   await connectComputer(visit);
-  await useDrive(run, await browse("/ui/devices", { label: "Drive" }));
+  const tag = await useDrive(run, await browse("/ui/devices", { label: "Drive" }));
+  if (front === server) assert.match(tag, /^W\/|-gzip"$/, "the proxy has altered the ETag");
 
   const page = await browse("/ui/share", { name: "anna/to do.txt", days: "1", password });
   const link = copied(page, /\/s\//);
@@ -120,6 +143,7 @@ async function useFromOutside(lab, { server, front, ca, output: detail }) {
   await openLink(customer, { link, front });
 }
 
+/** @returns the ETag with which the file was saved */
 async function useDrive(run, page) {
   const drive = copied(page, /^https:.*\/dav\/$/);
   const curl = `curl -sS -u anna:${copied(page, /^sky_/)}`;
@@ -131,6 +155,7 @@ async function useDrive(run, page) {
   assert.equal(await run(`echo outdated > list; ${save}`), "412");
   await run(`head -c 300MB /dev/urandom > video; ${curl} -fT video ${drive}anna/video`);
   await run(`${curl} -f ${drive}anna/video | cmp - video`);
+  return tag;
 }
 
 async function openLink(customer, { link, front }) {

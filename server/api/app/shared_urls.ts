@@ -38,10 +38,11 @@ export function linkAddress(
   request: Request,
   { config, caller }: { readonly config: HttpConfig; readonly caller: Caller },
 ): LinkAddress {
-  const { link, linkFallback } = originsFor(request, config);
+  const { link, linkFallback, isConfigured } = originsFor(request, config);
   return {
     url: new URL(path, link.url).href,
     reach: link.reach,
+    isConfigured,
     isAdmin: caller.role === "admin",
     fallbackUrl: linkFallback && new URL(path, linkFallback).href,
   };

@@ -22,6 +22,8 @@ export interface ManagedHttps {
   readonly publicUrl: string | undefined;
   /** The extra ports that --https opens, usually 80 and 443. They serve files only over TLS. */
   readonly publicPorts: readonly number[];
+  /** Both ports of --https, even if one is also --port, or another disk's node opens them. */
+  readonly configuredPorts: readonly number[];
   /** The address that `publicPorts` bind to; undefined for all addresses. */
   readonly publicHost: string | undefined;
 }

@@ -17,6 +17,7 @@ import { endpointsOf } from "./http_sockets.ts";
 interface ProxyOptions {
   /** The addresses and ranges of --proxy-protocol. */
   readonly proxies: readonly string[];
+  /** The ports of --https. If there are any, the header is required only there. */
   readonly publicPorts: readonly number[];
   readonly timeoutMs: number;
   readonly log: Log;
@@ -63,12 +64,13 @@ export function acceptProxyProtocol(server: Server, options: ProxyOptions): () =
 }
 
 function isFromProxy(
-  { remoteAddress = "", localPort = 0 }: Socket,
+  { remoteAddress = "", localAddress, localPort = 0 }: Socket,
   { proxies, publicPorts }: ProxyOptions,
 ): boolean {
   // The command line and other local programs use --port, and send no header.
-  if (isLoopback(remoteAddress) && !publicPorts.includes(localPort)) return false;
-  return isInRanges(remoteAddress, proxies);
+  const isLocal = isLoopback(remoteAddress) || remoteAddress === localAddress;
+  const needsHeader = publicPorts.length > 0 ? publicPorts.includes(localPort) : !isLocal;
+  return needsHeader && isInRanges(remoteAddress, proxies);
 }
 
 /** Calls `onHeader` with the source ("" if none) and the remaining bytes, or closes the socket. */

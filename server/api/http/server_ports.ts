@@ -29,7 +29,6 @@ export function managePorts(
 ): { start(): Promise<number>; stop(): Promise<void> } {
   const { https, log, proxyProtocol: proxies = [] } = options;
   const timeoutMs = node.headersTimeout;
-  const publicPorts = https?.publicPorts ?? [];
   let closeProxied: (() => void) | undefined;
   const closePending = https &&
     acceptTls(node, { pair: () => https.certificate.pair, timeoutMs });
@@ -45,10 +44,11 @@ export function managePorts(
     async start() {
       await https?.certificate.load();
       if (proxies.length > 0) {
+        const publicPorts = https?.configuredPorts ?? [];
         closeProxied ??= acceptProxyProtocol(node, { proxies, publicPorts, timeoutMs, log });
       }
       const mainPort = await listen(node, options);
-      for (const port of publicPorts) {
+      for (const port of https?.publicPorts ?? []) {
         if (https?.publicHost !== undefined) await listenPublicly(https.publicHost, port);
         // Listen on "::" for both IPv6 and IPv4. On a machine without IPv6, fall back to IPv4.
         else await listenPublicly("::", port).catch(() => listenPublicly("0.0.0.0", port));

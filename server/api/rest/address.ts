@@ -2,9 +2,8 @@
 
 import { addressAnswer, addressBody, echoAnswer } from "../../../shared/api/address_answers.ts";
 import { text } from "../../../shared/api/fields.ts";
-import { echoProof } from "../../engine/access/https/address_check.ts";
+import { echoProof, isVisitorAddress } from "../../engine/access/https/address_check.ts";
 import { withAudit } from "../../engine/access/people/pending_commands.ts";
-import { isLoopback } from "../../platform/net/loopback.ts";
 import { addressOf, visitedOrigin } from "../app/gateway_word.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
@@ -25,11 +24,10 @@ export function routeAddress(app: App, services: Services): void {
     gives: echoAnswer,
     handle: ({ req, env: connection }) => {
       const visitor = addressOf(req.raw, { config: services.config, connection });
-      const forwardedFor = req.header("x-forwarded-for") ?? visitor;
       return jsonResponse({
         proof: echoProof(req.query("nonce") ?? "", services),
         origin: visitedOrigin(req.raw, services.config),
-        seesVisitor: !isLoopback(visitor) && forwardedFor.includes(visitor),
+        seesVisitor: isVisitorAddress(visitor, req.header("x-forwarded-for")),
       });
     },
   });

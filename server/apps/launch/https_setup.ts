@@ -53,13 +53,12 @@ export function managedHttpsOf(config: Config, { folder, port, ownsPublicPorts, 
     const why = "the pool CA signs only private addresses, and names such as nas.local or nas.lan";
     log.warn("certificate_omits_names", { names: skipped.join(), why });
   }
-  const ports = new Set(
-    publicUrl && ownsPublicPorts ? [config.httpsPort, config.redirectPort] : [],
-  );
+  const configuredPorts = publicUrl ? [config.httpsPort, config.redirectPort] : [];
+  const ports = new Set(ownsPublicPorts ? configuredPorts : []);
   ports.delete(port);
   const isHostSet = config.settings.some(({ flag, origin }) => flag === "host" && origin !== null);
   const publicHost = isHostSet && config.host !== "0.0.0.0" ? config.host : undefined;
-  return { certificate, publicUrl, publicPorts: [...ports], publicHost };
+  return { certificate, publicUrl, publicPorts: [...ports], configuredPorts, publicHost };
 }
 
 /** The flag with which a server serves HTTPS, if any. */

@@ -3,7 +3,7 @@
 
 import { isAbsolute, relative, resolve, sep } from "node:path";
 import process from "node:process";
-import type { FlagChange } from "../../../shared/access/address/recipes.ts";
+import { flagsFor } from "../../../shared/access/address/recipes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { shellCommand, shellWord } from "../../../shared/base/shell.ts";
 import { controlCharacter } from "../../../shared/base/visible.ts";
@@ -15,7 +15,7 @@ import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { homeFolder, pathPlaces } from "../../platform/program/program.ts";
 import { readPath } from "../../platform/program/typed_values.ts";
-import { commandLine, type Config } from "./config.ts";
+import { commandLine, type Config, isPinned } from "./config.ts";
 import { environmentName, type Setting, settingTable } from "./setting_table.ts";
 import { supervisedVariable } from "./supervisor.ts";
 
@@ -98,20 +98,35 @@ export function commandWithDisk(
   return commandOf({ ...start, kind, disks: [...disks, resolve(added)] });
 }
 
-/** The command that starts the same nodes with other flags; null for a cluster. */
-export function commandWithFlags(start: Start, { add, remove }: FlagChange): StartCommand | null {
-  const { kind } = start;
-  if (kind === "cluster") return null;
-  const nameOf = (flag: string): string => flag.replace(/^--|=.*/gs, "");
-  // An admin who chose one network interface must not have the node opened on all of them.
-  const keepsHost = start.flags.some((flag) =>
-    nameOf(flag) === "host" && !isLoopback(flag.slice("--host=".length))
+/** How to restart the same nodes for a way of network access. */
+export function restartForAccess(
+  choice: Parameters<typeof flagsFor>[0],
+  { config, start }: { readonly config: Config; readonly start: Start },
+): CallOutput<"https.command">["restart"] {
+  const { add, remove } = flagsFor(choice, {
+    host: isLoopback(config.host) ? undefined : config.host,
+    names: config.https,
+    proxies: config.proxyProtocol,
+  });
+  const conflicts = config.settings.filter(({ flag, origin }) =>
+    origin !== null && remove.includes(flag)
   );
-  const mayChange = (flag: string): boolean => !keepsHost || nameOf(flag) !== "host";
-  const added = add.filter(mayChange);
-  const replaced = [...remove.filter(mayChange), ...added.map(nameOf)];
+  if (add.length === 0 && conflicts.length === 0) return null;
+  const { kind } = start;
+  const nameOf = (flag: string): string => flag.replace(/^--|=.*/gs, "");
+  const replaced = [...remove, ...add.map(nameOf)];
   const kept = start.flags.filter((flag) => !replaced.includes(nameOf(flag)));
-  return commandOf({ ...start, kind, flags: [...kept, ...added] });
+  return {
+    flags: add,
+    unset: conflicts.flatMap((setting) => {
+      const { flag, origin } = setting;
+      if (origin === commandLine) return kind === "cluster" ? [`--${flag}`] : [];
+      return isPinned(setting)
+        ? `the variable ${environmentName(flag)}`
+        : `"${flag}" from ${origin}`;
+    }),
+    start: kind === "cluster" ? null : commandOf({ ...start, kind, flags: [...kept, ...add] }),
+  };
 }
 
 function commandOf(

@@ -15,7 +15,7 @@ import type { NodeFacesOptions } from "./node_faces.ts";
 import type { SavedSettings } from "./saved_settings.ts";
 import { assertLocksAllow, lossPortsOf } from "./node_settings.ts";
 import { poolFlags } from "../../../shared/upkeep/admin/pool_settings.ts";
-import { commandWithDisk, commandWithFlags, startOf } from "../launch/start_command.ts";
+import { commandWithDisk, restartForAccess, startOf } from "../launch/start_command.ts";
 
 interface AdminParts extends Omit<NodeFacesOptions, "http" | "callNode"> {
   readonly log: RecentLog;
@@ -61,8 +61,9 @@ export function makeAdmin(
       },
       "disk.command": ({ folder }) =>
         commandWithDisk(startOf(config), { current: seat.lock.folder, added: folder }),
-      "https.command": (change) => ({
-        start: commandWithFlags(startOf(config), change),
+      "https.command": (choice) => ({
+        restart: restartForAccess(choice, { config, start: startOf(config) }),
+        ports: { redirectPort: config.redirectPort, httpsPort: config.httpsPort },
         mode: httpsModeOf(config),
         localUrl: localUrl({ host: config.host, port: seat.port }),
       }),

@@ -37,6 +37,8 @@ export interface ChosenOrigin {
 export interface Origins {
   /** For links and invitations. */
   readonly link: ChosenOrigin;
+  /** Whether an admin has set `link`. Otherwise its name may only look public. */
+  readonly isConfigured: boolean;
   /** Replaces `link` where mDNS does not work. Undefined if `link` does not need mDNS. */
   readonly linkFallback: string | undefined;
   /** For a member's own browser. */
@@ -56,17 +58,20 @@ export function chooseOrigins(facts: OriginFacts): Origins {
   const guest = guestOrigin(facts);
   const entry = entryOrigin(guest ?? facts.visited, facts);
   const server = preferHttps(entry, facts);
-  const link = withReach(pool?.url ?? entry);
+  const shared = pool?.url ?? entry;
+  // Devices keep the entry, because some routers forward ports only for visitors from outside.
+  const link = pool?.url ?? [entry, advertised ?? entry].find(isPublicHttps) ?? entry;
   // This server's certificate says nothing about a proxy or gateway at another address.
-  const { host, port } = parseUrl(link.url);
+  const { host, port } = parseUrl(shared);
   const sharesCa = needsMdns || host === parseUrl(server.url).host || port === String(facts.port);
-  const secured = sharesCa ? preferHttps(link.url, facts) : link;
+  const secured = sharesCa ? preferHttps(shared, facts) : withReach(shared);
   const isSafeForKeys = secured.url.startsWith("https:") ||
     !needsMdns && server.url.startsWith("http:");
   const device = isSafeForKeys ? secured : server;
   const custom = needsMdns ? undefined : pool?.url;
   return {
-    link,
+    link: withReach(link),
+    isConfigured: link === custom || link === advertised,
     linkFallback: needsMdns ? entry : undefined,
     browser: needsMdns ? secured : device,
     device,
@@ -88,11 +93,10 @@ function guestOrigin({ visited, advertised, fingerprintAt }: OriginFacts): strin
   return fingerprintAt(visited) === undefined ? undefined : withScheme(visited, "http");
 }
 
-/** Keeps the visited origin, which is known to work, unless the server's own has more reach. */
+/** Keeps the visited origin, which is known to work, unless it is loopback or needs mDNS. */
 function entryOrigin(visited: string, { advertised, node, pool }: OriginFacts): string {
   const own = advertised ?? node;
-  if (own === undefined || reachOf(own) === "machine" || isPublicHttps(visited)) return visited;
-  if (advertised !== undefined && isPublicHttps(advertised)) return advertised;
+  if (own === undefined || reachOf(own) === "machine") return visited;
   const usesMdns = pool?.needsMdns && parseUrl(pool.url).hostname === parseUrl(visited).hostname;
   return usesMdns || reachOf(visited) === "machine" ? own : visited;
 }

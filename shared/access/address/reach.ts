@@ -14,7 +14,7 @@ const privateHosts = [
   /^100\.(6[4-9]|[7-9]\d|1[01]\d|12[0-7])\.\d+\.\d+$/,
   /^\[f([cd]\w|e[89ab])\w:/,
   /^[\w-]+$/,
-  /\.(local|lan|internal|home|corp|localdomain|home\.arpa|fritz\.box)$/,
+  /\.(local|lan|internal|home|corp|localdomain|home\.arpa|fritz\.box|ts\.net)$/,
 ];
 
 /** Classifies a valid URL. */

@@ -12,15 +12,36 @@ export interface FlagChange {
   readonly remove: string[];
 }
 
-/** The change for a way in which the node itself serves HTTPS, under the public `name` if any. */
-export function flagsFor(way: Exclude<AccessWay, "proxy">, name: string): FlagChange {
-  const remove = ["https", "https-lan", "tls-cert", "tls-key", "proxy-protocol"];
-  if (way === "lan") return { add: ["--host=0.0.0.0", "--https-lan"], remove };
-  remove.push("https-port", "redirect-port");
-  return way === "tunnel"
-    ? { add: [`--https=${name}`, "--proxy-protocol=127.0.0.1"], remove }
-    // An explicit loopback host would also apply to ports 80 and 443.
-    : { add: [`--https=${name}`], remove: [...remove, "host"] };
+/** The settings of a node that a change must preserve. */
+interface CurrentAccess {
+  /** The value of --host, unless that is a loopback address. */
+  readonly host: string | undefined;
+  readonly names: readonly string[];
+  readonly proxies: readonly string[];
+}
+
+const defaultAccess: CurrentAccess = { host: undefined, names: [], proxies: [] };
+
+/** The change that a node needs for a way of access. `name` is the public DNS name, if any. */
+export function flagsFor(
+  { way, name }: { readonly way: AccessWay; readonly name: string },
+  { host, names, proxies }: CurrentAccess = defaultAccess,
+): FlagChange {
+  if (way === "proxy") return { add: [], remove: [] };
+  const extend = (flag: string, list: readonly string[], item: string): string[] =>
+    list.includes(item) ? [] : [`--${flag}=${[...list, item].join()}`];
+  const ownCertificate = ["tls-cert", "tls-key"];
+  if (way === "lan") {
+    // An admin who chose one network interface must not have the node opened on all of them.
+    const add = host === undefined ? ["--host=0.0.0.0", "--https-lan"] : ["--https-lan"];
+    return { add, remove: ["https", ...ownCertificate] };
+  }
+  const add = extend("https", names, name);
+  const remove = ["https-lan", ...ownCertificate];
+  // An explicit loopback host would also apply to ports 80 and 443.
+  if (way === "port") return { add, remove: host === undefined ? [...remove, "host"] : remove };
+  const source = host === undefined || ["0.0.0.0", "::"].includes(host) ? "127.0.0.1" : host;
+  return { add: [...add, ...extend("proxy-protocol", proxies, source)], remove };
 }
 
 /** The configuration of each reverse proxy. `target` is the node's host and port. */
@@ -82,7 +103,10 @@ listen skyring-https
   server home 127.0.0.1:8443 send-proxy-v2`;
 
 /** The command that opens the tunnel from the node's machine. */
-export function tunnelCommand(name: string): string {
+export function tunnelCommand(
+  name: string,
+  { host = "127.0.0.1", redirectPort = 80, httpsPort = 443 } = {},
+): string {
   return "ssh -N -o ExitOnForwardFailure=yes -o ServerAliveInterval=15 " +
-    `-R 8480:127.0.0.1:80 -R 8443:127.0.0.1:443 tunnel@${name}`;
+    `-R 8480:${host}:${redirectPort} -R 8443:${host}:${httpsPort} tunnel@${name}`;
 }

@@ -2,6 +2,7 @@
 // Any node may serve such a page, so it uses these calls to reach the node that has the data.
 
 import * as v from "valibot";
+import { accessWays } from "../../access/address/recipes.ts";
 import { publicPlanShape, scheduleShape, taskShape } from "../../backup/backup_plan.ts";
 
 const [text, number, flag, nothing] = [v.string(), v.number(), v.boolean(), v.object({})];
@@ -77,10 +78,17 @@ export const nodeCalls = {
   /** The command that restarts the nodes of this machine with other flags for HTTPS. */
   "https.command": {
     isRead: true,
-    input: v.object({ add: v.array(text), remove: v.array(text) }),
+    input: v.object({ way: v.picklist(accessWays), name: v.pipe(text, v.maxLength(253)) }),
     output: v.object({
-      /** Null in a cluster, whose nodes do not know its command. */
-      start: v.nullable(startCommand),
+      /** Null if the node already has the right settings. */
+      restart: v.nullable(v.object({
+        flags: v.array(text),
+        /** Conflicting settings that the command cannot remove, such as those of a file. */
+        unset: v.array(text),
+        /** Null in a cluster, whose nodes do not know its command. */
+        start: v.nullable(startCommand),
+      })),
+      ports: v.object({ redirectPort: v.number(), httpsPort: v.number() }),
       /** The flag with which the node serves HTTPS now. */
       mode: v.nullable(v.picklist(["https", "https-lan", "tls-cert"])),
       /** The node's URL on its own machine. */

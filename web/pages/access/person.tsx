@@ -41,7 +41,7 @@ export interface PersonView extends FormOutcome {
   readonly attached: FolderView["attached"];
   /** An invitation that was created just now. */
   readonly invitation:
-    | Pick<ShareLink, "url" | "fallbackUrl" | "reach" | "isAdmin" | "expires">
+    | Pick<ShareLink, "url" | "fallbackUrl" | "reach" | "isConfigured" | "isAdmin" | "expires">
     | null;
 }
 

@@ -9,6 +9,8 @@ import type { KeptRow } from "../../../shared/api/version_answers.ts";
 export interface LinkAddress {
   readonly url: string;
   readonly reach: Reach;
+  /** Whether an admin has set the address, instead of the viewer merely using it. */
+  readonly isConfigured: boolean;
   /** Whether the viewer may change the pool's network access. */
   readonly isAdmin: boolean;
   /** The same link at one node, if `url` needs mDNS. */

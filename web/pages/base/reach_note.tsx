@@ -4,10 +4,18 @@ import type { LinkAddress } from "./file_view.ts";
 import { Glyph } from "./picture.tsx";
 
 /** One line, with the remedy if people elsewhere cannot open the address safely. */
-export function ReachNote({ url, reach, isAdmin }: LinkAddress) {
+export function ReachNote({ url, reach, isConfigured, isAdmin }: LinkAddress) {
   const isPublic = reach === "anyone";
   if (isPublic && url.startsWith("https:")) {
-    return <p class="soft">This is a public address, for use from any network.</p>;
+    return (
+      <p class="soft">
+        {isConfigured
+          ? "This is a public address, for use from any network."
+          : `This works from other networks only if ${
+            new URL(url).hostname
+          } is open to the internet.`}
+      </p>
+    );
   }
   return (
     <p class="line is-wanted">

@@ -159,9 +159,10 @@ export function ShareAddress({ share }: { readonly share: ShareLink }) {
 }
 
 /** An address to pass on, as text and as a QR code. `children` say what it does. */
-export function Address({ url, fallbackUrl, reach, isAdmin, label, children }:
+export function Address({ label, children, ...address }:
   & LinkAddress
   & { readonly label: string; readonly children?: Child }) {
+  const { url, fallbackUrl, reach } = address;
   return (
     <div class="with-qr">
       <div>
@@ -170,7 +171,7 @@ export function Address({ url, fallbackUrl, reach, isAdmin, label, children }:
           <input class="input" readonly aria-label={label} value={url} />
           <button class="btn" type="button" data-copy={url} hidden>Copy</button>
         </div>
-        <ReachNote url={url} reach={reach} isAdmin={isAdmin} />
+        <ReachNote {...address} />
         {fallbackUrl && (
           <details class="block-s">
             <summary>If a device cannot open this link</summary>

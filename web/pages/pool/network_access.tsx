@@ -68,8 +68,7 @@ export function NetworkAccessPage({ view, frame }: PageProps<AccessView>) {
           {!view.hasSecret && (
             <TextNotice sign="looking" tone="wanted">
               <b>This pool has no secret yet.</b> Starting its nodes with{" "}
-              <code>--host 0.0.0.0</code>{" "}
-              creates one, which invalidates existing links and generated S3 keys.
+              <code>--host 0.0.0.0</code> creates one.
               {Steps && " Do that before you share anything over the internet."}
             </TextNotice>
           )}
@@ -90,7 +89,7 @@ export function NetworkAccessPage({ view, frame }: PageProps<AccessView>) {
 /** Leads from the overview to the page, until links have a public HTTPS address. */
 export function AccessReminder({ origins }: Pick<AccessView, "origins">) {
   const { link, device } = origins;
-  if (isPublicHttps(link.url)) return null;
+  if (isPublicHttps(link.url) && origins.isConfigured) return null;
   const action = <a href="/ui/network">Set up network access</a>;
   if (link.reach === "machine" || device.url.startsWith("https:")) {
     return <p class="block-end">{describeAccess(origins)} {action}</p>;
@@ -106,8 +105,9 @@ export function AccessReminder({ origins }: Pick<AccessView, "origins">) {
   );
 }
 
-function describeAccess({ link: { reach } }: Origins): string {
-  return reach === "anyone" ? "Links use a public address." : `Links work on this ${reach} only.`;
+function describeAccess({ link: { reach }, isConfigured }: Origins): string {
+  if (reach !== "anyone") return `Links work on this ${reach} only.`;
+  return isConfigured ? "Links use a public address." : "Links use the address that you opened.";
 }
 
 function Question({ choice, nodes }: AccessView) {

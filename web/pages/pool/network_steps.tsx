@@ -42,7 +42,7 @@ export function checkLanSetup({ node: { name, http }, current }: NodeSetup): Add
 export function LanRestarts({ setups }: { readonly setups: readonly NodeSetup[] }) {
   const machines = Map.groupBy(
     setups.filter((setup) => checkLanSetup(setup).state !== "passed"),
-    ({ node, current }) => `${node.zone} ${current?.start?.command}`,
+    ({ node, current }) => `${node.zone} ${current?.restart?.start?.command}`,
   );
   return (
     <>
@@ -66,7 +66,7 @@ export function PortSteps({ name, setup }: PublicSetup) {
         If that address changes, set up dynamic DNS on your router.
       </li>
       <li>
-        <b>Forward TCP ports 80 and 443</b> to{" "}
+        <b>Forward TCP ports 80 and 443</b> to ports {portsOf(setup)} of{" "}
         {setup.node.name}'s machine, and open them in its firewall. Do not forward the dashboard's
         usual port, which accepts unencrypted logins.
       </li>
@@ -109,16 +109,15 @@ export function ProxySteps({ name, setup: { node, current } }: PublicSetup) {
 /** The steps for an SSH tunnel to a rented host. */
 export function TunnelSteps({ name, setup }: PublicSetup) {
   const { node, current } = setup;
-  const isOnLoopback = current === undefined ||
-    current.start?.kind !== "container" && new URL(current.localUrl).hostname === "127.0.0.1";
+  const target = current && { ...current.ports, host: new URL(current.localUrl).hostname };
   return (
     <>
       <li>
         <b>Rent a small Linux host, and point {name} at its IPv4 address.</b>{" "}
         It relays encrypted traffic, and stores no files or secrets. Create the user{" "}
         <code>tunnel</code> there, and authorize the SSH key of {node.name}'s machine. Set{" "}
-        <code>ClientAliveInterval 15</code> in its{" "}
-        <code>sshd_config</code>, so that a broken tunnel can reconnect.
+        <code>ClientAliveInterval 15</code> in its <code>sshd_config</code>{" "}
+        and restart sshd, so that a broken tunnel can reconnect.
       </li>
       <li class="configuration">
         <b>Install HAProxy there.</b> Append this to{" "}
@@ -128,11 +127,11 @@ export function TunnelSteps({ name, setup }: PublicSetup) {
       <li>
         <b>Open the tunnel</b> on{" "}
         {node.name}'s machine. Run it as a service that restarts whenever it exits:
-        <Command text={tunnelCommand(name)} />
-        {!isOnLoopback && (
+        <Command text={tunnelCommand(name, target)} />
+        {isContainer(setup) && (
           <p>
-            This node is not on 127.0.0.1. Use its address in this command, and the address from
-            which the tunnel reaches it in <code>--proxy-protocol</code> below.
+            The tunnel reaches a container from its network's gateway, such as 172.17.0.1. Use that
+            address in <code>--proxy-protocol</code> below.
           </p>
         )}
       </li>
@@ -141,12 +140,30 @@ export function TunnelSteps({ name, setup }: PublicSetup) {
   );
 }
 
+function portsOf({ current }: NodeSetup): string {
+  const { redirectPort = 80, httpsPort = 443 } = current?.ports ?? {};
+  return `${redirectPort} and ${httpsPort}`;
+}
+
+function isContainer({ current }: NodeSetup): boolean {
+  return current?.restart?.start?.kind === "container";
+}
+
 function PublicRestart(setup: NodeSetup) {
+  if (setup.current?.restart === null) {
+    return (
+      <li>
+        <b>{setup.node.name} already has the right flags,</b> and needs no restart.
+      </li>
+    );
+  }
   return (
     <li>
       <b>Restart {setup.node.name}.</b>{" "}
-      It accepts the terms of Let's Encrypt, and obtains a certificate. On Linux, only a system
-      service may open ports 80 and 443 by default. <Restart {...setup} />
+      It accepts the terms of Let's Encrypt, and obtains a certificate. {isContainer(setup)
+        ? `Publish the container's ports ${portsOf(setup)} too.`
+        : "On Linux, only a system service may open ports 80 and 443 by default."}{" "}
+      <Restart {...setup} />
       {setup.current?.mode && setup.current.mode !== "https" && (
         <p>
           This replaces{" "}
@@ -159,18 +176,14 @@ function PublicRestart(setup: NodeSetup) {
 }
 
 function Restart({ flags, current }: NodeSetup) {
-  if (current?.start) {
-    return (
-      <>
-        {restartSteps[current.start.kind]}
-        <RestartCommand {...current.start} />
-      </>
-    );
-  }
+  const { start, unset = [] } = current?.restart ?? {};
   return (
     <>
-      Add these flags to the {current ? "cluster's" : "usual"} command:
-      <Command text={flags.join(" ")} />
+      {unset.length > 0 && <b class="said">First remove {listed(unset)}.{" "}</b>}
+      {start
+        ? restartSteps[start.kind]
+        : `Add these flags to the ${current ? "cluster's" : "usual"} command:`}
+      {start ? <RestartCommand {...start} /> : <Command text={flags.join(" ")} />}
     </>
   );
 }

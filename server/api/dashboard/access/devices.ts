@@ -23,11 +23,15 @@ export function routeDevicesPage(app: App, ui: Ui): void {
     path: "/ui/devices",
     access: "member",
     async render({ frame, outcome, request, secret: made }) {
-      const { device, browser, server, linkFallback } = originsFor(request, services.config);
+      const { device, browser, server, linkFallback, isConfigured } = originsFor(
+        request,
+        services.config,
+      );
       const fallback = linkFallback === undefined ? undefined : server;
       const address = {
         url: `${device.url}/`,
         reach: device.reach,
+        isConfigured,
         isAdmin: services.caller.role === "admin",
         browserUrl: `${browser.url}/`,
         fallbackUrl: fallback && `${fallback.url}/`,

@@ -85,9 +85,8 @@ async function readSetup(
     readonly name: string;
   },
 ): Promise<NodeSetup> {
-  const change = way === "proxy" ? { add: [], remove: [] } : flagsFor(way, name);
   const current = node.state === "alive"
-    ? await unlessRefused(services.callNode(node.id, "https.command", change))
+    ? await unlessRefused(services.callNode(node.id, "https.command", { way, name }))
     : undefined;
-  return { node, flags: change.add, current };
+  return { node, flags: current?.restart?.flags ?? flagsFor({ way, name }).add, current };
 }

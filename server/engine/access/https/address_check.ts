@@ -2,10 +2,12 @@
 // belong to a stranger, so the request carries no credentials, and follows no redirect.
 
 import { lookup } from "node:dns/promises";
+import { isIP } from "node:net";
 import { reachOf } from "../../../../shared/access/address/reach.ts";
 import { type AddressFinding, echoAnswer } from "../../../../shared/api/address_answers.ts";
 import { messageOf } from "../../../../shared/base/errors.ts";
 import { localUrl } from "../../../platform/net/http_address.ts";
+import { isLoopback } from "../../../platform/net/loopback.ts";
 import { parseJsonAs } from "../../../platform/work/json.ts";
 import { randomId } from "../auth/credentials.ts";
 import { isSame, sign } from "../auth/signing.ts";
@@ -25,6 +27,14 @@ export function echoProof(nonce: string, { addressKeys }: CheckPorts): string {
   return key === undefined ? "" : sign(`echo ${nonce}`, key);
 }
 
+/** Whether the address that a node sees is the visitor's, and not a proxy's. Null if unknown. */
+export function isVisitorAddress(seen: string, forwardedFor: string | undefined): boolean | null {
+  if (isIP(seen) === 0 || isLoopback(seen)) return false;
+  if (forwardedFor === undefined) return isPublicIp(seen) || null;
+  const entries = forwardedFor.split(/[\s,[\]]+/);
+  return entries.some((entry) => entry.replace(/^::ffff:|(?<=\.\d+):\d+$/g, "") === seen);
+}
+
 /** Checks DNS, the certificate, the pool's identity and a proxy's headers. @throws never */
 export async function checkPublicName(name: string, ports: CheckPorts): Promise<AddressFinding[]> {
   const { resolve = (host) => lookup(host, { all: true }) } = ports;
@@ -33,7 +43,7 @@ export async function checkPublicName(name: string, ports: CheckPorts): Promise<
     return [failed(`${name} does not resolve. A new DNS record can take an hour to appear.`)];
   }
   const found = `${name} resolves to ${addresses.join(", ")}`;
-  const dns = addresses.some((host) => reachOf(localUrl({ host, port: 443 })) === "anyone")
+  const dns = addresses.some(isPublicIp)
     ? passed(`${found}.`)
     : unknown(`${found}, which is private. Visitors elsewhere must get a public address.`);
   return [dns, ...await checkOrigin(`https://${name}`, ports).catch((error) => [explain(error)])];
@@ -58,12 +68,27 @@ async function checkOrigin(origin: string, ports: CheckPorts): Promise<AddressFi
       `The node sees the address ${echo.origin}. The proxy must forward Host unchanged, and set ` +
         "X-Forwarded-Proto.",
     ),
-    echo.seesVisitor ? passed("The node sees the visitor's IP address.") : failed(
-      "All visitors seem to have one IP address, so one visitor's wrong passwords lock out the " +
-        "others. A proxy must set X-Forwarded-For, and be listed in --trusted-proxy if it runs on " +
-        "another machine. A tunnel needs --proxy-protocol.",
-    ),
+    explainVisitor(echo.seesVisitor),
   ];
+}
+
+function isPublicIp(ip: string): boolean {
+  return reachOf(localUrl({ host: ip.replace(/%.*/, ""), port: 443 })) === "anyone";
+}
+
+function explainVisitor(seesVisitor: boolean | null): AddressFinding {
+  if (seesVisitor) return passed("The node sees the visitor's IP address.");
+  const remedy =
+    "A proxy must set X-Forwarded-For, and be listed in --trusted-proxy if it runs on " +
+    "another machine. A tunnel needs --proxy-protocol.";
+  return seesVisitor === null
+    ? unknown(
+      `The check arrived from a private address. With forwarded ports, that is normal. ${remedy}`,
+    )
+    : failed(
+      "All visitors seem to have one IP address, so one visitor's wrong passwords lock out the " +
+        `others. ${remedy}`,
+    );
 }
 
 async function readStart({ body }: Response): Promise<string> {

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { createServer } from "node:http";
 import { createServer as createHttpsServer } from "node:https";
 import { connect, createServer as createTcpServer } from "node:net";
@@ -95,4 +95,24 @@ Deno.test("the PROXY header is required from listed addresses, and refused from 
   assert.equal(await upload({ header: version2, proxies: ["10.0.0.1"] }), "");
   assert.equal(await upload({ header: "", proxies: ["10.0.0.1"] }), host);
   assert.equal(await upload({ header: "", isPublic: false }), host);
+});
+
+Deno.test("the node's own machine needs no PROXY header on --port, at any address", () => {
+  for (
+    const [remoteAddress, localPort, publicPorts, expected] of [
+      ["10.0.0.2", 8080, [], true],
+      ["10.0.0.1", 8080, [], false],
+      ["10.0.0.1", 8080, [80, 443], true],
+      ["10.0.0.2", 443, [80, 443], false],
+    ]
+  ) {
+    let isServed = false;
+    const server = new EventEmitter().on("connection", () => isServed = true);
+    acceptProxyProtocol(server, { proxies: ["10.0.0.0/24"], publicPorts, timeoutMs: 60_000 });
+    const endpoints = { remoteAddress, localAddress: "10.0.0.2", localPort };
+    const socket = Object.assign(new EventEmitter(), endpoints);
+    server.emit("connection", socket);
+    socket.emit("close");
+    assert.equal(isServed, expected, `${remoteAddress} to ${localPort}`);
+  }
 });

@@ -4,19 +4,28 @@ import assert from "node:assert/strict";
 import { resolveConfig } from "../../../../../server/apps/launch/config.ts";
 import {
   commandWithDisk,
-  commandWithFlags,
+  restartForAccess,
   serviceVariable,
   startOf,
   startVariable,
 } from "../../../../../server/apps/launch/start_command.ts";
-import { flagsFor } from "../../../../../shared/access/address/recipes.ts";
 import { encodeInvite } from "../../../../../shared/peer/invite.ts";
 
 const secret = "s".repeat(32);
 
-function startWith(args: string[], environment = {}) {
+function configWith(args: string[], environment = {}, file?: object) {
   const places = { home: "/home", userFolder: "/", tildeFolder: () => "/", exists: () => false };
-  return startOf(resolveConfig({ ...places, args, environment, readFile() {} }), environment);
+  return resolveConfig({ ...places, args, environment, readFile: () => JSON.stringify(file) });
+}
+
+function startWith(args: string[], environment = {}) {
+  return startOf(configWith(args, environment), environment);
+}
+
+function restartOf(way, { args = [], environment = {}, file }) {
+  const config = configWith(args, environment, file);
+  const start = startOf(config, environment);
+  return restartForAccess({ way, name: "a.example" }, { config, start });
 }
 
 function commandOf(args: string[], environment = {}, added = "/new disk") {
@@ -64,18 +73,33 @@ Deno.test("commandWithDisk() refuses relative and used folders", () => {
   }
 });
 
-Deno.test("commandWithFlags() replaces conflicting flags, and keeps a chosen interface", () => {
+Deno.test("restartForAccess() replaces conflicting flags, and keeps a chosen interface", () => {
   for (
     const [given, way, expected] of [
       ["--host=127.0.0.1 --data=/a", "lan", "--host=0.0.0.0 --https-lan --data=/a"],
       ["--host=10.0.0.2", "lan", "--host=10.0.0.2 --https-lan"],
       ["--host=127.0.0.1", "port", "--https=a.example"],
       ["--host=0.0.0.0", "port", "--host=0.0.0.0 --https=a.example"],
+      [
+        "--https=b.example --https-port=8443",
+        "port",
+        "--https-port=8443 --https=b.example,a.example",
+      ],
+      ["--host=10.0.0.2", "tunnel", "--host=10.0.0.2 --https=a.example --proxy-protocol=10.0.0.2"],
       ["--https-lan", "tunnel", "--https=a.example --proxy-protocol=127.0.0.1"],
     ]
   ) {
-    const { command } = commandWithFlags(startWith(given.split(" ")), flagsFor(way, "a.example"));
+    const { command } = restartOf(way, { args: given.split(" ") }).start;
     assert.equal(command, `deno task node ${expected}`);
   }
   assert.throws(() => startWith(["--proxy-protocol=127.0.0.1"]), /only to the ports of --https/);
+});
+
+Deno.test("restartForAccess() considers settings outside the command, and a finished setup", () => {
+  assert.deepEqual(restartOf("lan", { file: { host: "10.8.0.2" } }).flags, ["--https-lan"]);
+  const { unset } = restartOf("port", { file: { "https-lan": true } });
+  assert.deepEqual(unset, ['"https-lan" from /home/skyring.json']);
+  const environment = { SKYRING_STAY_DOWN: "true", SKYRING_HTTPS_LAN: "true" };
+  assert.deepEqual(restartOf("port", { environment }).unset, ["the variable SKYRING_HTTPS_LAN"]);
+  assert.equal(restartOf("port", { args: ["--https=b.example,a.example"] }), null);
 });
