@@ -1,5 +1,6 @@
 // Steps with links: to a file as it is, to a file or folder as it changes, and for uploads.
 
+import { checkLinkAddress } from "./address_steps.ts";
 import { sendInParts } from "./api_parts.ts";
 import { crowdBytes } from "./crowd_visits.ts";
 import { type Credential, dayMs, endCredentials, endWithin, isAdmin, isLive } from "./model.ts";
@@ -62,6 +63,7 @@ export function makeLink(
       });
     const page = answer.ok && answer.headers.get("location");
     if (way === "dashboard" && page) answer = await visitor.api("GET", page);
+    if (answer.ok && way !== "cli") await checkLinkAddress(visitor, answer);
     if (answer.ok) visitor.keep({ [id]: /\/s\/[\w.-]+\/[\w.-]*/ });
     return answer;
   };

@@ -3,6 +3,7 @@
 import { type Content, type Credential, isLive, may, type Model, topOf } from "./model.ts";
 import { filesBelow, putFile, usage } from "./model_files.ts";
 import { linkSituations } from "./model_links.ts";
+import { saveThroughProxy } from "./address_steps.ts";
 import { completeParts, sendInParts, sendParts } from "./api_parts.ts";
 import { allOf, allWays, byQuota, cidOf, filePath, makeParents, newContent } from "./step.ts";
 import { type Act, type Actor } from "./step.ts";
@@ -38,12 +39,19 @@ const write: Step = {
     const isInParts = (way === "s3" || way === "api") && dice.chance("variant", 0.4);
     const outcome = allOf(isAllowed(who), byQuota(model, apply, { isInParts }));
     const mayLock = way === "dav" && outcome === "done" && !model.files.get(name)?.present;
+    const isProxied = (way === "api" || way === "dav") && outcome === "done" &&
+      model.files.get(name)?.present && dice.chance("proxy", 0.5);
     const variant = dice.chance("variant", 0.4)
       ? isInParts ? "in parts" : mayLock ? "after a lock" : undefined
+      : isProxied
+      ? "through a compressing proxy"
       : undefined;
     const perform = async (visitor: Visitor) => {
       if (variant === "in parts") {
         return await (way === "s3" ? putInParts : sendInParts)(visitor, { name, content });
+      }
+      if (variant === "through a compressing proxy") {
+        return await saveThroughProxy(visitor, { name, content, way });
       }
       if (way === "sync") return await bySync(visitor, { write: name, content });
       if (way === "dav") return await putOnDrive(visitor, { name, content, locks: !!variant });
