@@ -10,7 +10,7 @@ import {
   proxyConfigurations,
   tunnelCommand,
   tunnelConfiguration,
-} from "../../shared/access/address/recipes.ts";
+} from "../../shared/upkeep/admin/access_recipes.ts";
 import { tokenHolder } from "../../shared/access/people/rights.ts";
 import { createFixture, now } from "./app_fixture.ts";
 import { testToken } from "./token_fetch.ts";

@@ -5,7 +5,7 @@ import {
   proxyConfigurations,
   tunnelCommand,
   tunnelConfiguration,
-} from "../../shared/access/address/recipes.ts";
+} from "../../shared/upkeep/admin/access_recipes.ts";
 import { mustRun } from "../e2e/device_steps.ts";
 import { until } from "../e2e/until.ts";
 import type { LabHost } from "./lab_host.ts";

@@ -3,7 +3,7 @@
 
 import { isAbsolute, relative, resolve, sep } from "node:path";
 import process from "node:process";
-import { flagsFor } from "../../../shared/access/address/recipes.ts";
+import { flagsFor } from "../../../shared/upkeep/admin/access_recipes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { shellCommand, shellWord } from "../../../shared/base/shell.ts";
 import { controlCharacter } from "../../../shared/base/visible.ts";

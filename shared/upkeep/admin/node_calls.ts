@@ -2,7 +2,7 @@
 // Any node may serve such a page, so it uses these calls to reach the node that has the data.
 
 import * as v from "valibot";
-import { accessWays } from "../../access/address/recipes.ts";
+import { accessWays } from "./access_recipes.ts";
 import { publicPlanShape, scheduleShape, taskShape } from "../../backup/backup_plan.ts";
 
 const [text, number, flag, nothing] = [v.string(), v.number(), v.boolean(), v.object({})];

@@ -2,7 +2,7 @@
 
 import type { Origins } from "../../../shared/access/address/origins.ts";
 import { isPublicHttps } from "../../../shared/access/address/reach.ts";
-import type { AccessWay } from "../../../shared/access/address/recipes.ts";
+import type { AccessWay } from "../../../shared/upkeep/admin/access_recipes.ts";
 import type { AddressFinding } from "../../../shared/api/address_answers.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { qrCode } from "../../charts/qr_code.ts";

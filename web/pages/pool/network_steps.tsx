@@ -5,7 +5,7 @@ import {
   proxyConfigurations,
   tunnelCommand,
   tunnelConfiguration,
-} from "../../../shared/access/address/recipes.ts";
+} from "../../../shared/upkeep/admin/access_recipes.ts";
 import type { AddressFinding } from "../../../shared/api/address_answers.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";

@@ -2,7 +2,11 @@
 // on the nodes' machines.
 
 import { reachOf } from "../../../../shared/access/address/reach.ts";
-import { type AccessWay, accessWays, flagsFor } from "../../../../shared/access/address/recipes.ts";
+import {
+  type AccessWay,
+  accessWays,
+  flagsFor,
+} from "../../../../shared/upkeep/admin/access_recipes.ts";
 import type { AddressFinding } from "../../../../shared/api/address_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { isGone, type NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
