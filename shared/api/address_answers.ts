@@ -34,8 +34,8 @@ export const echoAnswer = answer(
   }),
 );
 
-/** One result of checking a public name. */
+/** One result of checking network access. */
 export interface AddressFinding {
-  readonly state: "passed" | "failed" | "unknown";
+  readonly state: "passed" | "failed" | "pending" | "unknown";
   readonly text: string;
 }

@@ -198,6 +198,12 @@ Deno.test("Network access shows each way's steps, and accepts only a public name
       way,
     );
   }
+  const reopened = await ask("/ui/network/address?way=lan");
+  assert.equal(reopened.headers.get("location"), "/ui/network?way=lan");
+  for (const hasSecret of [false, true]) {
+    const page = await createFixture({}, { hasSecret }).ask(`/ui/network?way=proxy&name=${name}`);
+    assert.equal((await page.text()).includes("Stop all nodes"), !hasSecret);
+  }
   const use = (name) =>
     ask("/ui/network/address", {
       method: "POST",
@@ -232,6 +238,7 @@ Deno.test("the check of a public name reports each fault", async () => {
       [proxy({ "x-forwarded-proto": "https" }, "172.17.0.1"), /^unknown.*private address/],
       [{ request: () => new Response("", { status: 502 }) }, /^failed.*502/],
       [rejecting("invalid peer certificate"), /^failed.*certificate/],
+      [rejecting("tcp connect error: Connection refused"), /^unknown Port 443 refused/],
       [rejecting("timed out"), /^unknown.*cannot connect/],
     ]
   ) {

@@ -121,7 +121,8 @@ async function useFromOutside(lab, { server, front, ca, output: detail }) {
     name: publicName,
     check: "1",
   });
-  assert.equal(checked.match(/Passed:/g)?.length, 4, checked.split("Check now")[1]);
+  const [, findings] = checked.split("Check now");
+  assert.equal(findings.match(/Passed:/g)?.length, 4, findings);
   await teamAt(visit.adminUrl).admin("POST /api/users", { body: { name: "anna" } });
   const invitation = new URL(
     copied(await browse("/ui/person/invite", { name: "anna" }), /\/invitation\//),

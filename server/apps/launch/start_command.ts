@@ -1,7 +1,7 @@
 // Records how a machine's nodes were started, and derives commands that change that start.
 // The record has no secrets, because the dashboard shows it. Node.js runs this file, too.
 
-import { isAbsolute, relative, resolve, sep } from "node:path";
+import { basename, isAbsolute, relative, resolve, sep } from "node:path";
 import process from "node:process";
 import { flagsFor } from "../../../shared/upkeep/admin/access_recipes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
@@ -96,6 +96,20 @@ export function commandWithDisk(
   }
   requireNewFolder(added, disks);
   return commandOf({ ...start, kind, disks: [...disks, resolve(added)] });
+}
+
+/**
+ * Makes a start name its node. Without --data or --name, a command takes the first free folder and
+ * port, which may belong to another stopped node.
+ */
+export function pinnedStart(
+  start: Start,
+  { folder, port }: { readonly folder: string; readonly port: number },
+): Start {
+  const has = (name: string): boolean => start.flags.some((flag) => flag.startsWith(`--${name}=`));
+  if (start.disks.length > 0 || has("name") || basename(folder) === "node-1") return start;
+  const flags = has("port") ? start.flags : [...start.flags, `--port=${port}`];
+  return { ...start, flags, disks: [folder] };
 }
 
 /** How to restart the same nodes for a way of network access. */

@@ -53,3 +53,12 @@ export function yieldToOtherPool(
     "with --join INVITATION. To create a separate pool, use another --group";
   log.error("other_secret", { help });
 }
+
+/** The remedy to log when only one of two nodes has a secret. */
+export function refusalHelp({ reason }: { readonly reason: string }): { readonly help?: string } {
+  if (!/\b(no_secret|secret_here_missing)$/.test(reason)) return {};
+  return {
+    help: "if both nodes belong to one pool, restart the one that has no secret with " +
+      "--secret-file and the file named secret in the other's data folder",
+  };
+}

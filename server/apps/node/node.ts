@@ -9,7 +9,7 @@ import { dhtReplication } from "../../../shared/base/connection_limits.ts";
 import { createPrng } from "../../../shared/base/prng.ts";
 import type { ConsensusStatus } from "../../../shared/cluster/consensus/consensus_port.ts";
 import type { Roster } from "../../../shared/cluster/ring/roster.ts";
-import { beginningOf, foundsOf, yieldToOtherPool } from "./beginning.ts";
+import { beginningOf, foundsOf, refusalHelp, yieldToOtherPool } from "./beginning.ts";
 import { publicUrlOf } from "../launch/config.ts";
 import { nodeMemory } from "../launch/machine_memory.ts";
 import { afterCheck } from "../../platform/disk/database_check.ts";
@@ -454,7 +454,7 @@ function connect(parts: NodeParts): void {
       // It may have answered clients just before, without telling the other catalogs.
       engines.settle([event.id]).catch((error) => log.debug("votes_not_settled", { error }));
     }
-    if (event.kind === "refused") log.warn("peer_refused", { ...event });
+    if (event.kind === "refused") log.warn("peer_refused", { ...event, ...refusalHelp(event) });
     if (event.kind === "refused") yieldToOtherPool(parts);
     if (event.kind === "copied_identity") fail(copied(parts.seat, event.address));
     if (event.kind === "restored_disk") parts.restored.shownBy(event.id);

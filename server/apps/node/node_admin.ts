@@ -15,7 +15,12 @@ import type { NodeFacesOptions } from "./node_faces.ts";
 import type { SavedSettings } from "./saved_settings.ts";
 import { assertLocksAllow, lossPortsOf } from "./node_settings.ts";
 import { poolFlags } from "../../../shared/upkeep/admin/pool_settings.ts";
-import { commandWithDisk, restartForAccess, startOf } from "../launch/start_command.ts";
+import {
+  commandWithDisk,
+  pinnedStart,
+  restartForAccess,
+  startOf,
+} from "../launch/start_command.ts";
 
 interface AdminParts extends Omit<NodeFacesOptions, "http" | "callNode"> {
   readonly log: RecentLog;
@@ -62,7 +67,10 @@ export function makeAdmin(
       "disk.command": ({ folder }) =>
         commandWithDisk(startOf(config), { current: seat.lock.folder, added: folder }),
       "https.command": (choice) => ({
-        restart: restartForAccess(choice, { config, start: startOf(config) }),
+        restart: restartForAccess(choice, {
+          config,
+          start: pinnedStart(startOf(config), { folder: seat.lock.folder, port: seat.port }),
+        }),
         ports: { redirectPort: config.redirectPort, httpsPort: config.httpsPort },
         mode: httpsModeOf(config),
         localUrl: localUrl({ host: config.host, port: seat.port }),

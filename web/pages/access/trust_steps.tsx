@@ -38,7 +38,8 @@ export function TrustSteps({ ca, url, userAgent, path = "ui/devices" }: TrustVie
     <Section id="trust" title="First, trust this pool" look="stack" small="Once for each device.">
       <p>
         This pool has its own certificate authority (CA), for private addresses and local names.
-        Before you install it, compare its SHA-256 fingerprint with your admin's:
+        Before you install it, compare its SHA-256 fingerprint with the one that the node prints or
+        logs. Members get that from their admin:
       </p>
       <p class="said">
         <code>{ca.fingerprint.replaceAll(":", " ")}</code>

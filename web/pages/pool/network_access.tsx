@@ -17,6 +17,7 @@ import {
   type NodeSetup,
   PortSteps,
   ProxySteps,
+  SecretStep,
   TunnelSteps,
 } from "./network_steps.tsx";
 
@@ -48,6 +49,7 @@ const publicSteps = { port: PortSteps, proxy: ProxySteps, tunnel: TunnelSteps };
 const findingLooks = {
   passed: { label: "Passed", sign: "seeding", tone: "held" },
   failed: { label: "Failed", sign: "dead", tone: "risk" },
+  pending: { label: "To do", sign: "looking", tone: "wanted" },
   unknown: { label: "Not confirmed", sign: "looking", tone: "wanted" },
 } as const;
 
@@ -65,16 +67,15 @@ export function NetworkAccessPage({ view, frame }: PageProps<AccessView>) {
       <Question {...view} />
       {way && setup && (
         <Section id="steps" title={ways[way][0]} look="block stack">
-          {!view.hasSecret && (
-            <TextNotice sign="looking" tone="wanted">
-              <b>This pool has no secret yet.</b> Starting its nodes with{" "}
-              <code>--host 0.0.0.0</code> creates one.
-              {Steps && " Do that before you share anything over the internet."}
-            </TextNotice>
-          )}
           {Steps
             ? (
               <ol class="steps">
+                {!view.hasSecret && <SecretStep />}
+                <li>
+                  <b>Review the login policy</b> under{" "}
+                  <a href="/ui/people">People</a>, because the login page becomes public too.
+                  Consider requiring a second factor.
+                </li>
                 <Steps name={name} setup={setup} />
                 <FinalSteps {...view} />
               </ol>
@@ -145,14 +146,20 @@ function Question({ choice, nodes }: AccessView) {
   );
 }
 
-function LanSteps({ setups, trust, isEncrypted }: AccessView) {
+function LanSteps({ setups, trust, isEncrypted, hasSecret }: AccessView) {
   const browser: AddressFinding = isEncrypted
     ? { state: "passed", text: "This browser uses HTTPS." }
-    : { state: "unknown", text: "This browser still uses HTTP." };
+    : { state: "pending", text: "This browser still uses HTTP." };
+  const findings = setups.map(checkLanSetup);
+  const restarts = findings.filter(({ state }) => state !== "passed").length;
   return (
     <>
-      <p>Restart one machine at a time, so that the pool stays available.</p>
+      {hasSecret && restarts > 1 && (
+        <p>Restart one machine at a time, so that the pool stays available.</p>
+      )}
       <ol class="steps">
+        {/* A single node generates its own secret when it first listens on the network. */}
+        {!hasSecret && setups.length > 1 && <SecretStep />}
         <LanRestarts setups={setups} />
         <li>
           <b>Trust the pool's certificate on each device.</b>{" "}
@@ -165,30 +172,36 @@ function LanSteps({ setups, trust, isEncrypted }: AccessView) {
                 <TrustSteps {...trust} />
               </details>
             )
-            : " Yours appear here after the restart."}
+            : " The steps for this device appear here after the restart."}
         </li>
         <li>
           <b>Reload this page to check the result.</b>
-          <Findings findings={[...setups.map(checkLanSetup), browser]} />
+          <Findings findings={[...findings, browser]} />
         </li>
       </ol>
+      <p>
+        Links and invitations keep using HTTP, so that guests can open them without the certificate.
+        Others on this network can read that traffic.
+      </p>
     </>
   );
 }
 
 function FinalSteps({ choice: { way = "port", node, name }, customUrl, findings }: AccessView) {
   const url = `https://${name}`;
+  // The query lets a bookmark of the result return to these steps.
+  const action = `/ui/network/address?${new URLSearchParams({ way, node, name })}#check`;
   const fields = <Hidden way={way} node={node} name={name} />;
   return (
     <>
       <li>
-        <b>Make it the pool's address,</b>{" "}
+        <b>Make {name} the pool's address,</b>{" "}
         so that every node accepts it and uses it in links. You can undo this under{" "}
         <a href="/ui/settings#address">Settings</a>.
         {customUrl === url
           ? <Findings findings={[{ state: "passed", text: `The pool's address is ${url}.` }]} />
           : (
-            <form method="post" action="/ui/network/address#check" class="findings">
+            <form method="post" action={action} class="findings">
               {fields}
               <button type="submit" class="btn">Use this name</button>
             </form>
@@ -196,7 +209,7 @@ function FinalSteps({ choice: { way = "port", node, name }, customUrl, findings 
       </li>
       <li id="check">
         <b>Check the result</b> from inside the pool.
-        <form method="post" action="/ui/network/address#check" class="findings">
+        <form method="post" action={action} class="findings">
           {fields}
           <button type="submit" class="btn" name="check" value="1">Check now</button>
         </form>
@@ -207,7 +220,8 @@ function FinalSteps({ choice: { way = "port", node, name }, customUrl, findings 
           <p>
             <b>Try it from outside,</b>{" "}
             which the pool cannot do itself. Turn off Wi-Fi on a phone, and open{" "}
-            <a href={url} class="said">{url}</a>. Log in, and upload a video to test large files.
+            <a href={url} class="said">{url}</a>. If the login page appears, share a file, and open
+            its link on the phone.
           </p>
           <Picture svg={qrCode(url)} />
         </div>

@@ -32,10 +32,27 @@ export function checkLanSetup({ node: { name, http }, current }: NodeSetup): Add
     return { state: "unknown", text: `${name} is offline, or needs an upgrade.` };
   }
   const { mode, localUrl } = current;
-  if (mode === null) return { state: "failed", text: `${name} has no HTTPS yet.` };
+  if (mode === null) return { state: "pending", text: `${name} has no HTTPS yet.` };
   return mode !== "https" && reachOf(http ?? localUrl) === "machine"
-    ? { state: "failed", text: `${name} accepts connections only from its own machine.` }
+    ? { state: "pending", text: `${name} accepts connections only from its own machine.` }
     : { state: "passed", text: `${name} runs with --${mode}.` };
+}
+
+/** Gives all nodes the same first secret. Nodes with and without one refuse each other. */
+export function SecretStep() {
+  return (
+    <li>
+      <b>Give the pool a secret,</b>{" "}
+      which signs links and keys, and admits other machines. Existing links keep working. Create it
+      on the nodes' machine:
+      <Command text="(umask 077; set -C; openssl rand -hex 32 > ~/skyring-secret)" />
+      <p>
+        <b>Stop all nodes.</b> Then start each with its usual command and{" "}
+        <code>--secret-file ~/skyring-secret</code>. The nodes store the secret, so they need that
+        flag only once.
+      </p>
+    </li>
+  );
 }
 
 /** One step for each machine that has no HTTPS yet. The nodes of its disks share a command. */
@@ -86,7 +103,7 @@ export function ProxySteps({ name, setup: { node, current } }: PublicSetup) {
       <li>
         <b>Add this site to the proxy</b> on{" "}
         {node.name}'s machine, without caching, and reload it. Caddy obtains a certificate itself.
-        For the others, adjust the paths to yours.
+        For the others, set the paths of your certificate and key.
         {Object.entries(proxyConfigurations({ name, target })).map(([proxy, text]) => (
           <details class="configuration">
             <summary>{proxy}</summary>
@@ -179,8 +196,7 @@ function Restart({ flags, current }: NodeSetup) {
   const { start, unset = [] } = current?.restart ?? {};
   return (
     <>
-      {unset.length > 0 && <b class="said">First remove {listed(unset)}.{" "}</b>}
-      {start
+      {unset.length > 0 && <b class="said">First remove {listed(unset)}.</b>} {start
         ? restartSteps[start.kind]
         : `Add these flags to the ${current ? "cluster's" : "usual"} command:`}
       {start ? <RestartCommand {...start} /> : <Command text={flags.join(" ")} />}

@@ -14,6 +14,7 @@ import { NetworkAccessPage } from "../../../../web/pages/pool/network_access.tsx
 import type { NodeSetup } from "../../../../web/pages/pool/network_steps.tsx";
 import { checkPublicName } from "../../../engine/access/https/address_check.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
+import { seeOther } from "../../app/page_answer.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { originsFor, poolCaOf } from "../../app/shared_urls.ts";
@@ -35,7 +36,9 @@ export function routeNetworkAccess(app: App, ui: Ui): void {
     async render({ frame, outcome, secret: findings, ...asked }) {
       const { request } = asked;
       const origins = originsFor(request, services.config);
-      const nodes = services.nodes().filter(({ state }) => !isGone(state));
+      const nodes = services.nodes().filter(({ state }) => !isGone(state)).sort((one, other) =>
+        one.name.localeCompare(other.name)
+      );
       const way = accessWays.find((one) => one === fieldOf(asked, "way"));
       const name = publicNameIn(asked);
       const node = fieldOf(asked, "node") || services.status().id;
@@ -62,6 +65,7 @@ export function routeNetworkAccess(app: App, ui: Ui): void {
       return NetworkAccessPage({ frame, view });
     },
   });
+  app.get(`${path}/address`, ({ req }) => seeOther(path + new URL(req.url).search));
   form(`${path}/address`, async (asked) => {
     const name = publicNameIn(asked);
     if (name === undefined) throw new SkyringError("bad_setting", badName);

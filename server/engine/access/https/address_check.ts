@@ -113,10 +113,11 @@ function explain(error: unknown): AddressFinding {
   if (error instanceof Error && error.cause instanceof Error) return explain(error.cause);
   const reason = messageOf(error);
   if (/certificate/i.test(reason)) return failed(`The certificate was rejected (${reason}).`);
-  return unknown(
-    `This node cannot connect (${reason}). The overview shows any error in obtaining the ` +
-      "certificate. Some routers forward ports only for visitors from outside.",
-  );
+  const advice = /refused/i.test(reason)
+    ? "Port 443 refused the connection. Check that the proxy, tunnel or node is running there."
+    : `This node cannot connect (${reason.split(": ").at(-1)}). With --https, ` +
+      "the overview shows any error in obtaining the certificate.";
+  return unknown(`${advice} Some routers forward ports only for visitors from outside.`);
 }
 
 function passed(text: string): AddressFinding {

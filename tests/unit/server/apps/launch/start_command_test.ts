@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { resolveConfig } from "../../../../../server/apps/launch/config.ts";
 import {
   commandWithDisk,
+  pinnedStart,
   restartForAccess,
   serviceVariable,
   startOf,
@@ -13,7 +14,7 @@ import { encodeInvite } from "../../../../../shared/peer/invite.ts";
 
 const secret = "s".repeat(32);
 
-function configWith(args: string[], environment = {}, file?: object) {
+function configWith(args: string[], environment: object, file?: object) {
   const places = { home: "/home", userFolder: "/", tildeFolder: () => "/", exists: () => false };
   return resolveConfig({ ...places, args, environment, readFile: () => JSON.stringify(file) });
 }
@@ -102,4 +103,12 @@ Deno.test("restartForAccess() considers settings outside the command, and a fini
   const environment = { SKYRING_STAY_DOWN: "true", SKYRING_HTTPS_LAN: "true" };
   assert.deepEqual(restartOf("port", { environment }).unset, ["the variable SKYRING_HTTPS_LAN"]);
   assert.equal(restartOf("port", { args: ["--https=b.example,a.example"] }), null);
+});
+
+Deno.test("pinnedStart() names the folder and port of a node that chose them itself", () => {
+  const place = { folder: "/data/node-3", port: 8082 };
+  const { flags, disks } = pinnedStart(startWith([]), place);
+  assert.deepEqual([...flags, ...disks], ["--port=8082", place.folder]);
+  const named = startWith(["--name=attic"]);
+  assert.equal(pinnedStart(named, place), named);
 });
