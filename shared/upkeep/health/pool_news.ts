@@ -88,7 +88,7 @@ export class PoolNews {
     if (now - this.#troubledAt < steadyMs) return texts;
     this.#troubledAt = undefined;
     this.#told.clear();
-    return [`Resolved. ${summary}`];
+    return [`The earlier problems are resolved. Current state: ${summary}`];
   }
 }
 

@@ -58,10 +58,12 @@ async function pullSingle(command: Command): Promise<void> {
   const [name = "", target] = args.operands;
   const file = await statFile(client, name);
   if (file.stale) terminal.remark(olderVersion);
+  // A progress line would mix with the file's content.
+  const showsContent = target === "-" && terminal.outputIsTerminal;
   const progress = startProgress({
     label: printable(file.name),
     total: file.size,
-    terminal,
+    terminal: showsContent ? { ...terminal, quiet: true } : terminal,
     now: command.now,
   });
   try {

@@ -24,7 +24,7 @@ export interface VerbBench {
   readonly warnings: string[];
   /** The results that were printed only as JSON. */
   readonly given: unknown[];
-  readonly output: { isTerminal: boolean };
+  readonly output: { isTerminal: boolean; showsProgress: boolean };
   /** Stores a text under a name without the command line. */
   store(name: string, text: string): Promise<void>;
   /** Runs a verb. @returns its output and its warnings; @throws {CliFailure} as it does */
@@ -56,7 +56,7 @@ export async function withVerbs(
   const answers: string[] = [];
   const warnings: string[] = [];
   const given: unknown[] = [];
-  const output = { isTerminal: false };
+  const output = { isTerminal: false, showsProgress: false };
   try {
     await use({
       folder,
@@ -79,7 +79,7 @@ export async function withVerbs(
         const terminal = {
           json: false,
           quiet: false,
-          errorIsTerminal: false,
+          errorIsTerminal: output.showsProgress,
           outputIsTerminal: output.isTerminal,
           wasTyped: () => output.isTerminal,
           columns: 80,

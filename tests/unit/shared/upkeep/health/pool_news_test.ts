@@ -50,5 +50,7 @@ Deno.test("PoolNews tells a lasting fault once, and its end", () => {
   assert.deepEqual(look(9, [attic, desk], [missing]), ["desk is online.", "copies_missing. Act."]);
   assert.deepEqual(look(9, [attic, desk], [about("counting")]), []);
   assert.deepEqual(look(9, [attic, desk], [missing]), []);
-  assert.deepEqual(look(60, [attic, desk]), ["Resolved. Fine."]);
+  assert.deepEqual(look(60, [attic, desk]), [
+    "The earlier problems are resolved. Current state: Fine.",
+  ]);
 });

@@ -110,3 +110,12 @@ Deno.test("pull -r gets a file that is renamed to a page that was already listed
     assert.deepEqual(await textsIn(folder), { "docs/renamed": "evil" });
   }, forge);
 });
+
+Deno.test("download shows no progress while it prints a file to the terminal", () =>
+  withVerbs(async ({ run, store, output }) => {
+    await store("a.txt", "a");
+    output.showsProgress = true;
+    assert.match((await run("download", "a.txt", "-")).complaints, /a\.txt/);
+    output.isTerminal = true;
+    assert.equal((await run("download", "a.txt", "-")).complaints, "");
+  }));
