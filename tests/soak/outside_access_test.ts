@@ -33,7 +33,9 @@ for (const [kind, program] of [["nginx", "nginx"], ["Apache", "apache2"], ["Cadd
     const command = setsAddress ? node.replace("0.0.0.0", "127.0.0.1") : node;
     const { output } = server.start(`NODE_EXTRA_CA_CERTS=${ca} ${command} ${flags}`);
     if (setsAddress) await useName(server, output);
-    await useFromOutside(lab, { server, front: server, ca, output });
+    // Debian's Caddy 2.6 compresses without changing the ETag.
+    const altersTags = kind !== "Caddy";
+    await useFromOutside(lab, { server, front: server, ca, output, altersTags });
   });
 }
 
@@ -104,7 +106,7 @@ async function useName(server, detail) {
   ]);
 }
 
-async function useFromOutside(lab, { server, front, ca, output: detail }) {
+async function useFromOutside(lab, { server, front, ca, output: detail, altersTags = false }) {
   const host = await lab.host("laptop", { behind: await lab.router("hotel") });
   const customer = await lab.host("customer", { behind: await lab.router("firm") });
   await host.setHostEntry(publicName, front.address);
@@ -134,7 +136,7 @@ async function useFromOutside(lab, { server, front, ca, output: detail }) {
   assert.match(untrusting.text, /path \/files\/.*Cannot reach https:\/\/files.*certificate/s);
   await connectComputer(visit);
   const tag = await useDrive(run, await browse("/ui/devices", { label: "Drive" }));
-  if (front === server) assert.match(tag, /^W\/|-gzip"$/, "the proxy has altered the ETag");
+  if (altersTags) assert.match(tag, /^W\/|-gzip"$/, "the proxy has altered the ETag");
 
   const page = await browse("/ui/share", { name: "anna/to do.txt", days: "1", password });
   const link = copied(page, /\/s\//);
