@@ -63,7 +63,7 @@
       name: file.name,
       wholePath: action + encodeURIComponent(file.name),
       partsPath: action.replace(/([^/]+)\/$/, "parts/$1"),
-      query: {},
+      query: { mtime: String(file.lastModified) },
       headers: {},
       key: `${visitor} ${file.lastModified}`,
       signal: new AbortController().signal,

@@ -34,6 +34,7 @@ export async function addFile(
 ): Promise<void> {
   const { ports, signal } = options;
   entry.size = file.size;
+  if (file instanceof File) entry.mtime = file.lastModified;
   try {
     const needed = Math.ceil(file.size * (1 + innerShare));
     const room = ports.store.roomFor("kept");
@@ -63,7 +64,7 @@ export async function nameFile(
   for (let left = namingTries - 1; !signal.aborted; left--) {
     setPhase(entry, ports, { phase: "naming", note: "" });
     try {
-      await ports.api.store(entry.name, root, signal);
+      await ports.api.store(entry, root, signal);
       Object.assign(entry, { phase: "whole", stored: true });
       await ports.files.save(entry);
       return ports.onChange();

@@ -20,6 +20,8 @@ const prefix = "file ";
 export interface FileEntry {
   readonly name: string;
   size: number;
+  /** The modification time of a file that was added in this tab. */
+  mtime?: number | undefined;
   root: Cid | undefined;
   /** All blocks in the order of the file, once they are known. */
   blocks: readonly ToTake[];
@@ -34,6 +36,7 @@ export interface FileEntry {
 const savedShape = v.object({
   name: v.string(),
   size: v.number(),
+  mtime: v.optional(v.number()),
   root: cidText,
   blocks: v.array(v.pipe(cidText, v.transform(toTake))),
   stored: v.boolean(),
@@ -86,6 +89,7 @@ export class FileList {
     await this.#values.setMany([[prefix + entry.name, {
       name: entry.name,
       size: entry.size,
+      mtime: entry.mtime,
       root: entry.root,
       blocks: entry.blocks.map(({ cid }) => cid),
       stored: entry.stored,

@@ -80,10 +80,15 @@ export function createNodeApi(origin: string, token?: () => string) {
       return (await node.askWhole("GET", `/api/blocks/${cid}`, asked)).bytes;
     },
     /** Stores a name for a root that this tab seeds. Resolves when the nodes have their copies. */
-    async store(name: string, cid: Cid, signal: AbortSignal): Promise<void> {
+    async store(
+      { name, mtime }: { readonly name: string; readonly mtime?: number | undefined },
+      cid: Cid,
+      signal: AbortSignal,
+    ): Promise<void> {
       const asked = { headers: { "if-none-match": "*" }, quietMs: storeMs, signal };
+      const date = mtime === undefined ? "" : `&mtime=${mtime}`;
       try {
-        await node.askWhole("PUT", `${filePath(name)}?from=${cid}`, asked);
+        await node.askWhole("PUT", `${filePath(name)}?from=${cid}${date}`, asked);
       } catch (error) {
         if (!hasCode(error, "exists", "precondition_failed")) throw error;
         throw new SkyringError("conflict", "a file with this name exists: choose another name");

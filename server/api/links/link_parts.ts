@@ -15,6 +15,9 @@ import type { Connection } from "../http/http_sockets.ts";
 import { readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { cidsIn, partIn, partParams, sliceIn, sliceQuery } from "../rest/parts.ts";
+import { attributesIn } from "../rest/file_push.ts";
+import { urlOf } from "../http/plain_request.ts";
+import { text } from "../../../shared/api/fields.ts";
 
 /** Adds the routes. `open` checks the grant of a request, and the link's password. */
 export function routeLinkParts(
@@ -61,13 +64,15 @@ export function routeLinkParts(
   route(app, "POST /s/parts/:grant/:id", {
     summary: "Completes an upload through an upload link",
     access: "public",
+    query: { mtime: text },
     body: partsList,
     gives: linkUploadAnswer,
     statuses: [201],
     handle: async (context) => {
       const [link, { req }] = [await open(context), context];
+      const { mtime } = attributesIn(urlOf(req.raw).searchParams);
       const asked = { id: req.param("id"), cids: await cidsIn(req.raw), signal: req.raw.signal };
-      return jsonResponse(await uploads.complete(link, asked), { status: 201 });
+      return jsonResponse(await uploads.complete(link, { ...asked, mtime }), { status: 201 });
     },
   });
   routeAction(app, "DELETE /s/parts/:grant/:id", {

@@ -7,20 +7,22 @@ import type { LinkUploads } from "../../engine/access/links/link_uploads.ts";
 import { openLink } from "../../engine/access/links/open_link.ts";
 import { lastPart } from "../../engine/access/links/picked_files.ts";
 import { formParts } from "../http/form_parts.ts";
-import { chunksOf } from "../http/plain_request.ts";
+import { chunksOf, urlOf } from "../http/plain_request.ts";
 import { statusOf } from "../http/problems.ts";
 import { contentLength } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { wantsPage } from "../../../shared/peer/link_request.ts";
 import { type LinkVisit, visitorPage } from "./link_visit.ts";
 import { senderScript } from "../app/tab_bundle.ts";
+import { attributesIn } from "../rest/file_push.ts";
 
 /** Answers any request for an upload link. @throws {SkyringError} as LinkUploads.store() */
 export async function answerUpload(visit: LinkVisit, uploads: LinkUploads): Promise<Response> {
   const { request, link, name } = visit;
   const { method, signal, headers } = request;
   if (method === "PUT") {
-    const file = { name, bytes: chunksOf(request), contentLength: contentLength(headers) };
+    const { mtime } = attributesIn(urlOf(request).searchParams);
+    const file = { name, mtime, bytes: chunksOf(request), contentLength: contentLength(headers) };
     return jsonResponse({ size: await uploads.store({ link, signal, ...file }) }, { status: 201 });
   }
   if (name !== "") {

@@ -70,6 +70,7 @@ export function routeLinkVisits(app: App, services: Services): void {
   route(app, "PUT /s/*", {
     summary: "Stores a file through an upload link",
     path,
+    query: { mtime: text },
     takes: bytesType,
     gives: linkUploadAnswer,
     statuses: [201],

@@ -13,6 +13,7 @@ import { chunksOf } from "../http/plain_request.ts";
 import { callerOf, contentLength } from "../http/requests.ts";
 import { type App, bytesType, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
+import { mtimeInMetadata } from "../../../shared/files/buckets/metadata_dates.ts";
 
 /** Adds the route. */
 export function routeImports(app: App, { pool }: Services): void {
@@ -37,7 +38,7 @@ export function routeImports(app: App, { pool }: Services): void {
           name,
           ...order,
           contentLength: contentLength(raw.headers),
-          mtime: writtenAt,
+          mtime: mtimeInMetadata(headers) ?? writtenAt,
           mode: name.endsWith("/") ? folderMode : undefined,
           labels: () => ({ etag, headers }),
           lock: (retention ?? legalHold) === undefined ? undefined : { retention, legalHold },

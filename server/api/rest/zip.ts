@@ -9,12 +9,14 @@
 
 import { crc32 } from "node:zlib";
 import { joined } from "../../../shared/base/bytes.ts";
+import { kindOf, modeOf } from "../../../shared/files/file_attributes.ts";
 
 /** A file of the archive; a slash ends the name of a folder. `changedAt` in ms since the epoch. */
 export interface ZipEntry {
   readonly name: string;
   readonly size: number;
   readonly changedAt: number;
+  readonly mode?: number | undefined;
 }
 
 /** An entry with its place in the archive. */
@@ -159,7 +161,7 @@ function directoryEntry({ entry, name, offset, packed }: Placed, crc: number): U
     ...(offset >= most32 ? [offset] : []),
   ]);
   // The mode of Unix lies above the attributes of MS-DOS, of which 0x10 means a folder.
-  const attributes = entry.name.endsWith("/") ? 0o040755 * 0x10000 + 0x10 : 0o100644 * 0x10000;
+  const attributes = unixModeOf(entry) * 0x10000 + (entry.name.endsWith("/") ? 0x10 : 0);
   return joined([
     record([4, 0x02014b50], [2, madeOnUnix], ...commonFields(entry), [4, crc]),
     record([4, isLarge ? most32 : packed], [4, isLarge ? most32 : entry.size]),
@@ -168,6 +170,16 @@ function directoryEntry({ entry, name, offset, packed }: Placed, crc: number): U
     name,
     extra,
   ]);
+}
+
+/**
+ * An entry's type and permission bits, without setuid and setgid. A symbolic link becomes a regular
+ * file, because a later entry could be extracted through it to any path.
+ */
+function unixModeOf({ name, mode }: ZipEntry): number {
+  // The owner must be able to extract files into a folder.
+  if (name.endsWith("/")) return modeOf("folder", (mode ?? 0o755) | 0o700);
+  return modeOf("file", mode !== undefined && kindOf({ mode }) === "file" ? mode : 0o644);
 }
 
 /** The central directory, which begins at the `end` of the files, and the end records. */

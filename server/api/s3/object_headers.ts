@@ -11,6 +11,7 @@ import { contentHeaders } from "../../../shared/files/media_types.ts";
 import { S3Error } from "./s3_error.ts";
 import type { UncheckedRequest } from "./s3_request.ts";
 import { asHeaderBytes, trimmed, type WireRequest } from "./signature.ts";
+import { mtimeMetadata } from "../../../shared/files/buckets/metadata_dates.ts";
 
 const kept: ReadonlySet<string> = new Set([
   "cache-control",
@@ -34,6 +35,11 @@ export type Tagged = { readonly cid: Cid; readonly etag?: string | undefined };
  */
 export function tagOf({ cid, etag }: Tagged): string {
   return etag ?? `${toHex(digestOf(cid)).slice(0, 32)}-1`;
+}
+
+/** Whether the content was uploaded over S3. CopyObject keeps the ETag of its source. */
+function isS3Upload({ cid, etag }: Tagged): boolean {
+  return etag !== undefined && etag !== tagOf({ cid });
 }
 
 /** Whether a header belongs to S3. Others are of the pool itself. */
@@ -80,6 +86,10 @@ export function objectHeaders(info: FileInfo, request: UncheckedRequest): Record
   const given: Record<string, string> = {};
   for (const [name, value] of Object.entries(info.headers ?? {})) {
     if (isKept(name)) given[name] = value;
+  }
+  // An object that was uploaded over S3 returns exactly the metadata that it was given.
+  if (info.mtime !== undefined && !isS3Upload(info)) {
+    given[mtimeMetadata] ??= String(info.mtime / 1_000);
   }
   for (const name of request.query.size > 0 ? kept : []) {
     const instead = request.query.get(`response-${name}`);

@@ -22,6 +22,7 @@ import { absentAs404, changeCondition, checkSource } from "./s3_conditions.ts";
 import { missing, noBucket, S3Error } from "./s3_error.ts";
 import { callerOf, copySourceOf, nameOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { headerOf } from "./signature.ts";
+import { mtimeInMetadata } from "../../../shared/files/buckets/metadata_dates.ts";
 
 /** All objects get the copies of the pool, whichever of these is asked for. */
 const storageClasses = ["STANDARD", "REDUCED_REDUNDANCY"];
@@ -64,6 +65,7 @@ async function putObject(request: S3Request, ports: S3Ports): Promise<Response> 
     condition: changeCondition(request),
     lock: lockIn(request, ports.now()),
     contentLength: body.length,
+    mtime: mtimeInMetadata(headers),
     labels: () => ({ etag: body.md5(), headers: { ...headers, ...keptSum(body.sum()) } }),
   }).catch(absentAs404(request));
   return emptyAnswer(200, {
@@ -113,6 +115,8 @@ async function copyObject(request: S3Request, ports: S3Ports): Promise<Response>
     lock: lockIn(request, ports.now()),
     ...callerOf(request),
     condition: changeCondition(request),
+    // rclone changes a date by copying the object onto itself with new metadata.
+    mtime: replaces ? mtimeInMetadata(headers) : undefined,
     labels: () => ({ etag: tagOf(source), headers }),
   }).catch(absentAs404(request));
   return xmlAnswer("CopyObjectResult", versionXml(info), {

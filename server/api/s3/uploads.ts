@@ -37,6 +37,7 @@ import { callerOf, nameOf, type S3Ports, type S3Request } from "./s3_request.ts"
 import { headerOf } from "./signature.ts";
 import { visitedUrl } from "../http/s3_routing.ts";
 import { childrenOf, type Element, text, textOf } from "../http/xml.ts";
+import { mtimeInMetadata } from "../../../shared/files/buckets/metadata_dates.ts";
 
 const partsMax = 10_000;
 const partBytesMin = 5 * 1024 * 1024;
@@ -269,6 +270,7 @@ async function joinParts(
     name: nameOf(request),
     ...callerOf(request),
     lock: lockIn({ headers: asked }, 0),
+    mtime: mtimeInMetadata(kept),
     labels: () => ({ etag, headers: kept }),
     pendingCheck,
     condition: changeCondition(request),

@@ -30,6 +30,7 @@ export interface LinkUpload {
   readonly name: string;
   readonly bytes: AsyncIterable<Uint8Array>;
   readonly contentLength: number | undefined;
+  readonly mtime?: number | undefined;
   readonly signal: AbortSignal;
 }
 
@@ -70,13 +71,13 @@ export class LinkUploads {
    * @throws {SkyringError} too_large, bad_name, busy (another node took the name), as Pool.push()
    */
   async store(upload: LinkUpload): Promise<number> {
-    const { link, contentLength, signal } = upload;
+    const { link, contentLength, mtime, signal } = upload;
     const record = await this.#withRoom(link, contentLength ?? 0);
     const size = { arrived: 0, isCounted: false };
     try {
       await this.#named(link, { wanted: record.folder + plainName(upload.name), size }, (file) => {
         const bytes = this.#counted(upload, { record, size });
-        return link.maker.pool.push(bytes, { ...file, contentLength, signal });
+        return link.maker.pool.push(bytes, { ...file, contentLength, mtime, signal });
       });
       return size.arrived;
     } finally {
@@ -134,9 +135,10 @@ export class LinkUploads {
   /** Makes the parts a file. @throws as store(), and as PartUploads.complete() */
   async complete(
     link: OpenLink,
-    { id, cids, signal }: {
+    { id, cids, mtime, signal }: {
       readonly id: string;
       readonly cids: readonly string[];
+      readonly mtime?: number | undefined;
       readonly signal: AbortSignal;
     },
   ): Promise<{ readonly size: number }> {
@@ -148,7 +150,7 @@ export class LinkUploads {
         const size = { arrived, isCounted: false, upload: id };
         await this.#named(link, { wanted, size }, async (file) => {
           await this.#count(link, size);
-          await link.maker.pool.join(parts, { ...file, signal });
+          await link.maker.pool.join(parts, { ...file, mtime, signal });
         });
         return { size: arrived };
       },

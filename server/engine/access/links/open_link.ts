@@ -34,6 +34,7 @@ const listShape = v.array(v.object({
   cid: v.pipe(v.string(), v.transform(asCid)),
   size: v.number(),
   changedAt: v.number(),
+  mode: v.optional(v.number()),
 }));
 
 /** The link of a grant that was checked. @throws {SkyringError} forbidden when it has ended */

@@ -25,6 +25,7 @@ export interface PickedFile {
   readonly size: number;
   /** In ms since the epoch. */
   readonly changedAt: number;
+  readonly mode?: number | undefined;
 }
 
 /** Files and folders that somebody picked. A slash ends the names of folders. */
@@ -89,10 +90,10 @@ async function* pickedFiles(
 /** A file as somebody sees it in a folder. */
 export function pickedFrom(
   folder: string,
-  { name, id, cid, size, ...dates }: FileInfo,
+  { name, id, cid, size, mode, ...dates }: FileInfo,
 ): PickedFile {
   const inner = name.startsWith(folder) ? name.slice(folder.length) : name;
-  return { cid, size, changedAt: dateOf(dates), name: inner, fileId: id };
+  return { cid, size, changedAt: dateOf(dates), mode, name: inner, fileId: id };
 }
 
 /** The name of the only pick, else of the folder; undefined at the top. */
