@@ -1,7 +1,7 @@
 // Uploads files and folders that the user drops on the page or chooses, a few at a time. Many of
 // them share one line; of the others only those that run or need an answer have their own. They
-// stand in a window that stays on all pages (visit.js). send.ts sends each file. An existing file
-// is replaced only after the user agrees.
+// stand in a window that stays on all pages (visit.js). send.ts sends each file. A file that the
+// pool already has is skipped, and a different one is replaced only after the user agrees.
 
 (() => {
   /** The place of the present page, if it has one. */
@@ -13,6 +13,8 @@
   if (list === null) return;
   /** @type {import("../tab/send.ts").SendFile} */
   const sendFile = Reflect.get(globalThis, "skyringSendFile");
+  /** @type {import("../tab/stored_files.ts").StoredFiles} */
+  const storedFiles = Reflect.get(globalThis, "skyringStoredFiles");
   const smallBytes = 4e6;
   const [loaded] = /** @type {PerformanceNavigationTiming[]} */ (
     performance.getEntriesByType("navigation")
@@ -25,6 +27,7 @@
   const listedMax = 8;
   /** Further uploads that need an answer get it from the buttons for all. */
   const askingMax = 50;
+  const nameTaken = "a file with this name exists";
 
   /**
    * @typedef {object} Upload
@@ -33,7 +36,8 @@
    * @property {string} path within the folder
    * @property {File} file
    * @property {number} sent
-   * @property {"waiting" | "sending" | "stored" | "taken" | "failed" | "cancelled"} state
+   * @property {"checking" | "waiting" | "sending" | "stored" | "skipped" | "taken" | "failed"
+   *   | "cancelled"} state
    * @property {boolean} replace
    * @property {AbortController} [request]
    * @property {ReturnType<typeof row>} [line] made when it is first shown
@@ -45,8 +49,10 @@
   const reading = new Set();
   /** Paths that the browser could not read. @type {string[]} */
   const unread = [];
-  /** No upload before this place is waiting. */
-  let firstWaiting = 0;
+  /** Uploads whose name is being looked up in the pool. @type {Set<Upload>} */
+  const checking = new Set();
+  /** In the order in which they will be sent. @type {Set<Upload>} */
+  const waiting = new Set();
   /** @type {Set<Upload>} */
   const running = new Set();
   /** Those of them that have requests of their own. @type {Set<Upload>} */
@@ -147,7 +153,7 @@
   }
 
   // ---- the list
-  const isBusy = () => running.size + reading.size > 0;
+  const isBusy = () => running.size + reading.size + checking.size > 0;
 
   function resetRate() {
     if (isBusy()) return;
@@ -163,11 +169,14 @@
       const path = given || file.name;
       const name = folder.name + path;
       /** @type {Upload} */
-      const upload = { name, folder, path, file, sent: 0, state: "waiting", replace: false };
+      const upload = { name, folder, path, file, sent: 0, state: "checking", replace: false };
       uploads.push(upload);
       if (!isListed) continue;
       say(upload, `${size(file.size)}, waiting`);
       list?.append(lineOf(upload).row);
+    }
+    for (const upload of uploads.slice(uploads.length - chosen.length)) {
+      check(upload, () => enqueue(upload));
     }
     start();
   }
@@ -187,10 +196,90 @@
     return { row: element, title, says, bar, acts };
   }
 
+  /**
+   * Runs a lookup for an upload, and then `use`, unless the upload was cancelled meanwhile.
+   * @template Result
+   * @param {Upload} upload @param {(signal: AbortSignal) => Promise<Result>} run
+   * @param {(result: Result) => void} use
+   */
+  async function lookUp(upload, run, use) {
+    const { signal } = upload.request = new AbortController();
+    upload.state = "checking";
+    checking.add(upload);
+    offerCancel(upload);
+    const result = await run(signal);
+    if (!checking.delete(upload)) return;
+    use(result);
+    start();
+  }
+
+  /** Compares the file with the pool's. @param {Upload} upload @param {() => void} ifAbsent */
+  function check(upload, ifAbsent) {
+    const name = upload.folder.name + upload.path;
+    lookUp(upload, (signal) => storedFiles.compare(upload.file, { name, signal }), (found) => {
+      if (found.kind === "identical") skip(upload, found.name);
+      else if (found.kind === "different") ask(upload, `${nameTaken}, with different content`);
+      else ifAbsent();
+    });
+  }
+
+  /** @param {Upload} upload */
+  function enqueue(upload) {
+    upload.state = "waiting";
+    waiting.add(upload);
+  }
+
+  /** @param {Upload} upload @param {string} name of the identical file in the pool */
+  function skip(upload, name) {
+    rename(upload, name);
+    settle(upload, "skipped", "already stored");
+    if (upload.line === undefined) return;
+    link(upload);
+    // An upload repairs a stored file that has lost blocks.
+    choice(upload, "Upload anyway", replace);
+  }
+
+  /** @param {Upload} upload @param {string} words */
+  function ask(upload, words) {
+    settle(upload, "taken", words);
+    choice(upload, "Keep both", keepBoth);
+    choice(upload, "Replace it", replace);
+  }
+
+  /** @param {Upload} upload */
+  function keepBoth(upload) {
+    lookUp(upload, () => storedFiles.claimNumbered(upload.folder.name + upload.path), (name) => {
+      rename(upload, name);
+      enqueue(upload);
+    });
+  }
+
+  /** @param {Upload} upload */
+  function replace(upload) {
+    upload.replace = true;
+    enqueue(upload);
+  }
+
+  /** The failed attempt may have stored the file after all. @param {Upload} upload */
+  function retry(upload) {
+    if (upload.replace) enqueue(upload);
+    else check(upload, () => enqueue(upload));
+  }
+
+  /** @param {Upload} upload @param {string} name another name in the same folder */
+  function rename(upload, name) {
+    upload.name = name;
+    upload.path = upload.path.replace(/[^/]*$/, "") + name.slice(name.lastIndexOf("/") + 1);
+  }
+
+  /** Several uploads have one button for all. @param {Upload} upload */
+  function offerCancel(upload) {
+    const acts = uploads.length === 1 ? lineOf(upload).acts : undefined;
+    if (acts?.childElementCount === 0) acts.append(button("Cancel", () => cancel([upload])));
+  }
+
   function start() {
-    for (; firstWaiting < uploads.length; firstWaiting++) {
-      const upload = uploads[firstWaiting];
-      if (upload?.state !== "waiting") continue;
+    for (const upload of waiting) {
       const isBatched = uploads.length > listedMax && upload.file.size <= batchedBytes;
       const isSmall = [upload, ...runningAlone].every(({ file }) => file.size <= smallBytes);
       const isFull = isBatched
@@ -213,7 +302,7 @@
   close.className = "btn";
 
   function dismiss() {
-    uploads.length = unread.length = firstWaiting = 0;
+    uploads.length = unread.length = 0;
     total = undefined;
     list?.replaceChildren();
     list?.removeAttribute("data-open");
@@ -231,14 +320,14 @@
   /** @param {Upload} upload @param {boolean} isBatched */
   function send(upload, isBatched) {
     upload.state = "sending";
+    waiting.delete(upload);
     running.add(upload);
     if (!isBatched) runningAlone.add(upload);
     lineOf(upload).bar.hidden = false;
     const request = new AbortController();
     upload.request = request;
     if (!isBatched && !lineOf(upload).row.isConnected) list?.append(lineOf(upload).row);
-    // Several have one button for all.
-    if (uploads.length === 1) lineOf(upload).acts.append(button("Cancel", () => cancel([upload])));
+    offerCancel(upload);
     const { file } = upload;
     say(upload, `0 of ${size(file.size)}`);
     upload.folder.upload(upload.path, (name) =>
@@ -280,43 +369,29 @@
     // A batch that was already being sent still stores its files.
     const isStoredAnyway = () => status === 201 && uploads.includes(upload);
     if (upload.state === "cancelled" && !isStoredAnyway()) return start();
-    lineOf(upload).acts.replaceChildren();
     if (status === 200 || status === 201) {
-      upload.state = "stored";
       upload.sent = upload.file.size;
       lineOf(upload).bar.value = 100;
       const { least = 0, zones } = answer?.replicas ?? {};
-      say(
+      link(upload);
+      settle(
         upload,
+        "stored",
         list?.hasAttribute("data-member")
           ? "stored"
           : answer?.need
           ? `stored, ${least + answer.need - 1} shards of each block`
           : `stored, ${plural(least, "copy", "copies")} in ${plural(zones, "zone", "zones")}`,
       );
-      link(upload);
     } else if (status === 412) {
-      upload.state = "taken";
-      lineOf(upload).bar.hidden = true;
-      say(upload, "a file with this name exists");
-      choice(upload, "Replace it", () => upload.replace = true);
-      choice(upload, "Keep both", () => upload.path = numbered(upload.path));
+      // The name was taken after the first check, perhaps by the same file.
+      check(upload, () => ask(upload, nameTaken));
     } else {
-      upload.state = "failed";
-      lineOf(upload).bar.hidden = true;
       const other = status === 413 ? "a proxy refuses requests of this size" : undefined;
       const why = answer?.detail ?? other ?? "the node did not respond";
-      say(upload, `not stored: ${why}`);
-      choice(upload, "Try again", () => undefined);
+      settle(upload, "failed", `not stored: ${why}`);
+      choice(upload, "Try again", retry);
     }
-    const hidesRow = upload.state === "stored"
-      ? uploads.length > listedMax
-      : (list?.childElementCount ?? 0) > askingMax;
-    if (hidesRow) {
-      lineOf(upload).row.remove();
-      delete upload.line;
-    } else if (!lineOf(upload).row.isConnected) list?.append(lineOf(upload).row);
-    delete upload.request;
     start();
     // As the event of the node, which not every page gets.
     document.dispatchEvent(new CustomEvent("file"));
@@ -329,21 +404,31 @@
     lineOf(upload).title.replaceChildren(open);
   }
 
-  /** @param {Upload} upload @param {string} label @param {() => void} change */
-  function choice(upload, label, change) {
-    lineOf(upload).acts.append(button(label, () => {
-      change();
-      again([upload]);
-    }));
+  /**
+   * Records an upload's result, and shows it unless the list would become too long.
+   * @param {Upload} upload @param {Upload["state"]} state @param {string} words
+   */
+  function settle(upload, state, words) {
+    upload.state = state;
+    delete upload.request;
+    const hidesRow = state === "stored" || state === "skipped"
+      ? uploads.length > listedMax
+      : (list?.childElementCount ?? 0) > askingMax;
+    if (hidesRow) {
+      upload.line?.row.remove();
+      delete upload.line;
+      return;
+    }
+    const { row, bar, acts } = lineOf(upload);
+    bar.hidden = state !== "stored";
+    acts.replaceChildren();
+    say(upload, words);
+    if (!row.isConnected) list?.append(row);
   }
 
-  /** @param {string} name */
-  function numbered(name) {
-    const dot = name.lastIndexOf(".");
-    const cut = dot > name.lastIndexOf("/") + 1 ? dot : name.length;
-    // Windows allows no colon in a name.
-    const time = new Date().toTimeString().slice(0, 8).replaceAll(":", "-");
-    return `${name.slice(0, cut)} (${time})${name.slice(cut)}`;
+  /** @param {Upload} upload @param {string} label @param {(upload: Upload) => void} action */
+  function choice(upload, label, action) {
+    upload.line?.acts.append(button(label, () => again([upload], action)));
   }
 
   /** @param {Upload} upload @param {string} words */
@@ -369,27 +454,35 @@
       total.says.setAttribute("role", "status");
       list?.prepend(total.row);
     }
-    const bytes = uploads.reduce((sum, { file }) => sum + file.size, 0);
     const sent = uploads.reduce((sum, upload) => sum + upload.sent, 0);
+    const bytes = those("checking", "waiting", "sending", "failed", "cancelled")
+      .reduce((sum, upload) => sum + upload.file.size - upload.sent, sent);
     const rate = Math.max(0, sent - sentBefore) /
       Math.max(.001, (performance.now() - startedAt) / 1000);
-    const stored = those("stored").length;
+    const skipped = those("skipped").length;
+    const stored = those("stored").length + skipped;
     const all = `${whole(uploads.length)} ${uploads.length === 1 ? "file" : "files"}`;
     total.title.textContent = `${whole(stored)} of ${all} stored`;
     total.bar.value = bytes > 0 ? sent / bytes * 100 : 100;
     const left = rate > 0 ? ` · ${duration((bytes - sent) / rate)} left` : "";
-    total.says.textContent = reading.size > 0
+    const status = reading.size > 0
       ? "reading the folder…"
+      : checking.size > 0
+      ? "comparing with stored files…"
       : isBusy()
       ? `${size(rate)}/s${left}`
-      : endWords(uploads.length - stored);
+      : endWords();
+    const already = `; ${whole(skipped)} ${skipped === 1 ? "was" : "were"} already there`;
+    total.says.textContent = status + (skipped > 0 ? already : "");
     showOrders(total.acts);
   }
 
-  /** @param {number} missing */
-  function endWords(missing) {
+  function endWords() {
+    const taken = those("taken").length;
+    const missing = those("failed", "cancelled").length;
     const others = unread.length > 1 ? ` and ${whole(unread.length - 1)} more` : "";
     return [
+      taken > 0 && `${plural(taken, "name is", "names are")} taken`,
       missing > 0 && `${whole(missing)} of ${whole(uploads.length)} not stored`,
       unread.length > 0 && `the browser could not read ${unread[0]}${others}`,
     ].filter((words) => words).join("; ") || "all stored";
@@ -398,11 +491,13 @@
   /** @param {HTMLElement} place */
   function showOrders(place) {
     const [taken, failed] = [those("taken").length, those("failed").length];
+    const asksAll = taken > 1 || those("taken").some(({ line }) => line === undefined);
     /** @type {[boolean, string, () => void][]} */
     const possible = [
       [isBusy(), "Cancel", () => cancel(uploads)],
-      [taken > 1, `Replace all ${whole(taken)}`, replaceAll],
-      [failed > 1, `Try all ${whole(failed)} again`, () => again(those("failed"))],
+      [asksAll, `Keep both for all ${whole(taken)}`, () => again(those("taken"), keepBoth)],
+      [asksAll, `Replace all ${whole(taken)}`, () => again(those("taken"), replace)],
+      [failed > 1, `Try all ${whole(failed)} again`, () => again(those("failed"), retry)],
     ];
     const orders = possible.filter(([applies]) => applies);
     const kinds = possible.map(([applies]) => applies).join();
@@ -418,7 +513,9 @@
   function cancel(some) {
     reading.clear();
     for (const upload of some) {
-      if (upload.state !== "sending" && upload.state !== "waiting") continue;
+      if (!["checking", "waiting", "sending"].includes(upload.state)) continue;
+      checking.delete(upload);
+      waiting.delete(upload);
       upload.state = "cancelled";
       upload.request?.abort();
       upload.line?.row.remove();
@@ -427,21 +524,14 @@
     else start();
   }
 
-  function replaceAll() {
-    const taken = those("taken");
-    for (const upload of taken) upload.replace = true;
-    again(taken);
-  }
-
-  /** @param {Upload[]} some */
-  function again(some) {
+  /** @param {Upload[]} some @param {(upload: Upload) => void} action queues one of them */
+  function again(some, action) {
     for (const upload of some) {
-      upload.state = "waiting";
       upload.sent = 0;
       upload.line?.acts.replaceChildren();
     }
-    firstWaiting = 0;
     resetRate();
+    for (const upload of some) action(upload);
     start();
   }
 

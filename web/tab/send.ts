@@ -8,6 +8,7 @@ import { PartUploads } from "../client/part_uploads.ts";
 import { bodyOf } from "../client/sent_body.ts";
 import { UploadBatches } from "../client/upload_batches.ts";
 import { UploadFolder } from "./upload_folder.ts";
+import { StoredFiles } from "./stored_files.ts";
 
 /** One file, and where it goes. */
 interface Sending {
@@ -104,3 +105,4 @@ function answerOf(error: unknown): Answer {
 
 Reflect.set(globalThis, "skyringSendFile", sendFile);
 Reflect.set(globalThis, "SkyringUploadFolder", UploadFolder);
+Reflect.set(globalThis, "skyringStoredFiles", new StoredFiles(connection));

@@ -119,13 +119,20 @@ export function canSeed(): boolean {
   return readTabBundle() !== undefined;
 }
 
-/** Without the bundle, pages send each file in a single request, and follow no folder rename. */
+/**
+ * Without the bundle, pages send each file in a single request. They neither skip identical files
+ * nor follow a folder rename.
+ */
 export const plainSender = `
 globalThis.skyringSendFile = ({ file, wholePath, query, headers, signal }) =>
   fetch(wholePath + "?" + new URLSearchParams(query),
     { method: "PUT", body: file, headers, signal })
     .then(async (got) => ({ status: got.status, json: await got.json().catch(() => undefined) }))
     .catch(() => ({ status: 0 }));
+globalThis.skyringStoredFiles = {
+  compare: async () => ({ kind: "absent" }),
+  claimNumbered: async (name) => name.replace(/([.][^./]+)?$/, " (" + Date.now() + ")$1"),
+};
 globalThis.SkyringUploadFolder = class {
   constructor(folder) { this.name = folder && folder.replace(/[/]?$/, "/"); }
   async upload(path, send) { return { ...await send(this.name + path), name: this.name + path }; }
