@@ -1,10 +1,11 @@
 // What a file is, by the ending of its name: its icon, and whether browsers show it as a picture.
 
 import { MiB } from "../base/limits.ts";
+import { mayHaveThumbnail } from "./thumbnails/thumbnail_rules.ts";
 
 const endings = {
-  image: "jpg jpeg jpe jfif png apng gif webp avif bmp ico svg heic heif jxl tif tiff dng cr2 " +
-    "cr3 nef arw orf raf rw2 psd xcf",
+  image: "jpg jpeg jpe jfif png apng gif webp avif bmp ico svg heic heif hif jxl tif tiff dng " +
+    "cr2 cr3 nef arw orf raf rw2 psd xcf",
   video: "mp4 m4v mov mkv webm avi ogv mpg mpeg wmv mts 3gp",
   audio: "mp3 m4a aac flac wav ogg oga opus wma aiff",
   text: "txt md markdown log rtf doc docx odt pdf epub tex ppt pptx odp",
@@ -44,16 +45,27 @@ export function isFinderFile({ name }: { readonly name: string }): boolean {
   return /(^|\/)(\._[^/]*|\.DS_Store)$/.test(name);
 }
 
-/** Whether a page can show the file as a picture. A HEIC or TIFF file would be a broken one. */
-export function isShownPicture(file: { readonly name: string; readonly size: number }): boolean {
-  return file.size > 0 && file.size <= shownBytesMax && !isFinderFile(file) &&
-    /\.(jpe?g|jpe|jfif|a?png|gif|webp|avif|bmp|ico|svg)$/i.test(file.name);
+/** Whether the file is a HEIC photo, which only Safari shows without a node's help. */
+export function isHeic(name: string): boolean {
+  return /\.(hei[cf]|hif)$/i.test(name);
 }
 
-/** Whether a folder is better shown as a grid: most of it are pictures. */
+/** Whether the file is a picture or a video, in any format. */
+export function isPictureOrVideo(name: string): boolean {
+  return iconOf(name) === "image" || iconOf(name) === "video";
+}
+
+/** Whether a page can show the file, or its preview, as a picture. A TIFF file has neither. */
+export function isShownPicture(file: { readonly name: string; readonly size: number }): boolean {
+  return file.size > 0 && file.size <= shownBytesMax && !isFinderFile(file) &&
+    (mayHaveThumbnail(file) ||
+      /\.(jpe?g|jpe|jfif|a?png|gif|webp|avif|bmp|ico|svg)$/i.test(file.name));
+}
+
+/** Whether a folder is better shown as a grid: most of it is pictures or videos. */
 export function isAlbum(files: readonly { readonly name: string }[], folders: number): boolean {
   const step = Math.ceil(files.length / 200);
   const sample = files.filter((_, index) => index % step === 0);
-  const pictures = sample.filter(({ name }) => iconOf(name) === "image").length * step;
+  const pictures = sample.filter(({ name }) => isPictureOrVideo(name)).length * step;
   return pictures >= 2 && pictures * 2 > files.length + folders;
 }

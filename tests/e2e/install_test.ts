@@ -8,6 +8,7 @@ import { needing } from "../gate/needs.ts";
 import { portFlags } from "./cluster_child.ts";
 import { freeBasePort, freePort } from "./free_port.ts";
 import { until } from "./until.ts";
+import { looksOf, mediaSample } from "../http/pictures.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -120,6 +121,18 @@ function recordDenoCalls(folder: string): () => string {
   };
 }
 
+/** The LGPL library works as a separate file, and comes with its licence. */
+async function checkHeicDecoder({ folder, run }: Omit<Place, "spawn">, port: number) {
+  const read = (name: string) => Deno.readTextFile(join(folder, "node_modules/skyring", name));
+  assert.match(await read("LICENSE-libheif.txt"), /GNU LESSER GENERAL.*GNU GENERAL PUBLIC/s);
+  assert.match(await read("libheif.js"), /HeifDecoder/);
+  await Deno.writeFile(join(folder, "a.heic"), mediaSample("with_thumbnail.heic"));
+  await run("skyring", ["upload", "a.heic"]);
+  const [link] = /\/s\/\S+/.exec(await run("skyring", ["share", "a.heic"])) ?? [];
+  const response = await fetch(`http://127.0.0.1:${port}${link}?view=thumbnail`);
+  assert.equal(await looksOf(await response.bytes()), "320x240 rgbw");
+}
+
 Deno.test({
   ...needing(["node", "npm"], "npx skyring, deno install and a single file run nodes"),
   fn: () =>
@@ -151,6 +164,7 @@ Deno.test({
           await run(join(folder, "bin/skyring"), ["pull", "a.txt", "-"]),
           "from anywhere",
         );
+        await checkHeicDecoder({ folder, run }, port);
         const [, name = ""] = /Skyring node (\S+) of/.exec(said) ?? [];
         await run("skyring", ["stop", name]);
         assert.equal((await node.status).code, 0, heard.text);

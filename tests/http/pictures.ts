@@ -41,3 +41,13 @@ export async function looksOf(bytes: Uint8Array<ArrayBuffer>): Promise<string> {
   });
   return `${width}x${height} ${quarters.join("")}`;
 }
+
+/**
+ * The same picture in a format that Deno cannot encode:
+ * - `with_thumbnail.heic`: 640x480, from `heif-enc -t 320`.
+ * - `tiled.heic`: 2000x1500 in 8x6 tiles of 256 pixels, rotated like an iPhone's portrait photo.
+ * - `clip.webm`: one second of 96x64 in VP8, from ffmpeg.
+ */
+export function mediaSample(name: string): Uint8Array<ArrayBuffer> {
+  return Deno.readFileSync(new URL(`../golden/media/${name}`, import.meta.url));
+}

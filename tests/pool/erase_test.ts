@@ -131,6 +131,7 @@ Deno.test("erasure keeps other files in folders that have the names of the node'
       "disk/lists/1.list",
       "node/snapshots/2027-01-02T030000.000Z.records",
       `node/thumbnails/${cid}.new`,
+      `node/thumbnails/1280/${cid}`,
     ];
     await createFiles(root, [...others, ...own]);
     await Deno.symlink(join(root, "disk"), join(root, "node/blocks"));

@@ -27,7 +27,7 @@ import { archiveOf } from "../rest/archive.ts";
 import { sendBlockList, wantsBlockList } from "../rest/block_list.ts";
 import { sendFile } from "../rest/file_pull.ts";
 import { isFinderFile } from "../../../shared/files/file_kind.ts";
-import { thumbnailResponse } from "../rest/thumbnail.ts";
+import { isThumbnailView, thumbnailResponse } from "../rest/thumbnail.ts";
 import { type LinkVisit, usesPlainHttp, visitorPage } from "./link_visit.ts";
 import { viewerScript } from "../app/static_files.ts";
 import { canSeed } from "../app/tab_bundle.ts";
@@ -56,7 +56,7 @@ async function answerFile(visit: LinkVisit, file: OpenFile): Promise<Response> {
   const { request, link } = visit;
   const { pathname, searchParams } = new URL(request.url);
   const name = lastPart(link.record?.fileId === undefined ? visit.name : file.info.name);
-  if (searchParams.get("view") === "thumbnail") {
+  if (isThumbnailView(searchParams.get("view"))) {
     return await thumbnailResponse(file, { request, thumbnails: visit.services.thumbnails });
   }
   if (wantsBlockList(searchParams)) {

@@ -88,7 +88,7 @@ export async function viewFile(
   if (view !== "blocks") {
     throw new SkyringError(
       "bad_setting",
-      "Cannot use view: expected info, versions, blocks or thumbnail",
+      "Cannot use view: expected info, versions, blocks, thumbnail or preview",
     );
   }
   const { limit, after } = pageOf(request.url);

@@ -20,7 +20,7 @@ import { callerOf, nameFromPath, operationIn, readJson } from "../http/requests.
 import { jsonResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
 import { renameCondition } from "./rename_condition.ts";
-import { thumbnailResponse } from "./thumbnail.ts";
+import { isThumbnailView, thumbnailResponse } from "./thumbnail.ts";
 import { poolAsked, timeAsked } from "./undo.ts";
 import { assertNotSplit } from "../../engine/jobs/folders/split_folders.ts";
 
@@ -93,7 +93,8 @@ export function routeFiles(app: App, services: Services): void {
     summary: "Downloads a file; `view` returns its metadata, versions, blocks or thumbnail instead",
     access: "member",
     query: {
-      view: v.picklist(["info", "blocks", "versions", "thumbnail", blockListView]),
+      view: v.picklist(["info", "blocks", "versions", "thumbnail", "preview", blockListView]),
+      screen: text,
       page: text,
       copies: text,
       v: text,
@@ -111,7 +112,7 @@ export function routeFiles(app: App, services: Services): void {
       const name = nameFromPath(request.url, filePathSkip);
       const pool = poolAsked(services, request);
       const view = urlOf(request).searchParams.get("view");
-      if (view === "thumbnail") {
+      if (isThumbnailView(view)) {
         return pool.open(name).then((file) => thumbnailResponse(file, { request, thumbnails }));
       }
       return view === null || view === blockListView

@@ -18,7 +18,8 @@ export const routeDetails: Readonly<Record<Operation["at"], string>> = {
   "PATCH /api/files/*": `If the conversion times out after a minute, repeat the request to resume
     it.`,
   "GET /api/files/*": `"at" selects an earlier time. ?view=thumbnail returns a small JPEG or PNG, or
-    404 if there is none.`,
+    404 if there is none. ?view=preview returns a larger one, for a screen whose short side has
+    "screen" pixels.`,
   "PUT /api/policies/*": `{"need": 4, "replicas": 3} selects the code 4+2; for copies, "need" is 1.
     With ?dry-run=1, the response has only the plan. A plan with warnings fails with 409 unless you
     add ?force=1. A code that needs more nodes than the pool has cannot be forced.`,

@@ -1,13 +1,23 @@
-// Answers with the thumbnail of a picture, for a file's address and for links.
+// Answers with the thumbnail or preview of a picture, for a file's address and for links.
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { versionMarkOf } from "../../../shared/files/thumbnails/thumbnail_rules.ts";
+import {
+  previewSideFor,
+  tileSide,
+  versionMarkOf,
+} from "../../../shared/files/thumbnails/thumbnail_rules.ts";
 import type { OpenFile } from "../../engine/files/pool.ts";
 import type { Thumbnails } from "../../engine/files/thumbnails/thumbnails.ts";
 import { lasting } from "../http/caching.ts";
 import { etagOf, isNotModified } from "../http/conditions.ts";
 import { urlOf } from "../http/plain_request.ts";
 import { bytesResponse } from "../http/responses.ts";
+import { queryInteger } from "../http/requests.ts";
+
+/** Whether thumbnailResponse() serves this value of the `view` parameter. */
+export function isThumbnailView(view: string | null): boolean {
+  return view === "thumbnail" || view === "preview";
+}
 
 /**
  * 200 or 304 for a file that the caller may read. Browsers keep the answer if `v` in its address is
@@ -21,8 +31,13 @@ export async function thumbnailResponse(
   },
 ): Promise<Response> {
   const { cid } = file.info;
-  const tag = `${cid}.thumbnail`;
-  const isLasting = urlOf(request).searchParams.get("v") === versionMarkOf(cid);
+  const query = urlOf(request).searchParams;
+  const isPreview = query.get("view") === "preview";
+  const shortSide = isPreview
+    ? previewSideFor(queryInteger(query.get("screen") ?? "1", { name: "screen", min: 1, max: 1e5 }))
+    : tileSide;
+  const tag = isPreview ? `${cid}.preview${shortSide}` : `${cid}.thumbnail`;
+  const isLasting = query.get("v") === versionMarkOf(cid);
   const headers = {
     ...isLasting && lasting({ open: false }),
     etag: etagOf(tag),
@@ -30,12 +45,12 @@ export async function thumbnailResponse(
   if (isNotModified(request.headers, { etag: headers.etag })) {
     return new Response(null, { status: 304, headers });
   }
-  const bytes = await thumbnails.of(file, request.signal);
+  const bytes = await thumbnails.of(file, { shortSide, signal: request.signal });
   if (bytes === undefined) {
     throw new SkyringError(
       "not_found",
-      "Cannot make a thumbnail: the file is damaged, too large, or not JPEG, PNG, GIF, WebP " +
-        "or BMP",
+      "Cannot make a thumbnail: the file is damaged, too large, or not JPEG, HEIC, PNG, GIF, " +
+        "WebP or BMP",
     );
   }
   const type = bytes[0] === 0xff ? "image/jpeg" : "image/png";

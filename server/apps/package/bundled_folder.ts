@@ -50,6 +50,8 @@ async function runBundler(
       "--platform",
       platform,
       "--code-splitting",
+      // Its licence, the LGPL, requires that users can replace it.
+      "--external=libheif-js",
       "--outdir",
       folder,
       ...entries,

@@ -4,6 +4,7 @@
 
 import { existsSync } from "node:fs";
 import { basename, join, resolve } from "node:path";
+import libheif from "libheif-js" with { type: "text" };
 import { version } from "../../../shared/base/version.ts";
 import { denoVersion } from "../launch/deno_program.ts";
 import { bundleInto, checkout, emptyFolder } from "./bundled_folder.ts";
@@ -51,6 +52,7 @@ const changes: readonly Change[] = [
     () => path.replace(/^server(.*)\.ts$/, '".$1.js"'),
   ]),
   [/"\.\.\/\.\.\/\.\.\/built\/tab_bundle\.json"/g, () => '"./tab_bundle.json"'],
+  [/import\("libheif-js"\)/g, () => 'import("../../../libheif.js")'],
   ...lazyBuiltins,
   [/deno task cli\b/g, () => "skyring"],
   [/deno task (node|cluster|gateway|edge)\b/g, (_, program) => `skyring ${program}`],
@@ -66,6 +68,7 @@ await adapt(folder);
 const lost = changes.filter(([pattern]) => !seen.has(pattern));
 if (lost.length > 0) throw new Error(`Cannot find ${lost.join(", ")} in the bundled scripts`);
 await Deno.copyFile(bundlePath, join(folder, "tab_bundle.json"));
+await copyLibheif();
 await Deno.writeTextFile(
   join(folder, "package.json"),
   JSON.stringify(
@@ -91,6 +94,25 @@ await import("./skyring_main.js");
 // It comes last: npm_command.js takes a package with this file as complete.
 await Deno.writeTextFile(join(folder, "skyring.js"), start, { mode: 0o755 });
 console.log(`made the package skyring ${version} in ${folder}`);
+
+/** Adds the HEIC decoder as an unmodified, separate file, with its licence and source URLs. */
+async function copyLibheif(): Promise<void> {
+  await Deno.writeTextFile(join(folder, "libheif.js"), libheif);
+  const config = JSON.parse(await Deno.readTextFile(join(checkout, "deno.json")));
+  const notice = `Skyring decodes HEIC photos with libheif.js, which contains libheif and libde265,
+copyright Dirk Farin, struktur AG and contributors, under the GNU LGPL, version 3.
+
+It is an unmodified copy of ${config.imports["libheif-js"]}.
+You may replace it with your own build. Its source code is at:
+
+  https://github.com/catdad-experiments/libheif-js
+  https://github.com/strukturag/libheif
+  https://github.com/strukturag/libde265
+
+`;
+  const licence = await Deno.readTextFile(new URL("LICENSE", import.meta.resolve("libheif-js")));
+  await Deno.writeTextFile(join(folder, "LICENSE-libheif.txt"), notice + licence);
+}
 
 async function adapt(place: string): Promise<void> {
   for await (const { name, isDirectory } of Deno.readDir(place)) {

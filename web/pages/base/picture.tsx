@@ -7,6 +7,7 @@ import { glyph, type Sign, type Tone, toneOf } from "../../charts/glyph.ts";
 import { type Key, keySample } from "../../charts/key.ts";
 import type { PreviewKind } from "./file_view.ts";
 import { exactTime, sinceText } from "./words.ts";
+import { isHeic } from "../../../shared/files/file_kind.ts";
 
 const dayMs = 86_400_000;
 
@@ -110,8 +111,9 @@ export function MediaPreview({ kind, name, source, caption, preload = "metadata"
   readonly caption?: Child;
 }) {
   const says = `Preview of ${name}`;
+  const withQuery = (query: string): string => source + (source.includes("?") ? "&" : "?") + query;
   const shown = kind === "image"
-    ? <img src={source} alt={says} loading="lazy" />
+    ? <img src={isHeic(name) ? withQuery("view=preview") : source} alt={says} loading="lazy" />
     : kind === "video"
     ? <video src={source} controls preload={preload} aria-label={says}></video>
     : kind === "audio"
@@ -121,6 +123,11 @@ export function MediaPreview({ kind, name, source, caption, preload = "metadata"
   return (
     <figure class="preview">
       {shown}
+      {kind === "video" && (
+        <p class="caption">
+          If your browser cannot play this video, <a href={withQuery("download=1")}>download it</a>.
+        </p>
+      )}
       {caption !== undefined && <figcaption>{caption}</figcaption>}
     </figure>
   );

@@ -25,6 +25,7 @@ import type { Log } from "../../../platform/work/log.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { parseCid } from "../../../../shared/blocks/cid.ts";
 import { listed } from "../../../../shared/base/words.ts";
+import { previewSides } from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
 
 const markFile = "left";
 const erasureMark = v.object({ erase: v.literal(true) });
@@ -181,12 +182,17 @@ async function removeDurably(folder: string, name: string): Promise<void> {
   try {
     if (name === "blocks" && await isElsewhere(path, folder)) await emptyBlocks(path);
     else if (name === "snapshots") await removeOwnFolder(path, (file) => snapshotFile.test(file));
-    else if (name === "thumbnails") await removeOwnFolder(path, isCid);
+    else if (name === "thumbnails") await removeThumbnails(path);
     else await removeIfThere(path, { recursive: true });
     await syncFolder(folder);
   } catch (cause) {
     throw diskFailure(cause, { action: "delete", path });
   }
+}
+
+async function removeThumbnails(folder: string): Promise<void> {
+  for (const side of previewSides) await removeOwnFolder(join(folder, String(side)), isCid);
+  await removeOwnFolder(folder, isCid);
 }
 
 /** Whether a folder is a link or a mount point, which its owner has arranged and wants to keep. */

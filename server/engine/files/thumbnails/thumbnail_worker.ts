@@ -7,6 +7,7 @@ import {
 } from "../../../../shared/files/thumbnails/picture_header.ts";
 import { blockPixels, reducedJpeg } from "../../../../shared/files/thumbnails/reduced_jpeg.ts";
 import { thumbnailWidth } from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
+import { decodeHeic, mayBeHeif } from "./heic_picture.ts";
 
 const jpegQuality = 0.75;
 
@@ -14,7 +15,11 @@ const jpegQuality = 0.75;
 export interface ThumbnailOrder {
   readonly file: Uint8Array;
   readonly decodedBytes: number;
+  /** Of the result, in pixels. */
+  readonly shortSide: number;
 }
+
+type Limits = Omit<ThumbnailOrder, "file">;
 
 const port = self as unknown as {
   onmessage: (event: MessageEvent<ThumbnailOrder>) => void;
@@ -24,30 +29,38 @@ port.onmessage = async ({ data }) => {
   port.postMessage(await thumbnailOf(data).catch(() => new Uint8Array(0)));
 };
 
-async function thumbnailOf({ file, decodedBytes }: ThumbnailOrder): Promise<Uint8Array> {
+async function thumbnailOf({ file, ...limits }: ThumbnailOrder): Promise<Uint8Array> {
+  if (mayBeHeif(file)) {
+    const { pixels, hasAlpha } = await decodeHeic(file, limits);
+    return await encode(await createImageBitmap(pixels), hasAlpha);
+  }
   const header = readPictureHeader(file);
-  const bitmap = header && await (reduced(header, decodedBytes) ?? whole(header, decodedBytes));
+  const bitmap = header && await (reduced(header, limits) ?? whole(header, limits));
   if (header === undefined || bitmap === undefined) return new Uint8Array(0);
+  return await encode(bitmap, header.mayBeTransparent);
+}
+
+async function encode(bitmap: ImageBitmap, mayBeTransparent: boolean): Promise<Uint8Array> {
   const canvas = new OffscreenCanvas(bitmap.width, bitmap.height);
   const context = canvas.getContext("bitmaprenderer") as ImageBitmapRenderingContext;
   context.transferFromImageBitmap(bitmap);
-  const type = header.mayBeTransparent ? "image/png" : "image/jpeg";
+  const type = mayBeTransparent ? "image/png" : "image/jpeg";
   return await (await canvas.convertToBlob({ type, quality: jpegQuality })).bytes();
 }
 
 /** A large JPEG has enough blocks to make its thumbnail from their means. */
-function reduced(header: PictureHeader, decodedBytes: number): Promise<ImageBitmap> | undefined {
-  const wanted = thumbnailWidth({ ...header, pixelBytes: 0 });
+function reduced(header: PictureHeader, limits: Limits): Promise<ImageBitmap> | undefined {
+  const wanted = thumbnailWidth({ ...header, pixelBytes: 0 }, { shortSide: limits.shortSide });
   const isLarge = wanted !== undefined && header.width >= wanted * blockPixels;
   const pixels = isLarge && header.bytes[0] === 0xff ? reducedJpeg(header.bytes) : undefined;
-  const resizeWidth = pixels && thumbnailWidth({ ...pixels, pixelBytes: 4 }, decodedBytes);
+  const resizeWidth = pixels && thumbnailWidth({ ...pixels, pixelBytes: 4 }, limits);
   if (pixels === undefined || resizeWidth === undefined) return undefined;
   const picture = new ImageData(pixels.data, pixels.width, pixels.height);
   return createImageBitmap(picture, { resizeWidth, resizeQuality: "low" });
 }
 
-function whole(header: PictureHeader, decodedBytes: number): Promise<ImageBitmap> | undefined {
-  const resizeWidth = thumbnailWidth(header, decodedBytes);
+function whole(header: PictureHeader, limits: Limits): Promise<ImageBitmap> | undefined {
+  const resizeWidth = thumbnailWidth(header, limits);
   if (resizeWidth === undefined) return undefined;
   return createImageBitmap(new Blob([header.bytes as Uint8Array<ArrayBuffer>]), {
     resizeWidth,

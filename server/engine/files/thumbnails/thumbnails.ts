@@ -7,6 +7,7 @@ import { MiB } from "../../../../shared/base/limits.ts";
 import {
   pictureBytesMax,
   thumbnailBudget,
+  tileSide,
 } from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
 import { Semaphore } from "../../../platform/work/semaphore.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
@@ -14,9 +15,12 @@ import { WorkerClient } from "../../../platform/work/worker_client.ts";
 import type { OpenFile } from "../pool.ts";
 import { ThumbnailCache } from "./thumbnail_cache.ts";
 import type { ThumbnailOrder } from "./thumbnail_worker.ts";
+import { join } from "node:path";
 
 /** About 12,000 photos. */
 const cacheBytesMax = 256 * MiB;
+/** For each size of preview. They have their own caches, so that they evict no thumbnails. */
+const previewCacheBytesMax = 64 * MiB;
 const waitingMax = 256;
 const decodeMsMax = 60_000;
 /** Then the thread ends and frees its memory. */
@@ -27,44 +31,78 @@ type Picture = Pick<OpenFile, "read"> & {
   readonly info: Pick<OpenFile["info"], "cid" | "size">;
 };
 
+/** The finished and the pending pictures of one size. */
+interface SizeClass {
+  readonly shortSide: number;
+  readonly cache: ThumbnailCache;
+  readonly making: Map<Cid, Promise<Uint8Array>>;
+}
+
 /** The thumbnails of one node. */
 export class Thumbnails {
-  readonly #cache: ThumbnailCache;
+  readonly #folder: string;
+  readonly #classes = new Map<number, SizeClass>();
   readonly #budget: ReturnType<typeof thumbnailBudget>;
   /** Files in memory. One is decoded while the others arrive. */
   readonly #reads = new Semaphore(() => this.#budget.filesAtOnce);
   readonly #thread = new Semaphore(() => 1);
-  readonly #making = new Map<Cid, Promise<Uint8Array>>();
   #worker: WorkerClient<ThumbnailOrder, Uint8Array> | undefined;
   #idle: ReturnType<typeof setTimeout> | undefined;
   #isStopped = false;
 
   constructor(folder: string, memoryBytes: number = Infinity) {
     this.#budget = thumbnailBudget(memoryBytes);
-    this.#cache = new ThumbnailCache(folder, cacheBytesMax);
+    this.#folder = folder;
   }
 
   /**
    * A JPEG or PNG file; undefined if the file is no picture, is damaged or is over a limit.
    * @throws {SkyringError} busy, and as reading the file
    */
-  async of(file: Picture, signal?: AbortSignal): Promise<Uint8Array | undefined> {
+  async of(
+    file: Picture,
+    { signal, shortSide = tileSide }: {
+      readonly signal?: AbortSignal;
+      readonly shortSide?: number;
+    } = {},
+  ): Promise<Uint8Array | undefined> {
     if (file.info.size > pictureBytesMax) return undefined;
-    const bytes = await this.#known(file.info.cid) ?? await this.#make(file, signal);
+    const sizeClass = this.#classOf(shortSide);
+    const bytes = await this.#known(file.info.cid, sizeClass) ??
+      await this.#make(file, { sizeClass, signal });
     return bytes.length > 0 ? bytes : undefined;
   }
 
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#endThread();
-    await Promise.allSettled(this.#making.values());
+    await Promise.allSettled(
+      [...this.#classes.values()].flatMap(({ making }) => [...making.values()]),
+    );
   }
 
-  #known(cid: Cid): Promise<Uint8Array | undefined> {
-    return this.#making.get(cid) ?? this.#cache.get(cid);
+  #classOf(shortSide: number): SizeClass {
+    const known = this.#classes.get(shortSide);
+    if (known !== undefined) return known;
+    const cache = shortSide === tileSide
+      ? new ThumbnailCache(this.#folder, cacheBytesMax)
+      : new ThumbnailCache(join(this.#folder, String(shortSide)), previewCacheBytesMax);
+    const created: SizeClass = { shortSide, cache, making: new Map() };
+    this.#classes.set(shortSide, created);
+    return created;
   }
 
-  async #make(file: Picture, signal: AbortSignal | undefined): Promise<Uint8Array> {
+  #known(cid: Cid, { making, cache }: SizeClass): Promise<Uint8Array | undefined> {
+    return making.get(cid) ?? cache.get(cid);
+  }
+
+  async #make(
+    file: Picture,
+    { sizeClass, signal }: {
+      readonly sizeClass: SizeClass;
+      readonly signal: AbortSignal | undefined;
+    },
+  ): Promise<Uint8Array> {
     const { cid, size } = file.info;
     if (this.#reads.waiting >= waitingMax) {
       throw new SkyringError("busy", "Cannot make a thumbnail: too many requests are waiting", {
@@ -73,7 +111,7 @@ export class Thumbnails {
     }
     return await this.#reads.run(async () => {
       signal?.throwIfAborted();
-      const known = await this.#known(cid);
+      const known = await this.#known(cid, sizeClass);
       if (known !== undefined) return known;
       const bytes = new Uint8Array(size);
       let at = 0;
@@ -81,32 +119,41 @@ export class Thumbnails {
         bytes.set(piece, at);
         at += piece.length;
       }
-      const making = this.#making.get(cid) ??
-        this.#decode(cid, bytes).finally(() => this.#making.delete(cid));
-      this.#making.set(cid, making);
+      const making = sizeClass.making.get(cid) ??
+        this.#decode(bytes, { ...sizeClass, cid }).finally(() => sizeClass.making.delete(cid));
+      sizeClass.making.set(cid, making);
       return await making;
     });
   }
 
-  async #decode(cid: Cid, bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array> {
+  async #decode(
+    bytes: Uint8Array<ArrayBuffer>,
+    { cid, cache, shortSide }: SizeClass & { readonly cid: Cid },
+  ): Promise<Uint8Array> {
     return await this.#thread.run(async () => {
       // If the decoder ends the process, the next start does not try this picture again at once.
-      if (!this.#isStopped) await this.#cache.set(cid, none);
+      if (!this.#isStopped) await cache.set(cid, none);
       if (this.#isStopped) {
         throw new SkyringError("stopped", "Cannot make a thumbnail: the node is stopping");
       }
-      const thumbnail = await within(this.#ask(bytes), decodeMsMax).catch(() => undefined);
+      const thumbnail = await within(this.#ask(bytes, shortSide), decodeMsMax).catch(() =>
+        undefined
+      );
       if (thumbnail === undefined) this.#endThread();
-      else if (thumbnail.length > 0) await this.#cache.set(cid, thumbnail);
+      else if (thumbnail.length > 0) await cache.set(cid, thumbnail);
       if (this.#worker !== undefined) this.#idle = setTimeout(() => this.#endThread(), idleMs);
       return thumbnail ?? none;
     });
   }
 
-  #ask(bytes: Uint8Array<ArrayBuffer>): Promise<Uint8Array> {
+  #ask(bytes: Uint8Array<ArrayBuffer>, shortSide: number): Promise<Uint8Array> {
     clearTimeout(this.#idle);
     this.#worker ??= new WorkerClient(new URL("./thumbnail_worker.ts", import.meta.url));
-    const order: ThumbnailOrder = { file: bytes, decodedBytes: this.#budget.decodedBytes };
+    const order: ThumbnailOrder = {
+      file: bytes,
+      shortSide,
+      decodedBytes: this.#budget.decodedBytes,
+    };
     return this.#worker.request(order, [bytes.buffer]);
   }
 

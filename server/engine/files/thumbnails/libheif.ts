@@ -1,0 +1,194 @@
+// A binding to the C interface of libheif, compiled to WebAssembly. The library's JavaScript
+// interface can neither read embedded thumbnails nor decode one tile at a time.
+//
+// The library is under the LGPL, so packages ship it as a separate file (package_main.ts).
+// Source: libheif's heif_image_handle.h, heif_decoding.h and heif_tiling.h
+
+import type { Size, Tile } from "../../../../shared/files/thumbnails/tile_scaling.ts";
+
+const wasmPageBytes = 65_536;
+/** heif_colorspace_RGB and heif_chroma_interleaved_RGBA. */
+const rgba = [1, 11];
+const interleavedChannel = 10;
+/** Enough for the largest output parameter, heif_image_tiling. */
+const outputBytes = 256;
+const errorBytes = 12;
+const thumbnailsMax = 8;
+
+/** The Emscripten module: its memory, and its C functions. */
+interface Library {
+  readonly HEAPU8: Uint8Array;
+  readonly HEAPU32: Uint32Array;
+  readonly [name: `_${string}`]: (...parameters: number[]) => number;
+}
+
+/** An image in the file. Its size and pixels are those after rotation and cropping. */
+export interface HeifImage extends Size {
+  readonly handle: number;
+  readonly hasAlpha: boolean;
+}
+
+let compiled: WebAssembly.Module | undefined;
+
+/**
+ * Opens a file in a new instance of the library, so that a malformed file can neither read nor
+ * corrupt another picture. The instance's memory never grows beyond `memoryBytesMax`.
+ */
+export async function openHeif(bytes: Uint8Array, memoryBytesMax: number): Promise<HeifFile> {
+  const { default: createLibrary } = await import("libheif-js");
+  const library: Library = createLibrary({
+    print: () => undefined,
+    printErr: () => undefined,
+    instantiateWasm(
+      this: { readonly wasmBinary: BufferSource },
+      imports: WebAssembly.Imports,
+      receive: (instance: WebAssembly.Instance) => WebAssembly.Exports,
+    ): WebAssembly.Exports {
+      compiled ??= new WebAssembly.Module(this.wasmBinary);
+      const instance = new WebAssembly.Instance(compiled, imports);
+      for (const exported of Object.values(instance.exports)) {
+        if (exported instanceof WebAssembly.Memory) limitGrowth(exported, memoryBytesMax);
+      }
+      return receive(instance);
+    },
+  });
+  return new HeifFile(library, bytes);
+}
+
+/** Emscripten's malloc() calls grow() from JavaScript, and returns null if that throws. */
+function limitGrowth(memory: WebAssembly.Memory, bytesMax: number): void {
+  const grow = memory.grow.bind(memory);
+  memory.grow = (pages: number): number => {
+    if (memory.buffer.byteLength + pages * wasmPageBytes <= bytesMax) return grow(pages);
+    throw new RangeError("Cannot decode the picture: it needs too much memory");
+  };
+}
+
+/** An open file. Every method throws if the file is damaged or needs too much memory. */
+export class HeifFile {
+  readonly primary: HeifImage;
+  readonly #library: Library;
+  /** The addresses at which C functions store their error and their output parameter. */
+  readonly #error: number;
+  readonly #output: number;
+
+  constructor(library: Library, bytes: Uint8Array) {
+    this.#library = library;
+    this.#error = this.#allocate(errorBytes);
+    this.#output = this.#allocate(outputBytes);
+    const start = this.#allocate(bytes.length);
+    library.HEAPU8.set(bytes, start);
+    const context = this.#call("heif_context_alloc");
+    this.#check("heif_context_read_from_memory_without_copy", context, start, bytes.length, 0);
+    this.#check("heif_context_get_primary_image_handle", context, this.#output);
+    this.primary = this.#outputImage();
+  }
+
+  /** The embedded thumbnails of the primary image. */
+  thumbnails(): HeifImage[] {
+    const { handle } = this.primary;
+    const count = this.#call(
+      "heif_image_handle_get_list_of_thumbnail_IDs",
+      handle,
+      this.#output,
+      thumbnailsMax,
+    );
+    return Array.from({ length: count }, (_, index) => this.#outputWord(index)).map((id) => {
+      this.#check("heif_image_handle_get_thumbnail", handle, id, this.#output);
+      return this.#outputImage();
+    });
+  }
+
+  /** Decodes an image. Each tile's pixels are valid only until the next tile is requested. */
+  *tiles({ handle, width, height, hasAlpha }: HeifImage): Generator<Tile> {
+    this.#check("heif_image_handle_get_image_tiling", handle, 1, this.#output);
+    const grid = {
+      columns: this.#outputWord(1),
+      rows: this.#outputWord(2),
+      tileWidth: this.#outputWord(3),
+      tileHeight: this.#outputWord(4),
+      isPaddedAtTop: this.#outputWord(7) > 0,
+      isPaddedAtLeft: this.#outputWord(8) > 0,
+    };
+    const isCropped = width * height !==
+      this.#call("heif_image_handle_get_ispe_width", handle) *
+        this.#call("heif_image_handle_get_ispe_height", handle);
+    // An alpha channel is a separate image, whose tiles may differ.
+    if (grid.columns * grid.rows === 1 || hasAlpha || isCropped) {
+      this.#check("heif_decode_image", handle, this.#output, ...rgba, 0);
+      return yield* this.#outputTile({ left: 0, top: 0 });
+    }
+    // Rotation moves the grid's padding to the top or left. libheif reports the side correctly,
+    // but its offset is the used part of the padded tile, not the padding.
+    const leftPadding = grid.isPaddedAtLeft ? grid.columns * grid.tileWidth - width : 0;
+    const topPadding = grid.isPaddedAtTop ? grid.rows * grid.tileHeight - height : 0;
+    for (let row = 0; row < grid.rows; row++) {
+      for (let column = 0; column < grid.columns; column++) {
+        this.#check(
+          "heif_image_handle_decode_image_tile",
+          handle,
+          this.#output,
+          ...rgba,
+          0,
+          column,
+          row,
+        );
+        yield* this.#outputTile({
+          left: column * grid.tileWidth - leftPadding,
+          top: row * grid.tileHeight - topPadding,
+        });
+      }
+    }
+  }
+
+  *#outputTile(position: Pick<Tile, "left" | "top">): Generator<Tile> {
+    const image = this.#outputWord(0);
+    const start = this.#call(
+      "heif_image_get_plane_readonly",
+      image,
+      interleavedChannel,
+      this.#output,
+    );
+    yield {
+      ...position,
+      width: this.#call("heif_image_get_width", image, interleavedChannel),
+      height: this.#call("heif_image_get_height", image, interleavedChannel),
+      rowBytes: this.#outputWord(0),
+      data: this.#library.HEAPU8.subarray(start),
+    };
+    this.#call("heif_image_release", image);
+  }
+
+  #outputImage(): HeifImage {
+    const handle = this.#outputWord(0);
+    return {
+      handle,
+      width: this.#call("heif_image_handle_get_width", handle),
+      height: this.#call("heif_image_handle_get_height", handle),
+      hasAlpha: this.#call("heif_image_handle_has_alpha_channel", handle) !== 0,
+    };
+  }
+
+  #outputWord(index: number): number {
+    return this.#library.HEAPU32[this.#output / 4 + index] ?? 0;
+  }
+
+  #allocate(bytes: number): number {
+    const address = this.#call("malloc", bytes);
+    if (address === 0) throw new RangeError(`Cannot allocate ${bytes} bytes for libheif`);
+    return address;
+  }
+
+  /** Calls a function that returns a heif_error, which WebAssembly passes as a first parameter. */
+  #check(name: string, ...parameters: number[]): void {
+    this.#call(name, this.#error, ...parameters);
+    const code = this.#library.HEAPU32[this.#error / 4];
+    if (code !== 0) throw new Error(`Cannot decode the picture: ${name} failed with code ${code}`);
+  }
+
+  #call(name: string, ...parameters: number[]): number {
+    const exported = this.#library[`_${name}`];
+    if (exported === undefined) throw new Error(`Cannot find ${name} in libheif`);
+    return exported(...parameters);
+  }
+}
