@@ -28,10 +28,11 @@ export class WebKit implements AsyncDisposable {
     }).spawn();
   }
 
-  async open(): Promise<void> {
+  async open(size?: { width: number; height: number }): Promise<void> {
     const { sessionId } = await until("WebKit", () => this.#post("/session", { capabilities: {} }));
     this.#url += `/session/${sessionId}`;
     await this.#post("/timeouts", { implicit: 60_000, script: 60_000 });
+    if (size !== undefined) await this.#post("/window/rect", size);
   }
 
   async goto(url: string): Promise<void> {

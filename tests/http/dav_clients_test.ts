@@ -82,6 +82,22 @@ const clients: Record<string, Client> = {
     steps: `200 OPTIONS ./, 207 PROPFIND ./ 1, 201 MKCOL Phone, 201 MKCOL Phone/Recents,
       201 PUT Phone/Recents/1.MOV film, 405 MKCOL Phone, 200 GET Phone/Recents/1.MOV film`,
   },
+  // Source: the logged PUT in photoprism/photoprism, report 3959. Temporary files are mentioned in
+  // owncloud/core, report 18568.
+  FolderSync: {
+    headers: {
+      PUT: {
+        translate: "f",
+        pragma: "no-cache",
+        "content-type": "image/jpeg",
+        "http.protocol.expect-continue": "true",
+        "x-oc-mtime": "1707733564",
+      },
+    },
+    steps: `207 PROPFIND ./ 1, 201 MKCOL DCIM/, 201 PUT DCIM/1.jpg one,
+      201 PUT DCIM/2.jpg.tacitpart two, 201 MOVE DCIM/2.jpg.tacitpart DCIM/2.jpg,
+      207 PROPFIND DCIM/ 1, 200 GET DCIM/1.jpg one, 200 GET DCIM/2.jpg two`,
+  },
 };
 
 for (const [name, { properties, headers: extra, steps, document }] of Object.entries(clients)) {
@@ -107,6 +123,10 @@ for (const [name, { properties, headers: extra, steps, document }] of Object.ent
         const reply = await send(`${method} ${path}`, { headers, body });
         assert.equal(reply.status, Number(status), `${step}: ${reply.text}`);
         if (method === "GET" && argument) assert.equal(reply.text, argument, step);
+        const seconds = extra?.PUT?.["x-oc-mtime"];
+        if (method === "GET" && reply.status === 200 && seconds) {
+          assert.equal(Date.parse(reply.headers.get("last-modified")), seconds * 1_000, step);
+        }
         if (method === "OPTIONS") assert.equal(reply.headers.get("dav"), "1, 2");
         if (reply.status === 207) assert.match(reply.text, /<D:href>\/dav\/anna\/My%20apps\//);
       }

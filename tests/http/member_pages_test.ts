@@ -142,6 +142,21 @@ Deno.test("Connect a device makes a key that opens the drive", () =>
     assert.equal((await stranger("PROPFIND /dav/anna/", { headers })).status, 207);
   }));
 
+Deno.test("on a phone, Connect a device starts with its app, and links to a web manifest", () =>
+  withOffice(async ({ anna }) => {
+    const pageFor = async (agent: string) =>
+      (await anna("GET /ui/devices", { headers: { "user-agent": agent } })).text;
+    const orderFor = async (agent: string) =>
+      [...new Set((await pageFor(agent)).match(/FolderSync|PhotoSync|Node\.js/g))].join();
+    assert.equal(await orderFor("(Linux; Android 10; K)"), "FolderSync,Node.js");
+    assert.equal(await orderFor("(iPhone; CPU iPhone OS 18_0 like Mac OS X)"), "PhotoSync,Node.js");
+    assert.equal(await orderFor("(X11; Linux x86_64)"), "Node.js,FolderSync,PhotoSync");
+    const [, path] = /rel="manifest" href="(.*?)"/.exec(await pageFor("")) ?? [];
+    const [icon] = (await anna(`GET ${path}`)).json.icons;
+    const { width, height } = await createImageBitmap(await (await fetch(icon.src)).blob());
+    assert.equal(`${width}x${height}`, icon.sizes);
+  }));
+
 Deno.test("Connect a device offers the program of this node, and lists who syncs", () =>
   withOffice(async ({ anna, bob, stranger, endpoint, ports }) => {
     const [path = ""] = /\/api\/package\/\S+?tgz/.exec((await anna("GET /ui/devices")).text) ?? [];

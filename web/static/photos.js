@@ -1,6 +1,6 @@
 // The grid of pictures (web/pages/files/photo_grid.tsx): loads the thumbnails that are in sight,
 // adds the next page while one scrolls, and has the viewer. Pages of links contain it, so it needs
-// no other script.
+// no other script than video_frame.js.
 
 (() => {
   const grid = () => document.getElementById("photos");
@@ -12,13 +12,17 @@
   );
   const hasFewConnections = !/^h[23]/.test(loaded?.nextHopProtocol ?? "");
   const swipePixels = 50;
+  const videoControlsPixels = 80;
   const tilesShownMax = 300;
   const retryMs = 5_000;
+  /** @type {(url: string) => Promise<string | undefined>} */
+  const drawFirstFrame = Reflect.get(globalThis, "skyringDrawFirstFrame");
 
   // ---- thumbnails. The style sheet hides them, so the browser asks for none by itself.
   /** @type {WeakSet<Element>} */
   const asked = new WeakSet();
   let loading = 0;
+  let isDrawingVideo = false;
   let frame = 0;
 
   /** A new thumbnail takes a moment, and must not hold the connections that others need. */
@@ -47,6 +51,10 @@
     for (let at = first; loading < loadsMax() && topOf(at) < 2 * innerHeight; at++) {
       const picture = tiles[at]?.querySelector("img");
       if (picture && !asked.has(picture)) loadOne(picture);
+      // A video costs far more than a thumbnail, so only visible ones are loaded, one at a time.
+      if (isDrawingVideo || viewer.open || topOf(at) >= innerHeight) continue;
+      const video = tiles[at]?.querySelector("[data-kind=video]");
+      if (video && !asked.has(video)) loadVideoTile(video);
     }
     if (topOf(tiles.length - 1) < 3 * innerHeight) loadMore();
   }
@@ -87,6 +95,22 @@
     if (picture.dataset["src"]) picture.src = picture.dataset["src"];
     const isShown = await picture.decode().then(() => true, () => picture.naturalWidth > 0);
     picture.classList.toggle("is-shown", isShown);
+    loading--;
+    loadSoon();
+  }
+
+  /** @param {Element} link */
+  async function loadVideoTile(link) {
+    asked.add(link);
+    loading++;
+    isDrawingVideo = true;
+    const src = await drawFirstFrame(link.getAttribute("data-photo") ?? "");
+    if (src !== undefined) {
+      const picture = make("img", { src, alt: "", className: "is-shown", draggable: false });
+      asked.add(picture);
+      link.querySelector(".thumb")?.append(picture);
+    }
+    isDrawingVideo = false;
     loading--;
     loadSoon();
   }
@@ -161,6 +185,8 @@
 
   const title = make("b", { className: "clip" });
   const place = make("span", { className: "soft" });
+  const note = make("span", { className: "viewer-note", role: "status" });
+  const original = make("button", { className: "btn", textContent: "Original" });
   const details = make("a", { className: "btn", textContent: "Details" });
   const download = make("a", { className: "btn", textContent: "Download", download: "" });
   const close = make("button", { className: "btn", textContent: "Close", autofocus: true });
@@ -171,7 +197,8 @@
   const viewer = make(
     "dialog",
     { className: "viewer", ariaLabel: "Picture viewer" },
-    make("div", { className: "viewer-bar" }, caption, details, download, close),
+    make("div", { className: "viewer-bar" }, caption, original, details, download, close),
+    note,
     stage,
     make("div", { className: "viewer-steps" }, previous, next),
   );
@@ -189,21 +216,117 @@
     // A disabled button would lose the focus, and with it the keys.
     previous.ariaDisabled = String(index === 0);
     next.ariaDisabled = String(index === all.length - 1 && nextLink() === null);
-    const small = link.querySelector("img.is-shown")?.getAttribute("src");
-    const whole = make("img", { src: download.href, alt: link.title, draggable: false });
-    whole.addEventListener("load", () => {
-      if (current !== link) return;
-      stage.replaceChildren(whole);
-      const coming = all[index + 1]?.dataset["photo"];
-      if (coming !== undefined) make("img", { src: coming });
+    note.textContent = "";
+    offerOriginal(link.dataset["preview"] !== undefined);
+    if (link.dataset["kind"] === "video") showVideo(link);
+    else if (link.dataset["kind"] === "picture") showPicture(link, all[index + 1]);
+    else showFailure("This picture is too large to show, or its format is not supported.");
+  }
+
+  /** @param {boolean} isOffered */
+  function offerOriginal(isOffered) {
+    if (!isOffered && document.activeElement === original) close.focus();
+    original.hidden = !isOffered;
+  }
+
+  /** Replaces the viewer's content, and stops its downloads. @param {Element[]} elements */
+  function setStage(...elements) {
+    const removed = [...stage.children].filter((child) => !elements.includes(child));
+    stage.replaceChildren(...elements);
+    for (const element of removed) {
+      element.removeAttribute("src");
+      if (element instanceof HTMLVideoElement) element.load();
+    }
+  }
+
+  /** The URL of a picture at the screen's size. @param {HTMLAnchorElement} link */
+  function sourceOf({ dataset: { preview, photo = "" } }) {
+    const pixels = Math.ceil(Math.min(screen.width, screen.height) * devicePixelRatio) || 1;
+    return preview === undefined ? photo : `${preview}&screen=${pixels}`;
+  }
+
+  /** @param {HTMLAnchorElement} link */
+  const thumbnailOf = (link) => link.querySelector("img.is-shown")?.getAttribute("src");
+
+  /**
+   * Loads a picture on top of the current one. Calls neither callback if the user has moved on.
+   * @param {string} src @param {{ onLoad?: () => void, onError: () => void }} callbacks
+   */
+  function overlay(src, { onLoad, onError }) {
+    const picture = make("img", { src, alt: current?.title ?? "", draggable: false });
+    picture.addEventListener("load", () => {
+      if (!picture.isConnected) return;
+      // An original that is still loading on top of this picture must stay.
+      const layers = [...stage.children];
+      setStage(...layers.slice(layers.indexOf(picture)));
+      onLoad?.();
     });
-    whole.addEventListener("error", () => {
-      const textContent = "This picture cannot be shown. It may be damaged.";
-      if (current === link) stage.replaceChildren(make("p", { textContent }));
+    picture.addEventListener("error", () => {
+      if (!picture.isConnected) return;
+      picture.remove();
+      onError();
     });
-    // Ends the download of a picture that was skipped.
-    stage.lastElementChild?.removeAttribute("src");
-    stage.replaceChildren(...small ? [make("img", { src: small, alt: "" })] : [], whole);
+    stage.append(picture);
+  }
+
+  /** @param {HTMLAnchorElement} link @param {HTMLAnchorElement | undefined} following */
+  function showPicture(link, following) {
+    const small = thumbnailOf(link);
+    setStage(...small ? [make("img", { src: small, alt: "" })] : []);
+    const fail = () => showFailure("This picture cannot be shown. It may be damaged or too large.");
+    overlay(sourceOf(link), {
+      onLoad() {
+        if (following?.dataset["kind"] === "picture") make("img", { src: sourceOf(following) });
+      },
+      onError() {
+        if (link.dataset["preview"] === undefined) return fail();
+        // The node may have too little memory for a preview.
+        offerOriginal(false);
+        overlay(download.href, { onError: fail });
+      },
+    });
+  }
+
+  function showOriginal() {
+    offerOriginal(false);
+    note.textContent = "Loading the original…";
+    overlay(download.href, {
+      onLoad: () => note.textContent = "",
+      onError: () =>
+        note.textContent = "This browser cannot show the original. Download it instead.",
+    });
+  }
+
+  /** @param {HTMLAnchorElement} link */
+  function showVideo(link) {
+    const video = make("video", {
+      controls: true,
+      playsInline: true,
+      preload: "metadata",
+      ariaLabel: link.title,
+      src: download.href,
+    });
+    const poster = thumbnailOf(link);
+    if (poster) video.poster = poster;
+    const fail = () => video.isConnected && showFailure("This browser cannot play this video.");
+    video.addEventListener("error", fail);
+    // A browser without the video's codec, such as HEVC, would play only the sound.
+    video.addEventListener("loadeddata", () => video.videoWidth === 0 && fail());
+    setStage(video);
+  }
+
+  /** @param {string} textContent */
+  function showFailure(textContent) {
+    const { href } = download;
+    const save = make("a", {
+      className: "btn btn-main",
+      textContent: "Download",
+      download: "",
+      href,
+    });
+    setStage(
+      make("div", { className: "viewer-failure" }, make("p", { textContent, role: "alert" }), save),
+    );
   }
 
   /** @param {number} by */
@@ -223,12 +346,13 @@
     show(link);
     viewer.showModal();
   });
+  original.addEventListener("click", showOriginal);
   previous.addEventListener("click", () => step(-1));
   next.addEventListener("click", () => step(1));
   close.addEventListener("click", () => viewer.close());
   details.addEventListener("click", () => viewer.close());
   viewer.addEventListener("close", () => {
-    stage.replaceChildren();
+    setStage();
     const [list, tile] = [grid(), current?.parentElement];
     if (list !== null && tile?.hidden) {
       const { columns, pitch, top } = rowsOf(list);
@@ -239,15 +363,21 @@
     loadSoon();
   });
   document.addEventListener("skyring-leave", () => viewer.close());
-  addEventListener("keydown", ({ key, altKey, metaKey }) => {
-    if (!viewer.open || altKey || metaKey) return;
+  addEventListener("keydown", ({ key, altKey, metaKey, target }) => {
+    // A focused video uses the arrow keys to seek.
+    if (!viewer.open || altKey || metaKey || target instanceof HTMLVideoElement) return;
     if (key === "ArrowLeft" || key === "ArrowRight") step(key === "ArrowLeft" ? -1 : 1);
   });
 
   /** @type {PointerEvent | undefined} */
   let pressed;
   // A second finger zooms, and in a zoomed picture one finger moves it.
-  stage.addEventListener("pointerdown", (event) => pressed = event.isPrimary ? event : undefined);
+  stage.addEventListener("pointerdown", (event) => {
+    const { target, clientY, isPrimary } = event;
+    const isOnControls = target instanceof HTMLVideoElement &&
+      clientY > target.getBoundingClientRect().bottom - videoControlsPixels;
+    pressed = isPrimary && !isOnControls ? event : undefined;
+  });
   stage.addEventListener("pointerup", ({ clientX, clientY }) => {
     if (pressed === undefined) return;
     const [across, down] = [clientX - pressed.clientX, clientY - pressed.clientY];

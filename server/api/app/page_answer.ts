@@ -13,7 +13,7 @@ import { isNotModified } from "../http/conditions.ts";
 
 const policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
   "media-src 'self'; connect-src 'self'; frame-src 'self'; form-action 'self'; base-uri 'none'; " +
-  "frame-ancestors 'none'; object-src 'none'";
+  "manifest-src 'self'; frame-ancestors 'none'; object-src 'none'";
 /** Below it compression saves less than it costs. */
 const gzipBytesMin = 860;
 

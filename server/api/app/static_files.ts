@@ -17,6 +17,7 @@ import rowMenu from "../../../web/static/row_menu.js" with { type: "text" };
 import seed from "../../../web/static/seed.js" with { type: "text" };
 import slider from "../../../web/static/slider.js" with { type: "text" };
 import times from "../../../web/static/times.js" with { type: "text" };
+import videoFrame from "../../../web/static/video_frame.js" with { type: "text" };
 import visit from "../../../web/static/visit.js" with { type: "text" };
 import style from "../../../web/static/style.css" with { type: "text" };
 import upload from "../../../web/static/upload.js" with { type: "text" };
@@ -25,6 +26,7 @@ import { type App, openTo } from "./routes.ts";
 import { compressed } from "./page_answer.ts";
 import { offlineAddress, senderScript } from "./tab_bundle.ts";
 import { isNotModified } from "../http/conditions.ts";
+import { homeIconPng, webManifest } from "./web_manifest.ts";
 
 interface Asset {
   readonly bytes: Uint8Array;
@@ -36,6 +38,9 @@ const script = "text/javascript; charset=utf-8";
 // Source map comments would make browsers ask for files that do not exist here.
 const withoutMap = (text: string) => text.replace(/\n?\/\/# sourceMappingURL=.*\s*$/, "\n");
 
+/** The script of the grid of pictures, for a page that contains it. */
+export const viewerScript: string = `${videoFrame}\n${photos}`;
+
 const assets: ReadonlyMap<string, Asset> = new Map([
   ["style.css", asset(style, "text/css; charset=utf-8")],
   // One script, because htmx could otherwise start before its extension is there.
@@ -45,12 +50,14 @@ const assets: ReadonlyMap<string, Asset> = new Map([
   [
     "files.js",
     asset(
-      [fileField, find, list, rowMenu, senderScript(), upload, photos, seed, slider, times, visit]
-        .concat(httpsSwitch, offlineLoader).join("\n"),
+      [fileField, find, list, rowMenu, senderScript(), upload, viewerScript, seed, slider, times]
+        .concat(visit, httpsSwitch, offlineLoader).join("\n"),
       script,
     ),
   ],
   ["icon.svg", asset(icon, "image/svg+xml")],
+  ["home-icon.png", asset(homeIconPng, "image/png")],
+  ["skyring.webmanifest", asset(webManifest, "application/manifest+json")],
 ]);
 
 /** Allows the inlined style sheet in a Content-Security-Policy. */
@@ -64,9 +71,6 @@ export const loginScriptHash = `sha256-${
 /** The script that moves a browser to HTTPS, for a page that contains it. */
 export const httpsSwitchScript: string = httpsSwitch;
 
-/** The script of the grid of pictures, for a page that contains it. */
-export const viewerScript: string = photos;
-
 /** The script that shows times in the visitor's zone, for such a page. */
 export const timesScript: string = times;
 
@@ -74,6 +78,8 @@ export const timesScript: string = times;
 export const assetAddresses = {
   style: addressOf("style.css"),
   scripts: ["htmx.js", "live.js", "files.js"].map(addressOf),
+  homeIcon: addressOf("home-icon.png"),
+  manifest: addressOf("skyring.webmanifest"),
   offline: offlineAddress(),
 } as const;
 
@@ -99,8 +105,8 @@ export function routeStatic(app: App): void {
   });
 }
 
-function asset(text: string, type: string): Asset {
-  const bytes = new TextEncoder().encode(text);
+function asset(content: string | Uint8Array, type: string): Asset {
+  const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
   return { bytes, type, hash: createHash("sha256").update(bytes).digest("hex").slice(0, 16) };
 }
 

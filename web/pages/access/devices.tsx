@@ -23,25 +23,53 @@ interface DevicesView extends FormOutcome, SyncView, LinkAddress {
   readonly made: { readonly label: string; readonly secret: string } | null;
 }
 
+/** Apps that upload photos over WebDAV. tests/http/dav_clients_test.ts replays their requests. */
+const uploadApps = [{
+  agents: /Android/,
+  system: "Android",
+  app: "FolderSync",
+  setup: "Add a WebDAV account, and a folder pair that syncs DCIM to the remote folder only.",
+}, {
+  agents: /iPhone|iPad/,
+  system: "iPhone or iPad",
+  app: "PhotoSync",
+  setup: "Add a WebDAV target, and turn on Autotransfer, which is a paid feature.",
+}] as const;
+
 /** The whole page. */
 export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
   const { made, ca } = view;
+  const isPhone = uploadApps.some(({ agents }) => agents.test(view.userAgent));
+  const drives = (
+    <>
+      <Drive {...view} />
+      <CachedDrive {...view} />
+    </>
+  );
   return (
     <Page view={frame} title="Connect a device" page="devices" look="order devices">
       <Head title="Connect a device" />
       <Outcome {...view} />
       <ReachNote {...view} />
-      {made === null && <SyncSteps {...view} />}
-      <Section id="other" title="Drives, phones and apps" look="block stack">
+      {made === null && !isPhone && <SyncSteps {...view} />}
+      <Section
+        id="other"
+        title={isPhone ? "This phone or tablet" : "Drives, phones and apps"}
+        look="block stack"
+      >
+        {isPhone && (
+          <ol class="steps">
+            <PhoneSteps {...view} />
+          </ol>
+        )}
         <KeyForm {...view} />
         {ca && (
           <Details summary="Trust this pool's certificate">
             <TrustSteps {...view} ca={ca} />
           </Details>
         )}
-        <Drive {...view} />
-        <CachedDrive {...view} />
-        <Phone {...view} />
+        {!isPhone && drives}
+        {!isPhone && <Phone {...view} />}
         {view.fallbackUrl && (
           <p>
             If a device cannot find <code>{view.browserUrl}</code>, for example over a VPN, use{" "}
@@ -49,6 +77,10 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
           </p>
         )}
       </Section>
+      {made === null && isPhone && <SyncSteps {...view} />}
+      {isPhone && (
+        <Section id="drives" title="Drives for a computer" look="block stack">{drives}</Section>
+      )}
       <Computers {...view} />
     </Page>
   );
@@ -166,7 +198,8 @@ function CachedDrive({ url, fallbackUrl, name, made, ca, userAgent }: DevicesVie
   );
 }
 
-function Phone({ url, browserUrl, name, reach, ca }: DevicesView) {
+function Phone(view: DevicesView) {
+  const { browserUrl, reach } = view;
   const isLocal = reach === "machine";
   return (
     <Details summary="A phone or tablet">
@@ -178,20 +211,39 @@ function Phone({ url, browserUrl, name, reach, ca }: DevicesView) {
               in its browser{!isLocal && ", or scan this code"}, and log in as you did here. No key
               is needed.
             </li>
-            <li>
-              Choose Add to Home Screen in the browser's menu. You can then add photos and videos
-              with Upload files.
-            </li>
-            <li>
-              To upload new photos automatically, use an app that supports WebDAV. Give it the
-              address <code>{url}dav/{name}/</code>, the user{" "}
-              <b>{name}</b>, and the key's secret as the password.
-              {ca && " On Android, the app must accept user-installed CAs; most do not."}
-            </li>
+            <PhoneSteps {...view} />
           </ol>
         </div>
         {!isLocal && browserUrl.length <= qrCharactersMax && <Picture svg={qrCode(browserUrl)} />}
       </div>
     </Details>
+  );
+}
+
+/** The steps on a phone that is logged in. A phone sees only the app for its own system. */
+function PhoneSteps({ url, name, ca, userAgent }: DevicesView) {
+  const own = uploadApps.find(({ agents }) => agents.test(userAgent));
+  return (
+    <>
+      <li>
+        Choose Add to Home Screen in the browser's menu or share sheet. You can then add photos and
+        videos with Upload files, which skips those that the folder already has.
+      </li>
+      <li>
+        To upload new photos automatically, install an app that supports WebDAV.
+        {(own ? [own] : uploadApps).map(({ system, app, setup }) => (
+          <p>
+            On {system}, use <b>{app}</b>. {setup}
+            {ca && system === "Android" && " The app must accept user-installed CAs; most do not."}
+          </p>
+        ))}
+      </li>
+      <li>
+        <CopyField label="Give the app this address" value={`${url}dav/${name}/`} />
+      </li>
+      <li>
+        Log in as <b>{name}</b>, with the secret of a key from this page as the password.
+      </li>
+    </>
   );
 }

@@ -71,6 +71,8 @@ export interface FrameView {
   /** Addresses of scripts and style, with the hash of their content. */
   readonly assets: {
     readonly style: string;
+    readonly homeIcon: string;
+    readonly manifest: string;
     readonly scripts: readonly string[];
     readonly offline?: string | undefined;
   };
@@ -152,6 +154,8 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
           <meta name="htmx-config" content={htmxConfig} />
           <title>{title} · Skyring</title>
           <link rel="icon" href="/static/icon.svg" type="image/svg+xml" />
+          <link rel="apple-touch-icon" href={view.assets.homeIcon} />
+          <link rel="manifest" href={view.assets.manifest} crossorigin="use-credentials" />
           <link rel="stylesheet" href={view.assets.style} />
           {[...view.assets.scripts, ...scripts].map((source) => (
             <script src={source} defer>

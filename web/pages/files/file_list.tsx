@@ -133,7 +133,12 @@ export function FileGrid({ view }: { readonly view: FilesView }) {
             id={`tile-${mark}-${name}`}
             name={name.slice(shownFrom)}
             href={fileHref(name)}
-            file={{ size, bytes, thumbnail: `${bytes}?view=thumbnail&v=${mark}` }}
+            file={{
+              size,
+              bytes,
+              thumbnail: `${bytes}?view=thumbnail&v=${mark}`,
+              preview: `${bytes}?view=preview&v=${mark}`,
+            }}
           >
             <label class="pick">
               <Box name={name} />

@@ -7,7 +7,7 @@ import type { PreviewKind } from "../base/file_view.ts";
 import { Head } from "../base/frame.tsx";
 import { LonePage } from "../base/lone_page.tsx";
 import { CrowdBox, CrowdButtons } from "./crowd_box.tsx";
-import { iconOf } from "../../../shared/files/file_kind.ts";
+import { isPictureOrVideo } from "../../../shared/files/file_kind.ts";
 import { Icon, PhotoGrid, Tile } from "./photo_grid.tsx";
 import { Details, MediaPreview } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
@@ -107,7 +107,7 @@ export function SharedListPage({ title, links, expiresAt, download, ...place }: 
   readonly viewer: string | null;
 }) {
   const { viewer } = place;
-  const hasPictures = links.some(({ name }) => iconOf(name) === "image");
+  const hasPictures = links.some(({ name }) => isPictureOrVideo(name));
   const sum = place.isWhole ? `${sumOf(links, title)}. ` : "";
   return (
     <LonePage title={title} isHidden>
@@ -164,9 +164,12 @@ function Tiles({ links }: { readonly links: readonly SharedRow[] }) {
           id={`tile-${name}`}
           name={name}
           href={href}
-          file={size === null
-            ? undefined
-            : { size, bytes: `${href}?raw=1`, thumbnail: `${href}?view=thumbnail` }}
+          file={size === null ? undefined : {
+            size,
+            bytes: `${href}?raw=1`,
+            thumbnail: `${href}?view=thumbnail`,
+            preview: `${href}?view=preview`,
+          }}
         />
       ))}
     </PhotoGrid>

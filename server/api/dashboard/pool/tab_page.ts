@@ -118,7 +118,7 @@ function workerPolicy(
   const encrypted = word === undefined ? secure : word.origin.startsWith("https:");
   // In some browsers, 'self' does not cover WebSockets of the same origin.
   const sources = ["'self'", `${encrypted ? "wss" : "ws"}://${host}`, ...reach];
-  return "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; " +
+  return "default-src 'none'; script-src 'self' 'wasm-unsafe-eval'; manifest-src 'self'; " +
     `connect-src ${[...new Set(sources)].join(" ")}`;
 }
 
