@@ -103,7 +103,8 @@ async function copyLibheif(): Promise<void> {
 copyright Dirk Farin, struktur AG and contributors, under the GNU LGPL, version 3.
 
 It is an unmodified copy of ${config.imports["libheif-js"]}.
-You may replace it with your own build. Its source code is at:
+You may replace it with your own build. For a single executable, replace it in the npm package, and
+compile that as Skyring's docs/install.md describes. The library's source code is at:
 
   https://github.com/catdad-experiments/libheif-js
   https://github.com/strukturag/libheif
