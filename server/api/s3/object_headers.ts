@@ -87,9 +87,12 @@ export function objectHeaders(info: FileInfo, request: UncheckedRequest): Record
   for (const [name, value] of Object.entries(info.headers ?? {})) {
     if (isKept(name)) given[name] = value;
   }
-  // An object that was uploaded over S3 returns exactly the metadata that it was given.
-  if (info.mtime !== undefined && !isS3Upload(info)) {
-    given[mtimeMetadata] ??= String(info.mtime / 1_000);
+  // An object that got its content or metadata over S3 returns exactly what it was given.
+  if (
+    info.mtime !== undefined && !isS3Upload(info) &&
+    !Object.keys(given).some((name) => name.startsWith(metadataPrefix))
+  ) {
+    given[mtimeMetadata] = String(info.mtime / 1_000);
   }
   for (const name of request.query.size > 0 ? kept : []) {
     const instead = request.query.get(`response-${name}`);
