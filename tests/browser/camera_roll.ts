@@ -106,6 +106,19 @@ function run(t: Deno.TestContext, open: typeof openWebKit, roll: Roll): Promise<
       ]);
     });
 
+    await t.step("Replace all spares a photo of the same selection", async () => {
+      const edited = await writeRoll(join(folder, "edited"), { count: 9, fileBytes: 100 });
+      await visit(phone, `${album}&look=list`);
+      await upload(phone, [...edited.slice(1), paths[4]], /8 names are taken; 1 was/);
+      await press(phone, "Replace all 8");
+      await waitForText(phone, "#uploads", /all stored/);
+      const expected = { "3.PNG": edited[3], "4.jpeg": paths[4], "4%20(2).jpeg": edited[4] };
+      for (const [name, path] of Object.entries(expected)) {
+        const { json } = await anna(`GET /api/files/anna/IMG_000${name}?view=info`);
+        assert.equal(json.size, Deno.statSync(path).size, name);
+      }
+    });
+
     await t.step("a link's viewer offers to download a video that it cannot play", async () => {
       await anna("PUT /api/files/anna/old/a.avi", { body: "an unknown codec" });
       const body = { kind: "folder", names: ["anna/old/"], expires: Date.now() + 3_600_000 };

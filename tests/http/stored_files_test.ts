@@ -23,10 +23,8 @@ Deno.test("StoredFiles finds identical content, but only in files that the user 
     for (const other of [`${photo.slice(1)}x`, `${photo}p`, "", "copz"]) {
       assert.equal((await compare(anna, "anna/é.jpg", other)).kind, "different");
     }
-    assert.deepEqual(await compare(anna, "anna/é.jpg", "copy"), {
-      kind: "identical",
-      name: "anna/é (3).jpg",
-    });
+    const copy = await compare(anna, "anna/é.jpg", "copy");
+    assert.deepEqual([copy.kind, copy.stored.name], ["identical", "anna/é (3).jpg"]);
     for (const name of ["anna/é.jpg", "bob/é.jpg"]) {
       assert.equal((await compare(bob, name, photo)).kind, "absent");
     }
@@ -34,21 +32,39 @@ Deno.test("StoredFiles finds identical content, but only in files that the user 
     assert.equal((await compare(anna, "anna/é.jpg", photo)).kind, "absent");
   }));
 
-Deno.test("StoredFiles shares lookups, claims distinct names, and distrusts a stale result", async () => {
+Deno.test("StoredFiles shares lookups, and claims distinct names", async () => {
   let lookups = 0;
-  const headers = new Headers();
   const files = new StoredFiles({
     askJson() {
       lookups++;
-      return Promise.resolve({ headers, value: { items: [{ name: "a (3).jpg", size: 0 }] } });
+      return Promise.resolve({ value: { items: [{ name: "a (3).jpg", size: 0 }] } });
     },
   });
   const names = await Promise.all(Array.from({ length: 100 }, () => files.claimNumbered("a.jpg")));
   assert.deepEqual(names.slice(0, 2), ["a (2).jpg", "a (4).jpg"]);
   assert.equal(new Set(names).size, 100);
   assert.equal(lookups, 5);
-  const compare = () => files.compare(new Blob([]), { name: "a (3).jpg", signal });
-  assert.equal((await compare()).kind, "identical");
-  headers.set("skyring-stale", "1");
-  assert.equal((await compare()).kind, "absent");
 });
+
+Deno.test("StoredFiles never reports a damaged, stale or changed file as identical", () =>
+  withTeam(async ({ add, endpoint }) => {
+    const anna = await add("anna");
+    await anna("PUT /api/files/anna/a.jpg", { body: "a" });
+    const connection = connect([endpoint], { token: anna.key.secret });
+    const compareWith = async (change: () => object, headers = {}) => {
+      const askJson = async (...request) => {
+        const { value } = await connection.askJson(...request);
+        return { value: { ...value, ...change() }, headers: new Headers(headers) };
+      };
+      const files = new StoredFiles({ askJson });
+      return (await files.compare(new Blob(["a"]), { name: "anna/a.jpg", signal })).kind;
+    };
+    assert.equal(await compareWith(() => ({})), "identical");
+    assert.equal(
+      await compareWith(() => ({ replicas: { wanted: 3, least: 0, zones: 0 } })),
+      "damaged",
+    );
+    assert.equal(await compareWith(() => ({}), { "skyring-stale": "1" }), "unknown");
+    assert.equal(await compareWith(() => ({ cid: "other" })), "unknown");
+    assert.equal(await compareWith(() => assert.fail("no response")), "unknown");
+  }));

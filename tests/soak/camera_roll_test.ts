@@ -2,4 +2,4 @@
 
 import { testCameraRoll } from "../browser/camera_roll.ts";
 
-testCameraRoll({ count: 500, fileBytes: 50e3 });
+testCameraRoll({ count: 500, fileBytes: 100e3 });

@@ -34,6 +34,8 @@
    * @property {string} name
    * @property {Folder} folder
    * @property {string} path within the folder
+   * @property {string} chosenPath the path before "Keep both" numbered it
+   * @property {string | undefined} [storedCid] of the file that this one was compared with
    * @property {File} file
    * @property {number} sent
    * @property {"checking" | "waiting" | "sending" | "stored" | "skipped" | "taken" | "failed"
@@ -169,14 +171,23 @@
       const path = given || file.name;
       const name = folder.name + path;
       /** @type {Upload} */
-      const upload = { name, folder, path, file, sent: 0, state: "checking", replace: false };
+      const upload = {
+        name,
+        folder,
+        path,
+        chosenPath: path,
+        file,
+        sent: 0,
+        state: "checking",
+        replace: false,
+      };
       uploads.push(upload);
       if (!isListed) continue;
       say(upload, `${size(file.size)}, waiting`);
       list?.append(lineOf(upload).row);
     }
     for (const upload of uploads.slice(uploads.length - chosen.length)) {
-      check(upload, () => enqueue(upload));
+      check(upload);
     }
     start();
   }
@@ -213,13 +224,25 @@
     start();
   }
 
-  /** Compares the file with the pool's. @param {Upload} upload @param {() => void} ifAbsent */
-  function check(upload, ifAbsent) {
-    const name = upload.folder.name + upload.path;
-    lookUp(upload, (signal) => storedFiles.compare(upload.file, { name, signal }), (found) => {
-      if (found.kind === "identical") skip(upload, found.name);
+  /**
+   * Compares the file with the pool's, and then skips it, asks the user or queues it.
+   * @param {Upload} upload @param {{ wasRefused?: boolean }} [after] a failed precondition
+   */
+  function check(upload, { wasRefused = false } = {}) {
+    upload.replace = false;
+    upload.path = upload.chosenPath;
+    /** @param {AbortSignal} signal */
+    const compare = async (signal) =>
+      storedFiles.compare(upload.file, { name: await upload.folder.nameOf(upload.path), signal });
+    lookUp(upload, compare, (found) => {
+      upload.storedCid = "stored" in found ? found.stored.cid : undefined;
+      if ("stored" in found) rename(upload, found.stored.name);
+      if (found.kind === "identical") skip(upload);
+      else if (found.kind === "damaged" && !wasRefused) replace(upload);
       else if (found.kind === "different") ask(upload, `${nameTaken}, with different content`);
-      else ifAbsent();
+      else if (!wasRefused) enqueue(upload);
+      else if (found.kind === "absent") ask(upload, nameTaken);
+      else fail(upload, `${nameTaken}, and could not be compared`);
     });
   }
 
@@ -229,14 +252,16 @@
     waiting.add(upload);
   }
 
-  /** @param {Upload} upload @param {string} name of the identical file in the pool */
-  function skip(upload, name) {
-    rename(upload, name);
+  /** @param {Upload} upload */
+  function skip(upload) {
     settle(upload, "skipped", "already stored");
-    if (upload.line === undefined) return;
-    link(upload);
-    // An upload repairs a stored file that has lost blocks.
-    choice(upload, "Upload anyway", replace);
+    if (upload.line !== undefined) link(upload);
+  }
+
+  /** @param {Upload} upload @param {string} why */
+  function fail(upload, why) {
+    settle(upload, "failed", `not stored: ${why}`);
+    choice(upload, "Try again", retry);
   }
 
   /** @param {Upload} upload @param {string} words */
@@ -249,6 +274,7 @@
   /** @param {Upload} upload */
   function keepBoth(upload) {
     lookUp(upload, () => storedFiles.claimNumbered(upload.folder.name + upload.path), (name) => {
+      if (name === undefined) return fail(upload, "the node did not respond");
       rename(upload, name);
       enqueue(upload);
     });
@@ -260,10 +286,30 @@
     enqueue(upload);
   }
 
+  /** A selection can have two photos with one name. Neither may replace the other. */
+  function replaceAll() {
+    const accepted = those("stored", "skipped", "waiting", "sending");
+    const selections = new Map(accepted.map(({ name, folder }) => [name, folder]));
+    again(those("taken"), (upload) => {
+      if (selections.get(upload.name) === upload.folder) return keepBoth(upload);
+      selections.set(upload.name, upload.folder);
+      replace(upload);
+    });
+  }
+
+  /**
+   * An upload replaces only the version that it was compared with.
+   * @param {Upload} upload @returns {Record<string, string>}
+   */
+  function preconditionOf({ replace, storedCid }) {
+    if (!replace) return { "if-none-match": "*" };
+    return storedCid === undefined ? {} : { "if-match": `"${storedCid}"` };
+  }
+
   /** The failed attempt may have stored the file after all. @param {Upload} upload */
   function retry(upload) {
     if (upload.replace) enqueue(upload);
-    else check(upload, () => enqueue(upload));
+    else check(upload);
   }
 
   /** @param {Upload} upload @param {string} name another name in the same folder */
@@ -338,7 +384,7 @@
         wholePath: `/api/files/${name.split("/").map(encodeURIComponent).join("/")}`,
         partsPath: "/api/parts",
         query: { mtime: String(file.lastModified) },
-        headers: upload.replace ? {} : { "if-none-match": "*" },
+        headers: preconditionOf(upload),
         key: `at ${file.lastModified}`,
         signal: request.signal,
         onSent: (bytes) => showSent(upload, bytes),
@@ -385,12 +431,11 @@
       );
     } else if (status === 412) {
       // The name was taken after the first check, perhaps by the same file.
-      check(upload, () => ask(upload, nameTaken));
+      check(upload, { wasRefused: true });
     } else {
       const other = status === 413 ? "a proxy refuses requests of this size" : undefined;
       const why = answer?.detail ?? other ?? "the node did not respond";
-      settle(upload, "failed", `not stored: ${why}`);
-      choice(upload, "Try again", retry);
+      fail(upload, why);
     }
     start();
     // As the event of the node, which not every page gets.
@@ -496,7 +541,7 @@
     const possible = [
       [isBusy(), "Cancel", () => cancel(uploads)],
       [asksAll, `Keep both for all ${whole(taken)}`, () => again(those("taken"), keepBoth)],
-      [asksAll, `Replace all ${whole(taken)}`, () => again(those("taken"), replace)],
+      [asksAll, `Replace all ${whole(taken)}`, replaceAll],
       [failed > 1, `Try all ${whole(failed)} again`, () => again(those("failed"), retry)],
     ];
     const orders = possible.filter(([applies]) => applies);

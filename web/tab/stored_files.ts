@@ -7,6 +7,9 @@
 import { PoolVersion, readerOf } from "../client/changed_leaves.ts";
 import { blockOf } from "../client/checked_download.ts";
 import type { Connection } from "../client/connection.ts";
+import { doubtsOf, readFileInfo } from "../client/file_info.ts";
+import { encodeName } from "../../shared/base/name.ts";
+import { hasCode } from "../../shared/base/errors.ts";
 
 const namesPerLookup = 500;
 /** How many numbered names, from "a (2).jpg" on, are looked up at first. */
@@ -20,10 +23,19 @@ interface StoredFile {
   readonly size: number;
 }
 
-/** "absent" also covers a failed lookup: the upload's precondition still protects a stored file. */
+/**
+ * "damaged" is an identical file with an unavailable block, which an upload repairs.
+ * "unknown" means that the comparison failed.
+ */
 export type Comparison =
-  | { readonly kind: "absent" | "different" }
-  | { readonly kind: "identical"; readonly name: string };
+  | { readonly kind: "absent" }
+  | { readonly kind: "unknown" }
+  | { readonly kind: "identical" | "damaged" | "different"; readonly stored: StoredFile };
+
+interface Candidate {
+  readonly stored: StoredFile;
+  readonly signal: AbortSignal;
+}
 
 interface Lookup {
   readonly names: Set<string>;
@@ -56,32 +68,33 @@ export class StoredFiles {
     try {
       const stored = await this.#find(name);
       if (stored === undefined) return { kind: "absent" };
-      if (await this.#equals(file, { stored, signal })) return { kind: "identical", name };
+      const result = await this.#enqueue(file, { stored, signal });
+      if (result.kind !== "different") return result;
       for await (const copies of this.#numberedCopies(name)) {
         if (copies.every(({ stored }) => stored === undefined)) break;
-        for (const { name, stored } of copies) {
-          if (stored && await this.#equals(file, { stored, signal })) {
-            return { kind: "identical", name };
-          }
+        for (const { stored } of copies) {
+          const copy = stored && await this.#enqueue(file, { stored, signal });
+          if (copy !== undefined && copy.kind !== "different") return copy;
         }
       }
-      return { kind: "different" };
+      return result;
     } catch {
-      return { kind: "absent" }; // The upload reports the error if it persists.
+      return { kind: "unknown" };
     }
   }
 
-  /** Reserves the first unused name of the form "a (2).jpg". */
-  async claimNumbered(name: string): Promise<string> {
-    for await (const copies of this.#numberedCopies(name)) {
-      const free = copies.find((copy) =>
-        copy.stored === undefined && !this.#claimed.has(copy.name)
-      );
-      if (free === undefined) continue;
-      this.#claimed.add(free.name);
-      return free.name;
+  /** Reserves the first unused name of the form "a (2).jpg"; undefined if a lookup fails. */
+  async claimNumbered(name: string): Promise<string | undefined> {
+    try {
+      for await (const copies of this.#numberedCopies(name)) {
+        const free = copies.find((copy) => !copy.stored && !this.#claimed.has(copy.name));
+        if (free === undefined) continue;
+        this.#claimed.add(free.name);
+        return free.name;
+      }
+    } catch {
+      return undefined;
     }
-    throw new Error("unreachable: the numbered names never end");
   }
 
   /** Yields ever larger groups, because a phone may give hundreds of photos the same name. */
@@ -96,23 +109,34 @@ export class StoredFiles {
     }
   }
 
-  #equals(
-    file: Blob,
-    { stored, signal }: { readonly stored: StoredFile; readonly signal: AbortSignal },
-  ): Promise<boolean | undefined> {
-    if (file.size !== stored.size) return Promise.resolve(false);
-    const result = Promise.resolve(this.#queues.shift()).then(() => {
-      signal.throwIfAborted();
-      const version = new PoolVersion(stored, (cid) => blockOf(this.#connection, cid, { signal }));
-      return version.equals(async (leaf) => {
-        signal.throwIfAborted();
-        const pieces = await readerOf(file)(leaf);
-        if (pieces === undefined) throw new Error("Cannot read the chosen file");
-        return pieces;
-      });
-    });
+  #enqueue(file: Blob, { stored, signal }: Candidate): Promise<Comparison> {
+    if (file.size !== stored.size) return Promise.resolve({ kind: "different", stored });
+    const result = Promise.resolve(this.#queues.shift())
+      .then(() => this.#compareContent(file, { stored, signal }));
     this.#queues.push(result.catch(() => undefined));
     return result;
+  }
+
+  async #compareContent(file: Blob, { stored, signal }: Candidate): Promise<Comparison> {
+    signal.throwIfAborted();
+    const version = new PoolVersion(stored, (cid) => blockOf(this.#connection, cid, { signal }));
+    const isEqual = await version.equals(async (leaf) => {
+      signal.throwIfAborted();
+      const pieces = await readerOf(file)(leaf);
+      if (pieces === undefined) throw new Error("Cannot read the chosen file");
+      return pieces;
+    }).catch((error) => {
+      // The stored file has lost its list of blocks, so the user must be able to replace it.
+      if (hasCode(error, "not_found", "unavailable")) return false;
+      throw error;
+    });
+    if (!isEqual) return { kind: "different", stored };
+    // Users delete what is reported as stored, so confirm that the file and all its blocks exist.
+    const path = `/api/files/${encodeName(stored.name)}?view=info`;
+    const { value, headers } = await this.#connection.askJson("GET", path, { signal });
+    const info = readFileInfo(value);
+    if (doubtsOf(headers).stale || info.cid !== stored.cid) return { kind: "unknown" };
+    return { kind: info.replicas.least > 0 ? "identical" : "damaged", stored };
   }
 
   /** Adds the name to the next lookup. One lookup runs at a time. */
@@ -122,9 +146,9 @@ export class StoredFiles {
       const names = new Set<string>();
       const files = this.#lastLookup.then(() => {
         if (this.#pending?.names === names) this.#pending = undefined;
-        return this.#lookUp([...names]).catch(() => new Map<string, StoredFile>());
+        return this.#lookUp([...names]);
       });
-      this.#lastLookup = files;
+      this.#lastLookup = files.catch(() => undefined);
       this.#pending = { names, files };
     }
     this.#pending.names.add(name);
@@ -132,13 +156,11 @@ export class StoredFiles {
   }
 
   async #lookUp(names: readonly string[]): Promise<ReadonlyMap<string, StoredFile>> {
-    const { headers, value } = await this.#connection.askJson("POST", "/api/files", {
+    const { value } = await this.#connection.askJson("POST", "/api/files", {
       json: { names },
       isRepeatable: true,
     });
     const { items } = value as { readonly items: readonly StoredFile[] };
-    // A stale result may list a deleted file, which must never be reported as already stored.
-    if (headers.has("skyring-stale")) return new Map();
     return new Map(items.map((file) => [file.name, file]));
   }
 }

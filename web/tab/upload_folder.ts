@@ -26,6 +26,12 @@ export class UploadFolder {
     return this.#known.folder;
   }
 
+  /** The full name of a path within the folder, even if the page shows its former name. */
+  async nameOf(path: string): Promise<string> {
+    await (this.#first ??= this.#refresh());
+    return (this.name + path).normalize("NFC");
+  }
+
   /**
    * Uploads a file to a path within the folder. If the folder is renamed during the transfer, the
    * file is then moved into the renamed folder.
@@ -35,8 +41,7 @@ export class UploadFolder {
     path: string,
     send: (name: string) => Promise<Result>,
   ): Promise<Result & { readonly name: string }> {
-    await (this.#first ??= this.#refresh());
-    const from = (this.name + path).normalize("NFC");
+    const from = await this.nameOf(path);
     const result = await send(from);
     if (result.status !== 0) await this.#refresh();
     const to = (this.name + path).normalize("NFC");

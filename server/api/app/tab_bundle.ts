@@ -135,6 +135,7 @@ globalThis.skyringStoredFiles = {
 };
 globalThis.SkyringUploadFolder = class {
   constructor(folder) { this.name = folder && folder.replace(/[/]?$/, "/"); }
+  async nameOf(path) { return this.name + path; }
   async upload(path, send) { return { ...await send(this.name + path), name: this.name + path }; }
 };`;
 

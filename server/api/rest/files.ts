@@ -90,7 +90,8 @@ export function routeFiles(app: App, services: Services): void {
   });
   // The framework routes HEAD to GET.
   route(app, "GET /api/files/*", {
-    summary: "Downloads a file; `view` returns its metadata, versions, blocks or thumbnail instead",
+    summary:
+      "Downloads a file; `view` returns its metadata, versions, blocks, thumbnail or preview",
     access: "member",
     query: {
       view: v.picklist(["info", "blocks", "versions", "thumbnail", "preview", blockListView]),

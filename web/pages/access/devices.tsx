@@ -234,7 +234,8 @@ function PhoneSteps({ url, name, ca, userAgent }: DevicesView) {
         {(own ? [own] : uploadApps).map(({ system, app, setup }) => (
           <p>
             On {system}, use <b>{app}</b>. {setup}
-            {ca && system === "Android" && " The app must accept user-installed CAs; most do not."}
+            {ca && system === "Android" &&
+              " If it rejects the certificate, ask your admin for public HTTPS."}
           </p>
         ))}
       </li>

@@ -123,9 +123,9 @@ export function MediaPreview({ kind, name, source, caption, preload = "metadata"
   return (
     <figure class="preview">
       {shown}
-      {kind === "video" && (
+      {(kind === "video" || isHeic(name)) && (
         <p class="caption">
-          If your browser cannot play this video, <a href={withQuery("download=1")}>download it</a>.
+          If your browser cannot show this file, <a href={withQuery("download=1")}>download it</a>.
         </p>
       )}
       {caption !== undefined && <figcaption>{caption}</figcaption>}
