@@ -13,6 +13,8 @@ import { post, shareFile } from "../edge/shared_file.ts";
 import { startUplink } from "../edge/uplink.ts";
 import { withTeam } from "./team.ts";
 import { tokenHeader } from "./token_fetch.ts";
+import script from "../../web/edge/edge.ts";
+import { limitWarnings } from "../../web/edge/warnings.ts";
 
 const size = 6 * MiB + 123;
 const content = bytesOf(1, size);
@@ -25,9 +27,11 @@ function edgeTest(name: string, use) {
       await using first = await startUplink(team.endpoint);
       await using second = await startUplink(team.endpoint);
       const background = [];
+      const warnings = [];
+      const warn = limitWarnings((line) => warnings.push(line));
       const start = (variables = {}, overrides = {}) => {
         const all = { SKYRING_JOIN: `${first.url},${second.url}`, ...variables };
-        const serve = createPublicEdge(readEdgeSettings((name) => all[name]));
+        const serve = createPublicEdge(readEdgeSettings((name) => all[name]), warn);
         const runtime = memoryRuntime(new FrequentBlocks(16 * MiB));
         const cache = { ...runtime.cache, sliceBytes: 4 * MiB };
         return (path: string, { address = "192.0.2.1", ...init } = {}) => {
@@ -40,7 +44,7 @@ function edgeTest(name: string, use) {
       };
       const share = (options = {}) => shareFile(team.endpoint, { size, ...options });
       const copies = () => (first.sentBytes + second.sentBytes) / size;
-      await use({ ...team, first, second, start, share, copies });
+      await use({ ...team, first, second, start, share, copies, warnings });
       await Promise.all(background);
     }));
 }
@@ -58,7 +62,11 @@ async function assertContent(pending: Promise<Response>): Promise<void> {
 edgeTest("an edge node fetches a link once, and a node decides on each request", async (scene) => {
   const { url, id, cid } = await scene.share();
   const edge = scene.start();
-  await (await edge(url)).body.cancel();
+  for (const status of ["fwd=miss", "hit"]) {
+    const { headers, body } = await edge(url);
+    assert.equal(headers.get("cache-status"), `skyring; ${status}`);
+    await body.cancel();
+  }
   await Promise.all([1, 2, 3].map(() => assertContent(edge(url))));
   const tail = await edge(url, { headers: { range: "bytes=-200" } });
   assert.equal(tail.headers.get("content-range"), `bytes ${size - 200}-${size - 1}/${size}`);
@@ -92,6 +100,8 @@ edgeTest("an edge node continues at another node after a failure or damage", asy
   assert.equal((await (await edge(url)).json()).code, "corrupt");
   scene.first.onChunk = scene.second.onChunk = () => assert.fail("offline");
   assert.equal(await statusOf(edge(url)), 503);
+  assert.ok(scene.warnings.at(-1).startsWith(`Cannot reach ${scene.second.url}: `));
+  assert.doesNotMatch(scene.warnings.join(), /\/s\//);
   scene.first.onChunk = undefined;
   await assertContent(edge(url));
 });
@@ -275,4 +285,14 @@ Deno.test("an edge node names a wrong setting, but not its value", () => {
     const expected = new RegExp(`Cannot use ${name}: (?!.*s3cret)`);
     assert.throws(() => readEdgeSettings((one) => variables[one]), expected);
   }
+});
+
+Deno.test("a misconfigured edge script responds with 503, and logs that once", async () => {
+  using stubs = new DisposableStack();
+  stubs.adopt(console.warn, (warn) => console.warn = warn);
+  const lines = [];
+  console.warn = (line) => lines.push(line);
+  const ask = () => statusOf(script.fetch(new Request("http://edge.test/"), { SKYRING_JOIN: "" }));
+  assert.deepEqual(await Promise.all([ask(), ask()]), [503, 503]);
+  assert.match(lines.join("\n"), /^.*SKYRING_JOIN.*$/);
 });

@@ -1,10 +1,11 @@
 // The entry of skyring-edge.js, the edge node for `deno serve`, Deno Deploy and Cloudflare Workers.
 
-import { isRefusal } from "../../shared/base/errors.ts";
+import { hasCode, isRefusal, messageOf, SkyringError } from "../../shared/base/errors.ts";
 import { platformCache } from "./edge_cache.ts";
 import { readEdgeSettings } from "./edge_settings.ts";
 import { createPublicEdge, failureResponse, type PublicEdge } from "./public_edge.ts";
 import type { Digest } from "./verified_blocks.ts";
+import { limitWarnings } from "./warnings.ts";
 
 /** Source: developers.cloudflare.com/workers/platform/limits (paid plan) */
 const workerCallsMax = 1_000;
@@ -22,6 +23,8 @@ interface WorkerContext {
 const digest: Digest = async (bytes) =>
   new Uint8Array(await crypto.subtle.digest("SHA-256", bytes));
 
+const warn = limitWarnings((line) => console.warn(line));
+
 let running: { readonly settingsJson: string; readonly serve: PublicEdge } | undefined;
 
 export default {
@@ -31,6 +34,10 @@ export default {
       const runtime = worker ? workerRuntime(request, worker) : denoRuntime(env);
       return await edgeFor(env)(request, runtime);
     } catch (error) {
+      if (hasCode(error, "bad_setting")) {
+        warn("The edge node is misconfigured", error);
+        return failureResponse(new SkyringError("not_ready", messageOf(error)), request);
+      }
       if (!isRefusal(error)) console.error(error);
       return failureResponse(error, request);
     }
@@ -43,7 +50,7 @@ function edgeFor(env: Environment): PublicEdge {
   const settings = readEdgeSettings((name) => env[name] ?? denoVariables?.get(name));
   const settingsJson = JSON.stringify(settings);
   if (running?.settingsJson !== settingsJson) {
-    running = { settingsJson, serve: createPublicEdge(settings) };
+    running = { settingsJson, serve: createPublicEdge(settings, warn) };
   }
   return running.serve;
 }
@@ -51,7 +58,7 @@ function edgeFor(env: Environment): PublicEdge {
 function workerRuntime(request: Request, worker: WorkerContext): Parameters<PublicEdge>[1] {
   return {
     address: request.headers.get("cf-connecting-ip") ?? undefined,
-    cache: platformCache(new URL(request.url).origin),
+    cache: platformCache(new URL(request.url).origin, warn),
     calls: { left: workerCallsMax },
     digest,
     freesSentChunks: false,
@@ -63,7 +70,7 @@ function denoRuntime({ remoteAddr }: Environment): Parameters<PublicEdge>[1] {
   return {
     address: remoteAddr?.hostname,
     // Deno accepts any Host header, and each would otherwise get its own copy of a file.
-    cache: platformCache("https://skyring.invalid"),
+    cache: platformCache("https://skyring.invalid", warn),
     calls: { left: Infinity },
     digest,
     // Without a connection, the caller is not Deno's server, and may still need the chunks.

@@ -5,6 +5,7 @@
 
 import type { Span } from "../../shared/api/edge_protocol.ts";
 import { KiB, MiB } from "../../shared/base/limits.ts";
+import type { Warn } from "./warnings.ts";
 
 /** The size of the chunks in which content moves. Each visitor holds one or two in memory. */
 export const chunkBytesMax = 256 * KiB;
@@ -38,7 +39,7 @@ export interface EdgeCache {
 }
 
 /** The platform's cache, with keys below `origin`. */
-export function platformCache(origin: string): EdgeCache {
+export function platformCache(origin: string, warn: Warn): EdgeCache {
   let opening: Promise<Cache> | undefined;
   const call = async <T>(key: string, use: (cache: Cache, url: string) => Promise<T>) => {
     try {
@@ -46,7 +47,7 @@ export function platformCache(origin: string): EdgeCache {
       return await use(await opening, `${origin}/.skyring/${key}`);
     } catch (error) {
       opening = undefined;
-      console.warn("Cannot use the cache:", error);
+      warn("Cannot use the cache", error);
       return undefined;
     }
   };
@@ -59,7 +60,7 @@ export function platformCache(origin: string): EdgeCache {
       if (!entry?.body) return;
       const isWhole = start === 0 && entry.headers.get("content-length") === String(end);
       if (isWhole && "FixedLengthStream" in globalThis) yield { body: entry.body, length: end };
-      else yield* chunksFrom(entry.body, start);
+      else yield* chunksFrom(entry.body, { offset: start, warn });
     },
     async has(key) {
       const body = (await match(key))?.body;
@@ -81,7 +82,10 @@ export function free({ buffer }: Bytes): void {
   if (buffer.byteLength > 0) buffer.transfer(0);
 }
 
-async function* chunksFrom(body: ReadableStream<Bytes>, offset: number): AsyncGenerator<Bytes> {
+async function* chunksFrom(
+  body: ReadableStream<Bytes>,
+  { offset, warn }: { readonly offset: number; readonly warn: Warn },
+): AsyncGenerator<Bytes> {
   let reader: ReadableStreamBYOBReader | undefined;
   try {
     reader = body.getReader({ mode: "byob" });
@@ -95,7 +99,7 @@ async function* chunksFrom(body: ReadableStream<Bytes>, offset: number): AsyncGe
       skip = Math.max(0, skip - length);
     }
   } catch (error) {
-    console.warn("Cannot read from the cache:", error);
+    warn("Cannot read from the cache", error);
   } finally {
     (reader ?? body).cancel().catch(() => undefined);
   }

@@ -76,9 +76,18 @@ async function serveDownload(
   const { file, range } = content;
   const source = visit.sourceOf?.(file) ??
     httpSource({ ...visit, url, cid: file.cid, headers: question.headers });
+  // The header can describe only the first block, which is read before it is sent. Source: RFC 9211
+  let cacheStatus = "hit";
+  const read: FileSource["read"] = (span, tried) => {
+    cacheStatus = "fwd=miss";
+    return source.read(span, tried);
+  };
   try {
-    const chunks = readContent({ ...visit, file, range, source });
-    return relay(head, await startBody(chunks, { ...visit, length: range.end - range.start }));
+    const chunks = readContent({ ...visit, file, range, source: { ...source, read } });
+    const body = await startBody(chunks, { ...visit, length: range.end - range.start });
+    const response = relay(head, body);
+    response.headers.append("cache-status", `skyring; ${cacheStatus}`);
+    return response;
   } catch (error) {
     if (hasCode(error, "conflict")) return undefined;
     throw error;

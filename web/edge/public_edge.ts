@@ -11,6 +11,7 @@ import { createEdgeHandler, type Runtime } from "./handler.ts";
 import { audienceOf } from "./public_paths.ts";
 import { forbidCompression } from "./response_body.ts";
 import { fixedNodes } from "./upstream.ts";
+import type { Warn } from "./warnings.ts";
 
 /** `address` is the visitor's IP address. @throws {SkyringError} */
 export type PublicEdge = (
@@ -19,9 +20,9 @@ export type PublicEdge = (
 ) => Promise<Response>;
 
 /** Creates the edge node. It contacts no node before its first request. */
-export function createPublicEdge(settings: EdgeSettings): PublicEdge {
+export function createPublicEdge(settings: EdgeSettings, warn: Warn): PublicEdge {
   const handle = createEdgeHandler();
-  const nodes = fixedNodes(settings.nodes);
+  const nodes = fixedNodes(settings.nodes, warn);
   return async (request, runtime) => {
     const url = new URL(request.url);
     if (url.pathname === "/health") return Response.json({ ok: true });

@@ -4,6 +4,7 @@
 // silent, a request for its /health decides whether to keep waiting.
 
 import { SkyringError } from "../../shared/base/errors.ts";
+import type { Warn } from "./warnings.ts";
 
 const silenceMsMax = 5_000;
 const probeMsMax = 10_000;
@@ -12,7 +13,7 @@ const probeMsMax = 10_000;
 export interface NodeChoice {
   /** Their origins, best first. The order is stable, because each node counts guesses itself. */
   origins(): readonly string[];
-  markFailed(origin: string): void;
+  markFailed(origin: string, error?: unknown): void;
   /** True if failed nodes are detected in the background, so that a write needs no probe. */
   readonly isMonitored: boolean;
 }
@@ -49,11 +50,12 @@ export interface NodeResponse {
 }
 
 /** A fixed list of nodes, in which one that fails moves to the end. */
-export function fixedNodes(origins: readonly string[]): NodeChoice {
+export function fixedNodes(origins: readonly string[], warn?: Warn): NodeChoice {
   const order = new Set(origins);
   return {
     origins: () => [...order],
-    markFailed(origin) {
+    markFailed(origin, error = "it stopped responding") {
+      warn?.(`Cannot reach ${origin}`, error);
       if (order.delete(origin)) order.add(origin);
     },
     isMonitored: false,
@@ -79,9 +81,9 @@ export async function sendRead(upstream: Upstream, request: NodeRequest): Promis
       discard(last?.response);
       last = { response, origin, watch };
       if (response.status < 502) break;
-    } catch {
+    } catch (error) {
       request.signal?.throwIfAborted();
-      upstream.nodes.markFailed(origin);
+      upstream.nodes.markFailed(origin, stop.signal.aborted ? undefined : error);
     }
   }
   if (last === undefined) throw noNode();

@@ -3,7 +3,7 @@
 
 import { isIP } from "node:net";
 import { edgeKeyHeader, visitorHeader } from "../../../shared/api/edge_protocol.ts";
-import { isEdgeKey } from "../../engine/access/links/edge_keys.ts";
+import { edgeKeyIdIn, isEdgeKey } from "../../engine/access/links/edge_keys.ts";
 import { addressOf } from "../app/gateway_word.ts";
 import type { Services } from "../app/services.ts";
 import type { Connection } from "../http/http_sockets.ts";
@@ -19,7 +19,7 @@ export async function linkVisitorAddress(
   if (!await isEdgeKey(own, key)) {
     // An edge node makes many range requests for one download, but only one HEAD request.
     const isPart = request.method === "GET" && request.headers.has("range");
-    if (!isPart) log.info("credential_refused", { address: sender, kind: "edge key" });
+    if (!isPart) log.info("edge_key_refused", { address: sender, id: edgeKeyIdIn(key) ?? "" });
     return sender;
   }
   const reported = (request.headers.get(visitorHeader) ?? "").replace(/^::ffff:(?=\d+\.)/i, "");

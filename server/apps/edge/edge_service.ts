@@ -13,6 +13,7 @@ import type { Log } from "../../platform/work/log.ts";
 import type { Config } from "../launch/config.ts";
 import type { FrequentBlocks } from "./frequent_blocks.ts";
 import { memoryRuntime } from "./memory_cache.ts";
+import { limitWarnings } from "../../../web/edge/warnings.ts";
 
 /** The parts of an edge node's process. */
 export interface EdgeParts {
@@ -35,8 +36,12 @@ export interface EdgeService {
 export function createPublicService({ config, nodes, store, log }: EdgeParts): EdgeService {
   const serve = createPublicEdge(
     readEdgeSettings((name) => name === "SKYRING_JOIN" ? nodes.join() : Deno.env.get(name)),
+    limitWarnings((error) => log.warn("edge_node_unreachable", { error })),
   );
   const runtime = memoryRuntime(store);
+  // This logs a wrong --join before the first visitor arrives.
+  const probe = new Request("http://localhost/ready", { method: "HEAD" });
+  serve(probe, { ...runtime, address: undefined }).catch(() => undefined);
   const allowHosts = config.allowHosts.map((name) => name.toLowerCase());
   const hosts = { allowHosts, loopback: isLoopback(config.host) };
   return {

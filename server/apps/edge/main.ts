@@ -60,7 +60,13 @@ async function run(args: readonly string[]): Promise<Deno.HttpServer> {
   const parts = { config, port, nodes, log, store: new FrequentBlocks(config.capacity) };
   const service = await startService(parts);
   const onListen = () => announce(service, parts);
-  return Deno.serve({ hostname: host, port, onListen }, service.handler);
+  try {
+    return Deno.serve({ hostname: host, port, onListen }, service.handler);
+  } catch (cause) {
+    if (!(cause instanceof Deno.errors.AddrInUse)) throw cause;
+    const text = `Cannot listen on port ${port}: it is in use. Choose another with --port`;
+    throw new SkyringError("conflict", text, { cause });
+  }
 }
 
 async function startService(parts: EdgeParts): Promise<EdgeService> {

@@ -37,7 +37,8 @@ export function EdgeNodesPage({ view, frame }: PageProps<EdgeView>) {
         <p class="block-end">
           It contains no secret. Your pool still checks every request, so passwords, expiry and
           revocation apply. The edge node's host can read the files and link passwords that pass
-          through it. Once it runs, replace the host name in any link with the edge node's.
+          through it. Once it runs, replace the scheme, host and port of any link with the edge
+          node's.
         </p>
         <p class="block-end">
           The script is tested with Deno and workerd, but on no hosting platform. A platform must be
@@ -54,7 +55,10 @@ export function EdgeNodesPage({ view, frame }: PageProps<EdgeView>) {
       <DenoDeploy url={publicUrl} />
       <Workers url={publicUrl} />
       <Section id="own" title="Your own server">
-        <p class="block-end">Install Skyring there, and run:</p>
+        <p class="block-end">
+          Install Skyring there, and run this command. It serves plain HTTP on port 8000, so put an
+          HTTPS proxy in front of it to protect links and their passwords.
+        </p>
         <Command
           text={shellCommand("skyring edge --host 0.0.0.0 --join", [publicUrl])}
         />
@@ -96,6 +100,10 @@ function Workers({ url }: { readonly url: string }) {
           <Command text={deploy} />
         </li>
         <li>Add a custom domain to the Worker. Its cache does not work on workers.dev.</li>
+        <li>
+          To give it an edge key, run:
+          <Command text="npx wrangler secret put SKYRING_EDGE_KEY --name skyring-edge" />
+        </li>
       </ol>
     </Section>
   );

@@ -485,7 +485,7 @@ function Downtime({ node, stopHref }: OrderView) {
   return (
     <>
       <SelectField label="Start it again" name="downtime" value="900000" options={options} />
-      <p class="caption">
+      <p class="caption block-end">
         If you choose a time, you can also start it earlier from the Nodes page.
       </p>
     </>

@@ -43,6 +43,10 @@ export function routeEdgePage(app: App, ui: Ui): void {
       throw new SkyringError("not_found", "Cannot find the script: this node has no built scripts");
     }
     const headers = { "content-type": "text/javascript", "content-disposition": "attachment" };
-    return bytesResponse(script.plain, { status: 200, headers });
+    const banner =
+      `// Skyring edge node ${config.version}. Set SKYRING_JOIN to the URLs of nodes.\n` +
+      "// Optional variables: SKYRING_EDGE_KEY and SKYRING_EDGE_API.\n";
+    const text = banner + new TextDecoder().decode(script.plain);
+    return bytesResponse(new TextEncoder().encode(text), { status: 200, headers });
   });
 }

@@ -44,9 +44,14 @@ export function removeEdgeKey(own: OwnRecords, id: string): Promise<void> {
 
 /** Whether a key is valid. The check needs no quorum. */
 export async function isEdgeKey(own: OwnRecords, key: string): Promise<boolean> {
-  const id = /^edge-([0-9a-f]{12})-/.exec(key)?.[1];
+  const id = edgeKeyIdIn(key);
   const record = id === undefined ? undefined : await own.peek(edgeKeyRecords, id);
   return record !== undefined && isSame(hashOf(key), record.value.hash);
+}
+
+/** The part of a key that is not secret. */
+export function edgeKeyIdIn(key: string): string | undefined {
+  return /^edge-([0-9a-f]{12})-/.exec(key)?.[1];
 }
 
 function hashOf(key: string): string {

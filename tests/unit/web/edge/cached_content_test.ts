@@ -129,9 +129,7 @@ Deno.test("readContent() continues from the pool if the platform's cache fails",
     () => assert.fail("no cache"),
   ];
   using stubs = new DisposableStack();
-  stubs.adopt(console.warn, (warn) => console.warn = warn);
   stubs.defer(() => delete caches.open);
-  console.warn = () => undefined;
   for (const fault of faults) {
     const entries = new Map();
     caches.open = () => ({
@@ -139,7 +137,10 @@ Deno.test("readContent() continues from the pool if the platform's cache fails",
       match: (url) => entries.has(url) ? fault(entries.get(url)) : undefined,
     });
     for (const _ of ["cold", "warm"]) {
-      await scene.check({ cache: platformCache("https://edge.test"), fills: new SliceFills() });
+      await scene.check({
+        cache: platformCache("https://edge.test", () => undefined),
+        fills: new SliceFills(),
+      });
       await scene[Symbol.asyncDispose]();
       assert.equal(entries.size, 2);
     }
