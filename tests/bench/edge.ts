@@ -1,7 +1,7 @@
 // What an edge node costs its pool and its host, beside the last release and nginx. Each serves
 // links of one node through a metered connection, with a cache of 64 MiB where it has a limit.
-// --rows chooses among: last, token, command, deno, workerd, nginx. nginx and workerd are skipped
-// if they are not on the PATH. The large file has twice the size of --mib.
+// --rows chooses among the keys of contenders(). nginx and workerd are skipped if they are not on
+// the PATH. The large file has twice the size of --mib.
 
 import assert from "node:assert/strict";
 import { basename, dirname, join } from "node:path";
@@ -17,12 +17,34 @@ import { fetchWithToken, testToken } from "../http/token_fetch.ts";
 import { lastRelease, presentProgram, programOf, succeed } from "../release/releases.ts";
 import { familyOf, peakBytesOf, preciseCpuMsOf } from "./process_meter.ts";
 import type { Bench } from "./scenarios.ts";
+import { quantile } from "./report.ts";
 
 const visitors = 100;
 const visitorGapMs = 100;
 const popularBytes = 40 * MiB;
+const repeats = 10;
 
-type Start = (node: string) => Promise<Served & { readonly script?: string }>;
+/** The least that a runtime's Cache API can cost: one entry, without authorization or checks. */
+const floorScript = `export default {
+  async fetch(request, env) {
+    const url = (env.NODE ?? Deno.env.get("NODE")) + new URL(request.url).pathname;
+    if (request.method === "HEAD") return fetch(url, { method: "HEAD" });
+    const cache = await caches.open("floor");
+    const cached = await cache.match(url);
+    if (cached) return cached;
+    const bytes = await (await fetch(url)).bytes();
+    await cache.put(url, new Response(bytes, { headers: { "cache-control": "max-age=3600" } }));
+    return new Response(bytes);
+  },
+};`;
+
+interface Contender extends Served {
+  readonly script?: string;
+  /** Only its CPU time is measured. */
+  readonly isReference?: boolean;
+}
+
+type Start = (node: string) => Promise<Contender>;
 
 /** Measures each edge node in turn. */
 export async function edgeCosts({ report, folder, bytes }: Bench, rows?: string[]): Promise<void> {
@@ -39,9 +61,10 @@ export async function edgeCosts({ report, folder, bytes }: Bench, rows?: string[
       console.log(of, figures);
       results.push({ of, figures });
     }
-    for (const label of Object.keys(results[0].figures)) {
+    for (const label of new Set(results.flatMap(({ figures }) => Object.keys(figures)))) {
       const [name, unit] = label.split(": ");
-      report.compare(name, unit, results.map(({ of, figures }) => ({ of, value: figures[label] })));
+      const row = results.map(({ of, figures }) => ({ of, value: figures[label] }));
+      report.compare(name, unit, row.filter(({ value }) => value !== undefined));
     }
   });
 }
@@ -54,30 +77,37 @@ async function measure(start: Start, { node, links: [popular, small, large] }) {
     const args = ["-qfsS", "-o", "/dev/null", "-w", "%{size_download}", edge.url + url];
     assert.equal(Number(await succeed("curl", args, { timeoutMs: 900_000 })), size);
   };
-  const startMs = total(preciseCpuMsOf);
-  await download(small);
-  const smallPeak = total(peakBytesOf);
-  await download(large);
-  const largePeak = total(peakBytesOf);
-  // A peer could fetch blocks past the meter, so the node's own count of those is used too.
-  const before = { uplink: uplink.sentBytes, peers: await takenByPeers(node) };
-  await Promise.all(
-    Array.from(
-      { length: visitors },
-      (_, index) => waitFor(index * visitorGapMs).then(() => download(popular)),
-    ),
-  );
-  const sent = Math.max(uplink.sentBytes - before.uplink, await takenByPeers(node) - before.peers);
-  const warmMs = total(preciseCpuMsOf);
-  for (let count = 0; count < 5; count++) await download(popular);
-  return {
-    [`sent by the pool for ${visitors} visitors: copies`]: sent / popularBytes,
-    "minified script: kB": edge.script ? scriptBytesIn(dirname(edge.script)) / 1_000 : NaN,
-    "CPU time to the first response: ms": startMs,
-    "CPU time per cached MiB: ms": (total(preciseCpuMsOf) - warmMs) / (5 * popularBytes / MiB),
-    "peak memory for 100 MiB: MiB": smallPeak / MiB,
-    [`peak memory for ${large.size / MiB} MiB: times that`]: largePeak / smallPeak,
+  const copiesDuring = async (work: () => Promise<unknown>) => {
+    // A peer could fetch blocks past the meter, so the node's own count of those is used too.
+    const before = { uplink: uplink.sentBytes, peers: await takenByPeers(node) };
+    await work();
+    const byPeers = await takenByPeers(node) - before.peers;
+    return Math.max(uplink.sentBytes - before.uplink, byPeers) / popularBytes;
   };
+  const figures = { "CPU time to the first response: ms": total(preciseCpuMsOf) };
+  if (edge.isReference) await download(popular);
+  else {
+    await download(small);
+    const smallPeak = total(peakBytesOf);
+    await download(large);
+    figures["peak memory for 100 MiB: MiB"] = smallPeak / MiB;
+    figures[`peak memory for ${large.size / MiB} MiB: times that`] = total(peakBytesOf) / smallPeak;
+    const visit = (_, index) => waitFor(index * visitorGapMs).then(() => download(popular));
+    figures[`sent by the pool for ${visitors} visitors: copies`] = await copiesDuring(() =>
+      Promise.all(Array.from({ length: visitors }, visit))
+    );
+  }
+  const costs = [];
+  figures[`sent for ${repeats} repeated downloads: copies`] = await copiesDuring(async () => {
+    for (let count = 0; count < repeats; count++) {
+      const beforeMs = total(preciseCpuMsOf);
+      await download(popular);
+      costs.push(total(preciseCpuMsOf) - beforeMs);
+    }
+  });
+  figures["CPU time per MiB of those: ms"] = quantile(costs, 0.5) / (popularBytes / MiB);
+  if (edge.script) figures["minified script: kB"] = scriptBytesIn(dirname(edge.script)) / 1_000;
+  return figures;
 }
 
 function scriptBytesIn(folder: string): number {
@@ -100,7 +130,7 @@ function contenders(folder: string): Record<string, Start> {
   const command = async (program, variables) => {
     const script = await bundle(program, "server/apps/edge/main.ts");
     const port = freePort();
-    const env = { ...variables, SKYRING_PORT: `${port}`, SKYRING_CAPACITY: "64MiB" };
+    const env = { SKYRING_PORT: `${port}`, SKYRING_CAPACITY: "64MiB", ...variables };
     const args = [Deno.execPath(), "run", "--no-config", "--allow-net", "--allow-env", script];
     return { ...await startServer(args, { port, env }), script };
   };
@@ -108,13 +138,23 @@ function contenders(folder: string): Record<string, Start> {
     const script = await bundle(presentProgram, "web/edge/edge.ts", ["--platform=browser"]);
     return { ...await runtime(script, { SKYRING_JOIN: node }), script };
   };
+  const floorIn = (runtime): Start => async (node) => {
+    const script = join(Deno.makeTempDirSync({ dir: folder }), "floor.js");
+    await Deno.writeTextFile(script, floorScript);
+    return { ...await runtime(script, { NODE: node }), isReference: true };
+  };
   const trusted = (node: string) => ({ SKYRING_JOIN: node, SKYRING_TOKEN: testToken });
   return {
     last: async (node) => command(await programOf(lastRelease), trusted(node)),
+    "last-default": async (node) => ({
+      ...await command(await programOf(lastRelease), { ...trusted(node), SKYRING_CAPACITY: "" }),
+      isReference: true,
+    }),
     token: (node) => command(presentProgram, trusted(node)),
     command: (node) => command(presentProgram, { SKYRING_JOIN: node, SKYRING_TOKEN: "" }),
     deno: handlerIn(denoServe),
-    ...isPresent("workerd") && { workerd: handlerIn(workerd) },
+    "deno-floor": floorIn(denoServe),
+    ...isPresent("workerd") && { workerd: handlerIn(workerd), "workerd-floor": floorIn(workerd) },
     ...isPresent("nginx") && { nginx: (node) => startNginx(node, folder) },
   };
 }
