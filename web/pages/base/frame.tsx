@@ -21,7 +21,6 @@ const pages = [
   { page: "nodes", href: "/ui/nodes", name: "Nodes", group: "Nodes" },
   { page: "network", href: "/ui/network", name: "Network access", group: "Nodes" },
   { page: "policies", href: "/ui/policies", name: "Storage policies", group: "Nodes" },
-  { page: "edge", href: "/ui/edge", name: "Edge nodes", group: "Nodes" },
   { page: "settings", href: "/ui/settings", name: "Settings", group: "Nodes" },
   { page: "jobs", href: "/ui/jobs", name: "Jobs", group: "Activity" },
   { page: "recent", href: "/ui/recent", name: "Recent", group: "Activity" },

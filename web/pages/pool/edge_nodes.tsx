@@ -3,7 +3,7 @@
 import type { EdgeKey } from "../../../shared/api/edge_answers.ts";
 import { shellCommand } from "../../../shared/base/shell.ts";
 import { InputField } from "../base/fields.tsx";
-import { Head, Page, type PageProps } from "../base/frame.tsx";
+import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Command, CopyField, Section } from "../base/picture.tsx";
 import { exactTime } from "../base/words.ts";
@@ -27,8 +27,9 @@ export function EdgeNodesPage({ view, frame }: PageProps<EdgeView>) {
   const isPublic = isPublicHttps(view.poolUrl);
   const publicUrl = isPublic ? view.poolUrl : "https://files.example.org";
   return (
-    <Page view={frame} title="Edge nodes" page="edge" look="settings">
+    <Page view={frame} title="Edge nodes" page="network" look="settings">
       <Head
+        above={<Crumbs href="/ui/network" group="Network access" here="Edge nodes" />}
         title="Edge nodes"
         says="An edge node caches links and public files on another host, to save your pool's upload bandwidth."
       />

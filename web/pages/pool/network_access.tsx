@@ -83,6 +83,9 @@ export function NetworkAccessPage({ view, frame }: PageProps<AccessView>) {
             : <LanSteps {...view} />}
         </Section>
       )}
+      <p class="caption">
+        To save upload bandwidth, cache popular links on <a href="/ui/edge">edge nodes</a>.
+      </p>
     </Page>
   );
 }
