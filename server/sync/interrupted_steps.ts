@@ -18,6 +18,7 @@ import {
   type Step,
 } from "../../shared/sync/sides.ts";
 import { commonOf } from "../../shared/sync/sync_plan.ts";
+import { mayHaveHappened } from "../../web/client/connection.ts";
 import { CliFailure } from "../command/cli_failure.ts";
 import { isFailureOfPool } from "../command/command.ts";
 import { type LocalEntry, requireAsFound } from "../transfer/local/local_entry.ts";
@@ -112,7 +113,8 @@ export function recordPlan(
     const isFlushed = flushes.has(name)
       ? step.isFlushed
       : await flushFile(pass, [name, file]).then(() => true, () => false);
-    const plannedAt = isRefusal(error) || error instanceof CliFailure ? undefined : step.plannedAt;
+    const isRefused = isRefusal(error) && !error.retriable && !mayHaveHappened(error);
+    const plannedAt = isRefused || error instanceof CliFailure ? undefined : step.plannedAt;
     save(prefixes.failed + name, { ...step, isFlushed, plannedAt });
   };
 }
@@ -158,8 +160,9 @@ export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promi
   const common = state.common = new Map(stored);
   const log = readTransferLog(root);
   const loggedFor = ({ name, operation }: PlannedStep) =>
-    log.get(name)?.find((one) => one.operation === operation);
-  const uploads = await findUploads(pass, steps.filter((step) => !loggedFor(step)));
+    log.get(name)?.findLast((one) => one.operation === operation);
+  const loggedRounds = new Set([...log.values()].flat().map(({ operation }) => operation));
+  const uploads = await findUploads(pass, steps.filter((step) => !loggedFor(step)?.uploaded));
   const unrecognized: PlannedStep[] = [];
   for (const step of steps) {
     const { name, from, local, remote } = step;
@@ -175,7 +178,8 @@ export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promi
       ? placed && commonOf(placed, remote)
       : await sentVersion(pass, step, { candidate: found, uploaded });
     if (!result) {
-      unrecognized.push(step);
+      const mayHaveStarted = loggedFor(step) || !loggedRounds.has(step.operation ?? "");
+      if (mayHaveStarted) unrecognized.push(step);
       continue;
     }
     // A move to another disk downloads the file first, and may not have deleted the old one.

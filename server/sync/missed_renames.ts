@@ -93,8 +93,8 @@ async function lookUpMoves(pass: Pass): Promise<FolderRename[]> {
       SELECT 1 FROM remote WHERE remote.name = synced.name AND remote.cid = synced.cid
       AND coalesce(remote.modifiedAt = synced.modifiedAt, 1))`,
   ).filter(({ name, wasIgnored }) => !wasIgnored || topOf(String(name), skipped) === undefined);
-  for (const file of filesBeforeGap) {
-    if (database.remote.get(file.name)?.modifiedAt !== file.modifiedAt) changed.push(file);
+  for (const { name, modifiedAt } of filesBeforeGap) {
+    if (database.remote.get(name)?.modifiedAt !== modifiedAt) changed.push({ name, modifiedAt });
   }
   const lastWrites = new Map<string, number>();
   for (const { name, modifiedAt } of changed) {

@@ -36,16 +36,23 @@ const { isUntouched } = conditions;
 
 /** Applies the pool's finished folder renames locally. @returns whether it applied any */
 export async function followPoolRenames(pass: Pass): Promise<boolean> {
+  const { state } = pass;
+  const hasApplied = await applyQueuedRenames(pass);
+  await doubtRefilledFolders(pass);
+  const isWaiting = state.hasFeedGap || state.renames.some(({ isCommitted }) => isCommitted);
+  if (isWaiting || !queueReplacedFolders(pass)) return hasApplied;
+  // Otherwise, after a crash, the conflict name would look like a rename by the user.
+  pass.commit();
+  return await applyQueuedRenames(pass) || hasApplied;
+}
+
+async function applyQueuedRenames(pass: Pass): Promise<boolean> {
   const { state, scanner } = pass;
-  let hasCheckedRefills = false;
   for (let races = 0, hasApplied = false;;) {
     const next = state.renames.find(({ isCommitted }) => isCommitted);
     if (next === undefined) {
       if (state.hasFeedGap && await queueMissedRenames(pass)) continue;
       state.renames = state.renames.filter((one) => !isStalled(one));
-      if (!hasCheckedRefills) await doubtRefilledFolders(pass);
-      hasCheckedRefills = true;
-      if (!state.hasFeedGap && queueReplacedFolders(state)) continue;
       return hasApplied;
     }
     const { from, to } = next;
@@ -111,7 +118,7 @@ async function applyRename(
     !local.has(source) && local.has(target) && hasSameFiles(state.database, { from, to: target }));
   if (!isDone) {
     if (local.has(target) && isStillInPool(state.database, to)) return;
-    if (!source.startsWith(target) && !await makeWay(pass, { to, target })) return "blocked";
+    if (!source.startsWith(target) && !await makeWay(pass, { ...rename, target })) return "blocked";
     if (from === null || !isSamePoolFolder(state.database, from)) return;
     if (!local.has(source) || isTakenByOther(state, { name: from, place: source })) return;
     const isCycle = target.startsWith(source) || source.startsWith(target);
@@ -192,7 +199,7 @@ function isSamePoolFolder(database: StateDatabase, folder: string): boolean {
  */
 async function makeWay(
   pass: Pass,
-  { to, target }: { to: string; target: string },
+  { to, target, isReplacement }: PoolRename & { to: string; target: string },
 ): Promise<boolean> {
   const { state, root, state: { database } } = pass;
   const aside = `${freeConflictName(target, { database, pathOf: pathFinder(root) })}/`;
@@ -211,6 +218,10 @@ async function makeWay(
     place = aside;
   }
   renameInState(pass, { from: to, to: place });
+  if (isReplacement) {
+    const moved = state.deselected.map((name) => renamed(name, { from: to, to: place }));
+    state.deselected = [...new Set([...state.deselected, ...moved])];
+  }
   // The folder got its conflict name only on this computer. Clear `formerAt` for it and its
   // subfolders, which stops sync from looking up renames of their old paths in the pool.
   database.run(

@@ -296,14 +296,14 @@ function sampleUnsyncedFiles({ database, renames }: SyncState): SyncState["files
   // committed renames counts, or two folders would seem to have moved to the same place.
   const current = renames.flatMap(({ from, to, isCommitted }) => (isCommitted ? to : from) ?? []);
   return database.rows(
-    `SELECT name, max(modifiedAt) AS at, rtrim(name, replace(name, '/', '')) AS folder
+    `SELECT name, id, max(modifiedAt) AS at, rtrim(name, replace(name, '/', '')) AS folder
     FROM remote AS file
     WHERE NOT EXISTS (SELECT 1 FROM synced WHERE name = file.name AND modifiedAt = file.modifiedAt)
     AND (NOT EXISTS (SELECT 1 FROM remote WHERE id = file.id AND name != file.name)
       OR EXISTS (SELECT 1 FROM json_each(?) WHERE instr(file.name, value) = 1))
     GROUP BY folder`,
     JSON.stringify(current),
-  ).map(({ name, at }) => ({ name: String(name), modifiedAt: Number(at) }));
+  ).map(({ name, id, at }) => ({ name: String(name), id: id?.toString(), modifiedAt: Number(at) }));
 }
 
 /** A pool entry's file mode, with a default for folders that other programs created without one. */

@@ -93,6 +93,7 @@ export async function runSteps(
     if (await pass.remote.hasNewRenames({ waits: step.deed !== "pull" })) return;
     const attempt = (attempts.get(step.name) ?? 0) + 1;
     attempts.set(step.name, attempt);
+    log.start(step);
     try {
       const change = await carryOut(round, step);
       log.add(step);

@@ -16,6 +16,7 @@ import { isFailureOfPool } from "../command/command.ts";
 import { someOf } from "../command/question.ts";
 import { ifKnown } from "../command/folder_reports.ts";
 import { namesOfFolder, takenInPool } from "./local_folders.ts";
+import { undecidedFolders } from "./replaced_folders.ts";
 import { conditions, type StateDatabase, within } from "./state_database.ts";
 import { readOnlyReason } from "./sync_host.ts";
 import type { Pass } from "./sync_pass.ts";
@@ -37,7 +38,9 @@ export async function sendLocalRenames(
 ): Promise<Map<string, Hold> | undefined> {
   const { state, refused } = pass;
   const running = state.renames.flatMap(({ from, to }) => [from ?? [], to ?? []].flat());
-  const held = new Map<string, Hold>(running.map((name) => [bare(name), {}]));
+  const held = new Map<string, Hold>(
+    [...running, ...undecidedFolders(state)].map((name) => [bare(name), {}]),
+  );
   for (const { from, to, isBlocked } of state.renames) {
     const why = `${from ?? "another folder"} was given this name in the pool, but a local folder ` +
       "is busy or cannot be moved out of the way; close the programs that use it, or rename it";

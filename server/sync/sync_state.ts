@@ -56,6 +56,8 @@ const renameShape = v.object({
   isOwn: v.optional(v.boolean()),
   /** Whether the rename was inferred after a full listing, and not reported by the change feed. */
   isInferred: v.optional(v.boolean()),
+  /** Whether it only moves the local folder `to` out of the way (replaced_folders.ts). */
+  isReplacement: v.optional(v.boolean()),
   /** Whether the new name is taken by another local folder that could not be moved away. */
   isBlocked: v.optional(v.boolean()),
   /** When the rename last made progress in the pool, by this computer's clock. */
@@ -149,9 +151,11 @@ export const settingsShape = v.object({
    * While `hasFeedGap` is set: one file of each pool folder that was not fully downloaded before
    * the gap. They reveal the renames of folders that have no synced files, such as freed ones.
    */
-  filesBeforeGap: list(v.object({ name: v.string(), modifiedAt: v.number() })),
+  filesBeforeGap: list(v.object({ name: v.string(), id: text, modifiedAt: v.number() })),
   /** The local folders whose names may belong to other folders in the pool. */
   doubtedFolders: list(v.string()),
+  /** The shares and links of refilled folders that sync has already warned about. */
+  knownAccess: list(v.string()),
   /** The folder renames in the pool that this computer has yet to repeat, oldest first. */
   renames: list(renameShape),
   /** The renames that this computer has requested since it last read the feed. */

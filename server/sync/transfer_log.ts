@@ -1,4 +1,4 @@
-// Records each transfer as it finishes. The sync state gets a round's results only at its end, so
+// Records transfers as they happen. The sync state gets a round's results only at its end, so
 // without this log, a file that is deleted after sync was killed would look untransferred.
 //
 // The log is never flushed, and any line may be missing. A line about an upload is always true. A
@@ -34,11 +34,13 @@ const lineShape = v.object({
   bootAt: number,
 });
 
-/** A finished upload or download. */
+/** A finished upload or download. A line without a result marks the start of an upload. */
 export type LoggedTransfer = v.InferOutput<typeof lineShape>;
 
 /** Appends the transfers of one round. */
 export interface TransferLog extends Disposable {
+  /** Records that a step is about to run, if it is an upload. */
+  start(step: Step): void;
   /** Records a step that has succeeded, if it was a transfer. */
   add(step: Step): void;
 }
@@ -49,7 +51,19 @@ export function openTransferLog(
   { operation, state }: { readonly operation: string; readonly state: SyncState },
 ): TransferLog {
   let file: Deno.FsFile | undefined;
+  const append = (name: string, result: object) => {
+    try {
+      const line = JSON.stringify(v.parse(lineShape, { operation, name, ...result }));
+      file ??= Deno.openSync(join(root, logName), { append: true, create: true });
+      file.writeSync(new TextEncoder().encode(`\n${line}`));
+    } catch {
+      // A full or read-only disk must not fail the transfer.
+    }
+  };
   return {
+    start({ deed, name }) {
+      if (deed === "push") append(name, {});
+    },
     add({ deed, name }) {
       const synced = state.common.get(name);
       const uploaded = deed === "push" ? state.database.remote.get(name) : undefined;
@@ -58,27 +72,20 @@ export function openTransferLog(
       const result = isDownload
         ? { downloaded: synced, bootAt: estimateBootTime() }
         : uploaded && uploaded.cid === synced?.cid && { uploaded };
-      if (!result) return;
-      try {
-        const line = JSON.stringify(v.parse(lineShape, { operation, name, ...result }));
-        file ??= Deno.openSync(join(root, logName), { append: true, create: true });
-        file.writeSync(new TextEncoder().encode(`\n${line}`));
-      } catch {
-        // A full or read-only disk must not fail the transfer.
-      }
+      if (result) append(name, result);
     },
     [Symbol.dispose]: () => file?.close(),
   };
 }
 
-/** Reads the transfers that are certain to have finished, by name. */
+/** Reads the lines that can be trusted, by name. */
 export function readTransferLog(root: string): Map<string, LoggedTransfer[]> {
   const path = join(root, logName);
   const lines = infoAt(path)?.isFile ? Deno.readTextFileSync(path).split("\n") : [];
   const currentBootAt = estimateBootTime() ?? Infinity;
   const trusted = lines.flatMap((line) => parseJsonAs(lineShape, line) ?? [])
-    .filter(({ uploaded, bootAt = 0 }) =>
-      uploaded || Math.abs(bootAt - currentBootAt) < bootSlackMs
+    .filter(({ downloaded, bootAt = 0 }) =>
+      !downloaded || Math.abs(bootAt - currentBootAt) < bootSlackMs
     );
   return Map.groupBy(trusted, ({ name }) => name);
 }

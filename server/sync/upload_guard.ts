@@ -10,6 +10,7 @@ import { foldersAbove, isFolder, type Step } from "../../shared/sync/sides.ts";
 import { changedMeanwhile } from "../transfer/local/local_entry.ts";
 import { pendingDeselections } from "./deselected_folders.ts";
 import { isReplaced } from "./local_folders.ts";
+import { undecidedFolders } from "./replaced_folders.ts";
 import type { Pass } from "./sync_pass.ts";
 import { requirePresent, requireSameRoot } from "./sync_root.ts";
 import type { Survey } from "./sync_survey.ts";
@@ -61,7 +62,7 @@ function hasPlannedFolders({ name, here }: Outgoing): boolean {
 function matchesPoolFolders({ state }: Pass, { name, here, isFolderRename }: Outgoing): boolean {
   if (awaitsMissedRenames(state)) return false;
   const renaming = state.renames.flatMap(({ from, to }) => [from ?? [], to ?? []].flat());
-  if (isInAny(name, renaming)) return false;
+  if (isInAny(name, [...renaming, ...undecidedFolders(state)])) return false;
   return isFolderRename || foldersAbove(name).every((above) => {
     const local = here.get(above);
     const known = state.database.folders.get(above);

@@ -61,6 +61,18 @@ export const gapScenarios: Scenarios = {
     ledger.check("state", code !== 0 && text.includes("interrupted long ago"), text);
     computer.agreesTo = /Upload them\?/;
   },
+  async "deleted-long-after-lost-response"({ office, ledger, computer, user, colleague }) {
+    user.write("c/new", ledger.newText("secret"));
+    let isOffline = false;
+    computer.stall = (event) => {
+      isOffline ||= event.startsWith("response to PUT");
+      if (isOffline) throw new TypeError("fetch failed", { cause: new Error("connection reset") });
+    };
+    await computer.sync("--once");
+    computer.stall = undefined;
+    await returnAfterMonths(office, () => colleague(({ remove }) => remove("c/new")));
+    user.remove("c/new");
+  },
   async "missed-rename-of-emptied-folder"({ office, ledger, computer, user, colleague }) {
     user.write("b/x/new", ledger.newText("secret"));
     await computer.sync("--once", "--free=home/b/x");
@@ -143,15 +155,26 @@ export const gapScenarios: Scenarios = {
     await share("read");
     await computer.sync("--once");
     expectFiles(computer, "b/x/", ["b/x/other"]);
+    // The share is known by now, so another refill is merged.
+    user.write("b/x/scan", ledger.newText("public"));
+    await colleague(({ remove, write }) => {
+      remove("b/x/");
+      write("b/x/note", ledger.newText("public"));
+    });
+    await computer.sync("--once");
+    expectFiles(computer, "b/x/", ["b/x/note", "b/x/scan"]);
     await share("none");
   },
   async "freed-moved-out-and-replaced"({ office, ledger, computer, user, colleague }) {
-    user.write("b/x/f", ledger.newText("secret"));
+    const text = ledger.newText("secret");
+    user.write("b/x/f", text);
     await computer.sync("--once", "--free=home/b/x");
     const { files } = office.colleague.client;
     await files.move("home/b/x/", "elsewhere/x/", { confirm: true });
     await computer.sync("--once");
     await colleague(({ write }) => write("b/x/other", ledger.newText("public")));
+    await computer.sync("--once");
+    ledger.check("choice", !ledger.stored.has(text), "a deselected file was uploaded");
     await selectEverything(office);
     expectFiles(computer, "b/x/", ["b/x/other"]);
     await files.move("elsewhere/x/", "home/c/z/", { confirm: true });

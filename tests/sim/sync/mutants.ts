@@ -137,7 +137,7 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     to: "",
     invariant: "audience",
     scenario: "swap-with-expired-cursor",
-    also: [{ file: "replaced_folders.ts", from: "isOpened || hasHidden", to: "false" }],
+    also: [{ file: "replaced_folders.ts", from: "added.length === 0", to: "true" }],
   },
   "distrust-expired-deletions": {
     file: "sync_proofs.ts",
