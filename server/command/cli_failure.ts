@@ -65,6 +65,13 @@ export function failureOf(error: unknown): CliFailure {
   return new CliFailure(exitCodeOf(status), whole, { problem: { ...data, code }, cause: error });
 }
 
+/** Describes an error that is retried automatically, without its advice to try again. */
+export function retryMessageOf(error: unknown): string {
+  return `${
+    failureOf(error).message.replace(/[;,:.] try again[^;(]*?(?= \(|;|$)/i, "")
+  }; trying again`;
+}
+
 function exitCodeOf(status: number): ExitCode {
   if (status === 404) return exitCodes.notFound;
   if (status === 401 || status === 403) return exitCodes.notAllowed;

@@ -2,7 +2,7 @@
 // problem once.
 
 import { waitFor } from "../../shared/peer/wait.ts";
-import { type ExitCode, exitCodes, failureOf } from "../command/cli_failure.ts";
+import { type ExitCode, exitCodes, retryMessageOf } from "../command/cli_failure.ts";
 import { failureLine, isFailureOfPool, reportFailures } from "../command/command.ts";
 import type { LocalEntry } from "../transfer/local/local_entry.ts";
 import { OutwardLink } from "../transfer/local/local_files.ts";
@@ -147,7 +147,7 @@ async function keepInStep(context: SyncContext, given: SyncSession): Promise<Exi
         if (signal.aborted) break;
         if (error instanceof ReaderGone) throw error;
         if (interrupt?.aborted) continue;
-        tell([...linesOf(last), `${failureOf(error).message}; trying again`]);
+        tell([...linesOf(last), retryMessageOf(error)]);
       }
       await awaitChange(context, { session, watch, msMax: endRun() ? restMs : waitMsMax });
     }
@@ -220,7 +220,7 @@ function hasRoot(session: SyncSession, tell: (lines: readonly string[]) => void)
   try {
     requireAvailable(session);
   } catch (error) {
-    tell([`${failureOf(error).message}; trying again`]);
+    tell([retryMessageOf(error)]);
     return false;
   }
   createRoot(session.root);

@@ -4,7 +4,7 @@
 import { waitFor, workIsOver } from "../../../shared/peer/wait.ts";
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { homeFolder } from "../../platform/program/program.ts";
-import { failureOf } from "../../command/cli_failure.ts";
+import { retryMessageOf } from "../../command/cli_failure.ts";
 import { loginPath } from "../../command/login_file.ts";
 import type { SyncedAccount } from "../sync_state.ts";
 import {
@@ -75,8 +75,8 @@ export class CurrentLogin implements AsyncDisposable {
         return await step();
       } catch (error) {
         if (options.isOnce || signal.aborted) throw error;
-        const { message } = failureOf(error);
-        if (message !== warned) emit({ kind: "warning", text: `${message}; trying again` });
+        const message = retryMessageOf(error);
+        if (message !== warned) emit({ kind: "warning", text: message });
         warned = message;
         this.recheck();
       }

@@ -3,7 +3,7 @@
 
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { waitFor, workIsOver } from "../../../shared/peer/wait.ts";
-import { failureOf } from "../../command/cli_failure.ts";
+import { retryMessageOf } from "../../command/cli_failure.ts";
 import type { SyncHost, SyncStatus } from "../sync_host.ts";
 import type { CurrentLogin } from "./current_login.ts";
 import { type Instructions, PoolUpdates } from "./pool_updates.ts";
@@ -278,7 +278,7 @@ export class DashboardLink implements AsyncDisposable {
         if (!signal.aborted) this.#options.login.recheck();
         // Warn only with --all. A single-folder sync reports connection failures itself.
         if (!signal.aborted && failures === 0 && options.isWholeView) {
-          emit({ kind: "warning", text: `${failureOf(error).message}; trying again` });
+          emit({ kind: "warning", text: retryMessageOf(error) });
         }
         await waitFor(backoffMs(failures++, { firstMs: retryMsMin, maxMs: retryMsMax }), signal);
       }

@@ -123,8 +123,8 @@ function away(pool: Survey, node: MemberFacts): Problem {
     message: lastSeenAt > 0
       ? `${name} has not responded for ${sinceText(pool.now - lastSeenAt)}.`
       : `${name} is not responding.`,
-    action: `If ${name} has exited, check its log for a disk error, and start it again. ` +
-      `Otherwise fix its network connection.${otherwise}`,
+    action: `If ${name} has exited, as in a failure drill, start it again; its log says why it ` +
+      `exited. Otherwise check its power and network connection.${otherwise}`,
   });
 }
 

@@ -220,11 +220,11 @@ export function Refusal(
 
 /** Says that a majority did not answer, so that the page may show an old version or value. */
 export function MaybeOld(
-  { what, of }: { readonly what: "version" | "value"; readonly of: "name" | "key" },
+  { what }: { readonly what: "version" | "value" },
 ) {
   return (
     <TextNotice sign="looking">
-      <b>This may be an older {what}.</b> Too few voters for this {of} are responding.
+      <b>This may be an older {what}.</b> Part of the pool is offline, so a newer one may exist.
     </TextNotice>
   );
 }

@@ -18,7 +18,7 @@ export function KeyPage({ view, frame }: PageProps<KeyView>) {
         title={`${key} has ${formatSize(size)}.`}
         says={<>Its type is {type}. It was changed {changed}.</>}
       />
-      {view.stale && <MaybeOld what="value" of="key" />}
+      {view.stale && <MaybeOld what="value" />}
       <ValueForm view={view} />
       <div class="acts block">
         <a class="btn" href={`/api/kv/${encodeURIComponent(key)}`} download>Download</a>

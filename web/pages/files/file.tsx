@@ -173,7 +173,7 @@ export function FilePart({ view }: { readonly view: FileView }) {
           {view.mayWrite && <a class="btn btn-risk" href="#delete" data-sheet="delete">Delete…</a>}
         </div>
       </Head>
-      {file.stale && <MaybeOld what="version" of="name" />}
+      {file.stale && <MaybeOld what="version" />}
       {home === undefined
         ? <Pieces view={view} />
         : view.copiesKnown && file.replicas.least === 0 && (

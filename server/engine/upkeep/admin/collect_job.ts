@@ -76,7 +76,9 @@ export async function collectAll(run: CollectRun, ports: CollectPorts): Promise<
     run.report?.({
       state: "running",
       note:
-        `${counted(freed.blocks, "block")} (${freed.bytes} bytes) removed on ${freed.nodes} of ` +
+        `${counted(freed.blocks, "block")} (${
+          formatSize(freed.bytes)
+        }) removed on ${freed.nodes} of ` +
         `${counted(nodes.length, "node")}${keptWords(freed.kept)}`,
       blocks: { done: freed.blocks, total: freed.blocks },
       bytes: { done: freed.bytes, total: freed.bytes },

@@ -44,6 +44,7 @@ import type { WantedBlock } from "./references/wanted.ts";
 import { forEachConcurrent, Semaphore } from "../../../platform/work/semaphore.ts";
 import type { StepReport, Workers } from "../../../platform/work/workers.ts";
 import type { FileOrder } from "./references/file_order.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
 
 export interface RepairOptions extends HoldersPorts {
   readonly references: References;
@@ -487,7 +488,7 @@ export class Repair {
     const { missing } = this.#options.references;
     const { blocks, bytes } = this.#counts;
     const left = missing === 0 ? "none wanted" : `${missing} wanted`;
-    return `${left}, ${counted(blocks, "block")} (${bytes} bytes) restored` +
+    return `${left}, ${counted(blocks, "block")} (${formatSize(bytes)}) restored` +
       this.#pace.describe({ now: this.#options.clock.now(), done: blocks, left: missing });
   }
 }

@@ -42,6 +42,7 @@ import type { References } from "./references/references.ts";
 import type { RepairTalk } from "./repair_talk.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
 
 export interface TrimOptions {
   readonly store: VerifiableStore;
@@ -167,7 +168,7 @@ export class Trim {
       this.#batches = references.surplus > 0 ? trimBatches(last) : 1;
     }
     const progress = `${references.surplus} surplus, ${counted(this.#dropped, "block")} (` +
-      `${this.#droppedBytes} bytes) dropped` +
+      `${formatSize(this.#droppedBytes)}) dropped` +
       this.#pace.describe({ now: monotonic(), done: this.#dropped, left: references.surplus });
     return { more: this.#dropped > before, progress };
   }

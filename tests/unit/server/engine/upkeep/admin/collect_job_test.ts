@@ -39,7 +39,7 @@ Deno.test("collectAll() waits until a young pool has checked its metadata", asyn
     reports.find(({ state }) => state === "waiting")?.note,
     "Waiting, because attic has not checked all its metadata yet",
   );
-  assert.equal(reports.at(-1)?.note, "2 blocks (10 bytes) removed on 2 of 2 nodes");
+  assert.equal(reports.at(-1)?.note, "2 blocks (10 B) removed on 2 of 2 nodes");
 });
 
 Deno.test("collectAll() gives up at last, and at once where waiting is of no use", async () => {
@@ -106,7 +106,7 @@ async function notesOfCollection(clock, ask) {
       clock,
     },
   );
-  assert.equal(notes.at(-1), "1 block (5 bytes) removed on 2 of 2 nodes");
+  assert.equal(notes.at(-1), "1 block (5 B) removed on 2 of 2 nodes");
   return notes;
 }
 
