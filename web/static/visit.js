@@ -13,6 +13,9 @@
   /** @param {URL} detail */
   const reportUnreachable = (detail) =>
     document.dispatchEvent(new CustomEvent("skyring-unreachable", { detail }));
+  /** @param {object} detail as described in failures.js */
+  const reportFailure = (detail) =>
+    document.dispatchEvent(new CustomEvent("skyring-failure", { detail }));
   const here = () => location.pathname + location.search;
   /** The address whose content is shown. Places inside a page have the same one. */
   let shown = here();
@@ -41,11 +44,20 @@
     const answer = await asked.catch(() => undefined);
     const text = await answer?.text().catch(() => undefined);
     if (number !== visits) return;
+    const isChange = init.method !== undefined;
+    // For a page that cannot be loaded, a browser with offline files shows those instead.
+    const hasFallback = !isChange && root.hasAttribute("data-keeps-files");
     if (answer === undefined || text === undefined) {
       if (!wasCut) reportUnreachable(url);
+      if (!hasFallback) reportFailure({ isChange });
       return;
     }
     const next = new DOMParser().parseFromString(text, "text/html");
+    const isBareError = !answer.ok && next.getElementById("uploads") === null;
+    if (isBareError && answer.status !== 401 && !hasFallback) {
+      reportFailure({ status: answer.status, text, isChange });
+      return;
+    }
     // The login form has no place for uploads. The browser asks before it leaves them.
     const isUpgraded = init.method === undefined && assetsOf(next) !== assetsOf(document);
     if (next.getElementById("uploads") === null || (isUpgraded && !isUploading())) {

@@ -4,6 +4,7 @@
 import { createHash } from "node:crypto";
 import htmx from "htmx.org/dist/htmx.min.js" with { type: "text" };
 import eventStream from "htmx.org/dist/ext/hx-sse.min.js" with { type: "text" };
+import failures from "../../../web/static/failures.js" with { type: "text" };
 import fileField from "../../../web/static/file_field.js" with { type: "text" };
 import find from "../../../web/static/find.js" with { type: "text" };
 import icon from "../../../web/static/icon.svg" with { type: "text" };
@@ -45,7 +46,7 @@ const assets: ReadonlyMap<string, Asset> = new Map([
   ["style.css", asset(style, "text/css; charset=utf-8")],
   // One script, because htmx could otherwise start before its extension is there.
   ["htmx.js", asset(`${withoutMap(htmx)}\n${withoutMap(eventStream)}`, script)],
-  ["live.js", asset(live, script)],
+  ["live.js", asset(`${failures}\n${live}`, script)],
   // All pages need these, and one file costs one request.
   [
     "files.js",

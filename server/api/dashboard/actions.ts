@@ -120,13 +120,14 @@ function routeShareForm(app: App, ui: Ui): void {
   openTo(app, "member").post("/ui/share", async ({ req }) => {
     const fields = await readForm(req.raw);
     const name = nameIn(fields, "name");
+    // If this failed after the link was created, the user would never see that link.
+    const file = await ui.services.pool.stat(name, { copies: "estimate" });
     const asked = { request: req.raw, fields, names: [name] };
     const { share } = await linkByForm(ui, {
       ...asked,
       kind: "files",
       follow: fields.has("follow"),
     });
-    const file = await ui.services.pool.stat(name, { copies: "estimate" });
     const nodes = ui.views.members().size;
     const copiesKnown = ui.views.copiesKnown();
     if (req.header("hx-request") === "true") {

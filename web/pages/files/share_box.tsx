@@ -48,6 +48,7 @@ export function ShareBox(
         method="post"
         action="/ui/share"
         hx-post="/ui/share"
+        hx-sync="this:drop"
         hx-target="#share"
         hx-swap="outerHTML"
         class="tools"
