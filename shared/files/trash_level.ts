@@ -1,6 +1,6 @@
 // The trash by folder, and the selection of some of its files.
 
-import { foldName } from "../base/name.ts";
+import { createMatcher, type SearchWord } from "../names/search_words.ts";
 
 /** What this file needs to know of a deleted file. A name with a last slash marks a folder. */
 interface Deleted {
@@ -27,7 +27,7 @@ export interface TrashRow<File> {
 /** What a trash page lists: a folder's deleted files, optionally filtered by search words. */
 export interface TrashPlace {
   readonly folder: string;
-  readonly words: readonly string[];
+  readonly words: readonly SearchWord[];
   /** The visitor's own folder. Its contents are listed, or it would seem to be deleted itself. */
   readonly home?: string | undefined;
 }
@@ -66,11 +66,11 @@ export function trashRows<File extends Deleted>(
   files: readonly File[],
   place: TrashPlace,
 ): TrashRow<File>[] {
-  const folded = place.words.map(foldName);
+  const matches = createMatcher(place.words);
   const isListed = ({ name }: File) =>
-    folded.length === 0
+    place.words.length === 0
       ? name !== place.folder && name !== place.home
-      : !name.endsWith("/") && folded.every((word) => foldName(name).includes(word));
+      : !name.endsWith("/") && matches(name);
   const rows = files.filter(isListed).map((file): TrashRow<File> => ({
     name: file.name,
     bytes: file.size,

@@ -148,6 +148,8 @@ const links: readonly Sample[] = [
   ["PUT /api/files/anna/$new/a", "x"],
   ["PUT /api/rights", { folder: "anna/$new/", user: "user1", access: "read" }],
   ["POST /ui/sharing", { name: "anna/$new/", holder: "user:user1", access: "none" }],
+  ["POST /ui/space/purge", { folder: "anna/$new/" }],
+  ["POST /ui/space/uploads", { folder: "anna/" }],
   ["POST /ui/sharing/purge", { name: "anna/$new/" }],
 ];
 

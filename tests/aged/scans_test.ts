@@ -43,9 +43,10 @@ const allowed: readonly Allowance[] = [
     "an admin's top folder has a row for each home folder, up to a page",
   ],
   [
-    /^GET \/ui\/(part\/)?recent /,
-    /FROM folders .*LIMIT 100/,
-    "the small pool does not reach the limit",
+    /^GET \/ui\/(part\/)?(recent|space) /,
+    /FROM (activity|space|folders|names)/,
+    "the mix of queries depends on the tree; space_and_changes_test.ts compares their total",
+    1_000,
   ],
   [
     /files for a long folder/,
@@ -163,7 +164,13 @@ async function measurePool(age: Age) {
     // Warm up the node's indexes, so that the one-time cost of building them is not measured.
     for (const body of ["old", "new"]) await team.admin("PUT /api/files/office/saved", { body });
     for (
-      const path of ["/api/folders?name=office/", "/ui/files", "/ui/trash", "/api/buckets/office"]
+      const path of [
+        "/api/folders?name=office/",
+        "/ui/files",
+        "/ui/trash",
+        "/ui/space",
+        "/api/buckets/office",
+      ]
     ) {
       await team.admin(`GET ${path}`);
     }

@@ -37,6 +37,7 @@ const pages = [
   ["folder", "/ui/files?prefix=notes%2F"],
   ["search", "/ui/files?q=no+such+name"],
   ["recent", "/ui/recent"],
+  ["space", "/ui/space"],
   ["sharing", "/ui/sharing?name=notes%2F"],
   ["trash", "/ui/trash"],
   ["sets", "/ui/sets"],

@@ -30,6 +30,7 @@ Deno.test("a member starts in their own folder, and hears nothing of blocks or c
       "file?name=anna/a.txt",
       "trash",
       "recent",
+      "space",
       "shared",
       "sharing?name=anna/",
       "past?prefix=anna/",
@@ -273,4 +274,55 @@ Deno.test("Recent shows a folder's rename once, and no private name", () =>
     await move(bob, "team/quotes/sub/", "bob/secret2/");
     assert.match(await wordsOn(anna, "/ui/recent"), /bob moved a folder to team\/quotes\/in/);
     assert.doesNotMatch(await wordsOn(anna, "/ui/recent"), /secret/);
+  }));
+
+Deno.test("Recent shows an upload as one row, and filters by person and folder", () =>
+  withOffice(async ({ anna, bob }) => {
+    await put(bob, { "team/offers/a.txt": "edited", "team/secret": "s" });
+    for (let at = 0; at < 12; at++) await put(bob, { [`team/offers/tree/${at % 2}/${at}/f`]: "f" });
+    await put(anna, { "anna/mine": "m" });
+    const changes = async (query: string) =>
+      (await wordsOn(anna, `/ui/recent?${query}`)).split(" Filter ")[1];
+    const byBob = await changes("by=bob");
+    assert.match(byBob, /^bob saved f and 11 more files in team\/offers\/tree .*bob saved a\.txt/);
+    assert.doesNotMatch(byBob, /mine|b\.txt|secret/);
+    assert.doesNotMatch(await wordsOn(anna, "/ui/recent?folder=team"), /mine|secret/);
+    assert.equal((await changes("folder=team/offers/tree/&details=1")).match(/saved/g).length, 12);
+    assert.match(await changes("by=admin+token"), /^Somebody saved b\.txt/);
+    assert.match(await changes("by=bob&folder=anna/"), /No changes were found/);
+    for (
+      const [query, status] of [["folder=bob/", 403], ["folder=.skyring/", 403], ["before=x", 422]]
+    ) {
+      assert.equal((await anna(`GET /ui/recent?${query}`)).status, status, query);
+    }
+  }));
+
+Deno.test("Recent lists each rename on exactly one page", () =>
+  withOffice(async ({ anna }) => {
+    for (let at = 0; at < 55; at++) {
+      await put(anna, { [`anna/old${at}/f`]: "f" });
+      await move(anna, `anna/old${at}/`, `anna/new${at}/`);
+    }
+    const { text } = await anna("GET /ui/recent?by=anna");
+    const older = await anna(
+      `GET ${/rel="next" href="(.*?)"/.exec(text)[1].replace("&amp;", "&")}`,
+    );
+    const renames = (text + older.text).match(/renamed My files\/old\d+/g);
+    assert.deepEqual([renames.length, new Set(renames).size], [55, 55]);
+    assert.doesNotMatch(older.text, /rel="next"/);
+    assert.doesNotMatch(await wordsOn(anna, "/ui/recent?by=bob"), /renamed/);
+  }));
+
+Deno.test("the search covers all readable folders by default, and understands wildcards", () =>
+  withOffice(async ({ anna, bob }) => {
+    await put(bob, { "team/offers/x.PDF": "x", "team/offers/y.pdf.txt": "y", "team/z.pdf": "z" });
+    const form = /<search>.*<\/search>/s.exec((await anna("GET /ui/files?prefix=anna/")).text)[0];
+    assert.doesNotMatch(form, /type="hidden"|checked/);
+    assert.match(await wordsOn(anna, "/ui/files?q=*.pdf"), /1 result for .*x\.PDF/);
+    assert.match(await wordsOn(anna, "/ui/files?q=*"), /4 results/);
+    assert.match(await wordsOn(anna, "/ui/files?q=*.pdf&prefix=anna/"), /No results/);
+    assert.match((await anna("GET /ui/part/find?q=*.pdf")).text, /x\.PDF/);
+    assert.deepEqual((await anna("GET /api/files?words=*")).json.items, []);
+    await bob("DELETE /api/files/team/offers/x.PDF");
+    assert.match(await wordsOn(anna, "/ui/trash?q=*.pdf"), /1 result for “\*\.pdf”/);
   }));

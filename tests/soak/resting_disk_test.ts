@@ -34,9 +34,9 @@ Deno.test({
       const { reads, writes } = drive.counts(before);
       assert.deepEqual({ reads, writes }, { reads: 0, writes: 0 });
       const workers = async () => JSON.stringify(await node.json("/api/workers"));
-      assert.match(await workers(), /0 blocks \(0 bytes\) removed/);
+      assert.match(await workers(), /0 blocks \(0 B\) removed/);
       await skipTo(150);
-      assert.match(await workers(), /1 block \(5000 bytes\) removed/);
+      assert.match(await workers(), /1 block \(5\.00 kB\) removed/);
     });
   },
 });

@@ -42,6 +42,7 @@ import { routeMaintenancePage } from "./pool/maintenance.ts";
 import { routeSettingsPage } from "./pool/settings.ts";
 import { routePreview } from "./files/preview.ts";
 import { routeRecentPage } from "./files/recent.ts";
+import { routeSpacePage } from "./files/space.ts";
 import { routeSharingPages } from "./files/sharing.ts";
 import { routeRingPage } from "./pool/ring_page.ts";
 import { routeRingPicture } from "./pool/ring_picture.ts";
@@ -78,6 +79,7 @@ export function routeUi(
   routeOverview(pages, ui);
   routeFilePages(pages, ui);
   routeRecentPage(pages, ui);
+  routeSpacePage(pages, ui);
   routeSharingPages(pages, ui);
   routeRingPage(pages, ui);
   routeNodePages(pages, ui);
@@ -127,9 +129,11 @@ async function noPage(
   request: Request,
   error?: SkyringError,
 ): Promise<Response | undefined> {
-  const isPart = new URL(request.url).pathname.startsWith("/ui/part/");
-  const isRead = request.method === "GET" && /text\/html/.test(request.headers.get("accept") ?? "");
-  if (isPart || !isRead) return undefined;
+  const { pathname } = new URL(request.url);
+  const isRefusedForm = error !== undefined && pathname.startsWith("/ui/");
+  const wantsPage = (request.method === "GET" || isRefusedForm) &&
+    /text\/html/.test(request.headers.get("accept") ?? "");
+  if (pathname.startsWith("/ui/part/") || !wantsPage) return undefined;
   if (error !== undefined) return failure(ui, request, error);
   const html = await FailurePage({
     frame: ui.views.frame(request),

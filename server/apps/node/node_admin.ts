@@ -75,6 +75,7 @@ export function makeAdmin(
         mode: httpsModeOf(config),
         localUrl: localUrl({ host: config.host, port: seat.port }),
       }),
+      "blocks.unused": () => parts.engines.repair.measureUnused(),
       "restart.state": () => ({
         bootId,
         isReady: view.ready().ready,

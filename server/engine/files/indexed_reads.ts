@@ -5,13 +5,18 @@ import { folderOf } from "../../../shared/base/name.ts";
 import { decodeCurrent } from "../../../shared/files/file_entry.ts";
 import type { FileRecord } from "../../../shared/files/file_record.ts";
 import type { FolderRow, LevelPage, LevelQuery } from "../../../shared/names/folder_level.ts";
-import type { RecentChange } from "../../../shared/names/recent_changes.ts";
+import type {
+  RecentChange,
+  RecentPage,
+  RecentQuery,
+} from "../../../shared/names/recent_changes.ts";
 import { compareAsListed } from "../../../shared/access/people/rights.ts";
 import type { FileIndex } from "../names/index/file_index.ts";
 import { trees } from "../names/index/index_tables.ts";
 import { deepFilesKey, type IndexedRecord } from "../names/index/record_facts.ts";
 import { searchWords } from "../names/index/word_search.ts";
 import { isOwnName, pastUnlisted } from "../../../shared/names/own_names.ts";
+import type { SearchWord } from "../../../shared/names/search_words.ts";
 
 /** The results of an index query. `isWhole` is false if some may be missing, as during a build. */
 export interface IndexedList<Item> {
@@ -25,18 +30,18 @@ export interface IndexedReads {
   level(prefix: string, query: LevelQuery): Promise<LevelPage>;
   /** The totals of everything below a prefix. */
   totals(prefix: string): Promise<FolderRow>;
-  /** Lists the newest uploads: either all, or only those made through upload links. */
+  /** Lists a page of the newest uploads. */
   recent(
     prefixes: readonly string[],
-    kind: "uploads" | "link uploads",
-  ): Promise<IndexedList<RecentChange>>;
+    query: RecentQuery,
+  ): Promise<RecentPage<RecentChange> & { readonly isWhole: boolean }>;
   /**
    * Finds up to `limit` folders whose paths contain all the search words. At least one word must be
    * in the last path segment.
    */
   findFolders(
     prefixes: readonly string[],
-    query: { readonly words: readonly string[]; readonly limit: number },
+    query: { readonly words: readonly SearchWord[]; readonly limit: number },
   ): Promise<IndexedList<FolderRow>>;
   /** The nearest pictures before and after a file in its folder. */
   adjacentPictures(name: string): Promise<Record<"previous" | "next", string | undefined>>;
@@ -71,10 +76,14 @@ export function createIndexedReads({ catalog: { index }, assertReadable }: {
         [prefix],
         async (call, isWhole) => marked(await call("readTotals", pastUnlisted(prefix)), isWhole),
       ),
-    recent: (prefixes, kind) =>
-      read(prefixes, async (call, isWhole) => (
-        { items: await call("readRecent", { prefixes, kind }), isWhole }
-      )),
+    recent: (prefixes, query) =>
+      read(prefixes, async (call, isWhole) => {
+        const [isBackfilled, page] = await Promise.all([
+          call("backfill", undefined),
+          call("readRecent", { ...query, prefixes, tree: trees.live }),
+        ]);
+        return { ...page, isWhole: isWhole && isBackfilled };
+      }),
     findFolders: (prefixes, query) =>
       read(prefixes, async (call, isWhole) => {
         const search = { ...query, table: "folders", tree: trees.live } as const;

@@ -17,8 +17,14 @@ import type {
 import type { NameQuery } from "../names/name_search.ts";
 import type { IndexedReads } from "./indexed_reads.ts";
 import type { TrashPlace, TrashRow, TrashSelection } from "../../../shared/files/trash_level.ts";
-import type { RecentChange } from "../../../shared/names/recent_changes.ts";
+import type {
+  RecentChange,
+  RecentPage,
+  RecentQuery,
+} from "../../../shared/names/recent_changes.ts";
 import type { CopyCount } from "../blocks/holders.ts";
+import type { FolderSpace } from "../../../shared/files/space_usage.ts";
+import type { SearchWord } from "../../../shared/names/search_words.ts";
 
 export interface FileInfo extends FileAttributes, VersionLock {
   readonly name: string;
@@ -315,7 +321,12 @@ export interface TrashViews {
   ): Promise<{ readonly files: number; readonly bytes: number }>;
   /** One page of a folder's trash, grouped by subfolder and limited to files below `prefixes`. */
   trashLevel(prefixes: readonly string[], query: TrashLevelQuery): Promise<TrashLevel>;
-  recentDeletions(prefixes: readonly string[], viewer?: Viewer): Promise<readonly RecentChange[]>;
+  recentDeletions(
+    prefixes: readonly string[],
+    query: Viewer & RecentQuery,
+  ): Promise<RecentPage<RecentChange>>;
+  /** What takes the space below a folder, including its trash and earlier versions. */
+  space(folder: string, viewer?: Viewer): Promise<FolderSpace>;
 }
 
 /** One leaf in a file's block map. */
@@ -516,7 +527,7 @@ export interface Pool extends IndexedReads, TrashViews {
       /**
        * Words that the name must contain, in any case and with or without accents. Default: none.
        */
-      readonly words?: readonly string[];
+      readonly words?: readonly SearchWord[];
       /** Whether the list must include all changes that any node confirmed before the request. */
       readonly fresh?: boolean;
       /** Whether to count the copies along each file. */

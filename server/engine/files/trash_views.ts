@@ -15,7 +15,7 @@ import {
   trashRowName,
   trashRows,
 } from "../../../shared/files/trash_level.ts";
-import { newestFirst, RecentChanges } from "../../../shared/names/recent_changes.ts";
+import { joinPages, RecentChanges } from "../../../shared/names/recent_changes.ts";
 import type { IndexCall } from "../names/index/index_build.ts";
 import { trees } from "../names/index/index_tables.ts";
 import { searchWords } from "../names/index/word_search.ts";
@@ -81,7 +81,7 @@ export function createTrashViews(ports: PoolPorts, trashMoves: TrashMoves): Tras
       return isFresh ? level : { ...level, gap: level.gap ?? "stale" };
     },
 
-    async recentDeletions(prefixes, { mayRead } = {}) {
+    async recentDeletions(prefixes, { mayRead, ...query }) {
       await ports.assertReadable();
       return await readIndex(ports, { prefixes, mayRead }, async ({ call, seesAll }) => {
         const filtered = new RecentChanges();
@@ -91,8 +91,20 @@ export function createTrashViews(ports: PoolPorts, trashMoves: TrashMoves): Tras
             if (!name.endsWith("/")) filtered.add({ name, at, by });
           }
         }
-        const query = { prefixes: prefixes.filter(seesAll), kind: "deletions" } as const;
-        return newestFirst([...filtered.result(), ...await call("readRecent", query)]);
+        const scope = { prefixes: prefixes.filter(seesAll), tree: trees.trash };
+        const indexed = await call("readRecent", { ...query, ...scope });
+        return joinPages([indexed, { items: filtered.result(query), next: undefined }]);
+      });
+    },
+
+    async space(folder, { mayRead } = {}) {
+      await ports.assertReadable();
+      return await readIndex(ports, { prefixes: [folder], mayRead }, async (index) => {
+        const isWhole = await index.call("backfill", undefined) && index.isWhole;
+        const space = await index.call("readSpace", folder);
+        // Even the name of a subfolder must stay hidden if it has only another owner's trash.
+        const folders = space.folders.filter(({ name, files }) => files > 0 || index.seesAll(name));
+        return { ...space, folders, isWhole };
       });
     },
   };

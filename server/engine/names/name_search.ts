@@ -13,6 +13,7 @@ import { trees } from "./index/index_tables.ts";
 import { searchWords } from "./index/word_search.ts";
 import { nextTurn } from "../../platform/work/clock.ts";
 import { pastUnlisted } from "../../../shared/names/own_names.ts";
+import { createMatcher, type SearchWord } from "../../../shared/names/search_words.ts";
 
 /** Records that a list reads or decodes in one turn: a thousand would delay all else by 10 ms. */
 export const namesInTurn = 200;
@@ -24,7 +25,7 @@ export interface NameQuery {
   readonly prefix: string;
   /** Restricts the search to these prefixes below `prefix`, which are sorted and disjoint. */
   readonly within?: readonly string[];
-  readonly words: readonly string[];
+  readonly words: readonly SearchWord[];
   readonly after: string | undefined;
   readonly limit: number;
 }
@@ -60,7 +61,7 @@ export async function findNames(
   query: NameQuery & Partial<Search>,
 ): Promise<FoundNames> {
   const { within, after, limit, skips = () => false } = query;
-  const words = query.words.map(foldName).filter((word) => word !== "");
+  const words = query.words.filter((word) => typeof word !== "string" || foldName(word) !== "");
   const search = { ...query, words, skips };
   const indexed = words.length > 0 && await searchIndex(catalog, search);
   if (indexed) return indexed;
@@ -126,6 +127,7 @@ async function searchCatalog(
   { prefix, words, after, limit, hidden, skips }: Search,
 ): Promise<FoundNames> {
   const found: ListedName[] = [];
+  const matches = createMatcher(words);
   let last = after && pastUnlisted(after);
   for (let looked = 0; looked < searchNamesMax; looked += searchNamesAtOnce) {
     const names = await catalog.whenCached(() =>
@@ -138,8 +140,7 @@ async function searchCatalog(
     );
     for (const name of names) {
       last = name;
-      const text = foldName(name);
-      if (!words.every((word) => text.includes(word))) continue;
+      if (!matches(name)) continue;
       found.push(...listedNames(catalog, [name]).filter((entry) => !skips(entry)));
       if (found.length === limit) return { entries: found, next: name };
     }

@@ -95,6 +95,12 @@ export const nodeCalls = {
       localUrl: text,
     }),
   },
+  /** The size of the blocks that await deletion, and when the last is due; 0 if there are none. */
+  "blocks.unused": {
+    isRead: true,
+    input: nothing,
+    output: v.object({ bytes: number, isEstimate: flag, dueAt: number }),
+  },
   "restart.state": {
     isRead: true,
     input: nothing,

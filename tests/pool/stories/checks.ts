@@ -10,6 +10,7 @@ import { filePath, queryOf, Violation } from "./step.ts";
 import { bucketLines, contentsIn, earlierOf, type Survey, surveySettings } from "./survey.ts";
 import { Visitor } from "./visitor.ts";
 import { labelsOf } from "./write_steps.ts";
+import { spaceFigures } from "../../http/space_figures.ts";
 
 /** A pool and what it should be. `names` are the files that get a close look. */
 export interface Scene {
@@ -69,7 +70,7 @@ export async function checkFiles({ admin, model, survey, names }: Scene): Promis
 
 /**
  * Checks the file index for one changed file: its top-level folder must have the model's file
- * count, and a search must find the file.
+ * count and size, and a search must find the file.
  */
 export async function checkIndex({ admin: { admin }, model, names }: Scene): Promise<void> {
   const files = [...filesBelow(model).keys()];
@@ -81,6 +82,13 @@ export async function checkIndex({ admin: { admin }, model, names }: Scene): Pro
   const fail = (text: string) => new Violation("result", text, admin.lines);
   admin.stage.judgments.count("result: the index matches");
   if (counted !== expected) throw fail(`${top} counts ${counted} files instead of ${expected}`);
+  const bytes = [...filesBelow(model)].filter(([one]) => one.startsWith(top))
+    .reduce((sum, [, { size }]) => sum + size, 0);
+  const { text } = await admin.api("GET", `/ui/space${queryOf({ folder: top })}`);
+  const [shown] = spaceFigures(text)["Files"] ?? [];
+  if (shown !== bytes) {
+    throw fail(`the Space page of ${top} has ${shown} bytes instead of ${bytes}`);
+  }
   const query = { words: [...name].slice(-12).join(""), limit: "1000", copies: "0" };
   const { items } = await admin.get(`/api/files${queryOf(query)}`);
   if (!items.some((row: { name: string }) => row.name === name)) {

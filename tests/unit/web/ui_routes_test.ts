@@ -24,6 +24,7 @@ const pages = [
   "/ui/sets",
   "/ui/keys",
   "/ui/recent",
+  "/ui/space",
   "/ui/links",
   "/ui/people",
   "/ui/computers",

@@ -13,6 +13,7 @@ const pages = [
   { page: "overview", href: "/", name: "Overview", group: "Overview" },
   { page: "files", href: "/ui/files", name: "Files", group: "Files" },
   { page: "links", href: "/ui/links", name: "Links", group: "Files" },
+  { page: "space", href: "/ui/space", name: "Space", group: "Files" },
   { page: "buckets", href: "/ui/buckets", name: "Buckets", group: "Files" },
   { page: "access", href: "/ui/access", name: "S3", group: "Files" },
   { page: "people", href: "/ui/people", name: "People", group: "People" },
@@ -108,7 +109,7 @@ export function placesOf({ canSeed, user }: FrameView): readonly Place[] {
   ];
   return [
     ...own.map((place) => ({ ...place, group: place.name })),
-    ...only("account", "computers", "devices", "tab").map((place) => ({
+    ...only("account", "space", "computers", "devices", "tab").map((place) => ({
       ...place,
       group: "Account",
     })),
@@ -137,7 +138,8 @@ const htmxConfig = JSON.stringify({
   // A poll must not close the details that the visitor has opened. The first entry is the default.
   morphIgnore: ["data-htmx-powered", "open"],
   defaultTimeout: 15_000,
-  noSwap: [204, 304, 400, 401, 403, 404, 409, 412, 422, 429, 500, 503, 504, 507],
+  // failures.js shows the reason of an error instead.
+  noSwap: [204, 304, "4xx", "5xx"],
 });
 
 /** The whole document. */

@@ -4,7 +4,7 @@
 import { folderOf } from "../../../shared/base/name.ts";
 import { agreeing } from "../../../shared/base/plurals.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { InputField, SearchField } from "../base/fields.tsx";
+import { Checkbox, InputField, SearchField } from "../base/fields.tsx";
 import {
   FileGrid,
   filesHref,
@@ -90,7 +90,9 @@ export function FilesPage(
       )}
       {prefix === home && view.level?.rows !== 0 && (
         <p class="block-s caption">
-          <a href="/ui/devices">Connect a device</a> to sync these files or open them as a drive.
+          <a href="/ui/devices">Connect a device</a>{" "}
+          to sync these files or open them as a drive. See{" "}
+          <a href="/ui/space">what takes your space</a>.
         </p>
       )}
       {view.may.write && <NewSheets folder={folder} />}
@@ -199,21 +201,27 @@ function NewSheets({ folder }: { readonly folder: string }) {
   );
 }
 
-/** The search below a prefix, and the way to the trash. */
+/** The search form, which covers all readable folders by default, and a link to the trash. */
 export function Search({ prefix, query }: Pick<FilesView, "prefix" | "query">) {
   return (
     <search>
-      <form class="tools" action="/ui/files">
-        <SearchField
-          label="Words in the name"
-          name="q"
-          value={query}
-          placeholder={prefix === "" ? "Search all files …" : "Search in this folder …"}
-          maxlength={256}
-        />
-        {prefix !== "" && <input type="hidden" name="prefix" value={prefix} />}
-        <button type="submit" class="btn">Search</button>
-        <a class="btn btn-bare" href="/ui/trash">Trash</a>
+      <form action="/ui/files">
+        <div class="tools">
+          <SearchField
+            label="Words in the name"
+            name="q"
+            value={query}
+            placeholder="Search, e.g. tax *.pdf"
+            maxlength={256}
+          />
+          <button type="submit" class="btn">Search</button>
+          <a class="btn btn-bare" href="/ui/trash">Trash</a>
+        </div>
+        {prefix !== "" && (
+          <Checkbox name="prefix" value={prefix} checked={query !== ""}>
+            Only in this folder
+          </Checkbox>
+        )}
       </form>
     </search>
   );
@@ -358,7 +366,10 @@ function NoFiles({ view }: { readonly view: FilesView }) {
     return (
       <div class="empty">
         <h2>{next === null ? "No results for" : "No results so far for"} “{query}”.</h2>
-        <p>A name must contain every word. Case and accents are ignored.</p>
+        <p>
+          A name must contain every word, and * stands for any text, as in *.pdf. Case and accents
+          are ignored.
+        </p>
         {next !== null && (
           <a class="btn" href={filesHref({ prefix, q: query, cursor: next })}>Continue searching</a>
         )}

@@ -1,9 +1,13 @@
 // "Recent": who has stored or deleted what, in all folders that the visitor can read.
 
 import { parentOf } from "../../../shared/jobs/folders/attachment.ts";
-import type { RecentChange, RecentRename } from "../../../shared/names/recent_changes.ts";
+import type {
+  RecentChange,
+  RecentQuery,
+  RecentRename,
+} from "../../../shared/names/recent_changes.ts";
 import { visitorName } from "../../../shared/access/people/account_forms.ts";
-import { Head } from "../base/frame.tsx";
+import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { When } from "../base/picture.tsx";
 import {
   authorText,
@@ -16,10 +20,23 @@ import {
 } from "../base/words.ts";
 import { filesHref } from "./file_list.tsx";
 import { Icon } from "./photo_grid.tsx";
+import { SelectField } from "../base/fields.tsx";
+import { foldersOf } from "../../../shared/files/lineage.ts";
+import { tokenAuthor } from "../../../shared/jobs/undo/authors.ts";
+import { compareNames } from "../../../shared/names/folder_level.ts";
 
 type Change = RecentChange & { readonly isDeletion: boolean };
 
+/** The page's query. The folder "" selects everything that the visitor can read. */
+export type RecentFilter = RecentQuery & { readonly folder: string };
+
 export interface RecentView {
+  readonly filter: RecentFilter;
+  /** The cursor of the next page, if there is one. */
+  readonly next: number | undefined;
+  /** The authors and subfolders that the filter offers. */
+  readonly authors: readonly string[];
+  readonly folders: readonly string[];
   readonly now: number;
   /** The newest first. */
   readonly changes: readonly (Change | RecentRename)[];
@@ -30,17 +47,81 @@ export interface RecentView {
   readonly people: People;
 }
 
+/** The URL of the page, or of its live part. */
+export function recentHref(
+  { folder, by, before, isDetailed }: RecentFilter,
+  path = "/ui/recent",
+): string {
+  const query = new URLSearchParams({
+    ...folder && { folder },
+    ...by && { by },
+    ...before !== undefined && { before: String(before) },
+    ...isDetailed && { details: "1" },
+  });
+  return query.size === 0 ? path : `${path}?${query}`;
+}
+
+/** The whole page. */
+export function RecentPage({ view, frame }: PageProps<RecentView>) {
+  return (
+    <Page view={frame} title="Recent" page="recent">
+      <Head
+        title="Recent"
+        says="Uploads, deletions and renames in the folders that you can access."
+      />
+      <Filters view={view} />
+      <Live part={recentHref(view.filter, "/ui/part/recent")} seconds={30}>
+        <RecentPart view={view} />
+      </Live>
+    </Page>
+  );
+}
+
+function Filters({ view }: { readonly view: RecentView }) {
+  const { folder, by } = view.filter;
+  const changed = view.changes.map((change) => "to" in change ? change.current : change.folder);
+  const folders = new Set([...foldersOf(folder), ...view.folders, ...changed]);
+  folders.delete("");
+  const choices = (values: Iterable<string>, label: (value: string) => string) =>
+    [...values].map((value) => [value, label(value)] as const)
+      .sort(([, one], [, other]) => compareNames(one, other));
+  return (
+    <form class="tools filters" action="/ui/recent">
+      <SelectField
+        label="Person"
+        name="by"
+        value={by}
+        options={[["", "Everyone"], ...choices(view.authors, (name) => authorLabel(name, view))]}
+      />
+      <SelectField
+        label="Folder"
+        name="folder"
+        value={folder}
+        options={[["", "All folders"], ...choices(folders, (name) => placeName(name, view))]}
+      />
+      <button type="submit" class="btn">Filter</button>
+    </form>
+  );
+}
+
+function authorLabel(name: string, { user, people }: RecentView): string {
+  if (name === visitorName) return "Visitors with an upload link";
+  if (name === tokenAuthor) return "Admin token or automatic";
+  // The start of its ID distinguishes one program's key from another's.
+  if (name.startsWith("key ")) return `A program (${name.slice(0, 12)})`;
+  return name === user ? "You" : authorText(name, people);
+}
+
 /** The part that a poll replaces. */
 export function RecentPart({ view }: { readonly view: RecentView }) {
-  const { changes, isWhole, now } = view;
-  const says = !isWhole
-    ? indexingWords
-    : changes.length === 0
-    ? "Nothing has been stored yet. What you and others add or change appears here."
-    : "Recent uploads, deletions and renames in all folders that you can access.";
+  const { changes, isWhole, now, filter, next } = view;
+  const emptyText = filter.folder || filter.by || filter.before !== undefined
+    ? "No changes were found."
+    : "Nothing has been stored yet. What you and others add or change appears here.";
   return (
     <>
-      <Head title="Recent" says={says} />
+      {!isWhole && <p class="block-end" role="status">{indexingWords}</p>}
+      {isWhole && changes.length === 0 && next === undefined && <p>{emptyText}</p>}
       <ul class="changes">
         {changes.map((change) => (
           <li>
@@ -52,6 +133,14 @@ export function RecentPart({ view }: { readonly view: RecentView }) {
           </li>
         ))}
       </ul>
+      <div class="acts block-s">
+        {filter.before !== undefined && (
+          <a class="btn" href={recentHref({ ...filter, before: undefined })}>Newest changes</a>
+        )}
+        {next !== undefined && (
+          <a class="btn" rel="next" href={recentHref({ ...filter, before: next })}>Older changes</a>
+        )}
+      </div>
     </>
   );
 }
@@ -65,6 +154,10 @@ function Line({ change, view }: { readonly change: Change; readonly view: Recent
   const list = filesHref({ prefix: folder, order: "changed" });
   const trash = `/ui/trash?${new URLSearchParams({ prefix: folder })}`;
   const place = placeName(folder, view);
+  const details = { folder, by: change.by ?? tokenAuthor, before: change.at + 1, isDetailed: true };
+  const isExpandable = change.hasSubfolders &&
+    !(view.filter.isDetailed && view.filter.folder === folder);
+  const others = isExpandable ? recentHref(details) : list;
   return (
     <p>
       <b>{who}</b> {deed} {latest.map(({ name }, at) => (
@@ -76,7 +169,7 @@ function Line({ change, view }: { readonly change: Change; readonly view: Recent
       {files > latest.length && (
         <>
           {latest.length > 0 && " and "}
-          <a href={isDeletion ? trash : list}>
+          <a href={isDeletion ? trash : others}>
             {counted(files - latest.length, latest.length > 0 ? "more file" : "file")}
           </a>
         </>

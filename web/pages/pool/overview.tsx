@@ -269,7 +269,7 @@ function CapacityFact({ view, gain }: Pick<Overview, "view" | "gain">) {
           ? `${formatSize(room.free)} free, with ${
             formWords({ need: room.need, replicas: room.copies })
           }.${limit}`
-          : "Nothing can be stored now."}
+          : "Nothing can be stored now."} <a href="/ui/space">What takes the space?</a>
       </p>
       {gain !== undefined && <CodeHint gain={gain} />}
     </Fact>

@@ -14,7 +14,11 @@ import {
   type PageName,
   type PageProps,
 } from "../../../../web/pages/base/frame.tsx";
-import { countUnseenUploads, unseenShares } from "../../../engine/access/people/user_activity.ts";
+import {
+  countUnseenUploads,
+  linkUploads,
+  unseenShares,
+} from "../../../engine/access/people/user_activity.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import { httpsOffer } from "../../app/shared_urls.ts";
@@ -100,7 +104,7 @@ export async function frameFor({ services, views }: Ui, request: Request): Promi
   };
   if (!frame.user?.isMember) return frame;
   const countUploads = async () =>
-    await countUnseenUploads(services, (await services.pool.recent([""], "link uploads")).items);
+    await countUnseenUploads(services, (await services.pool.recent([""], linkUploads)).items);
   const [shares, recent = 0] = await Promise.all([
     unlessRefused(unseenShares(services)),
     within(unlessRefused(countUploads()), countMsMax),
@@ -123,7 +127,10 @@ export function refusalText(error: unknown): string {
 export function failure(ui: Ui, request: Request, error: SkyringError): Response {
   const status = statusOf(error.code);
   const isNode = new URL(request.url).pathname.startsWith("/ui/node");
-  const advice = status === 404
+  const needsUser = error.data["needs"] === "user";
+  const advice = needsUser
+    ? "Create a user for yourself, with the admin role if you like, and log in as that user."
+    : status === 404
     ? isNode
       ? "The node may have left the pool. The Nodes page lists the current nodes."
       : "The file or folder may have been renamed or deleted. Look for it in the list of files."
@@ -132,7 +139,13 @@ export function failure(ui: Ui, request: Request, error: SkyringError): Response
     : error.retriable || status === 429 || status >= 503
     ? "Try again in a few seconds. The pool may be busy with repairs, or full."
     : "Go back, change your input, and try again.";
-  const html = FailurePage({ frame: ui.views.frame(request), message: error.message, advice });
+  const next = needsUser ? { href: "/ui/people", label: "Create a user" } : undefined;
+  const html = FailurePage({
+    frame: ui.views.frame(request),
+    message: error.message,
+    advice,
+    next,
+  });
   return uiResponse(String(html), { request, status });
 }
 

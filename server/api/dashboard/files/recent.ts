@@ -1,36 +1,86 @@
 // The "Recent" page. It is derived from the current files, the trash and the rename records, so it
 // needs no log of its own.
 
-import { newestFirst } from "../../../../shared/names/recent_changes.ts";
-import { RecentPart, type RecentView } from "../../../../web/pages/files/recent.tsx";
-import { markUploadsSeen } from "../../../engine/access/people/user_activity.ts";
+import { visitorName } from "../../../../shared/access/people/account_forms.ts";
+import { tokenAuthor } from "../../../../shared/jobs/undo/authors.ts";
+import { joinHours, joinPages, newestFirst } from "../../../../shared/names/recent_changes.ts";
+import {
+  type RecentFilter,
+  RecentPage,
+  RecentPart,
+  type RecentView,
+} from "../../../../web/pages/files/recent.tsx";
+import { linkUploads, markUploadsSeen } from "../../../engine/access/people/user_activity.ts";
+import { viewSharing } from "../../../engine/team/shares/sharing.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { routeLivePart, type Ui, unlessRefused } from "../base/page_routes.ts";
+import { queryInteger } from "../../http/requests.ts";
+import { checkedFolder } from "../../rest/folders.ts";
+import { routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
 import { visitorOf } from "../views/file_views.ts";
+
+/** The filter offers this many subfolders, besides those of the changes on the page. */
+const folderChoicesMax = 100;
 
 /** Adds the page, and its live part. */
 export function routeRecentPage(app: App, ui: Ui): void {
-  const read = () => recentView(ui.services);
-  routeLivePart(app, ui, {
+  routeLive(app, ui, {
     path: "recent",
-    title: "Recent",
-    seconds: 30,
     access: "member",
-    read,
+    read: (request) => recentView(ui.services, new URL(request.url).searchParams),
+    Page: RecentPage,
     Part: RecentPart,
   });
 }
 
-async function recentView(services: Services): Promise<RecentView> {
+function parseFilter(query: URLSearchParams): RecentFilter {
+  const folder = query.get("folder");
+  const before = query.get("before");
+  return {
+    folder: folder ? checkedFolder(folder.endsWith("/") ? folder : `${folder}/`) : "",
+    by: query.get("by") || undefined,
+    before: before ? queryInteger(before, { name: "before", min: 0, max: 1e15 }) : undefined,
+    isDetailed: query.has("details"),
+  };
+}
+
+async function recentView(services: Services, fields: URLSearchParams): Promise<RecentView> {
   const { pool, caller } = services;
-  const { items: recent, isWhole } = await pool.recent([""], "uploads");
-  await unlessRefused(markUploadsSeen(services, recent));
-  const deletions = await pool.recentDeletions([""]);
-  const changes = newestFirst<RecentView["changes"][number]>([
-    ...await services.undoFor(caller).recentRenames(),
-    ...recent.map((change) => ({ ...change, isDeletion: false })),
-    ...deletions.map((change) => ({ ...change, isDeletion: true })),
+  const filter = parseFilter(fields);
+  const { folder, by, before } = filter;
+  const query = { ...filter, by: by === tokenAuthor ? "" : by };
+  const uploads = await pool.recent([folder], query);
+  if (folder === "" && before === undefined && (by ?? visitorName) === visitorName) {
+    await unlessRefused(markUploadsSeen(services, (await pool.recent([""], linkUploads)).items));
+  }
+  const deletions = await pool.recentDeletions([folder], query);
+  const renames = await services.undoFor(caller).recentRenames(folder, query);
+  const { items, next } = joinPages<RecentView["changes"][number]>([
+    renames,
+    { ...uploads, items: uploads.items.map((one) => ({ ...one, isDeletion: false })) },
+    { ...deletions, items: deletions.items.map((one) => ({ ...one, isDeletion: true })) },
   ]);
-  return { now: services.now(), changes, isWhole, user: caller.name, ...await visitorOf(services) };
+  const { users } = await viewSharing(services);
+  const authors = [
+    ...users.map(({ name }) => name),
+    ...items.map((change) => change.by ?? tokenAuthor),
+    caller.name,
+    by,
+  ];
+  const changes = filter.isDetailed ? items : [
+    ...items.filter((change) => "to" in change),
+    ...joinHours(items.filter((change) => "folder" in change)),
+  ];
+  return {
+    now: services.now(),
+    filter,
+    changes: newestFirst(changes),
+    next,
+    authors: [...new Set(authors)].filter((name) => name !== undefined),
+    folders: (await pool.level(folder, { limit: folderChoicesMax })).folders
+      .map(({ prefix }) => prefix),
+    isWhole: uploads.isWhole,
+    user: caller.name,
+    ...await visitorOf(services),
+  };
 }

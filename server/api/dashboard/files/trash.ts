@@ -26,6 +26,7 @@ import { picksBytesMax, stillPausedWords } from "./picked.ts";
 import { askToConfirm, runOrShowJob } from "./jobs.ts";
 import { trashTotals } from "../views/trash_totals.ts";
 import { currentFolder } from "./file_pages.ts";
+import { parseWildcards } from "../../../../shared/names/search_words.ts";
 
 interface TrashForm {
   readonly isRestore: boolean;
@@ -85,7 +86,12 @@ async function trashView(services: Services, url: string): Promise<TrashView> {
   const words = wordsOf(url, "q");
   const { caller, pool } = services;
   const visitor = await visitorOf(services);
-  const place = { folder: folderOf(prefix), words, home: visitor.home, limit: pageRows };
+  const place = {
+    folder: folderOf(prefix),
+    words: words.map(parseWildcards),
+    home: visitor.home,
+    limit: pageRows,
+  };
   const asked = queryInteger(query.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });
   const level = await pool.trashLevel([prefix], { ...place, from: asked });
   const from = asked < level.rowCount ? asked : 0;

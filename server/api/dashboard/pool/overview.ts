@@ -18,6 +18,7 @@ import { page, part, routeLivePart, type Ui } from "../base/page_routes.ts";
 import { filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { needsBackupReminder } from "../../../engine/files/own/backup_reports.ts";
 import { watchSpareSpace } from "./spare_space.ts";
+import { parseWildcards } from "../../../../shared/names/search_words.ts";
 
 const foundFilesMax = 12;
 const foundFoldersMax = 5;
@@ -69,14 +70,15 @@ export function routeOverview(app: App, ui: Ui): void {
 
 /** Pages, nodes, folders and files whose names contain every word of the query. */
 async function found({ services, views }: Ui, request: Request): Promise<FoundView> {
-  const words = wordsOf(request.url, "q");
-  const query = words.join(" ");
+  const typed = wordsOf(request.url, "q");
+  const words = typed.map(parseWildcards);
+  const query = typed.join(" ");
   if (query === "") return { query, places: [], files: [] };
   const members = services.caller.role === "admin" ? services.nodes() : [];
   const nodes = members.map((node) => [nodeHref(node, members), node.name] as const);
   const pages = placesOf(views.frame(request)).map(({ href, name }) => [href, name] as const);
   const places = [...pages, ...nodes].filter(([, name]) =>
-    words.every((word) => foldName(name).includes(foldName(word)))
+    typed.every((word) => foldName(name).includes(foldName(word)))
   );
   const files = await services.pool.list({
     prefix: "",

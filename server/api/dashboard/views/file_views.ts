@@ -41,6 +41,7 @@ import { previewKind } from "../../http/previews.ts";
 import { rowOf } from "../../rest/kept_versions.ts";
 import { attachedRowsMax } from "../../../../web/pages/files/attachments.tsx";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
+import { parseWildcards } from "../../../../shared/names/search_words.ts";
 
 /** Blocks in one part of the map: 512 MiB in leaves of 256 KiB. */
 const windowBlocks = 2_000;
@@ -240,7 +241,8 @@ async function roomInQuota({ buckets }: Services, folder: string): Promise<numbe
 }
 
 async function foundPage(pool: Pool, { url }: Request, prefix: string) {
-  const [words, place] = [wordsOf(url, "q"), pageOf(url)];
+  const words = wordsOf(url, "q").map(parseWildcards);
+  const place = pageOf(url);
   const found = await pool.list({ prefix, words, pieces: true, ...place });
   const isFile = found.items.map(({ name }) => !name.endsWith("/")); // the others mark folders
   const page = {

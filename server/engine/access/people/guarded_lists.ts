@@ -92,7 +92,7 @@ function guardedIndex(pool: Pool, { below, lists }: {
       return await level(pool, { ...query, above: prefix }, await below(prefix));
     },
     totals: async (prefix) => await sumOf(pool, prefix, await below(prefix)),
-    recent: async (prefixes, kind) => await pool.recent(await allowed(prefixes), kind),
+    recent: async (prefixes, query) => await pool.recent(await allowed(prefixes), query),
     findFolders: async (prefixes, query) => await pool.findFolders(await allowed(prefixes), query),
     async adjacentPictures(name) {
       const isListed = lists(name.replace(/[^/]*$/, ""));
@@ -108,7 +108,13 @@ function guardedIndex(pool: Pool, { below, lists }: {
       return totalOf(await Promise.all(folders.map((one) => pool.trashSize(one, options))));
     },
     trashLevel: async (prefixes, query) => await pool.trashLevel(await allowed(prefixes), query),
-    recentDeletions: async (prefixes) => await pool.recentDeletions(await allowed(prefixes)),
+    recentDeletions: async (prefixes, query) =>
+      await pool.recentDeletions(await allowed(prefixes), query),
+    async space(folder) {
+      if (lists(folder)) return await pool.space(folder);
+      const text = `Cannot measure ${folder || "the pool"}: you do not have access to all of it`;
+      throw new SkyringError("forbidden", text, { data: { name: folder } });
+    },
   };
 }
 

@@ -117,7 +117,8 @@ function signed(pool: Pool, caller: Caller): Pool {
     deleted: (query) => pool.deleted({ ...query, mayRead }),
     trashSize: (prefix, options) => pool.trashSize(prefix, { ...options, mayRead }),
     trashLevel: (prefixes, query) => pool.trashLevel(prefixes, { ...query, mayRead }),
-    recentDeletions: (prefixes) => pool.recentDeletions(prefixes, { mayRead }),
+    recentDeletions: (prefixes, query) => pool.recentDeletions(prefixes, { ...query, mayRead }),
+    space: (folder) => pool.space(folder, { mayRead }),
     push: (body, options) => pool.push(body, sign(options)),
     copy: (source, options) => pool.copy(source, sign(options)),
     rename: (from, options) => pool.rename(from, sign(options)),
@@ -185,6 +186,7 @@ function guardedReads(pool: Pool, { caller, content }: Guard): Reads {
     trashSize: pool.trashSize,
     trashLevel: pool.trashLevel,
     recentDeletions: pool.recentDeletions,
+    space: pool.space,
     moveTrash: pool.moveTrash,
     followRenames: pool.followRenames,
     async openCid(cid, signal, check) {

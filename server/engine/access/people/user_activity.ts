@@ -2,7 +2,11 @@
 
 import type * as v from "valibot";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
-import { changeKey, type RecentChange } from "../../../../shared/names/recent_changes.ts";
+import {
+  changeKey,
+  type RecentChange,
+  type RecentQuery,
+} from "../../../../shared/names/recent_changes.ts";
 import { visitorName } from "../../../../shared/access/people/account_forms.ts";
 import { type Caller, owns } from "../../../../shared/access/people/rights.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
@@ -16,6 +20,9 @@ interface ActivityPorts {
 }
 
 type RecordPorts = Pick<ActivityPorts, "own"> & { readonly caller: Pick<Caller, "id"> };
+
+/** Selects the uploads through links. Detailed changes keep their keys as more files arrive. */
+export const linkUploads: RecentQuery = { by: visitorName, isDetailed: true };
 
 /** The caller's record as this node has it. It is empty for a caller who is not a user. */
 export async function readActivity({ own, caller: { id } }: RecordPorts): Promise<Activity> {

@@ -50,8 +50,8 @@ export function assertSelfOrAdmin(caller: Caller, name: string, access?: Grant["
 /** The caller's user name. @throws {SkyringError} for the admin token or a restricted key */
 export function accountNameOf(caller: Caller): string {
   if (caller.name === undefined) {
-    const text = "Cannot open an account: the admin token does not belong to a user";
-    throw new SkyringError("bad_request", text);
+    const text = "This needs a user account, but you are logged in with the admin token";
+    throw new SkyringError("bad_request", text, { data: { needs: "user" } });
   }
   assertSelfOrAdmin(caller, caller.name);
   return caller.name;

@@ -19,8 +19,8 @@ const removedAtOnce = 16;
 const openedAtOnce = 16;
 const hourMs = 3_600_000;
 /**
- * An upload without a new part for so long is deleted. People cannot see those of the HTTP API,
- * which take from their quota, so these go sooner. `ended` is for receipts and late parts.
+ * An upload without a new part for so long is deleted. Those of the HTTP API use up a person's
+ * quota, so they are deleted sooner. `ended` is for receipts and late parts.
  */
 const idleMsMax = { s3: 7 * 24 * hourMs, http: 24 * hourMs, ended: hourMs } as const;
 /** In the first record of an upload: the key that it is for, its terms, or else its receipt. */
@@ -181,17 +181,46 @@ export async function dropUploadsTo(own: OwnRecords, bucket: string): Promise<vo
 
 /** Deletes the uploads that nobody continues. @param now ms since the epoch */
 export async function dropIdleUploads(own: OwnRecords, now: number): Promise<void> {
-  for await (const bucket of foldersIn(own, ownFolders.uploads)) {
-    for await (const { prefix: place, first } of foldersIn(own, bucket.prefix)) {
-      const upload = uploadOf(first);
-      const kind = upload === undefined ? "ended" : upload.terms === undefined ? "s3" : "http";
-      const isIdle = ({ modifiedAt }: FileInfo) => now - modifiedAt > idleMsMax[kind];
-      // Only an old upload can be idle: the parts of others are not read.
-      const isOld = isIdle(first) &&
-        (await recordsOf(own, { place }, { fresh: true })).every(isIdle);
-      if (isOld) await dropUpload(own, { place });
-    }
+  for await (const { prefix } of foldersIn(own, ownFolders.uploads)) {
+    await dropIdleIn(own, { prefix, now, limits: idleMsMax });
   }
+}
+
+/**
+ * Deletes the uploads to one bucket, or to all, that have received no part for an hour.
+ * @returns the number of unfinished uploads that remain
+ */
+export async function discardStalledUploads(
+  own: OwnRecords,
+  { bucket, now }: { readonly bucket: string | undefined; readonly now: number },
+): Promise<number> {
+  const limits = { ...idleMsMax, s3: hourMs, http: hourMs };
+  if (bucket !== undefined) return await dropIdleIn(own, { prefix: folderOf(bucket), now, limits });
+  let remaining = 0;
+  for await (const { prefix } of foldersIn(own, ownFolders.uploads)) {
+    remaining += await dropIdleIn(own, { prefix, now, limits });
+  }
+  return remaining;
+}
+
+/** Deletes the idle uploads of one bucket. @returns the number of unfinished ones that remain */
+async function dropIdleIn(own: OwnRecords, { prefix, now, limits }: {
+  readonly prefix: string;
+  readonly now: number;
+  readonly limits: Readonly<Record<keyof typeof idleMsMax, number>>;
+}): Promise<number> {
+  let remaining = 0;
+  for await (const { prefix: place, first } of foldersIn(own, prefix)) {
+    const upload = uploadOf(first);
+    const kind = upload === undefined ? "ended" : upload.terms === undefined ? "s3" : "http";
+    const isIdle = ({ modifiedAt }: FileInfo) => now - modifiedAt > limits[kind];
+    // Only an old upload can be idle: the parts of others are not read.
+    const isOld = isIdle(first) &&
+      (await recordsOf(own, { place }, { fresh: true })).every(isIdle);
+    if (isOld) await dropUpload(own, { place });
+    else if (upload !== undefined) remaining++;
+  }
+  return remaining;
 }
 
 async function writeFirst(

@@ -110,9 +110,9 @@ export class RecordIndex<Value> {
     return this.#range({ key, id: fromId }, (found) => found === key);
   }
 
-  /** The records with a key that starts with `prefix`, once for each such key. */
-  below(prefix: string): Generator<OwnRecord<Value>> {
-    return this.#range({ key: prefix, id: "" }, (found) => found.startsWith(prefix));
+  /** The records with a key that starts with `prefix`, once for each key from `fromKey`. */
+  below(prefix: string, fromKey = prefix): Generator<OwnRecord<Value>> {
+    return this.#range({ key: fromKey, id: "" }, (found) => found.startsWith(prefix));
   }
 
   /** Yields the records keyed by an ancestor folder of `path`, including the root folder "". */

@@ -8,7 +8,12 @@ import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { foldersOf, inTimeOrder, type Lineage } from "../../../../shared/files/lineage.ts";
 import { parentOf } from "../../../../shared/jobs/folders/attachment.ts";
 import type { TrackedFolder } from "../../../../shared/jobs/folders/tracked_folder.ts";
-import { changesMax, type RecentRename } from "../../../../shared/names/recent_changes.ts";
+import {
+  joinPages,
+  type RecentPage,
+  type RecentQuery,
+  type RecentRename,
+} from "../../../../shared/names/recent_changes.ts";
 import { allowedBelow, type Caller, may } from "../../../../shared/access/people/rights.ts";
 import { isFolder, type NamePorts } from "../bulk/work.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
@@ -61,26 +66,39 @@ export async function trackFolder(
   return { folder, since: (lineage.departureTimes(folder)[0] ?? 0) + 1 };
 }
 
-/** The latest renames of folders that still exist and that the caller can read, newest first. */
-export async function recentRenames(ports: Ports, caller: Caller): Promise<RecentRename[]> {
+/** A page of the renames into a folder whose targets still exist and are readable to the caller. */
+export async function recentRenames(
+  ports: Ports,
+  { caller, folder, ...query }: RecentQuery & { readonly caller: Caller; readonly folder: string },
+): Promise<RecentPage<RecentRename>> {
   const lineage = await ports.renames.lineage();
   const mayRead = (name: string) => may(caller, "read", name);
-  const folders = allowedBelow(caller, { action: "read", prefix: "" }).map((prefix) =>
+  const folders = allowedBelow(caller, { action: "read", prefix: folder }).map((prefix) =>
     foldersOf(prefix).at(-1) ?? ""
   );
-  const moves = (await newestRenames(ports.own, { folders, limit: changesMax }))
-    .filter(({ to, movedAt }) => mayRead(to) && movedAt > ports.now() - tombstoneAgeMs);
+  const { items, next = 0 } = joinPages(
+    await Promise.all(
+      [...new Set(folders)].map((one) => newestRenames(ports.own, { ...query, folder: one })),
+    ),
+  );
+  const cutoff = ports.now() - tombstoneAgeMs;
+  const moves = items.filter(({ to, movedAt }) => mayRead(to) && movedAt > cutoff);
   const renames: RecentRename[] = [];
-  for (
-    const { from, to, movedAt: at, by } of inTimeOrder(moves).slice(-changesMax).reverse()
-  ) {
+  for (const { from, to, movedAt: at, by } of inTimeOrder(moves).toReversed()) {
     const current = lineage.currentName(to, at + 1);
     if (!mayRead(current) || !await ports.own.facts.existsLocally(current, { isSure: false })) {
       continue;
     }
-    renames.push({ from: mayRead(parentOf(from)) ? from : undefined, to, current, by, at });
+    renames.push({
+      from: mayRead(parentOf(from)) ? from : undefined,
+      to,
+      current,
+      by,
+      at,
+      pageAt: at,
+    });
   }
-  return renames;
+  return { items: renames, next: next > cutoff ? next : undefined };
 }
 
 async function followFolder(

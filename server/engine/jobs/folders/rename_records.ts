@@ -29,6 +29,12 @@ import {
   sortedById,
 } from "../../files/own/record_index.ts";
 import type { PoolPorts, RenameRules } from "../../files/pool_ports.ts";
+import {
+  changesMax,
+  isSelected,
+  type RecentPage,
+  type RecentQuery,
+} from "../../../../shared/names/recent_changes.ts";
 
 const shape = v.object({
   from: v.string(),
@@ -182,16 +188,32 @@ export async function allRenames(own: OwnRecords, { fresh = false } = {}): Promi
   return lineageOf(await own.index(renameRecords, { fresh }), 0);
 }
 
-/** For each folder, returns at least the `limit` newest renames into it. The result is unsorted. */
+/** Returns a page of the renames into a folder. */
 export async function newestRenames(
   own: OwnRecords,
-  { folders, limit }: { readonly folders: readonly string[]; readonly limit: number },
-): Promise<FolderMove[]> {
+  { folder, ...query }: RecentQuery & { readonly folder: string },
+): Promise<RecentPage<FolderMove & { readonly pageAt: number }>> {
   const index = await own.index(renameRecords);
-  return sortedById(
-    folders.flatMap((folder) => [...index.below(`${recentKey}${folder}\0`).take(limit)]),
-  )
-    .flatMap(({ value }) => movesIn(value).map((move) => ({ ...move, from: value.from })));
+  const key = recentKeyOf(query.by);
+  const prefix = `${key}${folder}\0`;
+  const start = query.before === undefined ? prefix : key + timeKey(folder, query.before - 1);
+  const found = [...index.below(prefix, start).take(changesMax + 1)];
+  const movesOf = (records: typeof found) =>
+    sortedById(records)
+      .flatMap(({ value }) =>
+        movesIn(value).map((move) => ({ ...move, from: value.from, pageAt: move.movedAt }))
+      )
+      .filter(({ to, by, pageAt: at }) => to.startsWith(folder) && isSelected({ by, at }, query))
+      .sort((one, other) => other.pageAt - one.pageAt);
+  if (found.length <= changesMax) return { items: movesOf(found), next: undefined };
+  const next = movesOf(found)[changesMax - 1]?.pageAt ?? 0;
+  const withTies = movesOf([...found, ...index.at(key + timeKey(folder, next))]);
+  return { items: withTies.filter(({ pageAt }) => pageAt >= next), next };
+}
+
+/** The prefix of the index keys for one author's renames, or for everyone's. */
+function recentKeyOf(author: string | undefined): string {
+  return author === undefined ? recentKey : `/by/${author}\0`;
 }
 
 /** A search below `opaqueFolder` finds only the renames into it, and skips those within it. */
@@ -266,9 +288,9 @@ function keysOf(record: RenameRecord): string[] {
     record.to,
     ...ancestors.map((folder) => latestKey + timeKey(folder, latest)),
     ...moves.map(({ to }) => targetKey + to),
-    ...moves.flatMap(({ to, movedAt }) =>
+    ...moves.flatMap(({ to, movedAt, by = "" }) =>
       ["", ...foldersOf(to)].flatMap((folder) => [
-        recentKey + timeKey(folder, movedAt),
+        ...[undefined, by].map((author) => recentKeyOf(author) + timeKey(folder, movedAt)),
         ...record.from.startsWith(folder) ? [] : [arrivalKey + folder],
       ])
     ),

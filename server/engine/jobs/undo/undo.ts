@@ -12,7 +12,11 @@ import { isHeld } from "../../../../shared/files/held_versions.ts";
 import { mayPurge, type PurgeState } from "../../../../shared/files/purge_rights.ts";
 import { isOwnName, ownNameRefused } from "../../../../shared/names/own_names.ts";
 import type { TrackedFolder } from "../../../../shared/jobs/folders/tracked_folder.ts";
-import type { RecentRename } from "../../../../shared/names/recent_changes.ts";
+import type {
+  RecentPage,
+  RecentQuery,
+  RecentRename,
+} from "../../../../shared/names/recent_changes.ts";
 import { allowedBelow, type Caller, may, sees } from "../../../../shared/access/people/rights.ts";
 import { credentialOf, tokenAuthor } from "../../../../shared/jobs/undo/authors.ts";
 import {
@@ -105,7 +109,7 @@ export interface Undo {
   /** Where a renamed file or folder is now, if the caller may read it there. */
   findNewName(name: string): Promise<string | undefined>;
   trackFolder(folder: TrackedFolder): Promise<TrackedFolder>;
-  recentRenames(): Promise<RecentRename[]>;
+  recentRenames(folder: string, query: RecentQuery): Promise<RecentPage<RecentRename>>;
   /**
    * Finds a folder's largest bursts of changes. `from` is the start of the retention period. In a
    * busy folder, the search covers only the last few days, but always includes the time `backTo`.
@@ -176,7 +180,7 @@ export function createUndo(options: UndoOptions): UndoFor {
 
     findNewName: (name) => findNewName(options, caller, name),
     trackFolder: (folder) => trackFolder(options, caller, folder),
-    recentRenames: () => recentRenames(options, caller),
+    recentRenames: (folder, query) => recentRenames(options, { ...query, caller, folder }),
     async marks(folder, signal, backTo = Infinity) {
       const from = Math.max(options.retention.cutoff(now()), now() - tombstoneAgeMs);
       const prefixes = listable(caller, folder);

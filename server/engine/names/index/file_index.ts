@@ -37,10 +37,14 @@ interface Session {
   opened: Promise<void>;
   /** The build that updates the index; undefined if the index already matched the catalog. */
   build: IndexBuild | undefined;
+  /** Whether the rollups are known to be complete (rollups.ts). */
+  isBackfilled?: boolean;
 }
 
 const batchChanges = 1_000;
 const commitDelayMs = 5_000;
+/** Paces the backfill of the rollups, so that it uses a small share of one core. */
+const backfillBatchesPerCommit = 40;
 /**
  * The limit on changes queued for the index worker. Beyond it, the queue is dropped, and the index
  * catches up by comparing itself with the catalog.
@@ -199,7 +203,8 @@ export class FileIndex {
     return this.#checking ??= this.readComplete([""], async (call) => {
       const comparison = new IndexBuild(this.#source, call);
       await comparison.cover("", Infinity);
-      const inconsistency = await findInconsistency((slice) => call("checkSlice", slice));
+      const inconsistency = await findInconsistency((slice) => call("checkSlice", slice)) ??
+        (await call("backfill", undefined) ? await call("checkRollups", undefined) : undefined);
       if (inconsistency !== undefined) this.rebuild();
       this.#generation++;
       const differs = comparison.corrected > 0 ? "some names were outdated" : undefined;
@@ -325,13 +330,18 @@ export class FileIndex {
   /** Commits the index and resumes any build. @returns whether the saved index is up to date */
   async #commitAndBuild(): Promise<boolean> {
     const session = this.#currentSession();
+    await session.opened;
+    for (let batch = 0; batch < backfillBatchesPerCommit && !session.isBackfilled; batch++) {
+      session.isBackfilled = await this.#callIn(session)("backfill", undefined);
+    }
     const { isSaved, isComplete } = await this.#commit(session);
+    const isSettled = isSaved && session.isBackfilled === true;
     const { build } = session;
-    if (build === undefined) return isSaved;
+    if (build === undefined) return isSettled;
     const isNeeded = () => build === session.build && !this.#isClosed;
     // A build that failed or paused continues after the next commit.
     build.runWhile(isNeeded).catch(alreadyReported);
-    return isSaved && isComplete;
+    return isSettled && isComplete;
   }
 
   async #commit(session: Session): Promise<Record<"isSaved" | "isComplete", boolean>> {

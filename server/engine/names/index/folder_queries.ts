@@ -1,4 +1,4 @@
-// Index queries for folder pages: sorted children, totals and recent changes.
+// Index queries for folder pages: sorted children and totals.
 
 import { folderOf } from "../../../../shared/base/name.ts";
 import {
@@ -8,33 +8,11 @@ import {
   type LevelQuery,
   type NamedFile,
 } from "../../../../shared/names/folder_level.ts";
-import {
-  changesMax,
-  namedMax,
-  type RecentChange,
-} from "../../../../shared/names/recent_changes.ts";
-import { visitorName } from "../../../../shared/access/people/account_forms.ts";
 import { isShownPicture } from "../../../../shared/files/file_kind.ts";
-import {
-  type IndexTables,
-  kinds,
-  prefixRange,
-  type StoredFolder,
-  type Tree,
-  trees,
-} from "./index_tables.ts";
+import { type IndexTables, kinds, prefixRange, type StoredFolder, trees } from "./index_tables.ts";
 import { parseAuthor } from "./record_facts.ts";
 
-/** The kinds of change on the "Recent" page. `link uploads` is a subset of `uploads`. */
-export type RecentKind = "uploads" | "link uploads" | "deletions";
-
 type ListedFolder = Pick<StoredFolder, "name" | "files" | "size" | "changed" | "author">;
-type Branch = Pick<StoredFolder, "id" | "stored">;
-
-interface RecentGroup extends Pick<RecentChange, "folder" | "files" | "at"> {
-  readonly parent: number;
-  readonly author: string;
-}
 
 const orders = { name: "sort", size: "size DESC, sort", changed: "changed DESC, sort" } as const;
 /** The search for the next picture gives up after about this many other files. */
@@ -47,7 +25,6 @@ export const folderQueries = {
   readTotals,
   countMarkers,
   readAdjacentPictures,
-  readRecent,
 };
 
 /** One page of the folders and files directly below a prefix. */
@@ -129,68 +106,6 @@ function readAdjacentPictures(
     return undefined;
   };
   return { previous: nearest("< ? ORDER BY sort DESC"), next: nearest("> ? ORDER BY sort") };
-}
-
-/** The newest changes below some prefixes, newest first. */
-function readRecent(
-  tables: IndexTables,
-  { prefixes, kind }: { readonly prefixes: readonly string[]; readonly kind: RecentKind },
-): RecentChange[] {
-  const linkUpload = `SELECT 1 FROM recent INDEXED BY recent_visitors
-    WHERE author = '${visitorName}' AND folder >= ? AND folder < ? LIMIT 1`;
-  const hasLinkUpload = (prefix: string) => tables.get(linkUpload, ...prefixRange(prefix));
-  if (kind === "link uploads" && !prefixes.some(hasLinkUpload)) return [];
-  const tree = kind === "deletions" ? trees.trash : trees.live;
-  const latest = `SELECT name, stored AS at FROM names
-    WHERE parent = ? AND author = ? AND stored <= ? ORDER BY stored DESC LIMIT ?`;
-  return newestGroups(tables, prefixes.flatMap((prefix) => branchesAt(tables, { tree, prefix })))
-    .filter(({ author }) => kind !== "link uploads" || author === visitorName)
-    .map(({ parent, author, folder, files, at }) => ({
-      folder,
-      ...parseAuthor(author),
-      files,
-      at,
-      latest: tables.all(latest, parent, author, at, Math.min(files, namedMax)),
-    }));
-}
-
-/**
- * Finds the folders that a prefix selects: `a/` selects that folder, and `a/b` selects the
- * subfolders of `a/` whose names start with `b`.
- */
-function branchesAt(
-  tables: IndexTables,
-  { tree, prefix }: { readonly tree: Tree; readonly prefix: string },
-): Branch[] {
-  const folder = tables.folder(tree, folderOf(prefix));
-  if (folder === undefined) return [];
-  const sql = `SELECT id, stored FROM folders WHERE parent = ? ${inRange}`;
-  return folder.name === prefix ? [folder] : tables.all(sql, folder.id, ...prefixRange(prefix));
-}
-
-/**
- * Finds the newest `changesMax` groups of changes below `roots` by best-first search. Each folder
- * row has the time of the newest change below it, so older subtrees are never read.
- */
-function newestGroups(tables: IndexTables, roots: readonly Branch[]): RecentGroup[] {
-  const groups = `SELECT parent, author, folder, files, at FROM recent
-    WHERE parent = ? AND at >= ? ORDER BY at DESC LIMIT ${changesMax}`;
-  const children = `SELECT id, stored FROM folders
-    WHERE parent = ? AND stored >= ? ORDER BY stored DESC LIMIT ${changesMax}`;
-  const best: { at: number; id: number; group: RecentGroup | undefined }[] = [];
-  const add = (branches: readonly Branch[], found: readonly RecentGroup[] = []): void => {
-    for (const group of found) best.push({ at: group.at, id: group.parent, group });
-    for (const { id, stored } of branches) best.push({ at: stored, id, group: undefined });
-    best.sort((one, other) => other.at - one.at).splice(changesMax);
-  };
-  add(roots);
-  while (true) {
-    const next = best.find(({ group }) => group === undefined);
-    if (next === undefined) return best.flatMap(({ group }) => group ?? []);
-    const params = [next.id, best[changesMax - 1]?.at ?? 1];
-    best.splice(best.indexOf(next), 1);
-    add(tables.all(children, ...params), tables.all(groups, ...params));
-  }
 }
 
 function folderRowOf({ name, files, size, changed, author }: ListedFolder): FolderRow {

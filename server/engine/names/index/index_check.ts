@@ -75,6 +75,15 @@ export function checkSlice(tables: IndexTables, { table, afterId }: CheckSlice):
   return { error: usage && `the quota usage of ${usage.prefix} is wrong`, isLast };
 }
 
+/** Compares complete rollups with the pool's other totals. @returns a description of an error */
+export function checkRollups(tables: IndexTables): string | undefined {
+  const { size = 0, files = 0 } = tables.folder(trees.live, "") ?? {};
+  const sql = `SELECT 1 WHERE (SELECT total(files) FROM space WHERE name = '') = ?1
+    AND (SELECT total(bytes) FROM forms WHERE category = 'files') = ?1
+    AND (SELECT total(files) FROM activity WHERE parent = 0 AND tree = ${trees.live}) = ?2`;
+  return tables.get(sql, size, files) ? undefined : "the totals of space or changes are wrong";
+}
+
 type NameRow =
   & IndexedRecord
   & Readonly<Record<"id" | "size" | "tree" | "last_expired", number | null>>;

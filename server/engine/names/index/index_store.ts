@@ -12,7 +12,7 @@ import { freeBytes } from "../../../platform/disk/disk_space.ts";
 import { inMemoryBytesMax } from "../../../platform/disk/memory_tables.ts";
 import { failureOf, isFailedWrite } from "../../../platform/disk/sqlite_failure.ts";
 import { folderQueries } from "./folder_queries.ts";
-import { checkSlice } from "./index_check.ts";
+import { checkRollups, checkSlice } from "./index_check.ts";
 import { IndexTables } from "./index_tables.ts";
 import { type Cutoffs, type IndexChange, IndexWriter } from "./index_writer.ts";
 import { nameQueries } from "./name_queries.ts";
@@ -21,6 +21,8 @@ import { timeQueries } from "./time_queries.ts";
 import { trashQueries } from "./trash_queries.ts";
 import { isDiskFull } from "../../../platform/disk/disk_errors.ts";
 import { estimateExpiry } from "./expiry_queries.ts";
+import { readRecent } from "./recent_queries.ts";
+import { readSpace } from "./space_queries.ts";
 
 /** The names from `from` up to, but excluding, `to`. */
 export interface NameRange {
@@ -34,7 +36,9 @@ export interface NameRange {
  */
 export type IndexFault = "query" | "full" | "damaged";
 
+const rollupQueries = { readRecent, readSpace, checkRollups };
 const queries = {
+  ...rollupQueries,
   ...folderQueries,
   ...trashQueries,
   ...nameQueries,
@@ -44,7 +48,7 @@ const queries = {
   readMarks,
 };
 
-type Command = "open" | "apply" | "replaceRange" | "expire" | "commit" | "close";
+type Command = "open" | "apply" | "replaceRange" | "expire" | "backfill" | "commit" | "close";
 
 /** The signatures of the index worker's commands and queries, by name. Each takes one argument. */
 export type IndexOperations =
@@ -66,6 +70,8 @@ const cacheBytes = 24 * MiB;
  * it does not reveal an exhausted disk quota.
  */
 const fullPauseMs = 600_000;
+/** On a full disk, rollups are backfilled in memory if at most this many records are left. */
+const unsavedBackfillMax = 100_000;
 
 /** The index as its worker thread sees it. */
 export class IndexStore {
@@ -76,12 +82,15 @@ export class IndexStore {
   /** Runs one operation. Never throws. */
   handle([operation, argument]: IndexRequest): IndexReply {
     const query = Reflect.get(queries, operation);
+    let isReading = false;
     try {
+      if (operation in rollupQueries) this.#opened().writer.rollups.write();
+      isReading = query !== undefined;
       if (query) return { result: query(this.#opened().tables, argument) };
       return { result: this[operation as Command](argument as never) };
     } catch (thrown) {
       const { kind, message } = failureOf(thrown);
-      if (query && this.#state && kind === "statement") return { fault: "query", message };
+      if (isReading && this.#state && kind === "statement") return { fault: "query", message };
       this.close();
       return { fault: isFull(thrown) ? "full" : "damaged", message };
     }
@@ -115,7 +124,12 @@ export class IndexStore {
       [tables, this.#path] = [new IndexTables(":memory:"), undefined];
       tables.exec(`PRAGMA max_page_count = ${inMemoryBytesMax / (4 * KiB)}`);
     }
-    this.#state = { tables, writer: new IndexWriter(tables) };
+    try {
+      this.#state = { tables, writer: new IndexWriter(tables) };
+    } catch (thrown) {
+      tables.close();
+      throw thrown;
+    }
     this.#adaptToFreeSpace();
     return tables.get<{ fingerprint: string | null }>("SELECT * FROM state")?.fingerprint ?? null;
   }
@@ -142,14 +156,24 @@ export class IndexStore {
     this.#opened().writer.expire(cutoffs);
   }
 
+  /** Advances the backfill of the rollups. @returns whether it is done */
+  backfill(): boolean {
+    const { writer, writer: { rollups } } = this.#opened();
+    if (rollups.backfillId === 0) return true;
+    if (this.#adaptToFreeSpace() || rollups.backfillId <= unsavedBackfillMax) writer.backfill();
+    if (rollups.isWriteDue) rollups.write();
+    return rollups.backfillId === 0;
+  }
+
   /**
    * Saves all changes, unless the disk is nearly full. @returns whether it did
    * @param fingerprint the catalog's current fingerprint; null while the index is incomplete
    */
   commit(fingerprint: string | null): boolean {
-    const { tables } = this.#opened();
+    const { tables, writer } = this.#opened();
     if (!this.#adaptToFreeSpace()) return false;
     tables.run("UPDATE state SET fingerprint = ?1 WHERE fingerprint IS NOT ?1", fingerprint);
+    writer.rollups.seal();
     tables.run("COMMIT"); // exec() would omit the error code that identifies a full quota
     tables.exec("BEGIN");
     return true;

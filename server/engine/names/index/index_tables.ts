@@ -11,6 +11,8 @@
 //   usage      the bytes that count toward each quota
 //   renamed    how many names reference the content of a renamed file, which a quota counts once
 //   *_text     trigrams of names and folders, for search
+//
+// rollups.ts adds further tables.
 
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { foldName, lastSegment } from "../../../../shared/base/name.ts";
@@ -56,7 +58,7 @@ export interface StoredFolder {
   readonly author: string;
   /**
    * When a file below this folder was last uploaded or deleted. Unlike `changed`, it ignores the
-   * modification times that clients supply.
+   * modification times that clients supply. Only 0.8.0 reads it, after a downgrade.
    */
   readonly stored: number;
 }

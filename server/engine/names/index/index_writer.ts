@@ -11,6 +11,7 @@ import { changesOf } from "../../../../shared/jobs/undo/mass_change.ts";
 import { FolderTotals, type OpenFolder } from "./folder_totals.ts";
 import { type IndexTables, searchTextOf, trees } from "./index_tables.ts";
 import { factsOf, type IndexedRecord, type RecordFacts } from "./record_facts.ts";
+import { Rollups } from "./rollups.ts";
 
 /**
  * The expiry cutoffs for the versions of existing files (`live`) and of deleted files (`trash`). A
@@ -32,9 +33,11 @@ interface StoredRecord extends IndexedRecord {
 const selectRecord = "SELECT id, name, mark, stamp, deleted, last_expired, body FROM names";
 const insertRecord = `INSERT INTO names VALUES (${Array(18).fill("?").join()})`;
 const expiredAtOnce = 1_000;
+const backfilledAtOnce = 500;
 
 /** The write path of one index. After an error, its transaction must be discarded. */
 export class IndexWriter {
+  readonly rollups: Rollups;
   readonly #tables: IndexTables;
   readonly #folders: FolderTotals;
   readonly #usage = new Map<string, { bytes: number; spare: number }>();
@@ -43,6 +46,7 @@ export class IndexWriter {
   constructor(tables: IndexTables) {
     this.#tables = tables;
     this.#folders = new FolderTotals(tables);
+    this.rollups = new Rollups(tables);
   }
 
   /** Applies changes in order. @returns how many of them the index did not have */
@@ -74,6 +78,21 @@ export class IndexWriter {
       if (due.length === 0) return;
       for (const stored of due) this.#replace(stored.name, { stored, record: stored });
       this.#writeTotals();
+    }
+  }
+
+  /**
+   * Adds the next batch of records to incomplete rollups. It starts with the newest names, which
+   * the "Recent" page needs first.
+   */
+  backfill(): void {
+    const { rollups } = this;
+    if (rollups.backfillId === 0) return;
+    const sql = `${selectRecord} WHERE id <= ? ORDER BY id DESC LIMIT ${backfilledAtOnce}`;
+    const records = this.#tables.all<StoredRecord>(sql, rollups.backfillId);
+    rollups.backfillId = (records[backfilledAtOnce - 1]?.id ?? 1) - 1;
+    for (const stored of records) {
+      rollups.count(stored, factsOf(stored, stored.last_expired ?? -1), 1);
     }
   }
 
@@ -129,9 +148,11 @@ export class IndexWriter {
 
   #count(
     { id, name, stamp }: Pick<StoredRecord, "id" | "name" | "stamp">,
-    { entry, item }: RecordFacts,
+    facts: RecordFacts,
     sign: 1 | -1,
   ): void {
+    const { entry, item } = facts;
+    this.rollups.count({ id, name }, facts, sign);
     const prefix = quotaPrefixOf(name);
     if (prefix !== undefined) this.#countUsage(prefix, entry, sign);
     if (item === undefined) return;
@@ -164,6 +185,7 @@ export class IndexWriter {
 
   #writeTotals(): void {
     this.#folders.write();
+    if (this.rollups.isWriteDue) this.rollups.write();
     const add = `INSERT INTO usage VALUES (?, ?, ?)
       ON CONFLICT DO UPDATE SET bytes = bytes + excluded.bytes, spare = spare + excluded.spare`;
     for (const [prefix, { bytes, spare }] of this.#usage) {

@@ -4,6 +4,11 @@ import { folderOf, foldName } from "../../../../shared/base/name.ts";
 import { hiddenFrom, isUnlistedName } from "../../../../shared/names/own_names.ts";
 import { type IndexTables, prefixRange, type Tree } from "./index_tables.ts";
 import { contentHash, type IndexedRecord } from "./record_facts.ts";
+import {
+  createMatcher,
+  literalsOf,
+  type SearchWord,
+} from "../../../../shared/names/search_words.ts";
 
 /** A search for the names whose paths contain all the words, ignoring case and accents. */
 export interface WordQuery {
@@ -11,7 +16,7 @@ export interface WordQuery {
   readonly tree: Tree;
   /** The prefixes to search, sorted in byte order. They must not overlap. */
   readonly prefixes: readonly string[];
-  readonly words: readonly string[];
+  readonly words: readonly SearchWord[];
   readonly after?: string | undefined;
 }
 
@@ -66,7 +71,7 @@ function scanNames(
   // Prefilter the names with SQL LIKE, which is much faster than matching in JavaScript. LIKE
   // ignores case only for ASCII, so all non-ASCII names pass. A `%` or `_` in the search word needs
   // no escaping, since it only lets more names through to the exact check.
-  const [longest] = query.words.map(foldName).sort((one, other) => other.length - one.length);
+  const [longest = ""] = literalsOf(query.words).sort((one, other) => other.length - one.length);
   const mayMatch = "tree = ?5 AND (name LIKE ?6 OR length(name) < octet_length(name))";
   const sql = `SELECT json_group_array(name) FILTER (WHERE ${mayMatch}) AS names, count(*) AS count,
     max(name) AS last FROM (SELECT name, tree FROM ${table} INDEXED BY ${table}_path
@@ -94,7 +99,7 @@ function compileSearch(
   tables: IndexTables,
   { table, words }: Pick<WordQuery, "table" | "words">,
 ): string {
-  const folded = words.map(foldName);
+  const folded = literalsOf(words);
   const trigrams = folded.flatMap((word) => [...word.matchAll(/(?=(\P{C}{3}))/gu)])
     .map(([, trigram = ""]) => trigram);
   const step = Math.ceil(trigrams.length / trigramsMax);
@@ -178,16 +183,17 @@ function filterMatches(
   candidates: Candidates<unknown> | undefined,
   { table, prefixes, words }: WordQuery,
 ): string[] {
-  const folded = words.map(foldName);
+  const folded = literalsOf(words);
+  const matches = createMatcher(words);
   return (JSON.parse(candidates?.names ?? "[]") as string[]).filter((name) => {
     const prefix = prefixes.find((one) => name.startsWith(one));
     if (prefix === undefined || name.startsWith(hiddenFrom(prefix))) return false;
-    if (isUnlistedName(name)) return false;
+    if (isUnlistedName(name) || !matches(name)) return false;
+    if (table === "names") return true;
     const path = foldName(name);
-    if (!folded.every((word) => path.includes(word))) return false;
     // For a folder, require a match that ends in the last path segment. Otherwise all subfolders of
     // a matching folder would match too.
-    const start = table === "folders" ? folderOf(path.slice(0, -1)).length : 0;
+    const start = folderOf(path.slice(0, -1)).length;
     return folded.some((word) => path.includes(word, start - word.length + 1));
   });
 }

@@ -13,6 +13,7 @@ import type { Arrival } from "../../../../shared/names/recent_changes.ts";
 import { isFinderFile } from "../../../../shared/files/file_kind.ts";
 import { kinds, type Tree, trees } from "./index_tables.ts";
 import { markedFilesKey } from "../../../../shared/files/rename_marks.ts";
+import { type StoredBytes, storedBytesOf } from "../../../../shared/files/space_usage.ts";
 
 /** A file record as the index stores it. */
 export interface IndexedRecord {
@@ -52,6 +53,7 @@ export interface RecordFacts {
   readonly lastExpired: number | null;
   readonly nextExpiring: number | null;
   readonly contentHashes: ReadonlySet<number>;
+  readonly storedBytes: readonly StoredBytes[];
 }
 
 /** The index key for all files with intermediate blocks between their root and data blocks. */
@@ -98,6 +100,7 @@ export function factsOf(record: IndexedRecord, cutoff: number): RecordFacts {
     lastExpired: times.findLast((time) => time <= cutoff) ?? null,
     nextExpiring: times.find((time) => time > cutoff) ?? null,
     contentHashes: new Set(keys.map(contentHash)),
+    storedBytes: storedBytesOf(name, { entry, cutoff }),
   };
 }
 
@@ -107,6 +110,11 @@ export function factsOf(record: IndexedRecord, cutoff: number): RecordFacts {
 export function parseAuthor(author: string): { by: string | undefined; arrival?: Arrival } {
   const [user, arrival] = author.split("\n");
   return { by: user || undefined, ...arrival && { arrival: arrival as Arrival } };
+}
+
+/** Every indexed `author` value that parseAuthor() attributes to a user. */
+export function authorValuesOf(user: string): string[] {
+  return [user, `${user}\nrenamed`, `${user}\nmoved`];
 }
 
 function treeItemOf(

@@ -38,6 +38,8 @@ import type { Progress } from "../../../../shared/upkeep/admin/job.ts";
 import type { ContentLeases } from "./content_leases.ts";
 import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
 import { SharedWalks } from "./shared_walks.ts";
+import { measureUnused } from "./unused_space.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
 
 export interface CollectOptions
   extends SettlementPorts, UnusedWalkPorts, Pick<RenameTargetPorts, "fetchRecord"> {
@@ -118,6 +120,11 @@ export class Collector {
     onProgress: (records: Progress) => void = () => undefined,
   ): Promise<CollectedNow> {
     return this.#walks.join(signal, onProgress);
+  }
+
+  /** Measures the blocks that await deletion. @throws {SkyringError} unavailable */
+  measureUnused(): ReturnType<typeof measureUnused> {
+    return measureUnused({ ...this.#options, rows: this.#options.references.rows });
   }
 
   async #collectNow(
@@ -370,7 +377,7 @@ export class Collector {
 
   #report(state: string): StepReport {
     const { blocks, freedBytes } = this.#total;
-    const progress = `${state}; ${counted(blocks, "block")} (${freedBytes} bytes) removed`;
+    const progress = `${state}; ${counted(blocks, "block")} (${formatSize(freedBytes)}) removed`;
     const { brake, keepMs } = this.#options;
     // An operator who has just renewed a node should see the brake's verdict soon.
     const isJudging = brake.doubts() && brake.waits() === undefined;

@@ -117,6 +117,7 @@ export interface RepairService {
   readonly scrubReport: Scrub["report"];
   /** Removes unreferenced blocks of this node now. @throws as Collector.now() */
   readonly collect: Collector["now"];
+  readonly measureUnused: Collector["measureUnused"];
 }
 
 /** Creates the service without starting it. */
@@ -212,6 +213,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     tallyPages: () => references.rows.tallyPages(),
     heal: (signal) => heal.run(signal),
     collect: (signal, onProgress) => collector.now(signal, onProgress),
+    measureUnused: () => collector.measureUnused(),
   };
 }
 

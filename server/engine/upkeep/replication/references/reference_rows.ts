@@ -390,6 +390,17 @@ export class ReferenceRows {
     return this.#read("SELECT 1 FROM unused WHERE block = ?", cidToBytes(cid)).length > 0;
   }
 
+  /** Unused blocks in the order of their binary IDs, beginning at `start`. */
+  unusedFrom(start: Uint8Array, limit: number): Cid[] {
+    const sql = "SELECT block FROM unused WHERE block >= ? ORDER BY block LIMIT ?";
+    return this.#blocks(sql, start, limit).map(({ cid }) => cid);
+  }
+
+  /** When a block last became unused; undefined if none is unused. */
+  lastUnusedAt(): number | undefined {
+    return this.#number("SELECT since AS value FROM unused ORDER BY since DESC LIMIT 1");
+  }
+
   unusedCount(): number {
     return this.#number("SELECT blocks AS value FROM unused_count") ?? 0;
   }

@@ -73,7 +73,7 @@ Deno.test("during a build, results are exact or marked as partial", async () => 
   const top = await pool.level("", { limit: 9 });
   assert.deepEqual(top.folders.map(({ prefix }) => prefix), ["big/", "small/", "z/"]);
   assert.ok(!top.isWhole && top.folders.every(({ isPartial }) => isPartial));
-  assert.equal((await pool.recent([""], "uploads")).isWhole, false);
+  assert.equal((await pool.recent([""], {})).isWhole, false);
   const small = await pool.level("small/", { limit: 9 });
   assert.deepEqual([small.isWhole, small.fileCount], [true, 2]);
   const search = async (...words: string[]) =>
@@ -105,6 +105,7 @@ Deno.test("a clean restart trusts the index, and check() repairs wrong rows", as
     const [sql, problem] of [
       ["UPDATE folders SET files = 1 WHERE name = ''", /totals of the top folder/],
       ["UPDATE usage SET bytes = 1", /quota usage of a/],
+      ["UPDATE space SET files = 1", /space or changes/],
       ["DELETE FROM contents", /CID/],
       ["UPDATE names SET mark = 'old'", /outdated/],
     ] as const

@@ -6,7 +6,7 @@ import { decodeEntry, type FileEntry } from "../../../../../../shared/files/file
 import { countedIn } from "../../../../../../shared/files/quota.ts";
 import { type TrashRow, trashRows } from "../../../../../../shared/files/trash_level.ts";
 import { LevelCount, levelOrders, sortLevel } from "../../../../../../shared/names/folder_level.ts";
-import { type RecentChange, RecentChanges } from "../../../../../../shared/names/recent_changes.ts";
+import { joinHours, RecentChanges } from "../../../../../../shared/names/recent_changes.ts";
 import { visitorName } from "../../../../../../shared/access/people/account_forms.ts";
 import { compareAsListed } from "../../../../../../shared/access/people/rights.ts";
 import type { Pool, TrashCursor } from "../../../../../../server/engine/files/pool.ts";
@@ -43,6 +43,7 @@ export async function assertMatchesScan(node: IndexedNode): Promise<void> {
   for (const view of [...views, { pool, prefix: "", records: below(...granted), cutoff }]) {
     for (const check of [checkLevel, checkSearch, checkTrash, checkRecent]) await check(view);
   }
+  for (const view of views.slice(0, -1)) await checkSpace(view);
   assert.equal(node.catalog.userFiles, liveFiles(views[0] ?? assert.fail()).length);
   assert.equal((await node.pool.totals(".skyring/secret/")).files, 0);
   const [files, parts] = [usageOf(below("a/")), usageOf(below(".skyring/uploads/a/"))];
@@ -161,13 +162,42 @@ async function checkRecent(view: View): Promise<void> {
   for (const { name, deletedAt: at, deletedBy: by } of deletedFiles(view).filter(isFile)) {
     deletions.add({ name, at, by });
   }
-  const assertSame = (...both: (readonly RecentChange[])[]) => {
-    const [actual, expected] = both
-      .map((changes) => changes.map((one) => ({ ...one, latest: namesOf(one.latest) })));
-    assert.deepEqual(actual, expected);
-  };
-  assertSame((await pool.recent([prefix], "uploads")).items, uploads.result());
-  const byLink = uploads.result().filter(({ by }) => by === visitorName);
-  assertSame((await pool.recent([prefix], "link uploads")).items, byLink);
-  assertSame(await pool.recentDeletions([prefix]), deletions.result());
+  const described = (changes) =>
+    changes.map(({ folder, by, files, at, latest }) => [at, folder, by, files, namesOf(latest)])
+      .sort();
+  for (const [read, scanned] of [[pool.recent, uploads], [pool.recentDeletions, deletions]]) {
+    const readAll = async (query) => {
+      const { items, next } = await read([prefix], query);
+      return next === undefined ? items : [...items, ...await readAll({ ...query, before: next })];
+    };
+    for (const by of [undefined, visitorName, ""]) {
+      const expected = scanned.result({ by });
+      assert.deepEqual(described(await readAll({ by, isDetailed: true })), described(expected));
+      const grouped = joinHours(await readAll({ by }));
+      assert.equal(sum(grouped.map(({ files }) => files)), sum(expected.map(({ files }) => files)));
+      assert.ok(grouped.every(({ folder, latest }) => latest[0].name.startsWith(folder)));
+    }
+  }
+}
+
+async function checkSpace(view: View): Promise<void> {
+  const { bytes, folders, largestFiles } = await view.pool.space(view.prefix);
+  for (
+    const { name: folder, uploads: _, ...actual } of [{ ...bytes, name: view.prefix }, ...folders]
+  ) {
+    const expected = { files: 0, versions: 0, trash: 0, kept: 0 };
+    for (const { name, current, expiring, objectVersions } of view.records) {
+      if (!name.startsWith(folder)) continue;
+      expected.files += current?.size ?? 0;
+      expected.kept += sum(objectVersions.map(({ size }) => size));
+      for (const { cid, size, replacedAt } of expiring) {
+        if (replacedAt <= view.cutoff || objectVersions.some((one) => one.cid === cid)) continue;
+        expected[current ? "versions" : "trash"] += size;
+      }
+    }
+    assert.deepEqual(actual, expected, folder);
+  }
+  const sizes = liveFiles(view).filter(({ name, size }) => size > 0 && !/(\/|\._x)$/.test(name))
+    .map(({ size }) => size).sort((one, other) => other - one);
+  assert.deepEqual(largestFiles.map(({ size }) => size), sizes.slice(0, 20));
 }

@@ -1,0 +1,83 @@
+// Divides the bytes of file records into the categories of the "Space" page.
+
+import { folderOf } from "../base/name.ts";
+import { isOwnName, ownFolder } from "../names/own_names.ts";
+import type { FileEntry } from "./file_entry.ts";
+import { spareVersions } from "./file_versions.ts";
+import { retainedFrom } from "./linked_versions.ts";
+import { quotaFolderOf } from "./quota.ts";
+
+/** `kept` are the object versions of buckets, and `uploads` the parts of unfinished uploads. */
+export const spaceCategories = ["files", "versions", "trash", "kept", "uploads"] as const;
+export type SpaceCategory = typeof spaceCategories[number];
+export type SpaceBytes = Readonly<Record<SpaceCategory, number>>;
+
+/** Bytes of one category that are stored in one form. Their copies are not included. */
+export interface StoredBytes {
+  readonly category: SpaceCategory;
+  readonly need: number;
+  readonly replicas: number;
+  readonly bytes: number;
+}
+
+/** What takes the space below a folder. Both lists have the largest item first. */
+export interface FolderSpace {
+  readonly bytes: SpaceBytes;
+  readonly folders: readonly (SpaceBytes & { readonly name: string })[];
+  readonly largestFiles: readonly { readonly name: string; readonly size: number }[];
+  /** `bytes` by storage form. It is known only for the whole pool, and otherwise empty. */
+  readonly forms: readonly StoredBytes[];
+  /** False while the file index is being built. */
+  readonly isWhole: boolean;
+}
+
+export const noSpace: SpaceBytes = { files: 0, versions: 0, trash: 0, kept: 0, uploads: 0 };
+
+/**
+ * The folder in which a record counts; undefined for internal records. A part of an upload counts
+ * in the top-level folder of its file, as it does for quotas.
+ */
+export function spaceFolderOf(name: string): string | undefined {
+  if (!isOwnName(name)) return folderOf(name);
+  const top = quotaFolderOf(name);
+  if (top === undefined) return undefined;
+  return `${top}/` === ownFolder ? "" : `${top}/`;
+}
+
+/** Lists what a record stores. Versions whose retention began by `cutoff` have expired. */
+export function storedBytesOf(
+  name: string,
+  { entry, cutoff }: { readonly entry: FileEntry; readonly cutoff: number },
+): StoredBytes[] {
+  const stored: StoredBytes[] = [];
+  const add = (
+    category: SpaceCategory,
+    { size, need = 1, replicas }: { size: number; need?: number | undefined; replicas: number },
+  ): void => {
+    if (size > 0) stored.push({ category, need, replicas, bytes: size });
+  };
+  if (entry.current) add(isOwnName(name) ? "uploads" : "files", entry.current);
+  if (isOwnName(name)) return stored;
+  for (const version of spareVersions(entry)) {
+    if (retainedFrom(version) > cutoff) add(entry.current ? "versions" : "trash", version);
+  }
+  for (const item of entry.objectVersions) {
+    if (item.kind === "file") add("kept", item);
+    if (item.kind === "page") add("kept", { ...item, size: item.bytes });
+  }
+  return stored;
+}
+
+/** The sum of all categories. */
+export function totalSpace(bytes: SpaceBytes): number {
+  return spaceCategories.reduce((sum, category) => sum + bytes[category], 0);
+}
+
+/** The bytes with all their copies or shards. A node stores at most one of each block. */
+export function spaceOnDisks(forms: readonly StoredBytes[], nodeCount: number): SpaceBytes {
+  const sums = { ...noSpace };
+  for (const { category, need, replicas, bytes } of forms) {
+    sums[category] += Math.round(bytes * Math.min(need + replicas - 1, nodeCount) / need);
+  }
+  return sums;
+}

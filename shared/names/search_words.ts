@@ -1,0 +1,46 @@
+// Matches names against the words of a search, ignoring case and accents.
+
+import { foldName, lastSegment } from "../base/name.ts";
+
+/**
+ * Text that a path must contain, or a pattern for its whole last segment. A pattern is stored as
+ * the text around its wildcards, so `*.pdf` is `["", ".pdf"]`.
+ */
+export type SearchWord = string | readonly string[];
+
+/** Treats a word with `*` as a pattern. The API does not, because names may contain asterisks. */
+export function parseWildcards(word: string): SearchWord {
+  return word.includes("*") ? word.split("*") : word;
+}
+
+/** The folded texts that every matching path contains. An index uses them to find candidates. */
+export function literalsOf(words: readonly SearchWord[]): string[] {
+  return words.flat().map(foldName).filter((text) => text !== "");
+}
+
+/** Returns a function that tests whether a path matches all the words. */
+export function createMatcher(words: readonly SearchWord[]): (name: string) => boolean {
+  const literals = literalsOf(words);
+  const patterns = words.filter((word) => typeof word !== "string")
+    .map((parts) => parts.map(foldName));
+  return (name) => {
+    const path = foldName(name);
+    return literals.every((text) => path.includes(text)) &&
+      patterns.every((parts) => matchesPattern(path.replace(/\/$/, ""), parts));
+  };
+}
+
+/** Takes linear time, whereas a regular expression with many wildcards would backtrack. */
+function matchesPattern(path: string, [first = "", ...rest]: readonly string[]): boolean {
+  // A pattern with a slash, such as `taxes/*.pdf`, may start at any folder of the path.
+  const hasFolder = [first, ...rest].some((part) => part.includes("/"));
+  const text = `/${hasFolder ? path : lastSegment(path)}`;
+  const last = rest.pop() ?? "";
+  let end = 0;
+  for (const part of [first.startsWith("/") ? first : `/${first}`, ...rest]) {
+    const start = text.indexOf(part, end);
+    if (start === -1) return false;
+    end = start + part.length;
+  }
+  return text.slice(end).endsWith(last);
+}

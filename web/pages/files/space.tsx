@@ -1,0 +1,169 @@
+// "Space": what takes the space of the pool or of one folder, and how to reclaim it.
+
+import { folderOf } from "../../../shared/base/name.ts";
+import { formatSize } from "../../../shared/base/units.ts";
+import { foldersOf } from "../../../shared/files/lineage.ts";
+import { type SpaceBytes, totalSpace } from "../../../shared/files/space_usage.ts";
+import { formWords } from "../../../shared/upkeep/policies/form.ts";
+import { bar } from "../../charts/bar.ts";
+import { Head, Page, type PageProps } from "../base/frame.tsx";
+import { Outcome } from "../base/outcome.tsx";
+import { Legend, Picture, Section, TextNotice } from "../base/picture.tsx";
+import { Sheet } from "../base/sheet.tsx";
+import { Table } from "../base/table.tsx";
+import { baseOf, fileHref, indexingWords, sizeOf } from "../base/words.ts";
+import { filesHref, folderTitle } from "./file_list.tsx";
+import { UsageTable } from "./space_usage.tsx";
+import type { SpaceView } from "./space_view.ts";
+
+type Props = { readonly view: SpaceView };
+
+/** The URL of a folder's page. */
+export function spaceHref(folder: string): string {
+  return `/ui/space?${new URLSearchParams({ folder })}`;
+}
+
+/** The whole page. */
+export function SpacePage({ view, frame }: PageProps<SpaceView>) {
+  const { folder, home, disks } = view;
+  const title = disks
+    ? `The pool uses ${sizeOf(disks.used, disks.capacity)}.`
+    : `${folderTitle(folder, home)}: ${formatSize(totalSpace(view.bytes))}`;
+  return (
+    <Page view={frame} title="Space" page="space">
+      <Head above={<Ancestors view={view} />} title={title} says={freeSpaceText(view)}>
+        {folder !== "" && (
+          <a class="btn" href={filesHref({ prefix: folder, order: "size" })}>Open folder</a>
+        )}
+      </Head>
+      <Outcome {...view.outcome} />
+      {!view.isWhole && (
+        <div class="outcome" role="status">
+          <TextNotice sign="joining">{indexingWords}</TextNotice>
+        </div>
+      )}
+      <div class="cols cols-2">
+        <Section id="usage" title="What takes the space" look="">
+          <UsageTable view={view} />
+        </Section>
+        {view.folders.length > 0 && <LargestFolders view={view} />}
+      </div>
+      {view.largestFiles.length > 0 && <LargestFiles view={view} />}
+      {folder === home && view.inherited.map((name) => (
+        <p class="block-s">
+          You also own <a href={spaceHref(name)}>{name}</a>, which is counted separately.
+        </p>
+      ))}
+      <ReclaimSheets view={view} />
+    </Page>
+  );
+}
+
+function freeSpaceText({ disks, quota }: SpaceView): string | undefined {
+  if (disks === undefined) {
+    return quota && `${formatSize(quota.left)} of the quota is free. ` +
+        "Earlier versions and the trash do not count toward it.";
+  }
+  const { free, need, copies } = disks.room;
+  return `That includes every copy. Another ${formatSize(free)} of files will fit, with ` +
+    `${formWords({ need, replicas: copies })}. A tenth of each node is reserved for repair.`;
+}
+
+function Ancestors({ view: { folder, home } }: Props) {
+  const names = [...home === undefined ? [""] : [], ...foldersOf(folder)]
+    .filter((name) => name !== folder);
+  if (names.length === 0) return null;
+  return (
+    <p class="crumbs">
+      {names.map((name) => (
+        <>
+          <a href={spaceHref(name)}>{name === "" ? "Space" : folderTitle(name, home)}</a> /{" "}
+        </>
+      ))}
+    </p>
+  );
+}
+
+function LargestFolders({ view: { folders, bytes, home } }: Props) {
+  const largest = Math.max(...folders.map(totalSpace));
+  const rest = folders.reduce((left, row) => left - totalSpace(row), totalSpace(bytes));
+  return (
+    <Section id="folders" title="Largest folders" look="">
+      <ul class="folder-sizes">
+        {folders.map((row) => (
+          <li>
+            <a href={spaceHref(row.name)}>{folderTitle(row.name, home)}</a>
+            <span class="num">{formatSize(totalSpace(row))}</span>
+            <Picture svg={folderBar(row, largest)} />
+          </li>
+        ))}
+        {rest > 0 && (
+          <li class="soft">
+            Everything else <span class="num">{formatSize(rest)}</span>
+          </li>
+        )}
+      </ul>
+      <Legend
+        items={[
+          [{ key: "held" }, "files"],
+          [{ key: "surplus" }, "versions, trash and unfinished uploads"],
+        ]}
+      />
+    </Section>
+  );
+}
+
+function folderBar(bytes: SpaceBytes, fullBytes: number): string {
+  const other = totalSpace(bytes) - bytes.files;
+  const label = `${formatSize(bytes.files)} of files, ${formatSize(other)} of other data`;
+  const share = (part: number) => Math.ceil(part / fullBytes * 1_000);
+  return bar({ held: share(bytes.files), surplus: share(other) }, { label });
+}
+
+function LargestFiles({ view: { largestFiles, folder } }: Props) {
+  return (
+    <Section id="largest" title="Largest files">
+      <Table label="Files by size" look="usage" columns={["Name", ["Size", "num"]]}>
+        {largestFiles.map(({ name, size }) => (
+          <tr>
+            <td>
+              <span class="soft">{folderOf(name).slice(folder.length)}</span>
+              <a href={fileHref(name)}>{baseOf(name)}</a>
+            </td>
+            <td class="num">{formatSize(size)}</td>
+          </tr>
+        ))}
+      </Table>
+    </Section>
+  );
+}
+
+function ReclaimSheets({ view: { folder, home, bytes, isWhole } }: Props) {
+  const place = folder === ""
+    ? "all users and folders"
+    : `“${folder === home ? "My files" : folder.slice(0, -1)}”`;
+  const amount = (size: number) => `${isWhole ? "" : "at least "}${formatSize(size)}`;
+  return (
+    <>
+      <Sheet
+        id="purge"
+        action="/ui/space/purge"
+        title={`Delete the earlier versions and the trash of ${place}?`}
+        says={`This deletes ${amount(bytes.versions + bytes.trash)}, which nobody can restore ` +
+          "afterwards. The current files stay."}
+        given={{ folder }}
+        deed="Delete permanently"
+        risky
+      />
+      <Sheet
+        id="discard"
+        action="/ui/space/uploads"
+        title={`Discard the unfinished uploads of ${place}?`}
+        says="They can no longer be resumed. Uploads that were active in the last hour are kept."
+        given={{ folder }}
+        deed="Discard"
+        risky
+      />
+    </>
+  );
+}

@@ -1,0 +1,35 @@
+// The data for the "Space" page.
+
+import type { FolderSpace, SpaceBytes } from "../../../shared/files/space_usage.ts";
+import type { Room } from "../../../shared/upkeep/health/problem.ts";
+import type { FormOutcome } from "../base/outcome.tsx";
+
+/** The space on the nodes' disks. `used`, `capacity` and `room` are the overview's figures. */
+export interface DiskUsage {
+  readonly used: number;
+  readonly capacity: number;
+  readonly room: Room;
+  /** Each category with all its copies. */
+  readonly bytes: SpaceBytes;
+  readonly unusedBytes: number;
+  /** Whether `unusedBytes` comes from a sample. */
+  readonly isEstimate: boolean;
+  /** When the last unused block is due for deletion. */
+  readonly dueAt: number;
+  /** The nodes that have not reported their unused blocks. */
+  readonly uncountedNodes: readonly string[];
+}
+
+export interface SpaceView extends FolderSpace {
+  readonly now: number;
+  readonly folder: string;
+  /** A member's home folder; undefined for an admin. */
+  readonly home: string | undefined;
+  /** The folders that a member has inherited from removed users. */
+  readonly inherited: readonly string[];
+  readonly retentionMs: number;
+  readonly quota: { readonly used: number; readonly left: number } | undefined;
+  /** Set only for the whole pool. */
+  readonly disks: DiskUsage | undefined;
+  readonly outcome: FormOutcome;
+}
