@@ -1,0 +1,182 @@
+// Makes every button and form of the dashboard fail, and checks that the user is told. The pages
+// come from the table of permissions and from links, so new ones are covered automatically.
+
+import assert from "node:assert/strict";
+import { logIn, password } from "../aged/aged_records.ts";
+import { needing } from "../gate/needs.ts";
+import { type Ask, teamAt } from "../http/team.ts";
+import { inProcess, LocalPool } from "../pool/local_pool.ts";
+import { shoot, withBrowser, withPage } from "./chromium.ts";
+
+const table = Deno.readTextFileSync(new URL("../golden/rights_table.txt", import.meta.url));
+const notPages = /\/(part|preview|events|offline|sso|export|archive|location)\b|\.svg/;
+/** These would end the test's login or node, or contact another server. */
+const notSent = /logout|token|sso|notify|network|\/revo(ke|cation)$|\/node\/|suspend|cluster/;
+
+/** Returns one URL for each kind of page that has a control which no earlier page has. */
+async function findPages(ask: Ask): Promise<string[]> {
+  const queue: string[] = [
+    "/",
+    "/ui/file?name=team/a.txt",
+    "/ui/network?way=proxy&name=files.example.org",
+    ...table.match(/(?<=^GET )\/ui\/\S*(?=: )/gm),
+  ];
+  const kinds = new Set<string>();
+  const controls = new Set<string>();
+  const pages: string[] = [];
+  for (const path of queue) {
+    const kind = path.replace(/(name|prefix|folder|node|at|by|id|key|cid|from)=[^&]*/g, "$1");
+    if (notPages.test(path) || kinds.has(kind)) continue;
+    const { status, text } = await ask(`GET ${path}`);
+    if (status !== 200) continue;
+    kinds.add(kind);
+    const known = controls.size;
+    for (const [one] of text.matchAll(/(action|hx-post)="[^"?]*|hx-trigger="(?!every)[^"]*/g)) {
+      controls.add(one);
+    }
+    if (controls.size > known) pages.push(path);
+    for (const [, link] of text.matchAll(/href="(\/ui\/[^"#]*)/g)) {
+      queue.push(link.replaceAll("&amp;", "&"));
+    }
+  }
+  return pages;
+}
+
+/** Runs in the page. Operates each control with each failure, and lists those that stay silent. */
+async function operateControls() {
+  const failures = [
+    ["No quorum", () => Response.json({ detail: "No quorum" }, { status: 503 })],
+    ["HTTP 502|not responding", () => new Response("<h1>Bad Gateway</h1>", { status: 502 })],
+    ["not respond", () => Promise.reject(new TypeError("offline"))],
+  ];
+  let isNative = false;
+  addEventListener("submit", (event) => {
+    // The browser would replace the page with the response, which the second step checks.
+    isNative = !event.defaultPrevented;
+    event.preventDefault();
+  });
+  const isShown = (pattern) =>
+    [...document.querySelectorAll("#failure, [data-heal-says]")]
+      .some((one) => one.checkVisibility() && new RegExp(pattern).test(one.textContent));
+  const silent = [];
+  const forms = {};
+  const selector = "button, [hx-trigger^='input']:not(form), [hx-trigger^='toggle']";
+  for (const control of document.querySelectorAll(selector)) {
+    const form = control.type === "submit" ? control.form : null;
+    const action = control.getAttribute("formaction") ?? form?.getAttribute("action");
+    if (control.disabled || !action && !control.matches("[hx-trigger], [data-heal]")) continue;
+    if (form) form.noValidate = true;
+    if (form?.method === "post") {
+      forms[action] = String(new URLSearchParams(new FormData(form, control)));
+    }
+    control.closest("dialog")?.showModal();
+    for (const [pattern, respond] of control.matches("details") ? failures.slice(0, 1) : failures) {
+      document.getElementById("failure")?.remove();
+      // While a tab seeds or uploads, a script sends the plain forms too.
+      document.documentElement.setAttribute("data-seeding", "");
+      globalThis.fetch = () => Promise.resolve(respond());
+      isNative = false;
+      if (control.matches("details")) control.open = true;
+      else if (control.matches("button")) control.click();
+      else {
+        control.value += "1";
+        control.dispatchEvent(new Event("input", { bubbles: true }));
+      }
+      for (let tries = 0; tries < 2_000 && !isNative && !isShown(pattern); tries++) {
+        await new Promise((resolve) => setTimeout(resolve, 5));
+      }
+      if (isNative || isShown(pattern)) continue;
+      silent.push(`${location.pathname}: ${action ?? control.outerHTML}: ${pattern}`);
+      break;
+    }
+    control.closest("dialog")?.close();
+  }
+  return { silent, forms };
+}
+
+async function fillPool(url: string): Promise<void> {
+  const { admin, add } = teamAt(url);
+  await add("anna", { password });
+  await add("boss", { password, role: "admin" });
+  await admin("PATCH /api/groups/staff", { body: { add: ["anna"] } });
+  for (const name of ["a.txt", "a.txt", "gone.txt", "sub/b.txt"]) {
+    await admin(`PUT /api/files/team/${name}`, { body: crypto.randomUUID() });
+  }
+  await admin("DELETE /api/files/team/gone.txt");
+  const expires = Date.now() + 86_400_000;
+  await admin("POST /api/links", { body: { kind: "folder", names: ["team/"], expires } });
+}
+
+Deno.test({
+  ...needing(["chromium"], "every button and form shows a failure"),
+  ...inProcess,
+  async fn(test) {
+    await using pool = await LocalPool.start({ nodes: 1 });
+    const { url } = pool.node(0);
+    await fillPool(url);
+    const boss = await logIn(url, "boss");
+    const forms: Record<string, string> = {};
+
+    await test.step("if a script sends it", () =>
+      withBrowser((browser) =>
+        withPage(browser, { width: 390 }, async ({ page, context }) => {
+          await context.clearCookies();
+          await context.request.post(`${url}/login`, { form: { name: "boss", password } });
+          const silent: string[] = [];
+          const operate = async () => {
+            const result = await page.evaluate(operateControls);
+            silent.push(...result.silent);
+            Object.assign(forms, result.forms);
+          };
+          for (const path of await findPages(boss)) {
+            await page.goto(url + path);
+            await operate();
+          }
+          await page.goto(`${url}/ui/files/menu?name=team/a.txt&folder=team/`);
+          await page.getByRole("button", { name: /^Move/ }).click();
+          await page.waitForURL("**/ui/files/move");
+          await operate();
+          assert.deepEqual(silent, []);
+
+          await page.goto(`${url}/ui/file?name=team/sub/b.txt`);
+          await page.route("**/ui/share", async (route) => {
+            await route.continue({ postData: "name=team/gone.txt&days=7" });
+          });
+          await page.getByRole("button", { name: "Create link" }).click();
+          assert.match(await page.locator("#failure").innerText(), /Cannot .*gone\.txt/);
+          await shoot(page, "failure");
+        })
+      ));
+
+    await test.step("if the browser sends it, and the node refuses", async () => {
+      const anna = await logIn(url, "anna");
+      const silent: string[] = [];
+      let refused = 0;
+      // Some forms appear only in other states of the pool, such as during a hold.
+      for (const action of table.match(/(?<=^POST )\/ui\/[\w/-]*(?=: )/gm)) forms[action] ??= "";
+      for (const ask of [anna, boss]) {
+        for (const [action, fields] of Object.entries(forms)) {
+          if (notSent.test(action)) continue;
+          // The name selects the page that shows the error. All other values are made invalid.
+          const body = new URLSearchParams(
+            [...new URLSearchParams(fields)].map((
+              [key, value],
+            ) => [key, key === "name" ? value : "../"]),
+          );
+          const { status, text } = await ask(`POST ${action}`, {
+            body,
+            headers: { accept: "text/html" },
+          });
+          if (status < 400) continue;
+          refused++;
+          if (/<main[^>]*failure|<main.*(notice is-risk|role="alert").*<\/main>/s.test(text)) {
+            continue;
+          }
+          silent.push(`${action}: ${status} ${text.slice(0, 200)}`);
+        }
+      }
+      assert.deepEqual(silent, []);
+      assert.ok(refused > 50, `only ${refused} forms were refused`);
+    });
+  },
+});
