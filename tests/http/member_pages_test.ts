@@ -326,3 +326,16 @@ Deno.test("the search covers all readable folders by default, and understands wi
     await bob("DELETE /api/files/team/offers/x.PDF");
     assert.match(await wordsOn(anna, "/ui/trash?q=*.pdf"), /1 result for “\*\.pdf”/);
   }));
+
+Deno.test("Space and Recent agree with the trash after a folder was moved out of reach", () =>
+  withOffice(async ({ anna, admin }) => {
+    await put(anna, { "anna/old/hidden/a": "12345", "anna/old/b": "b", "anna/mine": "123" });
+    for (const name of ["old/hidden/a", "mine"]) await anna(`DELETE /api/files/anna/${name}`);
+    await move(admin, "anna/old/", "bob/taken/");
+    // The owner's trash keeps a copy of whatever someone else moves away.
+    assert.match(await wordsOn(anna, "/ui/trash?prefix=anna/"), /\b9 B/);
+    assert.match(await wordsOn(anna, "/ui/space"), /My files: 9 B/);
+    const words = await wordsOn(anna, `/ui/recent?before=${Date.now() + 60_000}`);
+    assert.match(words, /You deleted mine/);
+    assert.doesNotMatch(words, /taken/);
+  }));

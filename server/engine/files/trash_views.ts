@@ -15,7 +15,13 @@ import {
   trashRowName,
   trashRows,
 } from "../../../shared/files/trash_level.ts";
-import { joinPages, RecentChanges } from "../../../shared/names/recent_changes.ts";
+import {
+  joinPages,
+  type RecentChange,
+  RecentChanges,
+  type RecentPage,
+  type RecentQuery,
+} from "../../../shared/names/recent_changes.ts";
 import type { IndexCall } from "../names/index/index_build.ts";
 import { trees } from "../names/index/index_tables.ts";
 import { searchWords } from "../names/index/word_search.ts";
@@ -30,6 +36,7 @@ import type {
 } from "./pool.ts";
 import type { PoolPorts } from "./pool_ports.ts";
 import type { TrashMoves } from "./trash_moves.ts";
+import { type FolderSpace, totalSpace } from "../../../shared/files/space_usage.ts";
 
 /** A candidate row for a trash page. Details are loaded only for the rows that are displayed. */
 interface Candidate {
@@ -84,16 +91,13 @@ export function createTrashViews(ports: PoolPorts, trashMoves: TrashMoves): Tras
     async recentDeletions(prefixes, { mayRead, ...query }) {
       await ports.assertReadable();
       return await readIndex(ports, { prefixes, mayRead }, async ({ call, seesAll }) => {
-        const filtered = new RecentChanges();
-        for (const prefix of prefixes.filter((one) => !seesAll(one))) {
-          const { items } = await listTrash(ports, { prefix, mayRead, limit: pageFiles });
-          for (const { name, deletedAt: at, deletedBy: by } of items) {
-            if (!name.endsWith("/")) filtered.add({ name, at, by });
-          }
-        }
+        const filtered = await Promise.all(
+          prefixes.filter((one) => !seesAll(one))
+            .map((prefix) => visibleDeletions(ports, { ...query, prefix, mayRead })),
+        );
         const scope = { prefixes: prefixes.filter(seesAll), tree: trees.trash };
         const indexed = await call("readRecent", { ...query, ...scope });
-        return joinPages([indexed, { items: filtered.result(query), next: undefined }]);
+        return joinPages([indexed, ...filtered]);
       });
     },
 
@@ -102,12 +106,48 @@ export function createTrashViews(ports: PoolPorts, trashMoves: TrashMoves): Tras
       return await readIndex(ports, { prefixes: [folder], mayRead }, async (index) => {
         const isWhole = await index.call("backfill", undefined) && index.isWhole;
         const space = await index.call("readSpace", folder);
-        // Even the name of a subfolder must stay hidden if it has only another owner's trash.
-        const folders = space.folders.filter(({ name, files }) => files > 0 || index.seesAll(name));
-        return { ...space, folders, isWhole };
+        const visible = index.seesAll(folder)
+          ? space
+          : await withVisibleTrash(ports, { space, prefix: folder, mayRead });
+        return { ...visible, isWhole };
       });
     },
   };
+}
+
+/** A page of the deletions in a folder whose deleted files must be checked one by one. */
+async function visibleDeletions(
+  ports: PoolPorts,
+  { prefix, mayRead, ...query }: Viewer & RecentQuery & { readonly prefix: string },
+): Promise<RecentPage<RecentChange>> {
+  const after: TrashCursor | undefined = query.before === undefined
+    ? undefined
+    : [query.before, ""];
+  const page = await listTrash(ports, { prefix, mayRead, after, limit: pageFiles });
+  const changes = new RecentChanges();
+  for (const { name, deletedAt: at, deletedBy: by } of page.items) {
+    if (!name.endsWith("/")) changes.add({ name, at, by });
+  }
+  return { items: changes.result(query), next: page.next?.[0] };
+}
+
+/** Recounts a folder's trash without the files that the viewer must not see. */
+async function withVisibleTrash(
+  ports: PoolPorts,
+  { space, ...query }: Viewer & {
+    readonly prefix: string;
+    readonly space: Omit<FolderSpace, "isWhole">;
+  },
+): Promise<Omit<FolderSpace, "isWhole">> {
+  const bytes = { ...space.bytes, trash: 0 };
+  const folders = space.folders.map((row) => ({ ...row, trash: 0 }));
+  for await (const { name, size } of deletedFiles(ports, query)) {
+    bytes.trash += size;
+    for (const row of folders) if (name.startsWith(row.name)) row.trash += size;
+  }
+  const visible = folders.filter(({ files, trash }) => files + trash > 0)
+    .sort((one, other) => totalSpace(other) - totalSpace(one));
+  return { ...space, bytes, folders: visible };
 }
 
 interface OpenIndex {

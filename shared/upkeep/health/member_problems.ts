@@ -123,8 +123,8 @@ function away(pool: Survey, node: MemberFacts): Problem {
     message: lastSeenAt > 0
       ? `${name} has not responded for ${sinceText(pool.now - lastSeenAt)}.`
       : `${name} is not responding.`,
-    action: `If ${name} has exited, as in a failure drill, start it again; its log says why it ` +
-      `exited. Otherwise check its power and network connection.${otherwise}`,
+    action: `If ${name} has exited, start it again; its log shows whether a fault or a failure ` +
+      `drill stopped it. Otherwise check its power and network connection.${otherwise}`,
   });
 }
 

@@ -41,6 +41,7 @@ const deeds: Readonly<Record<string, string>> = {
   "folder.unshare": "revoked a permission on",
   "sharing.on": "allowed members to share",
   "sharing.off": "disabled sharing by members",
+  "uploads.discard": "discarded the stalled uploads of",
   "folder.pause": "paused the links and shares of",
   "folder.resume": "resumed the links and shares of",
   "folder.detach": "removed the access and settings of",

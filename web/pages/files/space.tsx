@@ -45,6 +45,11 @@ export function SpacePage({ view, frame }: PageProps<SpaceView>) {
       <div class="cols cols-2">
         <Section id="usage" title="What takes the space" look="">
           <UsageTable view={view} />
+          {!disks && (
+            <p class="caption">
+              Content that several files or versions share is counted each time.
+            </p>
+          )}
         </Section>
         {view.folders.length > 0 && <LargestFolders view={view} />}
       </div>
@@ -142,15 +147,15 @@ function ReclaimSheets({ view: { folder, home, bytes, isWhole } }: Props) {
   const place = folder === ""
     ? "all users and folders"
     : `“${folder === home ? "My files" : folder.slice(0, -1)}”`;
-  const amount = (size: number) => `${isWhole ? "" : "at least "}${formatSize(size)}`;
+  const amount = isWhole ? ` up to ${formatSize(bytes.versions + bytes.trash)}` : " them";
   return (
     <>
       <Sheet
         id="purge"
         action="/ui/space/purge"
         title={`Delete the earlier versions and the trash of ${place}?`}
-        says={`This deletes ${amount(bytes.versions + bytes.trash)}, which nobody can restore ` +
-          "afterwards. The current files stay."}
+        says={`This deletes${amount} permanently, and links to those versions stop working. ` +
+          "Current files, and versions on hold, are kept."}
         given={{ folder }}
         deed="Delete permanently"
         risky
@@ -159,7 +164,8 @@ function ReclaimSheets({ view: { folder, home, bytes, isWhole } }: Props) {
         id="discard"
         action="/ui/space/uploads"
         title={`Discard the unfinished uploads of ${place}?`}
-        says="They can no longer be resumed. Uploads that were active in the last hour are kept."
+        says={"Uploads that have not finished a part in the last hour must start over, " +
+          "even if they are still sending."}
         given={{ folder }}
         deed="Discard"
         risky

@@ -16,7 +16,8 @@ export function UsageTable({ view }: { readonly view: SpaceView }) {
   const { bytes, disks, folder, retentionMs } = view;
   const sizesOf = (category: SpaceCategory) =>
     disks ? [bytes[category], disks.bytes[category]] : [bytes[category]];
-  const keptFor = (ms: number) => ms > 0 ? `Kept for up to ${spellDuration(ms)}.` : "Not kept.";
+  const mayHave = (category: SpaceCategory) => bytes[category] > 0 || !view.isWhole;
+  const keptFor = (ms: number) => ms > 0 ? `Normally kept for ${spellDuration(ms)}.` : "Not kept.";
   return (
     <Table
       label="Space by category"
@@ -25,14 +26,14 @@ export function UsageTable({ view }: { readonly view: SpaceView }) {
     >
       <Row name="Files" sizes={sizesOf("files")} />
       <Row name="Earlier versions" sizes={sizesOf("versions")} note={keptFor(retentionMs)}>
-        {bytes.versions > 0 && <a class="btn" href="#purge" data-sheet="purge">Delete…</a>}
+        {mayHave("versions") && <a class="btn" href="#purge" data-sheet="purge">Delete…</a>}
       </Row>
       <Row
         name="Trash"
         sizes={sizesOf("trash")}
         note={`${keptFor(Math.min(retentionMs, tombstoneAgeMs))} Includes deleted files' versions.`}
       >
-        {bytes.trash > 0 && (
+        {mayHave("trash") && (
           <a class="btn" href={trashHref({ prefix: folder })}>Review and empty…</a>
         )}
       </Row>
@@ -51,7 +52,7 @@ export function UsageTable({ view }: { readonly view: SpaceView }) {
           sizes={sizesOf("uploads")}
           note="Deleted after a day without progress, or a week for S3."
         >
-          {bytes.uploads > 0 && <a class="btn" href="#discard" data-sheet="discard">Discard…</a>}
+          {mayHave("uploads") && <a class="btn" href="#discard" data-sheet="discard">Discard…</a>}
         </Row>
       )}
       {disks && <DiskRows disks={disks} view={view} />}

@@ -85,10 +85,7 @@ export function routeSharingPages(app: App, ui: Ui): void {
     if (holder.user === services.caller.name && kind !== "group") return "/ui/shared?done=left";
     return `${sharingHref(shown)}&done=${access === "none" ? "ended" : "shared"}`;
   });
-  form("/ui/sharing/purge", async ({ fields }) => {
-    const folder = checkedFolder(fields.get("name"));
-    return `${sharingHref(folder)}&done=${await purgePast(services, folder)}`;
-  });
+  form("/ui/sharing/purge", ({ fields }) => purgePast(services, checkedFolder(fields.get("name"))));
   form("/ui/sharing/link", async (asked) => {
     const [link, { signal }] = [fieldOf(asked, "holder"), asked.request];
     await endLink(linkPortsOf(services), { link, signal, ...ownerOf(services) });
@@ -96,11 +93,8 @@ export function routeSharingPages(app: App, ui: Ui): void {
   });
 }
 
-/** Purges a folder's earlier versions and trash. @throws {SkyringError} conflict during a hold */
-export async function purgePast(
-  { operations, caller }: Services,
-  prefix: string,
-): Promise<"purged" | "purging"> {
+/** @returns the address of the next page @throws {SkyringError} conflict during a hold */
+async function purgePast({ operations, caller }: Services, prefix: string): Promise<string> {
   const purge = { kind: "purge", prefix, includesVersions: true } as const;
   const { stayed, held, foreign = 0, isDone } = await operations.run(caller, purge, {
     waitMs: purgeWaitMs,
@@ -112,7 +106,7 @@ export async function purgePast(
       `Cannot purge ${counted(foreign, "file")}: ${foreignWords}`,
     );
   }
-  if (held === 0) return isDone ? "purged" : "purging";
+  if (held === 0) return `${sharingHref(prefix)}&done=${isDone ? "purged" : "purging"}`;
   throw new SkyringError("conflict", `Cannot purge ${counted(held, "file")}: ${heldWords}`);
 }
 

@@ -14,7 +14,10 @@ import type { Services } from "../../app/services.ts";
 import { checkedFolder } from "../../rest/folders.ts";
 import { formPage } from "../base/form_page.ts";
 import { type Ui, unlessRefused } from "../base/page_routes.ts";
-import { purgePast } from "./sharing.ts";
+import { runOrShowJob } from "./jobs.ts";
+import { assertNoFailure } from "../../../../shared/files/tally.ts";
+import { seeOther } from "../../app/page_answer.ts";
+import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 
 const path = "/ui/space";
 /** How long the page waits for a node's count of unused blocks. */
@@ -29,9 +32,9 @@ export function routeSpacePage(app: App, ui: Ui): void {
     access: "member",
     done: {
       purged: "The earlier versions and the trash were deleted permanently.",
-      purging: "The deletion continues in the background. Reload this page to see its progress.",
+      held: "The earlier versions and the trash were deleted, except those on hold.",
       discarded: "The unfinished uploads were discarded.",
-      active: "Uploads that were active in the last hour were kept. Any others were discarded.",
+      active: "Uploads that finished a part in the last hour were kept. Any others were discarded.",
     },
     async render({ frame, outcome, fields }) {
       const view = await spaceView(services, ownedFolder(services, fields.get("folder")));
@@ -40,7 +43,16 @@ export function routeSpacePage(app: App, ui: Ui): void {
   });
   form(`${path}/purge`, async ({ fields }) => {
     const folder = folderToChange(services, fields);
-    return `${spaceHref(folder)}&done=${await purgePast(services, folder)}`;
+    const purge = { kind: "purge", prefix: folder, includesVersions: true } as const;
+    return await runOrShowJob(ui, purge, {
+      folder,
+      answer({ stayed, held }) {
+        assertNoFailure(stayed);
+        return Promise.resolve(
+          seeOther(`${spaceHref(folder)}&done=${held > 0 ? "held" : "purged"}`),
+        );
+      },
+    });
   });
   form(`${path}/uploads`, async ({ fields }) => {
     const folder = folderToChange(services, fields);
@@ -49,7 +61,11 @@ export function routeSpacePage(app: App, ui: Ui): void {
       const text = "Cannot discard the uploads of a subfolder: choose its top-level folder";
       throw new SkyringError("bad_request", text);
     }
-    const kept = await discardStalledUploads(services.own, { bucket, now: services.now() });
+    const kept = await withAudit(
+      services,
+      { action: "uploads.discard", subject: folder || "the pool" },
+      () => discardStalledUploads(services.own, { bucket, now: services.now() }),
+    );
     return `${spaceHref(folder)}&done=${kept > 0 ? "active" : "discarded"}`;
   });
 }
@@ -58,7 +74,7 @@ export function routeSpacePage(app: App, ui: Ui): void {
 function ownedFolder({ caller }: Services, name: string | null): string {
   const folder = name ? checkedFolder(name) : homeOf(caller) ?? "";
   if (controls(caller, folder)) return folder;
-  const text = "Cannot show the space of this folder: only its owner and admins can see it";
+  const text = "Cannot manage the space of this folder: only its owner and admins can";
   throw new SkyringError("forbidden", text);
 }
 

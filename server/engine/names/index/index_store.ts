@@ -70,8 +70,8 @@ const cacheBytes = 24 * MiB;
  * it does not reveal an exhausted disk quota.
  */
 const fullPauseMs = 600_000;
-/** On a full disk, rollups are backfilled in memory if at most this many records are left. */
-const unsavedBackfillMax = 100_000;
+/** On a full disk, the backfill of the rollups pauses once this many rows are held in memory. */
+const unsavedRollupRowsMax = 300_000;
 
 /** The index as its worker thread sees it. */
 export class IndexStore {
@@ -160,7 +160,7 @@ export class IndexStore {
   backfill(): boolean {
     const { writer, writer: { rollups } } = this.#opened();
     if (rollups.backfillId === 0) return true;
-    if (this.#adaptToFreeSpace() || rollups.backfillId <= unsavedBackfillMax) writer.backfill();
+    if (this.#adaptToFreeSpace() || rollups.unsavedRows < unsavedRollupRowsMax) writer.backfill();
     if (rollups.isWriteDue) rollups.write();
     return rollups.backfillId === 0;
   }

@@ -12,7 +12,7 @@
 //   renamed    how many names reference the content of a renamed file, which a quota counts once
 //   *_text     trigrams of names and folders, for search
 //
-// rollups.ts adds further tables.
+// rollups.ts adds further tables. Only 0.8.0 queries `recent_visitors`, after a downgrade.
 
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { foldName, lastSegment } from "../../../../shared/base/name.ts";

@@ -109,17 +109,34 @@ function splitGroup(tables: IndexTables, root: Group, { isDetailed }: RecentQuer
     const parts = partsOf(tables, group, rowsLeft + 1);
     const files = parts.reduce((left, part) => left - part.files, group.files);
     if (parts.length + Math.sign(files) > rowsLeft) {
-      rows.push(collapse(tables, group));
+      const isExpanded = isDetailed && rowsLeft === rowsMax;
+      rows.push(...isExpanded ? splitPartly(tables, group, parts) : [collapse(tables, group)]);
       continue;
     }
     queue.push(...parts);
-    if (files <= 0) continue;
-    const { name: folder, author } = group;
-    const latest = latestFiles(tables, group);
-    const at = latest[0]?.at ?? group.at;
-    rows.push({ folder, scope: folder, ...parseAuthor(author), files, latest, at });
+    if (files > 0) rows.push(directRow(tables, group, files));
   }
   return rows;
+}
+
+/** Lists a folder's own files and its newest subfolders. The last row counts all older ones too. */
+function splitPartly(tables: IndexTables, group: Group, parts: readonly Group[]): Row[] {
+  const { name, tree, author, hour } = group;
+  const sql = "SELECT files FROM recent WHERE parent = ? AND author = ? AND hour = ?";
+  const direct = tables.get<Group>(sql, tables.folder(tree, name)?.id ?? -1, author, hour);
+  const rows = parts.map((part) => collapse(tables, part));
+  const last = rows.pop();
+  if (direct) rows.push(directRow(tables, group, direct.files));
+  const files = rows.reduce((left, row) => left - row.files, group.files);
+  return last ? [...rows, { ...last, folder: name, hasSubfolders: true, files }] : rows;
+}
+
+/** The row for the group's files that are directly in its folder. */
+function directRow(tables: IndexTables, group: Group, files: number): Row {
+  const { name: folder, author } = group;
+  const latest = latestFiles(tables, group);
+  const at = latest[0]?.at ?? group.at;
+  return { folder, scope: folder, ...parseAuthor(author), files, latest, at };
 }
 
 /** Whether the group belongs to the upload that created its folder, or to the folder's deletion. */

@@ -89,6 +89,8 @@ interface PendingFolder {
 export class Rollups {
   /** The highest ID in `names` that is not counted yet; 0 once the rollups are complete. */
   backfillId: number;
+  /** How many rows have been written since the last commit. */
+  unsavedRows = 0;
   readonly #tables: IndexTables;
   /** Each parent precedes its children. */
   readonly #folders = new Map<string, PendingFolder>();
@@ -157,6 +159,7 @@ export class Rollups {
       tables.run(add, category, need, replicas, bytes);
       if (bytes <= 0) tables.run("DELETE FROM forms WHERE bytes = 0");
     }
+    this.unsavedRows += this.#folders.size + this.#activityRows;
     this.#folders.clear();
     this.#forms.clear();
     this.#activityRows = 0;
@@ -165,6 +168,7 @@ export class Rollups {
   /** Writes the changes and the seal. This must be the last write before each commit. */
   seal(): void {
     this.write();
+    this.unsavedRows = 0;
     const sql = `UPDATE rollup_state SET backfill_id = ?1, seal = ?2
       WHERE backfill_id IS NOT ?1 OR seal IS NOT ?2`;
     this.#tables.run(sql, this.backfillId, this.#readSeal());

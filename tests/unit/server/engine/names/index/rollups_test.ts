@@ -125,3 +125,13 @@ Deno.test("pages of changes omit and repeat nothing, even if many have the same 
   assert.deepEqual(names.sort(), records.map(({ name }) => name).sort());
   store.close();
 });
+
+Deno.test("the details of a very wide upload show the edit beside it", () => {
+  const store = openStore();
+  const upload = Array.from({ length: 250 }, (_, at) => saved(`a/${at}/f`, start + 1 + at));
+  store.apply([saved("a/notes", start), ...upload]);
+  const { items } = readRecent(store, { prefixes: ["a/"], isDetailed: true });
+  assert.ok(items.some(({ latest }) => latest[0].name === "a/notes"));
+  assert.deepEqual(items.map(({ files }) => files), [...Array(201).fill(1), 50]);
+  store.close();
+});
