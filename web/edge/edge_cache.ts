@@ -59,7 +59,7 @@ export function platformCache(origin: string, warn: Warn): EdgeCache {
       const entry = await match(key);
       if (!entry?.body) return;
       const isWhole = start === 0 && entry.headers.get("content-length") === String(end);
-      if (isWhole && "FixedLengthStream" in globalThis) yield { body: entry.body, length: end };
+      if (isWhole && isWorker()) yield { body: entry.body, length: end };
       else yield* chunksFrom(entry.body, { offset: start, warn });
     },
     async has(key) {
@@ -69,7 +69,15 @@ export function platformCache(origin: string, warn: Warn): EdgeCache {
     },
     put(key, { bytes }) {
       const headers = { "cache-control": `public, max-age=${keepSeconds}` };
-      return call(key, (cache, url) => cache.put(url, new Response(bytes, { headers })));
+      // A Response would copy the bytes, and leave the copy to the garbage collector. But Workers
+      // would not know the length of a stream.
+      const body = isWorker() ? bytes : new ReadableStream<Bytes>({
+        start(controller) {
+          controller.enqueue(bytes);
+          controller.close();
+        },
+      });
+      return call(key, (cache, url) => cache.put(url, new Response(body, { headers })));
     },
     async delete(key) {
       await call(key, (cache, url) => cache.delete(url));
@@ -80,6 +88,10 @@ export function platformCache(origin: string, warn: Warn): EdgeCache {
 /** Frees a buffer now. The garbage collector would let dozens of MiB pile up first. */
 export function free({ buffer }: Bytes): void {
   if (buffer.byteLength > 0) buffer.transfer(0);
+}
+
+function isWorker(): boolean {
+  return "FixedLengthStream" in globalThis;
 }
 
 async function* chunksFrom(
