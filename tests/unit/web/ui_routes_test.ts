@@ -40,7 +40,6 @@ const pages = [
   "/ui/workers",
   "/ui/jobs",
   "/ui/settings",
-  "/ui/edge",
   "/ui/maintenance",
   "/ui/tab",
 ];
