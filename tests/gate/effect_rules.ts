@@ -14,7 +14,7 @@ const simulatedCode = [
 ];
 /** These never run in the simulator. */
 const exempt =
-  /^server\/(engine\/(access\/https\/|files\/thumbnails\/libheif)|platform\/disk\/direct_worker\.ts)/;
+  /^server\/(engine\/access\/https\/|.*\/libheif\.ts|platform\/disk\/direct_worker\.ts)/;
 /** The names that may not be imported from each built-in module. */
 const forbiddenImports: Record<string, RegExp> = {
   "node:crypto": /^(random|generate|scrypt$|pbkdf2$|hkdf$)/,
