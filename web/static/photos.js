@@ -104,7 +104,9 @@
     asked.add(link);
     loading++;
     isDrawingVideo = true;
-    const src = await drawFirstFrame(link.getAttribute("data-photo") ?? "");
+    const url = link.getAttribute("data-photo") ?? "";
+    // Browsers report a broken connection like an unknown format, so any failure is retried once.
+    const src = await drawFirstFrame(url) ?? await drawFirstFrame(url);
     if (src !== undefined) {
       const picture = make("img", { src, alt: "", className: "is-shown", draggable: false });
       asked.add(picture);
@@ -310,8 +312,13 @@
     if (poster) video.poster = poster;
     const fail = () => video.isConnected && showFailure("This browser cannot play this video.");
     video.addEventListener("error", fail);
-    // A browser without the video's codec, such as HEVC, would play only the sound.
-    video.addEventListener("loadeddata", () => video.videoWidth === 0 && fail());
+    // A browser without the video's codec, such as HEVC, would play only the sound. The player
+    // stays, because WebKit may report the size of a playable video late.
+    video.onloadeddata = video.onresize = video.ontimeupdate = () => {
+      if (!video.isConnected) return;
+      const words = video.videoWidth > 0 ? "" : "This browser cannot show this video. Download it.";
+      if (note.textContent !== words) note.textContent = words;
+    };
     setStage(video);
   }
 

@@ -4,6 +4,8 @@
   const shortSidePixels = 320;
   /** A browser that saves data or battery may never load the video. */
   const timeoutMs = 30_000;
+  /** WebKit may report the size after the seek. A browser without the codec never reports one. */
+  const lateSizeMs = 2_000;
 
   /**
    * Resolves with a data URL, or with undefined if the browser cannot decode the video.
@@ -21,6 +23,12 @@
         video.onseeked = resolve;
         Object.assign(video, { muted: true, playsInline: true, preload: "metadata", src: url });
       });
+      if (video.videoWidth === 0) {
+        await new Promise((resolve) => {
+          video.onresize = () => video.videoWidth > 0 && resolve(undefined);
+          setTimeout(resolve, lateSizeMs);
+        });
+      }
       return video.videoWidth > 0 ? draw(video) : undefined;
     } catch {
       return undefined; // The tile keeps its icon.
