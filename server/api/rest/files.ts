@@ -24,6 +24,20 @@ import { isThumbnailView, thumbnailResponse } from "./thumbnail.ts";
 import { poolAsked, timeAsked } from "./undo.ts";
 import { assertNotSplit } from "../../engine/jobs/folders/split_folders.ts";
 
+/** The query of GET for one file. */
+const downloadQuery = {
+  view: v.picklist(["info", "blocks", "versions", "thumbnail", "preview", blockListView]),
+  screen: text,
+  page: text,
+  copies: text,
+  v: text,
+  version: text,
+  "version-id": text,
+  at: time,
+  download: text,
+  ...pageQuery,
+};
+
 /** The body of PATCH. */
 const patchBody = v.strictObject({
   replicas: v.optional(whole(1, replicasMax)),
@@ -93,18 +107,7 @@ export function routeFiles(app: App, services: Services): void {
     summary:
       "Downloads a file; `view` returns its metadata, versions, blocks, thumbnail or preview",
     access: "member",
-    query: {
-      view: v.picklist(["info", "blocks", "versions", "thumbnail", "preview", blockListView]),
-      screen: text,
-      page: text,
-      copies: text,
-      v: text,
-      version: text,
-      "version-id": text,
-      at: time,
-      download: text,
-      ...pageQuery,
-    },
+    query: downloadQuery,
     answers: bytesType,
     statuses: [200, 206, 304],
     head: true,
