@@ -1,5 +1,5 @@
-// What the sync engine runs with. It takes options and reports events; reading flags and writing to
-// a terminal are the job of its caller.
+// The sync engine takes options and reports events through this context. Its caller reads the flags
+// and writes to the terminal.
 
 import type { FolderChoice } from "../../shared/team/computers/sync_settings.ts";
 import type { SkyringClient } from "../../web/client/skyring_client.ts";
@@ -40,7 +40,7 @@ export interface SyncChange {
 }
 
 /**
- * What sync reports. A `warning` needs attention, and a `note` does not. `skipped` names files that
+ * An event of sync. A `warning` needs attention, and a `note` does not. `skipped` names files that
  * a running sync leaves out on purpose. `share` is the local name of the share that is concerned.
  */
 export type SyncEvent =

@@ -1,4 +1,4 @@
-// What the transfer or comparison of one file needs from its caller, a command or the sync engine.
+// A command or the sync engine passes this context to the transfer or comparison of one file.
 
 import type { SkyringClient } from "../../web/client/skyring_client.ts";
 import type { Command } from "../command/command.ts";

@@ -24,7 +24,7 @@ export interface RecentQuery {
 }
 
 interface Paged {
-  /** The time that decides on which page an item appears. */
+  /** The time by which the list of recent changes is split into pages. */
   readonly pageAt: number;
 }
 

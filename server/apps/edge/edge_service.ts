@@ -1,4 +1,4 @@
-// What `skyring edge` serves without the admin token: the same as the script for edge runtimes.
+// Without the admin token, `skyring edge` serves the same requests as the script for edge runtimes.
 
 import { isRefusal } from "../../../shared/base/errors.ts";
 import { readEdgeSettings } from "../../../web/edge/edge_settings.ts";

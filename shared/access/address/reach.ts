@@ -1,4 +1,4 @@
-// Who can open a URL, judged by its host alone. A public name may still be blocked by a firewall.
+// Decides from its host who can open a URL. A firewall may still block a public name.
 
 import { parseUrl } from "./url_parts.ts";
 
