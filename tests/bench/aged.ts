@@ -91,6 +91,7 @@ async function measure(fleet: Fleet): Promise<Map<string, number>> {
 
 async function actionsOf(url: string, secret: string): Promise<Record<string, Action>> {
   const browser = checked(await logIn(url, "anna"));
+  const adminBrowser = checked(await logIn(url, "boss"));
   const api = checked(asking(url, { authorization: `Bearer ${secret}` }));
   const page = (path: string): Action => () => browser(`GET /ui/${encodeURI(path)}`);
   const work = `office/bench/${Date.now()}`;
@@ -106,6 +107,9 @@ async function actionsOf(url: string, secret: string): Promise<Record<string, Ac
     "open a file's page": page("file?name=office/small/1.txt"),
     "open the trash": page("trash"),
     "open Recent": page("recent"),
+    "filter Recent by folder": page("recent?folder=office/scans/"),
+    // A member's Space page covers only their home folder, which is empty here.
+    "open Space for the pool, as an admin": () => adminBrowser("GET /ui/space"),
     "open Links": page("links"),
     "open Shared with me": page("shared"),
     "open the Share page": page("sharing?name=office/"),
