@@ -15,7 +15,7 @@ import {
 import { hasCode } from "../../shared/base/errors.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { cidOfDigest, codecOf } from "../../shared/blocks/cid.ts";
-import type { Bytes, EdgeCache, Part } from "./edge_cache.ts";
+import { type Bytes, type EdgeCache, type Part, yieldAndFree } from "./edge_cache.ts";
 import type { FileSource, FileVersion } from "./file_source.ts";
 import type { SliceFill, SliceFills } from "./slice_fills.ts";
 import type { CallBudget } from "./upstream.ts";
@@ -54,7 +54,9 @@ export async function* readContent(download: Download): AsyncGenerator<Part> {
     const blocks = await loadBlockList(download, page);
     if (blocks === null) {
       // Content that cannot be verified is not cached.
-      for await (const chunk of source.read(span, new Set())) yield new Uint8Array(chunk);
+      for await (const chunk of source.read(span, new Set())) {
+        yield* yieldAndFree(new Uint8Array(chunk));
+      }
       continue;
     }
     try {
@@ -78,7 +80,7 @@ async function loadBlockList(
   for await (const chunk of cache.read(key, { start: 0, end: Infinity })) {
     if (chunk instanceof Uint8Array) json += new TextDecoder().decode(chunk);
   }
-  // An entry can be evicted while it is being read.
+  // A read from the cache can end early.
   if (json === "null" || json.endsWith("]")) return JSON.parse(json);
   const blocks = (await source.list(page))?.blocks;
   if (blocks === undefined) return null;
@@ -192,7 +194,7 @@ async function* readUncached(
 ): AsyncGenerator<Bytes> {
   for await (const block of readVerified(blocks.filter((one) => overlaps(one, span)), download)) {
     const { start, end } = clip(block, span);
-    yield block.bytes.slice(start - block.start, end - block.start);
+    yield* yieldAndFree(block.bytes.slice(start - block.start, end - block.start));
   }
 }
 

@@ -11,7 +11,7 @@ import type { Warn } from "./warnings.ts";
 export const chunkBytesMax = 256 * KiB;
 const keepSeconds = 7 * 24 * 3_600;
 
-/** Bytes whose buffer belongs to their receiver, who may free it. */
+/** Bytes that can be freed, because no other thread shares their buffer. */
 export type Bytes = Uint8Array<ArrayBuffer>;
 
 /** A whole entry. Workers can send it without running JavaScript, in half the CPU time. */
@@ -20,7 +20,7 @@ export interface EntryStream {
   readonly length: number;
 }
 
-/** The next part of a download. */
+/** The next part of a download. Its bytes may be freed once the next part is requested. */
 export type Part = Bytes | EntryStream;
 
 /** No method throws: a cache that fails only costs bandwidth. */
@@ -90,6 +90,15 @@ export function free({ buffer }: Bytes): void {
   if (buffer.byteLength > 0) buffer.transfer(0);
 }
 
+/** Yields the bytes as one part of a download, and then frees them. */
+export function* yieldAndFree(bytes: Bytes): Generator<Bytes> {
+  try {
+    yield bytes;
+  } finally {
+    free(bytes);
+  }
+}
+
 function isWorker(): boolean {
   return "FixedLengthStream" in globalThis;
 }
@@ -106,7 +115,7 @@ async function* chunksFrom(
       const read = await reader.read(new Uint8Array(chunkBytesMax), { min: chunkBytesMax });
       if (!read.value?.length) return;
       const { length } = read.value;
-      if (skip < length) yield read.value.subarray(skip);
+      if (skip < length) yield* yieldAndFree(read.value.subarray(skip));
       else free(read.value);
       skip = Math.max(0, skip - length);
     }

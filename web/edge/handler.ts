@@ -18,7 +18,10 @@ import { isRead, type NodeRequest, sendRead, sendWrite, type Upstream } from "./
 
 /** What the handler needs from its runtime for one request. */
 export interface Runtime extends Pick<Download, "cache" | "digest" | "calls" | "waitUntil"> {
-  /** Empties each chunk once the next is read. Only safe if Deno's server reads the body itself. */
+  /**
+   * Whether a chunk of the body may be emptied once the next is read. That is safe only if the
+   * runtime's server reads the body itself; any other reader gets copies.
+   */
   readonly freesSentChunks: boolean;
   /** Aborts when the visitor leaves. */
   readonly signal?: AbortSignal;

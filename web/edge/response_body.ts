@@ -1,7 +1,7 @@
 // Turns the chunks of a download into a response body that works on each runtime.
 
 import { assert } from "../../shared/base/assert.ts";
-import { type Bytes, free, type Part } from "./edge_cache.ts";
+import type { Bytes, Part } from "./edge_cache.ts";
 
 /**
  * Waits for the first chunk, so that an unreadable file gets an error status. A later error aborts
@@ -19,15 +19,14 @@ export async function startBody(
     void writeParts(writable, { first, rest: chunks });
     return readable;
   }
-  let sent: Bytes | undefined;
+  let hasStarted = false;
   return new ReadableStream<Uint8Array>({
     async pull(controller) {
-      if (sent !== undefined && freesSentChunks) free(sent);
-      const next = sent === undefined ? first : await chunks.next();
+      const next = hasStarted ? await chunks.next() : first;
+      hasStarted = true;
       if (next.done) return controller.close();
       assert(next.value instanceof Uint8Array, "only Workers get cache entries as streams");
-      sent = next.value;
-      controller.enqueue(sent);
+      controller.enqueue(freesSentChunks ? next.value : next.value.slice());
     },
     async cancel() {
       await chunks.return(undefined);

@@ -6,7 +6,7 @@
 
 import type { Span } from "../../shared/api/edge_protocol.ts";
 import { MiB } from "../../shared/base/limits.ts";
-import { type Bytes, chunkBytesMax, free } from "./edge_cache.ts";
+import { type Bytes, chunkBytesMax, free, yieldAndFree } from "./edge_cache.ts";
 import type { VerifiedBlock } from "./verified_blocks.ts";
 
 /** A Worker has 128 MB for all of its requests. */
@@ -58,7 +58,7 @@ export class SliceFill {
       if (block !== undefined) {
         const chunk = this.bytes.slice(offset, Math.min(block.end, offset + chunkBytesMax));
         offset += chunk.length;
-        yield chunk;
+        yield* yieldAndFree(chunk);
       } else if (this.state === "running") await this.#nextChange();
       else return;
     }

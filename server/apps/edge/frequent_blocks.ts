@@ -11,7 +11,7 @@
 // Source: Karedla, Love and Wherry, Caching Strategies to Improve Disk System Performance, 1994
 //
 // Invariants: the entries never need more than `bytesMax`. The caller has verified their bytes. An
-// evicted entry is freed at once.
+// evicted entry is freed at once, or as soon as the downloads that are sending it have done so.
 
 import { KiB } from "../../../shared/base/limits.ts";
 import type { PutOutcome } from "../../../shared/blocks/block_store.ts";
@@ -37,6 +37,8 @@ export class FrequentBlocks implements ServedBlocks {
   readonly #overflow: Segment = { entries: new Map(), bytes: 0 };
   readonly #segments = [this.#once, this.#overflow, this.#again];
   readonly #evictedKeys = new Set<string>();
+  /** The number of borrowers. It is weak, because a download can be dropped without ending. */
+  readonly #loans = new WeakMap<Bytes, number>();
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
@@ -59,14 +61,20 @@ export class FrequentBlocks implements ServedBlocks {
   }
 
   get(key: string): Promise<Uint8Array | undefined> {
-    return Promise.resolve(this.borrow(key)?.slice());
+    return Promise.resolve(this.#recordRead(key)?.slice());
   }
 
-  /** Returns the stored bytes without copying them. They become empty when they are evicted. */
-  borrow(key: string): Bytes | undefined {
-    const bytes = this.#move(key, this.#overflow.entries.has(key) ? this.#overflow : this.#again);
-    this.#demoteOlderThan(key);
-    return bytes;
+  /** Yields the stored bytes, if any, without a copy. They stay intact until the loop continues. */
+  *lend(key: string): Generator<Bytes> {
+    const bytes = this.#recordRead(key);
+    if (bytes === undefined) return;
+    this.#loans.set(bytes, (this.#loans.get(bytes) ?? 0) + 1);
+    try {
+      yield bytes;
+    } finally {
+      this.#loans.set(bytes, (this.#loans.get(bytes) ?? 0) - 1);
+      if (this.#segmentOf(key)?.entries.get(key) !== bytes) this.#freeUnlessLent(bytes);
+    }
   }
 
   put(key: string, bytes: Uint8Array): Promise<PutOutcome> {
@@ -94,11 +102,21 @@ export class FrequentBlocks implements ServedBlocks {
 
   delete(key: string): void {
     const bytes = this.#move(key, undefined);
-    if (bytes !== undefined) free(bytes);
+    if (bytes !== undefined) this.#freeUnlessLent(bytes);
   }
 
   touch(): Promise<void> {
     return Promise.resolve(); // nobody counts these copies, so they need no leases
+  }
+
+  #recordRead(key: string): Bytes | undefined {
+    const bytes = this.#move(key, this.#overflow.entries.has(key) ? this.#overflow : this.#again);
+    this.#demoteOlderThan(key);
+    return bytes;
+  }
+
+  #freeUnlessLent(bytes: Bytes): void {
+    if (!this.#loans.get(bytes)) free(bytes);
   }
 
   #demoteOlderThan(key: string): void {

@@ -1,7 +1,7 @@
 // Connects the edge handler to `skyring edge`, whose cache is in memory.
 
 import { createHash } from "node:crypto";
-import { chunkBytesMax, type EdgeCache } from "../../../web/edge/edge_cache.ts";
+import type { EdgeCache } from "../../../web/edge/edge_cache.ts";
 import type { Runtime } from "../../../web/edge/handler.ts";
 import type { FrequentBlocks } from "./frequent_blocks.ts";
 
@@ -16,10 +16,8 @@ export function memoryRuntime(store: FrequentBlocks): Runtime {
     // Each block is its own entry, so that nodes can fetch it from the store by its CID.
     sliceBytes: 1,
     *read(key, { start }) {
-      const bytes = store.borrow(key);
-      for (let at = start; bytes !== undefined && at < bytes.length; at += chunkBytesMax) {
-        yield bytes.slice(at, at + chunkBytesMax);
-      }
+      // Copying a block would cost more CPU time than sending it.
+      for (const bytes of store.lend(key)) yield bytes.subarray(start);
     },
     has: (key) => Promise.resolve(store.has(key)),
     put: (key, entry) => Promise.resolve(void store.add(key, entry)),

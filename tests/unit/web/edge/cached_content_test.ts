@@ -11,6 +11,8 @@ import { SliceFills } from "../../../../web/edge/slice_fills.ts";
 import { assertSameBytes, bytesOf } from "../../../e2e/content.ts";
 import { fc } from "../../../property.ts";
 
+const copiesOf = (chunks) => Array.fromAsync(chunks, (chunk) => chunk.slice());
+
 /** A file of which only the blocks from `offset` on exist. Ranges count from there. */
 function createScene({ count, blockBytes, sliceBytes, capacity = 64 * MiB, offset = 0, seed = 1 }) {
   const bytes = bytesOf(seed, count * blockBytes);
@@ -49,7 +51,7 @@ function createScene({ count, blockBytes, sliceBytes, capacity = 64 * MiB, offse
     readContent({ ...shared, ...own, range: { start: offset + start, end: offset + end } });
   const check = async (asked = {}) =>
     assertSameBytes(
-      Buffer.concat(await Array.fromAsync(open(asked))),
+      Buffer.concat(await copiesOf(open(asked))),
       bytes.subarray(asked.start, asked.end),
     );
   return { ...shared, open, check, [Symbol.asyncDispose]: () => Promise.all(background) };
@@ -158,7 +160,23 @@ Deno.test("readContent() caches nothing without a block list", async () => {
 Deno.test("readContent() serves a visitor who pauses until their slice is evicted", async () => {
   await using scene = createScene({ count: 16, blockBytes: MiB, sliceBytes: 1, capacity: 0 });
   const paused = scene.open({ end: MiB });
-  const { value: first } = await paused.next();
+  const { value } = await paused.next();
   await scene.check();
-  assertSameBytes(Buffer.concat([first, ...await Array.fromAsync(paused)]), bytesOf(1, MiB));
+  const first = value.slice();
+  assertSameBytes(Buffer.concat([first, ...await copiesOf(paused)]), bytesOf(1, MiB));
+});
+
+Deno.test("readContent() sends a cached block without a copy, even if it is evicted", async () => {
+  await using scene = createScene({ count: 2, blockBytes: MiB, sliceBytes: 1 });
+  await scene.check();
+  await scene[Symbol.asyncDispose]();
+  const fills = new SliceFills();
+  const visitors = [scene.open({ end: MiB, fills }), scene.open({ end: MiB, fills })];
+  const [one, other] = await Promise.all(visitors.map(async (each) => (await each.next()).value));
+  assert.ok(one.buffer === other.buffer);
+  await scene.cache.delete(cidOfDigest(digestOf(one), "raw"));
+  await visitors[0].return();
+  assertSameBytes(other, bytesOf(1, MiB));
+  await visitors[1].next();
+  assert.equal(other.length, 0, "the last visitor frees the evicted block");
 });
