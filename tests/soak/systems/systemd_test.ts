@@ -92,6 +92,28 @@ async function lateDisk(box: Box): Promise<void> {
   await box.until("ready; anna skyring stat os-release");
 }
 
+async function failureDrills(box: Box): Promise<void> {
+  const { name } = JSON.parse(await box.run("anna skyring status --json"));
+  const kill = async (downtime: string) => {
+    await box.run(`anna skyring kill --force --for ${downtime} ${name}`);
+    await box.until(`root journalctl -u skyring | grep 'starting in ${downtime[0]}'`);
+  };
+  await kill("5s");
+  await box.until("ready; anna skyring stat os-release");
+  await box.run(`root systemd-run --unit second --setenv HOME=/root \
+    skyring node --name second --data /root/second --port 8081 --join http://127.0.0.1:8080`);
+  const token = (await box.run("root cat /mnt/usb/token")).trim();
+  const ask = `root curl -fs -H "Authorization: Bearer ${token}" http://127.0.0.1:8081/api`;
+  const untilAlive = (count: number) =>
+    box.until(`[ "$(${ask}/nodes | grep -o '"alive"' | wc -l)" = ${count} ]`);
+  await untilAlive(2);
+  await kill("1h");
+  await untilAlive(1);
+  await box.run(`${ask}/nodes/${name}/start -X POST`);
+  await untilAlive(2);
+  await box.run("root systemctl stop second");
+}
+
 Deno.test({
   ...needing(["systemd-nspawn", "npm", "openssl", "ip", "curl"], "services run under systemd"),
   fn: async (test) => {
@@ -121,6 +143,7 @@ Deno.test({
         assert.doesNotMatch(await box.run("root journalctl -u skyring"), /203\/EXEC/);
       });
       await test.step("a disk that comes late", () => lateDisk(box));
+      await test.step("a drill ends by itself, or through another node", () => failureDrills(box));
       await box.run("root skyring service remove");
       await box.refused("root pgrep -x deno");
     } finally {
