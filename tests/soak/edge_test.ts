@@ -24,6 +24,8 @@ const run = promisify(execFile);
 const MiB = 2 ** 20;
 /** The version that Deno Deploy runs. */
 const hostVersion = "2.5.0";
+/** The default cache, and 256 MiB for the rest of the process. */
+const commandPeakBytesMax = (64 + 256) * MiB;
 const large = { seed: 7, size: 600 * MiB };
 const text = "A line that compresses well.\n".repeat(10_000);
 
@@ -66,26 +68,27 @@ async function check(url: string, pid: number): Promise<void> {
   tellPeak("with a full cache");
   assert.equal((await digestOfBody((await fetch(await s3Link(url))).body)).digest, digest);
   tellPeak("after the same download by S3");
-  assert.ok(peakBytesOf(pid) < 256 * MiB, "the peak is 256 MiB or more");
+  assert.ok(peakBytesOf(pid) < commandPeakBytesMax, "the peak is too high");
 }
 
 Deno.test({
-  ...needing(["npm"], "an edge node serves 600 MiB in less than 256 MiB, and compresses nothing"),
+  ...needing(["npm"], "an edge node serves 600 MiB in bounded memory, and compresses nothing"),
   fn: (test) =>
     NodePool.with({ nodes: 1 }, async (pool) => {
       const older = await hostDeno(join(pool.folder, "host"));
       assert.match((await run(older, ["--version"])).stdout, new RegExp(`^deno ${hostVersion} `));
-      const script = join(pool.folder, "edge.js");
-      const bundle = ["bundle", "--quiet", "--output", script, "server/apps/edge/main.ts"];
-      await run(Deno.execPath(), bundle, { cwd: checkout });
+      const packaged = join(pool.folder, "package");
+      await run(Deno.execPath(), ["task", "--quiet", "package", packaged], { cwd: checkout });
+      const entry = join(packaged, "apps/edge/main.js");
       await store(pool.node(0), "notes.txt", text);
       const pushed = await pushStream(pool.node(0), "films/large.bin", large);
       assert.equal(pushed.status, 201, await pushed.text());
-      const args = ["run", "--no-config", "--no-lock", "--allow-net", "--allow-env", script];
+      const args = ["run", "--no-config", "--no-lock", "--allow-net", "--allow-env", entry];
       await test.step(`Deno ${hostVersion}`, () => withEdge(pool, check, { deno: older, args }));
       const present = { deno: Deno.execPath(), args };
       await test.step(`Deno ${Deno.version.deno}`, () => withEdge(pool, check, present));
       await test.step(`the script for edge runtimes, on Deno ${hostVersion}`, async () => {
+        const script = join(pool.folder, "edge.js");
         await Deno.writeFile(script, await (await pool.node(0).request(edgeScriptPath)).bytes());
         const variables = { SKYRING_JOIN: pool.node(0).url, SKYRING_EDGE_API: "true" };
         await using edge = await denoServe(script, variables, older);

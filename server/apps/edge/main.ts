@@ -18,7 +18,7 @@ import { bypassProxy } from "../launch/proxy_bypass.ts";
 import { supervisorGone } from "../launch/supervisor.ts";
 
 const defaultPort = 8_000;
-/** The process needs about 180 MiB beside it, and small hosts offer 512 MB. */
+/** The process needs up to 256 MiB beside it, and small hosts offer 512 MB. */
 const defaultCapacity = "64MiB";
 /** How long transfers may continue after a stop signal. Deno Deploy kills the process after 5 s. */
 const drainMsMax = 4_000;
