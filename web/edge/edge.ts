@@ -61,7 +61,7 @@ function workerRuntime(request: Request, worker: WorkerContext): Parameters<Publ
     cache: platformCache(new URL(request.url).origin, warn),
     calls: { left: workerCallsMax },
     digest,
-    freesSentChunks: true,
+    freesSentChunks: false,
     waitUntil: (work) => worker.waitUntil(work),
   };
 }

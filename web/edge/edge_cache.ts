@@ -7,7 +7,7 @@ import type { Span } from "../../shared/api/edge_protocol.ts";
 import { KiB, MiB } from "../../shared/base/limits.ts";
 import type { Warn } from "./warnings.ts";
 
-/** The size of the chunks in which content moves. Each visitor holds one or two in memory. */
+/** The size of the chunks in which content is copied. Each visitor holds one or two in memory. */
 export const chunkBytesMax = 256 * KiB;
 const keepSeconds = 7 * 24 * 3_600;
 

@@ -16,11 +16,13 @@
 import { KiB } from "../../../shared/base/limits.ts";
 import type { PutOutcome } from "../../../shared/blocks/block_store.ts";
 import type { ServedBlocks } from "../../../shared/peer/block_server.ts";
-import { type Bytes, free } from "../../../web/edge/edge_cache.ts";
+import { type Bytes, chunkBytesMax, free, yieldAndFree } from "../../../web/edge/edge_cache.ts";
 
 const againShare = 0.8;
 /** Lets visitors who are close together share the end of a long download. */
 const overflowShare = 0.1;
+/** Limits the evicted entries that stalled downloads keep in memory. Others get small copies. */
+const lentShare = 0.25;
 /** Remembers the keys of at least four times the capacity, if blocks have their usual sizes. */
 const capacityPerEvictedKey = 64 * KiB;
 
@@ -37,8 +39,8 @@ export class FrequentBlocks implements ServedBlocks {
   readonly #overflow: Segment = { entries: new Map(), bytes: 0 };
   readonly #segments = [this.#once, this.#overflow, this.#again];
   readonly #evictedKeys = new Set<string>();
-  /** The number of borrowers. It is weak, because a download can be dropped without ending. */
-  readonly #loans = new WeakMap<Bytes, number>();
+  readonly #loans = new Map<Bytes, { borrowers: number }>();
+  #lentBytes = 0;
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax;
@@ -64,16 +66,17 @@ export class FrequentBlocks implements ServedBlocks {
     return Promise.resolve(this.#recordRead(key)?.slice());
   }
 
-  /** Yields the stored bytes, if any, without a copy. They stay intact until the loop continues. */
-  *lend(key: string): Generator<Bytes> {
+  /**
+   * Yields an entry from `start` on, and less if it is missing or gets evicted. Each chunk is valid
+   * until the next is requested.
+   */
+  *read(key: string, start: number): Generator<Bytes> {
     const bytes = this.#recordRead(key);
     if (bytes === undefined) return;
-    this.#loans.set(bytes, (this.#loans.get(bytes) ?? 0) + 1);
-    try {
-      yield bytes;
-    } finally {
-      this.#loans.set(bytes, (this.#loans.get(bytes) ?? 0) - 1);
-      if (this.#segmentOf(key)?.entries.get(key) !== bytes) this.#freeUnlessLent(bytes);
+    const fits = this.#lentBytes + bytes.length <= this.#bytesMax * lentShare;
+    if (fits || this.#loans.has(bytes)) return yield* this.#lend(key, { bytes, start });
+    for (let at = start; at < bytes.length; at += chunkBytesMax) {
+      yield* yieldAndFree(bytes.slice(at, at + chunkBytesMax));
     }
   }
 
@@ -102,7 +105,7 @@ export class FrequentBlocks implements ServedBlocks {
 
   delete(key: string): void {
     const bytes = this.#move(key, undefined);
-    if (bytes !== undefined) this.#freeUnlessLent(bytes);
+    if (bytes !== undefined && !this.#loans.has(bytes)) free(bytes);
   }
 
   touch(): Promise<void> {
@@ -115,8 +118,23 @@ export class FrequentBlocks implements ServedBlocks {
     return bytes;
   }
 
-  #freeUnlessLent(bytes: Bytes): void {
-    if (!this.#loans.get(bytes)) free(bytes);
+  /** Yields the stored bytes themselves, because a copy would cost as much as sending them. */
+  *#lend(
+    key: string,
+    { bytes, start }: { readonly bytes: Bytes; readonly start: number },
+  ): Generator<Bytes> {
+    const loan = this.#loans.get(bytes) ?? { borrowers: 0 };
+    this.#loans.set(bytes, loan);
+    if (loan.borrowers++ === 0) this.#lentBytes += bytes.length;
+    try {
+      yield bytes.subarray(start);
+    } finally {
+      if (--loan.borrowers === 0) {
+        this.#loans.delete(bytes);
+        this.#lentBytes -= bytes.length;
+        if (this.#segmentOf(key)?.entries.get(key) !== bytes) free(bytes);
+      }
+    }
   }
 
   #demoteOlderThan(key: string): void {

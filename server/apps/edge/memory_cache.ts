@@ -15,10 +15,7 @@ export function memoryRuntime(store: FrequentBlocks): Runtime {
   const cache: EdgeCache = {
     // Each block is its own entry, so that nodes can fetch it from the store by its CID.
     sliceBytes: 1,
-    *read(key, { start }) {
-      // Copying a block would cost more CPU time than sending it.
-      for (const bytes of store.lend(key)) yield bytes.subarray(start);
-    },
+    read: (key, { start }) => store.read(key, start),
     has: (key) => Promise.resolve(store.has(key)),
     put: (key, entry) => Promise.resolve(void store.add(key, entry)),
     delete: (key) => Promise.resolve(store.delete(key)),

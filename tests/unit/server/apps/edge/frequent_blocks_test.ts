@@ -37,3 +37,19 @@ Deno.test("FrequentBlocks lets go of what nobody has asked for the longest", asy
   const large = new Uint8Array(101);
   assert.equal((await blocks.put(blockOf(99).cid, large)).ok, false);
 });
+
+Deno.test("FrequentBlocks lets stalled readers keep only a quarter of its capacity", async () => {
+  const blocks = new FrequentBlocks(100);
+  const all = Array.from({ length: 5 }, (_, index) => blockOf(index));
+  for (const { cid, bytes } of all) await blocks.put(cid, bytes);
+  const readers = [];
+  /** Two stalled readers see one buffer only if it is the stored one. */
+  const isLent = ({ cid }) => {
+    const pair = [blocks.read(cid, 0), blocks.read(cid, 0)];
+    readers.push(...pair);
+    return pair[0].next().value.buffer === pair[1].next().value.buffer;
+  };
+  assert.deepEqual(all.map(isLent), [true, true, false, false, false]);
+  for (const reader of readers) reader.return();
+  assert.ok(isLent(all[4]));
+});
