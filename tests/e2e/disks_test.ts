@@ -102,8 +102,10 @@ Deno.test("one command runs a node for each disk, also for a new one and a late 
       "the gateway to read the new token",
       async () => /file/.test(await run("ls", `--node=127.0.0.1:${port}`, `--token=${token}`)),
     );
+    await run("kill", "--force", "attic-3");
+    await seen("start this node from the dashboard");
     await run("stop", "attic");
-    await seen("staying_down");
+    await seen("this node was stopped");
   } finally {
     await stopAll();
     await Deno.remove(home, { recursive: true });

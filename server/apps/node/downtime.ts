@@ -18,8 +18,8 @@ type Seated = Pick<CommonParts, "config" | "seat" | "log">;
 const keepAliveMs = 60_000;
 
 /**
- * Leaves the data folder and the connections as a crash would. Exit code 0 keeps service managers
- * from restarting the node. A container restarts regardless, so a file tells that start to wait.
+ * Leaves the data folder and the connections as a crash would. For a timed drill or in a container,
+ * a new process then waits for the drill's end. Otherwise exit code 0 keeps the node down.
  */
 export async function exitAbruptly(
   { seat, config, log }: Seated,
@@ -28,12 +28,13 @@ export async function exitAbruptly(
   const isTimed = killed.downtimeMs !== undefined;
   const next = isTimed ? "this node will start again" : "start this node again as usual";
   log.warn("node_killed", { help: `an admin ran a failure drill: ${next}` });
-  if (isTimed || config.stayDown) {
+  const waits = isTimed || config.stayDown;
+  if (waits) {
     const drill: Drill = { ...killed, p2pPort: seat.p2pPort };
     await Deno.writeTextFile(killMarkOf(seat.lock.folder), JSON.stringify(drill))
       .catch((error) => log.warn("not_noted", { error }));
   }
-  return Deno.exit(isTimed ? drillExitCode : 0);
+  return Deno.exit(waits ? drillExitCode : 0);
 }
 
 /** If the node was killed, waits until its drill has ended or the process is told to stop. */
