@@ -59,7 +59,7 @@ async function checkCompose(box: Box): Promise<void> {
     JSON.parse(await box.run("api nodes")).items.map(({ id }) => id).sort();
   const before = await nodeIds();
 
-  await box.run("echo LABEL upgraded=1 >> tree/Dockerfile");
+  await box.run("echo LABEL upgraded=1 >> tree/Dockerfile; docker stop skyring-node-2-1");
   await box.run(commandsUnder("Upgrade the nodes"));
   const allAreUpgraded = '[ "$(docker ps -q --filter label=upgraded | wc -l)" = 5 ]';
   await box.run(
