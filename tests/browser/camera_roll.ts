@@ -97,8 +97,7 @@ function run(t: Deno.TestContext, open: typeof openWebKit, roll: Roll): Promise<
       await phone.shoot?.("taken");
       await press(phone, "Keep both for all 2");
       await waitForText(phone, "#uploads", /all stored/);
-      await visit(phone, album);
-      await upload(phone, others, /all stored; 2 were already there/);
+      await upload(phone, others, /^2 of 2 files stored\s+all stored; 2 were already there/);
       const added = (await list()).filter(({ cid }) => !before.some((old) => old.cid === cid));
       assert.deepEqual(added.map(({ name }) => name), [
         "anna/IMG_0000 (2).JPG",

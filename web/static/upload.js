@@ -87,6 +87,7 @@
     area()?.classList.remove("is-over");
     if (area() === null || !event.dataTransfer?.types.includes("Files")) return;
     event.preventDefault();
+    dismissFinished();
     gather(event.dataTransfer, folderHere());
   });
   document.addEventListener("click", (event) => {
@@ -97,6 +98,7 @@
     input.webkitdirectory = button.getAttribute("data-pick") === "folder";
     input.addEventListener("change", () => {
       const chosen = [...input.files ?? []];
+      dismissFinished();
       add(chosen.map((file) => ({ file, path: file.webkitRelativePath })), folderHere());
       input.remove();
     });
@@ -356,6 +358,11 @@
     if (list !== null) list.hidden = true;
   }
 
+  /** Keeps earlier results out of the totals of a new selection. */
+  function dismissFinished() {
+    if (!list?.hasAttribute("data-open")) dismiss();
+  }
+
   /** @param {string} label @param {() => void} run */
   function button(label, run) {
     const made = make("button", { type: "button", className: "btn btn-bare", textContent: label });
@@ -508,7 +515,10 @@
     const stored = those("stored").length + skipped;
     const all = `${whole(uploads.length)} ${uploads.length === 1 ? "file" : "files"}`;
     total.title.textContent = `${whole(stored)} of ${all} stored`;
-    total.bar.value = bytes > 0 ? sent / bytes * 100 : 100;
+    const skippedBytes = those("skipped").reduce((sum, { file }) => sum + file.size, 0);
+    total.bar.value = isBusy() && bytes > 0
+      ? (sent + skippedBytes) / (bytes + skippedBytes) * 100
+      : stored / Math.max(1, uploads.length) * 100;
     const left = rate > 0 ? ` · ${duration((bytes - sent) / rate)} left` : "";
     const status = reading.size > 0
       ? "reading the folder…"
