@@ -152,6 +152,11 @@ Deno.test("on a phone, Connect a device starts with its app, and links to a web 
     assert.equal(await orderFor("(Linux; Android 10; K)"), "FolderSync,Node.js");
     assert.equal(await orderFor("(iPhone; CPU iPhone OS 18_0 like Mac OS X)"), "PhotoSync,Node.js");
     assert.equal(await orderFor("(X11; Linux x86_64)"), "Node.js,FolderSync,PhotoSync");
+    const { text } = await anna("POST /ui/devices", {
+      headers: { "user-agent": "(iPhone)" },
+      body: new URLSearchParams({ label: "Phone" }),
+    });
+    assert.match(text, /The key for Phone.*PhotoSync/s, "a new secret is on the first screen");
     const [, path] = /rel="manifest" href="(.*?)"/.exec(await pageFor("")) ?? [];
     const [icon] = (await anna(`GET ${path}`)).json.icons;
     const { width, height } = await createImageBitmap(await (await fetch(icon.src)).blob());

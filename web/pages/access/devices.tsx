@@ -57,12 +57,13 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
         title={isPhone ? "This phone or tablet" : "Drives, phones and apps"}
         look="block stack"
       >
+        {made !== null && <NewKey {...made} />}
         {isPhone && (
           <ol class="steps">
             <PhoneSteps {...view} />
           </ol>
         )}
-        <KeyForm {...view} />
+        {made === null && <KeyForm example={isPhone ? "Phone" : "Laptop"} />}
         {ca && (
           <Details summary="Trust this pool's certificate">
             <TrustSteps {...view} ca={ca} />
@@ -86,16 +87,17 @@ export function DevicesPage({ view, frame }: PageProps<DevicesView>) {
   );
 }
 
-function KeyForm({ made }: DevicesView) {
-  if (made !== null) {
-    return (
-      <section class="share is-held" aria-labelledby="made">
-        <h2 id="made" class="said">The key for {made.label}</h2>
-        <p>Copy the secret now. It will not be shown again.</p>
-        <CopyField label="Secret" value={made.secret} />
-      </section>
-    );
-  }
+function NewKey({ label, secret }: NonNullable<DevicesView["made"]>) {
+  return (
+    <section class="share is-held" aria-labelledby="made">
+      <h2 id="made" class="said">The key for {label}</h2>
+      <p>Copy the secret now. It will not be shown again.</p>
+      <CopyField label="Secret" value={secret} />
+    </section>
+  );
+}
+
+function KeyForm({ example }: { readonly example: string }) {
   return (
     <>
       <p>
@@ -103,7 +105,7 @@ function KeyForm({ made }: DevicesView) {
       </p>
       <form method="post" action="/ui/devices" class="tools">
         <InputField
-          label="Label, such as Laptop"
+          label={`Label, such as ${example}`}
           name="label"
           required
           maxlength={64}
@@ -221,13 +223,13 @@ function Phone(view: DevicesView) {
 }
 
 /** The steps on a phone that is logged in. A phone sees only the app for its own system. */
-function PhoneSteps({ url, name, ca, userAgent }: DevicesView) {
+function PhoneSteps({ url, name, made, ca, userAgent }: DevicesView) {
   const own = uploadApps.find(({ agents }) => agents.test(userAgent));
   return (
     <>
       <li>
-        Choose Add to Home Screen in the browser's menu or share sheet. You can then add photos and
-        videos with Upload files, which skips those that the folder already has.
+        Choose “Add to Home Screen” in the browser's menu or share sheet. You can then add photos
+        and videos with “Upload files”, which skips those that the folder already has.
       </li>
       <li>
         To upload new photos automatically, install an app that supports WebDAV.
@@ -243,7 +245,8 @@ function PhoneSteps({ url, name, ca, userAgent }: DevicesView) {
         <CopyField label="Give the app this address" value={`${url}dav/${name}/`} />
       </li>
       <li>
-        Log in as <b>{name}</b>, with the secret of a key from this page as the password.
+        {made === null && "Create a key on this page. "}In the app, log in as{" "}
+        <b>{name}</b>, with the key's secret as the password.
       </li>
     </>
   );
