@@ -62,7 +62,10 @@ simulatedTest("the Space page accounts for the used space, and reclaims it", asy
     assert.equal(await post(admin, action), 400);
   }
 
+  const countStoreEvents = async () => (await admin("GET /ui/jobs")).text.split(" stored").length;
+  const storeEvents = await countStoreEvents();
   assert.equal(await post(admin, "space/purge", { folder: "" }), "purged");
+  assert.equal(await countStoreEvents(), storeEvents, "a purge is not listed as an upload");
   assert.equal(await post(admin, "space/uploads", { folder: "" }), "active");
   assert.deepEqual((await figures(anna))["Total"], [2_500]);
   await waitFor(3_600_000);

@@ -16,7 +16,8 @@ import { afterCheck } from "../../platform/disk/database_check.ts";
 import { disownDatabase } from "../../platform/disk/identity.ts";
 import { isConversion } from "../../../shared/upkeep/policies/conversion.ts";
 import { isUnlistedName } from "../../../shared/names/own_names.ts";
-import { decodeEntry, lastAuthor } from "../../../shared/files/file_entry.ts";
+import type { Value } from "../../../shared/cluster/consensus/value.ts";
+import { decodeEntry, type FileEntry, lastAuthor } from "../../../shared/files/file_entry.ts";
 import { arrivalOf, wasMovedAway } from "../../../shared/files/file_moves.ts";
 import { isImpliedRecord } from "../../engine/files/folder_marks.ts";
 import { startProviding } from "../../engine/upkeep/replication/provide.ts";
@@ -492,9 +493,18 @@ function connect(parts: NodeParts): void {
       // and the name of an already deleted file, which changes when a file in the trash is moved.
       if (value.deleted && (wasMovedAway(entry) || before?.value.deleted !== false)) continue;
       if (entry.current?.isRenamed && now === before?.value.stamp[0]) continue;
+      // Purging a file's versions rewrites its record, but stores nothing.
+      if (before && keepsCurrent(before.value, entry)) continue;
       parts.history.file(key.name, { ...change, now, arrival: arrivalOf(key.name, entry) });
     }
   });
+}
+
+/** Whether a changed record still has the same upload as its current version. */
+function keepsCurrent(before: Value, { current }: FileEntry): boolean {
+  if (current?.writtenAt === undefined) return false;
+  const old = decodeEntry(before).current;
+  return old?.cid === current.cid && (old.writtenAt ?? before.stamp[0]) === current.writtenAt;
 }
 
 async function adopt({ network, engines, log, events }: NodeParts, roster: Roster): Promise<void> {

@@ -46,7 +46,7 @@ export function SpacePage({ view, frame }: PageProps<SpaceView>) {
         <Section id="usage" title="What takes the space" look="">
           <UsageTable view={view} />
           {!disks && (
-            <p class="caption">
+            <p class="block-s caption">
               Content that several files or versions share is counted each time.
             </p>
           )}

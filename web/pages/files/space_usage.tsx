@@ -26,7 +26,9 @@ export function UsageTable({ view }: { readonly view: SpaceView }) {
     >
       <Row name="Files" sizes={sizesOf("files")} />
       <Row name="Earlier versions" sizes={sizesOf("versions")} note={keptFor(retentionMs)}>
-        {mayHave("versions") && <a class="btn" href="#purge" data-sheet="purge">Delete…</a>}
+        {mayHave("versions") && (
+          <a class="btn" href="#purge" data-sheet="purge">Delete with the trash…</a>
+        )}
       </Row>
       <Row
         name="Trash"
