@@ -8,8 +8,12 @@ import { foldName, lastSegment } from "../base/name.ts";
  */
 export type SearchWord = string | readonly string[];
 
-/** Treats a word with `*` as a pattern. The API does not, because names may contain asterisks. */
-export function parseWildcards(word: string): SearchWord {
+/**
+ * Treats a word with `*` as a pattern, and ignores the quotation marks around a phrase. The API
+ * does neither, because names may contain those characters.
+ */
+export function parseWildcards(typed: string): SearchWord {
+  const word = typed.replace(/^["“„]|["“”]$/g, "") || typed;
   return word.includes("*") ? word.split("*") : word;
 }
 

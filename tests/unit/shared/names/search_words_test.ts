@@ -8,6 +8,8 @@ Deno.test("a pattern matches the whole last segment, and a plain word any part o
   assert.deepEqual(find("*.pdf", "syn"), ["syntax/aba.pdf"]);
   assert.deepEqual(find("tax/*.pdf"), ["tax/Été.PDF"]);
   assert.deepEqual(find("ete*"), ["tax/Été.PDF"]);
+  assert.deepEqual(find('"syntax', 'aba"', "“*.pdf”"), ["syntax/aba.pdf"]);
+  assert.deepEqual(find('"'), []);
   assert.deepEqual(find("a*a"), []);
   assert.deepEqual(find("*"), names);
   assert.ok(!createMatcher([parseWildcards(`${"*a".repeat(100)}*b`)])(`b${"a".repeat(900)}`));
