@@ -27,7 +27,11 @@ export function spaceHref(folder: string): string {
 export function SpacePage({ view, frame }: PageProps<SpaceView>) {
   const { folder, home, disks } = view;
   const title = disks
-    ? `The pool uses ${sizeOf(disks.used, disks.capacity)}.`
+    ? (
+      <>
+        The pool uses <span class="nowrap">{sizeOf(disks.used, disks.capacity)}.</span>
+      </>
+    )
     : `${folderTitle(folder, home)}: ${formatSize(totalSpace(view.bytes))}`;
   return (
     <Page view={frame} title="Space" page="space">
