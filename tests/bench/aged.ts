@@ -5,9 +5,10 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { formatSize } from "../../shared/base/units.ts";
+import { indexingWords } from "../../web/pages/base/words.ts";
 import { agedName, dayMs, logIn, password } from "../aged/aged_records.ts";
 import { type Ask, type Asked, asking } from "../http/team.ts";
-import { adminOf, type AgedPool, buildAgedPool, startAgedPool } from "./aged_pool.ts";
+import { adminOf, type AgedPool, buildAgedPool, dropRollups, startAgedPool } from "./aged_pool.ts";
 import type { Fleet } from "./node_fleet.ts";
 import { preciseCpuMsOf } from "./process_meter.ts";
 import { quantile } from "./report.ts";
@@ -27,6 +28,8 @@ type Action = (round: number) => Promise<unknown>;
 /** The action whose first run is reported separately, because later runs use the node's cache. */
 const pastAction = "open the largest folder's past";
 const [warmRounds, rounds] = [5, 9];
+/** Each visit of the Space page advances the backfill a little, so the visits are rare. */
+const backfillPollMs = 5_000;
 
 /** Measures each everyday action at each pool size, and adds one report row per action. */
 export async function agedCosts(
@@ -35,14 +38,14 @@ export async function agedCosts(
 ): Promise<void> {
   const { counts, nodes, memory, browseMs, kept = folder } = options;
   const figures: Map<string, number>[] = [];
-  for (const files of counts) {
-    const pool = {
-      folder: join(kept, `${files}-files-${nodes}-nodes`),
-      files,
-      nodes,
-      memory,
-      flags,
-    };
+  const pools = counts.map((files) => ({
+    folder: join(kept, `${files}-files-${nodes}-nodes`),
+    files,
+    nodes,
+    memory,
+    flags,
+  }));
+  for (const pool of pools) {
     await buildAgedPool(pool);
     await using fleet = await startAgedPool(pool);
     figures.push(await measure(fleet));
@@ -58,10 +61,40 @@ export async function agedCosts(
     }
     const peak = Math.max(...fleet.peakBytes());
     assert.ok(peak <= (memory?.bytes ?? Infinity), `a node has used ${formatSize(peak)}`);
-    if (browseMs === 0) return;
+    if (browseMs === 0) break;
     const urls = fleet.nodes.map(({ url }) => url).join(" ");
     console.log(`\nLog in as anna (member) or boss (admin) with "${password}": ${urls}`);
     await new Promise((resolve) => setTimeout(resolve, browseMs));
+  }
+  for (const pool of pools) await measureBackfill(pool, report);
+}
+
+/** Measures the first start after an upgrade from 0.8.0, which builds the index's rollups. */
+async function measureBackfill(pool: AgedPool, report: Bench["report"]): Promise<void> {
+  dropRollups(pool);
+  const startedAt = performance.now();
+  await using fleet = await startAgedPool(pool, { settles: false });
+  const readyMs = performance.now() - startedAt;
+  const admin = checked(adminOf(fleet));
+  const waitsMs: number[] = [];
+  while ((await admin("GET /ui/space")).text.includes(indexingWords)) {
+    const askedAt = performance.now();
+    await admin("PUT /api/files/office/busy.txt", { body: `${askedAt}` });
+    await admin("GET /api/files/office/busy.txt");
+    await admin("GET /ui/files?prefix=office/small/");
+    waitsMs.push(performance.now() - askedAt);
+    await new Promise((resolve) => setTimeout(resolve, backfillPollMs));
+  }
+  report.heading(`the first start after an upgrade, with ${pool.files} files`);
+  const figures = [
+    ["ready for requests", readyMs / 1_000, "s"],
+    ["Space and Recent are complete", (performance.now() - startedAt) / 1_000, "s"],
+    ["CPU time until then", fleet.cpuSeconds(), "s"],
+    ["upload, download and list meanwhile, median", quantile(waitsMs, 0.5), "ms"],
+    ["upload, download and list meanwhile, slowest", Math.max(...waitsMs), "ms"],
+  ] as const;
+  for (const [name, value, unit] of figures) {
+    report.compare(name, unit, [{ of: `${pool.files}:`, value }]);
   }
 }
 

@@ -4,8 +4,10 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
 import { setTimeout as pause } from "node:timers/promises";
 import { memoryVariable } from "../../server/apps/launch/machine_memory.ts";
+import { indexFileName } from "../../server/engine/names/index/file_index.ts";
 import { addAccounts, type Age, agedRecords } from "../aged/aged_records.ts";
 import { type Ask, asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
@@ -51,9 +53,20 @@ export async function buildAgedPool(pool: AgedPool): Promise<void> {
   await Deno.writeTextFile(marker, "");
 }
 
-/** Starts the nodes, and waits until their background work has ended. */
+/** Drops the rollups from a stopped pool's indexes, which then look as 0.8.0 leaves them. */
+export function dropRollups({ folder, nodes }: AgedPool): void {
+  for (let node = 1; node <= nodes; node++) {
+    using index = new DatabaseSync(join(folder, group, `node-${node}`, indexFileName));
+    for (const table of ["space", "forms", "activity", "rollup_state"]) {
+      index.exec(`DROP TABLE ${table}`);
+    }
+  }
+}
+
+/** Starts the nodes, and by default waits until their background work has ended. */
 export async function startAgedPool(
   { folder, nodes, memory, flags }: AgedPool,
+  { settles = true } = {},
 ): Promise<Fleet & AsyncDisposable> {
   await using cleanup = new AsyncDisposableStack();
   const cgroups = cleanup.use(new DisposableStack());
@@ -67,7 +80,7 @@ export async function startAgedPool(
   cleanup.defer(fleet.stop);
   for (let count = 0; count < nodes; count++) await fleet.add();
   await fleet.untilReady(nodes);
-  await untilSettled(fleet, join(folder, group));
+  if (settles) await untilSettled(fleet, join(folder, group));
   const running = cleanup.move();
   return { ...fleet, [Symbol.asyncDispose]: () => running.disposeAsync() };
 }
