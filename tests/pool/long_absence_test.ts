@@ -53,6 +53,35 @@ simulatedTest("sync repeats an expired deletion, and asks after a rollback", asy
   assert.deepEqual(await stored(), ["team/kept", "team/lost"]);
 });
 
+simulatedTest("a suspended node does not announce a file that was deleted", async (_, world) => {
+  await using pool = await LocalPool.start({ nodes: 3 });
+  await untilSettled(pool);
+  const [first, , sleeper] = pool.nodes;
+  await sleeper.json("/api/files/deleted", { method: "PUT", body: "text" });
+  {
+    using _suspension = sleeper.machine.suspend();
+    await world.root.sleep(2_000);
+    await first.json("/api/files/deleted", { method: "DELETE" });
+    // The other nodes keep comparing their catalogs, until they drop the tombstone.
+    for (let days = 0; days < 40; days += 10) {
+      world.epochMs += 10 * 86_400_000;
+      await world.root.sleep(11_000);
+    }
+  }
+  let complete = 0;
+  for (let ms = 0; ms < 10_000; ms += 500) {
+    for (const node of pool.nodes.toReversed()) {
+      const response = await node.fetch("/api/files");
+      const { items } = await response.json();
+      if (!response.ok || response.headers.has("skyring-stale")) continue;
+      assert.deepEqual(items, [], `after ${ms} ms on ${node.name}`);
+      complete++;
+    }
+    await world.root.sleep(500);
+  }
+  assert.ok(complete > 0);
+});
+
 simulatedTest("a pool that is off for months keeps its last deletions", async (_, world) => {
   await using pool = await LocalPool.start({ nodes: 3 });
   await untilSettled(pool);

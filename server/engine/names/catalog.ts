@@ -120,6 +120,7 @@ export class Catalog extends CatalogRows implements CatalogView {
   /** Register keys of all entries. */
   readonly #known: TableFilter;
   readonly #listeners = new Set<(changes: readonly CatalogChange[]) => void>();
+  #keepsTombstones = (): boolean => false;
 
   /** Only for a database without entries. Any other needs open(). */
   constructor(options: CatalogOptions) {
@@ -378,6 +379,11 @@ export class Catalog extends CatalogRows implements CatalogView {
     });
   }
 
+  /** Suspends the expiry of tombstones whenever `isNeeded` returns true. */
+  keepTombstonesWhile(isNeeded: () => boolean): void {
+    this.#keepsTombstones = isNeeded;
+  }
+
   /**
    * Whether merge() discards an entry because it is an expired tombstone. Such a tombstone is
    * needed only to replace an entry that would never expire. An emptied catalog may still receive
@@ -386,6 +392,7 @@ export class Catalog extends CatalogRows implements CatalogView {
   ignores({ key, value }: CatalogEntry): boolean {
     const { now, tombstoneAgeMs } = this.#options;
     if (!expires(value) || value.stamp[0] >= now() - tombstoneAgeMs) return false;
+    if (this.#keepsTombstones()) return false;
     const present = this.getAny(key);
     return present === undefined ? !this.rebuilding : expires(present.value);
   }
@@ -393,6 +400,8 @@ export class Catalog extends CatalogRows implements CatalogView {
   /** Drops tombstones past their age. Registers have their own rule (T2). */
   dropOldTombstones(): Promise<number> {
     return this.#queue.inTurn(async () => {
+      // The machine may have been suspended while this call waited for its turn.
+      if (this.#keepsTombstones()) return 0;
       const beforeMs = this.#options.now() - this.#options.tombstoneAgeMs;
       const marks = await this.whenCached(() =>
         readOldTombstones(this.#options.database, { beforeMs, limit: tombstonesDroppedAtOnce })

@@ -13,7 +13,7 @@ import {
   freshCatalogMs,
   tombstoneRestMs,
 } from "../../../shared/base/limits.ts";
-import { undefinedIf } from "../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { Prng } from "../../../shared/base/prng.ts";
 import { comparedNoteMs, planRenewal } from "../../../shared/names/catalog_age.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
@@ -118,6 +118,8 @@ export class CatalogSync {
     this.#renewal = readRenewal(options.database);
     this.#comparison = new CatalogComparison({ catalog, channel, lineage: () => this.#lineage() });
     this.#news = new CatalogNews({ ...options, lineage: () => this.#lineage() });
+    // After a long stop, the last deletions expire before they have reached every catalog.
+    catalog.keepTombstonesWhile(() => this.isOld() || this.#wasRenewedWithin(tombstoneRestMs));
   }
 
   /** Begins to answer and to compare. */
@@ -242,10 +244,20 @@ export class CatalogSync {
     if (this.#heard + request.entries.length > newsQueueMax) return;
     this.#heard += request.entries.length;
     try {
-      await this.#options.catalog.merge(request.entries);
+      await this.#mergeNews(request.entries);
     } finally {
       this.#heard -= request.entries.length;
     }
+  }
+
+  /**
+   * Skips old entries, because a node that was suspended may announce a file whose tombstone has
+   * since expired. If they are still valid, the next comparison fetches them.
+   */
+  async #mergeNews(entries: readonly CatalogEntry[]): Promise<void> {
+    const { catalog, now } = this.#options;
+    const oldestMs = now() - catalogStaleMsMax;
+    await catalog.merge(entries.filter(({ value }) => value.stamp[0] >= oldestMs));
   }
 
   /** Handles a digest: fetches the named entries that this node lacks. */
@@ -303,7 +315,7 @@ export class CatalogSync {
       return encodeCatalogReply({ kind: "answers", answers: [], mark, changes: [], stoppedAt });
     }
     if (request.kind === "news") {
-      await this.#options.catalog.merge(request.entries);
+      await this.#mergeNews(request.entries);
       return undefined;
     }
     const { recovery } = this.#options;
@@ -365,9 +377,7 @@ export class CatalogSync {
           "waiting: this node's file catalog is outdated, and most nodes are not responding",
       };
     }
-    if (now() - this.#startedAt >= tombstoneRestMs && !this.#wasRenewedWithin(tombstoneRestMs)) {
-      await catalog.dropOldTombstones();
-    }
+    if (now() - this.#startedAt >= tombstoneRestMs) await catalog.dropOldTombstones();
     await catalog.audit(this.#synced ? auditedRangesPerStep : 1);
     const suggested = this.#suggested;
     this.#suggested = undefined;
@@ -442,8 +452,14 @@ export class CatalogSync {
   }
 
   /** Takes what the peer's catalog got since the last comparison. @throws as compareWith() */
-  catchUp(peer: NodeId, signal: AbortSignal): Promise<number> {
-    return this.#comparison.run(peer, signal, { isWhole: false });
+  async catchUp(peer: NodeId, signal: AbortSignal): Promise<number> {
+    // The peer no longer has the tombstones that an outdated catalog lacks.
+    if (this.isOld()) {
+      this.#wake();
+      const message = "Cannot update the file catalog: this node's copy is outdated";
+      throw new SkyringError("not_ready", message, { retriable: true });
+    }
+    return await this.#comparison.run(peer, signal, { isWhole: false });
   }
 
   /** The only member has the newest catalog. This notes it from time to time. */

@@ -42,14 +42,16 @@ const recentMs = 1_000;
 /** A witness for the catalog's table. @throws never */
 export function createCatalogWitness(options: CatalogWitnessOptions): CatalogWitness {
   const { database, catalog, roster, sync, living, clock } = options;
-  let recentUntil = -Infinity;
+  let recentAt = -Infinity;
   let compared: { readonly roster: Roster | undefined; readonly done: Promise<void> } | undefined;
 
-  /** Whether the catalog is recent. Only days matter, so the disk is not asked each time. */
+  /** Whether the catalog is recent. The cache uses the wall clock, so a suspension expires it. */
   function isRecent(): boolean {
-    const now = performance.now();
-    if (now >= recentUntil && !sync.isOld()) recentUntil = now + recentMs;
-    return now < recentUntil;
+    const now = Date.now();
+    if (Math.abs(now - recentAt) < recentMs) return true;
+    if (sync.isOld()) return false;
+    recentAt = now;
+    return true;
   }
 
   async function compare(): Promise<void> {

@@ -55,6 +55,7 @@ export function createTombstones(core: Core, proposer: Pick<Proposer, "submit">)
   let stepAt = 0;
   let deliverAt = 0;
   let restUntil: number | undefined;
+  let lastWallMs: number | null = null;
 
   /** This node's row for a key, if it is empty or a tombstone that can expire. */
   function removableRow(key: string): RegisterRow | undefined {
@@ -63,9 +64,14 @@ export function createTombstones(core: Core, proposer: Pick<Proposer, "submit">)
     return row !== undefined && (row.value === null || expires(row.value)) ? row : undefined;
   }
 
-  /** After a start or a new roster, members that were away may not know the tombstones yet (T4). */
+  /** After a start, a new roster or a long suspension, catalogs may lack tombstones (T4). */
   function isResting(): boolean {
-    restUntil ??= core.now + core.settings.tombstoneRestMs;
+    const { wallMs, settings: { tombstoneAgeMs, tombstoneRestMs } } = core;
+    const gapMs = wallMs === null || lastWallMs === null ? 0 : wallMs - lastWallMs;
+    if (restUntil === undefined || gapMs > tombstoneAgeMs / 2) {
+      restUntil = core.now + tombstoneRestMs;
+    }
+    lastWallMs = wallMs ?? lastWallMs;
     return core.now < restUntil;
   }
 

@@ -28,6 +28,8 @@ export class Machine {
   bootedAt: number | undefined = -86_400_000;
   readonly disk: Disk;
   readonly processes = new Set<Process>();
+  /** The events that wait until it resumes; undefined unless it is suspended. */
+  postponed: (() => void)[] | undefined;
 
   constructor(readonly world: World, readonly name: string) {
     this.disk = new Disk(world, name);
@@ -37,6 +39,17 @@ export class Machine {
   spawn(): Process {
     this.bootedAt ??= this.world.now;
     return new Process(this);
+  }
+
+  /** Freezes all processes. Their timers and messages wait until the result is disposed. */
+  suspend(): Disposable {
+    const postponed = this.postponed = [];
+    return {
+      [Symbol.dispose]: () => {
+        this.postponed = undefined;
+        for (const action of postponed) this.world.root.after(0, action);
+      },
+    };
   }
 
   /** Kills all processes without notice to their peers, and loses some unflushed writes. */
@@ -185,15 +198,17 @@ export class World {
 
   schedule(process: Process, { ms, action }: { ms: number; action: () => void }): Timer {
     const timer: Timer = { action };
-    this.#queue.put(this.now + Math.max(eventMsMin, ms), () => {
+    const fire = () => {
       if (timer.action === undefined || !process.isAlive) return;
+      if (process.machine.postponed) return void process.machine.postponed.push(fire);
       this.#hasFired = true;
       try {
         process.run(timer.action);
       } catch (error) {
         if (process.isAlive) throw error;
       }
-    });
+    };
+    this.#queue.put(this.now + Math.max(eventMsMin, ms), fire);
     return timer;
   }
 

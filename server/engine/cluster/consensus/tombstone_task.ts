@@ -34,7 +34,7 @@ const pagesPerStep = 20;
 /** Starts the task. */
 export function startTombstoneTask(options: TombstoneTaskOptions): void {
   const { database, workers, netmap, now } = options;
-  const startedAt = now();
+  let [startedAt, lastStepAt] = [now(), Date.now()];
   // Consensus removes nothing during this time, so a holiday alone would raise a warning.
   const isStarting = (): boolean => now() - startedAt < tombstoneRestMs;
   let clearedCutoff: number | undefined;
@@ -47,6 +47,9 @@ export function startTombstoneTask(options: TombstoneTaskOptions): void {
     return true;
   };
   const step: WorkerOptions["step"] = async (signal, isDiskResting, task) => {
+    // Consensus treats a long suspension like a start.
+    if (Date.now() - lastStepAt > tombstoneAgeMs / 2) startedAt = now();
+    lastStepAt = Date.now();
     const idle = { more: false, progress: "up to date" };
     if (isDiskResting) return idle;
     if (task !== undefined && !isStarting()) {

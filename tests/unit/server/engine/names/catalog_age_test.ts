@@ -87,3 +87,20 @@ Deno.test("a catalog that stopped earlier or returns later than the pool is empt
     }, { lagMs });
   }
 });
+
+Deno.test("after a long stop, an expired tombstone is kept until the file's entry arrives", () =>
+  afterLongStop(async ({ a, time }) => {
+    await a.catalog.merge([entry("late", 2, true)]);
+    assert.equal(await a.catalog.dropOldTombstones(), 0);
+    await a.catalog.merge([entry("late", 1)]);
+    assert.equal(a.catalog.get({ kind: "file", name: "late" }), undefined);
+    time.at += 21 * 60_000;
+    await a.catalog.dropOldTombstones();
+    assert.equal(a.catalog.getAny({ kind: "file", name: "late" }), undefined);
+  }));
+
+Deno.test("an outdated catalog drops no tombstone, and cannot catch up for a listing", () =>
+  afterLongStop(async ({ b }) => {
+    assert.equal(await b.catalog.dropOldTombstones(), 0);
+    await assert.rejects(b.sync.catchUp("a", new AbortController().signal), { code: "not_ready" });
+  }));
