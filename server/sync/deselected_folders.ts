@@ -12,6 +12,7 @@ import { isInAny } from "../../shared/sync/folder_selection.ts";
 import { bare, topOf } from "../../shared/sync/sides.ts";
 import { someOf } from "../command/question.ts";
 import { serverFoldersIn } from "../transfer/local/ignore_rules.ts";
+import { sampleFolders } from "./folder_samples.ts";
 import { isTakenByOther } from "./local_folders.ts";
 import { conditions, freedValue, rangeOf, type StateDatabase } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
@@ -81,6 +82,7 @@ export function settleDeselected(state: SyncState, held: Survey["held"]): void {
   const { database } = state;
   state.deselected = state.deselected.filter((name) => {
     if (state.hasFeedGap || isBeingRenamed(name, held)) return true;
+    sampleFolders(state, name);
     const range = rangeOf(name);
     const freed = database.synced.names(`${hasChanged} AND ${isMissing}`, ...range);
     state.spared = [...new Set([...state.spared, ...freed.flatMap(serverFoldersIn)])]

@@ -52,7 +52,7 @@ export function protectMissingFiles(pass: Pass): void {
 
 /**
  * Applies the pending choices in order, and reports the outcome of each to the host.
- * @returns whether files were removed, so that the disk must be scanned again
+ * @returns whether both sides must be checked again, since folders were freed or selected
  */
 export async function applyChoices(
   pass: Pass,
@@ -61,6 +61,7 @@ export async function applyChoices(
   const { host, state, state: { database } } = pass;
   // Forget the files that have left a deselected folder, before it can be selected again.
   if (!isHolding) settleDeselected(state, held);
+  const before = state.deselected;
   const only = host.onlyFolder?.read();
   // A full disk keeps the request pending. Applying it twice would undo later choices.
   if (only !== undefined && only.id !== state.selectionId) {
@@ -95,8 +96,9 @@ export async function applyChoices(
       host.controls?.finish(choice, addsParents ? { note: selectedWithParents(folder) } : {});
     }
   }
+  const hasSelected = before.some((name) => !isInAny(name, state.deselected));
   if (!isHolding) settleDeselected(state, held);
-  return false;
+  return hasSelected;
 }
 
 /** The message for selecting a folder inside a deselected one. */

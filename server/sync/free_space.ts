@@ -17,6 +17,7 @@ import { ChangedMeanwhile, changedMeanwhile, reasonOf } from "../transfer/local/
 import { isPartName } from "../transfer/local/local_name.ts";
 import { requireContent } from "../transfer/same_content.ts";
 import { isEvicted } from "./evicted_files.ts";
+import { discardPlan } from "./interrupted_steps.ts";
 import { isReplaced, removeEmptyFolders } from "./local_folders.ts";
 import { pathOfRow } from "./local_scanner.ts";
 import { freedValue, rangeOf, StateFailure, within } from "./state_database.ts";
@@ -36,9 +37,8 @@ export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOu
     ...rangeOf(inner),
   );
   database.markAllDirty(inner);
-  // Discard the saved sync plan. Crash recovery would otherwise clear a file's mark as freed, and
-  // its absence could then count as a deletion.
-  state.hasPlan = false;
+  // Crash recovery would clear a file's mark as freed, and its absence could count as a deletion.
+  await discardPlan(pass);
   commitState(state);
   const names = database.local.names(...within(inner));
   const [freed, kept] = [{ files: 0, bytes: 0 }, new Array<string>()];

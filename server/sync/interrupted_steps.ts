@@ -125,7 +125,7 @@ export function clearPlan({ state }: Pass, { isNested }: { readonly isNested: bo
 }
 
 /** Returns the saved steps with a key prefix, unless they are outdated or damaged. */
-function readPlan({ state: { hasPlan, database } }: Pass, prefix: string): PlannedStep[] {
+function readPlan({ hasPlan, database }: Pass["state"], prefix: string): PlannedStep[] {
   const [range, ...bounds] = within(prefix);
   const rows = hasPlan ? database.settings.where(`${range} ORDER BY name`, ...bounds) : [];
   try {
@@ -135,16 +135,23 @@ function readPlan({ state: { hasPlan, database } }: Pass, prefix: string): Plann
   }
 }
 
+/** Invalidates the saved plan without recovering its results. */
+export async function discardPlan(pass: Pick<Pass, "context" | "folder" | "state">): Promise<void> {
+  await noteUnconfirmedUploads(pass, readPlan(pass.state, prefixes.all));
+  pass.state.hasPlan = false;
+}
+
 /**
  * Records the finished steps of an interrupted round as synced. Call it after both trees are
  * updated, and before folder renames are applied. @throws as storeSyncedVersions()
  */
 export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promise<void> {
   const { root, state, state: { database } } = pass;
-  const steps = readPlan(pass, isNested ? prefixes.failed : prefixes.all);
+  const steps = readPlan(state, isNested ? prefixes.failed : prefixes.all);
   // The save lane removes nothing, since a step may have failed after it read the change feed.
   if (!isNested) database.settings.deleteWhere(...within(prefixes.all));
-  if (steps.length === 0 || state.isCopy || state.isUnbound || state.isUnproven) return;
+  if (steps.length === 0 || state.isUnbound || state.isUnproven) return;
+  if (state.isCopy) return await noteUnconfirmedUploads(pass, steps);
   const names = JSON.stringify(steps.flatMap(({ name, from }) => [name, from]));
   const inodes = JSON.stringify(steps.flatMap(({ local }) => local?.inode || []));
   const isListed = "IN (SELECT value FROM json_each(?))";
@@ -186,7 +193,7 @@ export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promi
     if (local || !byName.has(from) || isSameIdentity(result, base)) common.delete(from);
     common.set(name, result);
   }
-  if (!isNested) await noteUnconfirmedUploads(pass, unrecognized);
+  await noteUnconfirmedUploads(pass, unrecognized);
   await flushMovedFiles(pass, await storeSyncedVersions(pass, stored));
 }
 

@@ -22,11 +22,12 @@ import {
   removeEmptyFolders,
   takenInPool,
 } from "./local_folders.ts";
+import { isSampleGone } from "./folder_samples.ts";
 import { queueMissedRenames } from "./missed_renames.ts";
 import { doubtFolders, doubtRefilledFolders, queueReplacedFolders } from "./replaced_folders.ts";
 import { conditions, rangeOf, type StateDatabase, within } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
-import { isStalled, type PoolRename } from "./sync_state.ts";
+import { isStalled, type PoolRename, type SyncState } from "./sync_state.ts";
 import { loadSides } from "./sync_survey.ts";
 import { flagMissingFiles, renameDeselected } from "./deselected_folders.ts";
 
@@ -119,7 +120,7 @@ async function applyRename(
   if (!isDone) {
     if (local.has(target) && isStillInPool(state.database, to)) return;
     if (!source.startsWith(target) && !await makeWay(pass, { ...rename, target })) return "blocked";
-    if (from === null || !isSamePoolFolder(state.database, from)) return;
+    if (from === null || !isSamePoolFolder(state, { from, to })) return;
     if (!local.has(source) || isTakenByOther(state, { name: from, place: source })) return;
     const isCycle = target.startsWith(source) || source.startsWith(target);
     if (!isCycle && !renameOnDisk(pass, { from: source, to: target })) return;
@@ -178,17 +179,22 @@ function hasSameFiles(database: StateDatabase, { from, to }: FolderRename): bool
 }
 
 /**
- * Whether a rename of the pool path `folder` concerns the folder that this computer has synced. It
+ * Whether a rename in the pool concerns the folder that this computer has synced. It
  * may instead concern an unrelated folder that had the same path at another time.
  */
-function isSamePoolFolder(database: StateDatabase, folder: string): boolean {
-  if (!database.synced.hasWithin(folder)) return database.folders.get(folder)?.isInPool === true;
+function isSamePoolFolder(state: SyncState, { from, to }: FolderRename): boolean {
+  const { database } = state;
+  if (!database.synced.hasWithin(from)) {
+    // Another parent may have other readers, so such a move needs evidence.
+    if (parentFolder(from) !== parentFolder(to) && isSampleGone(state, from)) return false;
+    return database.folders.get(from)?.isInPool === true;
+  }
   return database.synced.names(
     `name >= ? AND name < ? AND NOT ${isUntouched} AND (
       EXISTS (SELECT 1 FROM remote WHERE remote.id = synced.id) OR
       EXISTS (SELECT 1 FROM remote WHERE remote.cid = synced.cid AND (size > 0 OR id IS NULL))
     ) LIMIT 1`,
-    ...rangeOf(folder),
+    ...rangeOf(from),
   ).length > 0;
 }
 
@@ -321,7 +327,8 @@ function renameInState({ state }: Pass, rename: FolderRename): void {
   state.mounts = state.mounts.map(([name, disk]) => [renamed(name, rename), disk]);
   // The rename can leave such a file behind, so list both names. The unused one is dropped later.
   state.vanished = [...new Set(state.vanished.flatMap((name) => [name, renamed(name, rename)]))];
-  for (const list of ["unconfirmed", "doubtedFolders", "suspects"] as const) {
+  for (const list of ["unconfirmed", "unapproved", "doubtedFolders", "suspects"] as const) {
     state[list] = state[list].map((name) => renamed(name, rename));
   }
+  for (const sample of state.folderSamples) sample.name = renamed(sample.name, rename);
 }

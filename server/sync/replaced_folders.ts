@@ -1,13 +1,14 @@
 // Protects the unsent files of a folder that was deleted, or moved where sync cannot follow. If
 // the pool now has an unrelated folder of that name, other people may be able to read it. The local
 // folder then becomes a conflict copy, as if the other one had been renamed to its name.
+// The synced folder itself cannot be renamed, so its files wait for the user (upload_question.ts).
 
 import { opensFolder } from "../../shared/jobs/folders/attachment.ts";
 import { isInAny } from "../../shared/sync/folder_selection.ts";
 import { foldersAround } from "../../shared/sync/sides.ts";
 import { ifKnown } from "../command/folder_reports.ts";
 import { unsentFilesIn } from "./deselected_folders.ts";
-import { conditions, rangeOf } from "./state_database.ts";
+import { hasSyncedFile, isRecognized } from "./folder_samples.ts";
 import type { Pass } from "./sync_pass.ts";
 import { awaitsMissedRenames, type SyncState } from "./sync_state.ts";
 
@@ -22,33 +23,56 @@ export function doubtFolders(state: SyncState, names: readonly string[]): void {
 }
 
 /**
- * Doubts the folders with unsent files whose synced files were all deleted in the pool, if they now
+ * Doubts the folders with unsent files whose known files were all deleted in the pool, if they now
  * have other files and their own access settings. Without those, they have their parent's readers.
  */
-export async function doubtRefilledFolders({ context, folder, state }: Pass): Promise<void> {
-  const { database } = state;
+export async function doubtRefilledFolders(pass: Pass): Promise<void> {
+  const { state, state: { database } } = pass;
   if (state.hidesNames || awaitsMissedRenames(state)) return;
   const renaming = state.renames.flatMap(({ from, to }) => [from ?? [], to ?? []].flat());
   const deleted = database.names(
-    `SELECT min(name) AS name
-    FROM dirty CROSS JOIN synced USING (name) CROSS JOIN local USING (name)
-    WHERE name NOT IN (SELECT name FROM remote) GROUP BY rtrim(name, replace(name, '/', ''))`,
+    `SELECT min(name) AS name FROM dirty CROSS JOIN synced USING (name)
+    WHERE NOT EXISTS (SELECT 1 FROM remote WHERE name = synced.name AND coalesce(id = synced.id, 1))
+    GROUP BY rtrim(name, replace(name, '/', ''))`,
   );
-  for (const name of foldersAround(deleted)) {
-    if (isInAny(name, renaming) || renaming.some((one) => one.startsWith(name))) continue;
-    if (!database.remote.hasWithin(name) || isRecognized(state, name)) continue;
-    if (unsentFilesIn(database, name).length === 0) continue;
-    const whole = `${folder}/${name}`;
-    const { attached = [], hasHidden } = await ifKnown(context.client.folders.info(whole)) ?? {};
-    const access = attached.filter((one) => opensFolder(one) && one.folder.startsWith(whole))
-      .map((one) => `${one.kind} ${one.id} ${one.folder}`);
-    if (hasHidden) access.push(`hidden ${whole}`);
-    // A shared folder that is emptied and refilled regularly must not conflict each time.
-    const added = access.filter((one) => !state.knownAccess.includes(one));
-    if (added.length === 0) continue;
-    state.knownAccess.push(...added);
-    doubtFolders(state, [name]);
+  const sampled = state.folderSamples.map(({ name }) => name);
+  const selected = sampled.filter((name) => !isInAny(name, [...state.deselected, ...renaming]));
+  if (deleted.length + selected.length === 0) return;
+  const emptied = [...foldersAround(deleted)]
+    .filter((name) => !isInAny(name, renaming) && !renaming.some((one) => one.startsWith(name)));
+  // A share is found by its name alone, so even an empty one may be another folder.
+  const isShare = pass.host.namedAt !== undefined;
+  if ((isShare || database.remote.hasWithin("")) && await mayHaveOtherReaders(pass, "")) {
+    state.unapproved = [...new Set([...state.unapproved, ...unsentFilesIn(database, "")])];
   }
+  for (const name of new Set([...emptied, ...selected])) {
+    if (!database.remote.hasWithin(name) || !await mayHaveOtherReaders(pass, name)) continue;
+    state.doubtedFolders = [...new Set([...state.doubtedFolders, name])].sort();
+  }
+  // A sample that still matches is needed until the folder has synced files again.
+  const finished = new Set(
+    selected.filter((name) => hasSyncedFile(database, name) || !isRecognized(state, name)),
+  );
+  state.folderSamples = state.folderSamples.filter(({ name }) => !finished.has(name));
+}
+
+/** Whether a folder has unsent files, no known file in the pool, and new access settings. */
+async function mayHaveOtherReaders(
+  { context, folder, state }: Pass,
+  name: string,
+): Promise<boolean> {
+  if (isRecognized(state, name) || unsentFilesIn(state.database, name).length === 0) return false;
+  const whole = `${folder}/${name}`;
+  const { attached = [], hasHidden } = await ifKnown(context.client.folders.info(whole)) ?? {};
+  // A home folder keeps its identity even if it is emptied.
+  if (attached.some((one) => one.kind === "own-folder" && one.folder === whole)) return false;
+  const access = attached.filter((one) => opensFolder(one) && one.folder.startsWith(whole))
+    .map((one) => `${one.kind} ${one.id} ${one.folder}`);
+  if (hasHidden) access.push(`hidden ${whole}`);
+  // A shared folder that is emptied and refilled regularly must not conflict each time.
+  const added = access.filter((one) => !state.knownAccess.includes(one));
+  state.knownAccess.push(...added);
+  return added.length > 0;
 }
 
 /**
@@ -78,21 +102,4 @@ export function queueReplacedFolders({ context, state }: Pass): boolean {
 /** The selected folders that must not be synced until queueReplacedFolders() has judged them. */
 export function undecidedFolders({ doubtedFolders, deselected }: SyncState): string[] {
   return doubtedFolders.filter((name) => !isInAny(name, deselected));
-}
-
-/** Whether the pool's folder of this name still has a file that sync has seen in it. */
-function isRecognized(
-  { database: { remote, synced }, filesBeforeGap }: SyncState,
-  folder: string,
-): boolean {
-  const hasSyncedFile = synced.names(
-    `name >= ?1 AND name < ?2 AND (${conditions.isUntouched} OR EXISTS (
-      SELECT 1 FROM remote WHERE id = synced.id AND +name >= ?1 AND +name < ?2)) LIMIT 1`,
-    ...rangeOf(folder),
-  ).length > 0;
-  return hasSyncedFile ||
-    filesBeforeGap.some(({ name, id, modifiedAt }) => {
-      const file = name.startsWith(folder) ? remote.get(name) : undefined;
-      return file?.modifiedAt === modifiedAt || id !== undefined && file?.id === id;
-    });
 }

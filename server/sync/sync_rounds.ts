@@ -54,7 +54,7 @@ import { applyChoices, protectMissingFiles } from "./folder_choices.ts";
 import { withSpaceConsent } from "./space_question.ts";
 import { nextPauseAt, pauseAbsentFolders } from "./absent_folders.ts";
 import { removeTransferLog } from "./transfer_log.ts";
-import { askAboutUnconfirmed, holdUnconfirmed } from "./unconfirmed_uploads.ts";
+import { askAboutUploads, holdDoubtedUploads } from "./upload_question.ts";
 
 /** How a pass ended. */
 export interface RunResult {
@@ -148,7 +148,7 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
     isFinished = rounds.busyRounds === busyRounds && rounds.remote.changes === changes;
     if (!isFinished) continue;
     rounds.state.hasUncheckedListing = false;
-    for (const ask of [askAboutVanished, askAboutUnconfirmed]) {
+    for (const ask of [askAboutVanished, askAboutUploads]) {
       const outcome = await ask(rounds);
       if (outcome === "answered") isFinished = false;
       else rounds.refusal ??= outcome;
@@ -267,7 +267,7 @@ async function runRound(
   markIgnored(sides);
   await forgetForeignFiles(rounds, sides);
   await protectLostVersions(rounds, sides);
-  holdUnconfirmed(rounds, sides);
+  holdDoubtedUploads(rounds, sides);
   recoverLostWrites(context, sides);
   const checked = await checkContents(context, sides);
   // Rescan files that have moved since the scan, or their old names would be planned as deletions.

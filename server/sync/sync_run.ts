@@ -161,10 +161,11 @@ async function bindState(
   }
   if (!session.resets) requireUsualArguments({ ...session, context, state }, binding);
   const mismatch = opened.damage ?? mismatchOf(state, binding);
-  const { restores, suspects, mounts, deselected } = state;
+  const { restores, suspects, mounts, deselected, folderSamples } = state;
+  const kept = { restores, suspects, deselected, folderSamples };
   // Even with --reset, keep the record of folder restores and the list of suspected ransomware
   // files. Both prevent sync from uploading damaged files.
-  if (session.resets) state = resetState(state, mismatch ? {} : { restores, suspects, deselected });
+  if (session.resets) state = resetState(state, mismatch ? {} : kept);
   else if (mismatch !== undefined) {
     context.emit({
       kind: "warning",

@@ -127,8 +127,10 @@ export const settingsShape = v.object({
   hasUncheckedListing: flag,
   /** The files that are held because sync cannot tell a deletion from a rollback. */
   vanished: list(v.string()),
-  /** The files that are held because their upload was interrupted long ago. */
+  /** The files that are held because they may have been uploaded and then deleted. */
   unconfirmed: list(v.string()),
+  /** The files that are held because the whole pool folder may have been replaced. */
+  unapproved: list(v.string()),
   /**
    * The ID of the `sync` process that last scanned the whole local folder. Any other process must
    * do its own full scan, since it may have different exclude patterns.
@@ -154,6 +156,11 @@ export const settingsShape = v.object({
   filesBeforeGap: list(v.object({ name: v.string(), id: text, modifiedAt: v.number() })),
   /** The local folders whose names may belong to other folders in the pool. */
   doubtedFolders: list(v.string()),
+  /**
+   * Identifies the pool's folders that are deselected, but still exist locally (folder_samples.ts).
+   * `ids` has some of a folder's files, and `seenAt` is the pool's time of its last known change.
+   */
+  folderSamples: list(v.object({ name: v.string(), ids: list(v.string()), seenAt: v.number() })),
   /** The shares and links of refilled folders that sync has already warned about. */
   knownAccess: list(v.string()),
   /** The folder renames in the pool that this computer has yet to repeat, oldest first. */

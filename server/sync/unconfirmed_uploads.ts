@@ -1,66 +1,69 @@
-// Asks about uploads that were interrupted so long ago that the pool would no longer remember them.
-// Such a file may never have arrived, or may have been deleted and have left the trash since.
+// Finds the interrupted uploads whose outcome the pool no longer records. Such a file may never
+// have arrived, or may have been deleted since. upload_question.ts asks the user about them.
 
 import { settingsAnswer } from "../../shared/api/setting_answers.ts";
-import { hasCode } from "../../shared/base/errors.ts";
+import { hasCode, isRefusal } from "../../shared/base/errors.ts";
 import { tombstoneAgeMs } from "../../shared/base/limits.ts";
-import { formatCount, parseDuration } from "../../shared/base/units.ts";
+import { parseDuration } from "../../shared/base/units.ts";
+import { renamed } from "../../shared/jobs/folders/attachment.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
-import { CliFailure, exitCodes } from "../command/cli_failure.ts";
-import { someOf } from "../command/question.ts";
+import { isFailureOfPool } from "../command/command.ts";
+import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import type { SyncContext } from "./sync_context.ts";
 import type { Pass } from "./sync_pass.ts";
-import type { Listing } from "./sync_survey.ts";
+
+/** A step that may have started. Only an upload that may have succeeded has `plannedAt`. */
+interface InterruptedStep {
+  readonly name: string;
+  readonly plannedAt?: number | undefined;
+  readonly local?: { readonly size: number; readonly mtime: number } | undefined;
+}
+
+type Recovery = Pick<Pass, "context" | "folder" | "state">;
 
 /** Without a minimum, a pool that keeps no trash would cause a question after every restart. */
 const ageMsMin = 86_400_000;
-const choices = [{ value: "upload", label: "Upload them" }];
+/** How far this computer's clock may be ahead of the pool's. */
+const clockSkewMs = 10 * 60_000;
+const askedAtOnce = 8;
 
-/** Adds the interrupted uploads that are older than the trash to `state.unconfirmed`. */
+/** Adds the uploads that may have been deleted after they arrived to `state.unconfirmed`. */
 export async function noteUnconfirmedUploads(
-  { context: { client }, state }: Pass,
-  steps: readonly { readonly name: string; readonly plannedAt?: number | undefined }[],
+  pass: Recovery,
+  steps: readonly InterruptedStep[],
 ): Promise<void> {
-  const olderThan = (ms: number) =>
-    steps.filter(({ plannedAt = Infinity }) => Date.now() - plannedAt > ms).map(({ name }) => name);
-  if (olderThan(ageMsMin).length === 0) return;
-  const names = olderThan(Math.max(ageMsMin, await trashPeriodMs(client)));
-  state.unconfirmed = [...new Set([...state.unconfirmed, ...names])];
+  const { context: { client }, state } = pass;
+  const ageOf = ({ plannedAt = Infinity }: InterruptedStep) => Date.now() - plannedAt;
+  const hasOld = steps.some((step) => ageOf(step) > ageMsMin);
+  const ageMsMax = hasOld ? Math.max(ageMsMin, await trashPeriodMs(client)) : Infinity;
+  const names = new Set(state.unconfirmed);
+  await forEachConcurrent(steps, askedAtOnce, async (step) => {
+    if (ageOf(step) > ageMsMax || await mayBeDeleted(pass, step)) names.add(step.name);
+  });
+  state.unconfirmed = [...names];
 }
 
-/** Keeps a round from uploading those files. */
-export function holdUnconfirmed({ state }: Pass, { here, there, held }: Listing): void {
-  for (const name of state.unconfirmed) {
-    if (!here.has(name) || there.has(name)) continue;
-    held.set(name, { why: "it may have been uploaded and deleted long ago", isFault: true });
+/** Whether the name has since lost a file that was purged, or that resembles the upload. */
+async function mayBeDeleted(
+  { context: { client }, folder, state: { renames } }: Recovery,
+  { name, plannedAt, local }: InterruptedStep,
+): Promise<boolean> {
+  if (plannedAt === undefined) return false;
+  // A renamed folder takes its trash along.
+  for (const { from, to, isCommitted } of renames) {
+    if (isCommitted && from !== null && to !== null) name = renamed(name, { from, to });
   }
-}
-
-/**
- * Asks whether to upload those files. It never offers to delete them, as no other copy may exist.
- * @returns "answered" if the files must be planned again, or the failure to report while they wait
- */
-export async function askAboutUnconfirmed(
-  { context, folder, questions, state, state: { database } }: Pass,
-): Promise<"answered" | CliFailure | undefined> {
-  questions.clear("upload");
-  const names = state.unconfirmed
-    .filter((name) => database.local.has(name) && !database.remote.has(name)).sort();
-  state.unconfirmed = names;
-  if (names.length === 0) return undefined;
-  const text = `The upload of ${formatCount(names.length, "file")} to ${folder}/ was interrupted ` +
-    `long ago: ${someOf(names)}. Either they never arrived, or someone has deleted them since`;
-  const answer = await questions.ask(
-    { kind: "upload", text: `${text}.`, names, choices },
-    async () => await questions.confirms(context, `${text}. Upload them?`) ? "upload" : undefined,
-  );
-  if (answer === undefined) {
-    const advice = "To decide, use the dashboard, or run sync again at a terminal. In a script, " +
-      "move those files out of the folder, or upload them with --reset";
-    return new CliFailure(exitCodes.failed, `${text}. ${advice}`);
+  const since = plannedAt - clockSkewMs;
+  try {
+    const { cid, items, purgedUntil = 0 } = await client.files.versions(`${folder}/${name}`);
+    const isInTrash = items.some(({ size, mtime, writtenAt }) =>
+      writtenAt >= since && size === local?.size && mtime === local.mtime
+    );
+    return cid === null && (isInTrash || purgedUntil >= since);
+  } catch (error) {
+    if (!isRefusal(error) || isFailureOfPool(error)) throw error;
+    return Number(error.data["purgedUntil"]) >= since;
   }
-  for (const name of state.unconfirmed.splice(0)) database.markDirty(name);
-  return "answered";
 }
 
 /** How long the trash lasts. For a caller who may not read the settings, it assumes the default. */

@@ -142,6 +142,9 @@ export const versionsShape = v.object({
   operations: v.optional(
     v.pipe(v.record(text, cid), v.description("The content that each `operation` has stored")),
   ),
+  purgedUntil: v.optional(
+    v.pipe(time, v.description("When a deleted name last had content that is no longer kept")),
+  ),
 });
 
 /** What every answer about an operation on a folder says. */

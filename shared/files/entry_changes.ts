@@ -190,9 +190,9 @@ export function requireVersion(
 }
 
 /** The error for a name without a file. */
-export function notFound(name: string): SkyringError {
+export function notFound(name: string, details: SkyringError["data"] = {}): SkyringError {
   const text = `Cannot find file ${name}: it does not exist`;
-  return new SkyringError("not_found", text, { data: { name } });
+  return new SkyringError("not_found", text, { data: { name, ...details } });
 }
 
 /** The error for a version that a name does not have. */

@@ -22,13 +22,14 @@ const fields = [
   "mtime",
   "mode",
 ] as const;
-const { items, writtenAt, operations } = versionsShape.entries;
+const { items, writtenAt, operations, purgedUntil } = versionsShape.entries;
 const version = v.object({ ...v.pick(items.item, fields).entries, cid: checkedCid });
 const pastShape = v.object({
   cid: v.nullable(checkedCid),
   writtenAt,
   items: v.array(version),
   operations,
+  purgedUntil,
 });
 const { name, deletedAt, deletedBy, operation, isHeld, isForeign } =
   deletedListAnswer.entries.items.item.entries;
@@ -77,6 +78,8 @@ export interface PastVersions {
   readonly items: readonly PastVersion[];
   /** The CID that each write with an `operation` has stored. A node of 0.8.0 records none. */
   readonly operations?: Readonly<Record<string, string>> | undefined;
+  /** When a deleted name last had content that is no longer kept. A node of 0.8.0 omits it. */
+  readonly purgedUntil?: number | undefined;
 }
 
 /** A file in the trash. */

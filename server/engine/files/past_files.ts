@@ -23,6 +23,7 @@ import type { PoolPorts } from "./pool_ports.ts";
 import type { TrashMoves } from "./trash_moves.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { Value } from "../../../shared/cluster/consensus/value.ts";
+import { lastPurgedTime } from "../../../shared/files/timeline_changes.ts";
 import { shortCid } from "../../../shared/files/renames.ts";
 
 const pageFiles = 500;
@@ -43,10 +44,12 @@ export function createPastFiles(
       const items = (await versionsFor(ports, { name, entry, mayRead }))
         .map((one) => ({ ...shown(one), keptUntil: keptUntil(ports, one, value === undefined) }))
         .filter((version) => version.keptUntil > now());
-      if (value === undefined && items.length === 0) throw notFound(name);
+      const purge = value === undefined ? describePurge(ports, entry) : {};
+      if (value === undefined && items.length === 0) throw notFound(name, purge);
       const writtenAt = file?.writtenAt ?? value?.stamp[0] ?? null;
       const operations = operationsOf(entry, file ? [file, ...items] : items);
-      return { cid: file?.cid ?? null, writtenAt, items, stale, ...operations && { operations } };
+      const cid = file?.cid ?? null;
+      return { cid, writtenAt, items, stale, ...operations && { operations }, ...purge };
     },
 
     async deleted(query): Promise<TrashPage> {
@@ -75,6 +78,13 @@ export function createPastFiles(
       return result;
     },
   };
+}
+
+/** Lets a client that missed the response to an upload tell whether it may have been purged. */
+function describePurge(ports: PoolPorts, entry: FileEntry): Pick<PastVersions, "purgedUntil"> {
+  const kept = entry.expiring.filter((one) => keptUntil(ports, one, true) > ports.now());
+  const purgedUntil = lastPurgedTime(entry, kept);
+  return purgedUntil === undefined ? {} : { purgedUntil };
 }
 
 /** Maps each operation to the last of these versions that it stored, if there is any. */

@@ -250,6 +250,8 @@ export interface PastVersions {
   readonly items: readonly EarlierVersion[];
   /** Which of these versions each operation has stored, by its ID. */
   readonly operations?: Readonly<Record<string, Cid>>;
+  /** When a deleted name last had content that is no longer kept. */
+  readonly purgedUntil?: number;
   readonly stale: boolean;
 }
 

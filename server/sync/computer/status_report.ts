@@ -40,7 +40,7 @@ const namelessQuestions: Readonly<Record<SyncQuestion["kind"], string>> = {
   deletion: "Many files were deleted on one side.",
   restore: "A restore reverted your changes, and this computer has further changes.",
   rollback: "Some synced files were either purged from the pool, or lost in a rollback.",
-  upload: "Some uploads were interrupted long ago, and may have been deleted since.",
+  upload: "Some uploads could bring back deleted files, or reach a folder with other readers.",
   space: "A folder does not fit on the disk.",
   rename: "A folder rename needs confirmation.",
 };

@@ -42,7 +42,9 @@ export class Computer {
   /** Imitates nodes of 0.8.0, which replay no renames and report no operation IDs. */
   hasOldNodes = false;
   /** The questions that the user confirms. No simulated pool is rolled back. */
-  agreesTo = /may be the last copies/;
+  agreesTo = /may be the last copies|(was interrupted|other readers).*Upload them\?/;
+  /** Whether a running `sync --all`, which asks only in the dashboard, waits for an answer. */
+  awaitsAnswer = false;
   /** The total length of the responses that have started to arrive. */
   requestedBytes = 0;
   lostEventAt = -Infinity;
@@ -94,6 +96,7 @@ export class Computer {
       ledger.trace(`${name} ${text.trimEnd()}`);
       const taken = takenName.exec(text)?.[1];
       if (taken !== undefined) this.takenNames.add(taken);
+      this.awaitsAnswer ||= syncsAll && text.includes("upload them with --reset");
       const isFailure = /trying again|internal error|is damaged/.test(text);
       const isOutage = text.includes("Cannot reach") ||
         ledger.world.now < ledger.outageUntil && outageError.test(text);
@@ -130,6 +133,7 @@ export class Computer {
   kill(): void {
     if (this.isRunning) this.ledger.trace(`${this.setup.name} is killed`);
     this.takenNames.clear();
+    this.awaitsAnswer = false;
     for (const process of this.#processes) process.kill();
     this.#processes.clear();
     this.isChoosing = false;

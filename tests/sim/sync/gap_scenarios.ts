@@ -2,7 +2,7 @@
 
 import { expectFiles, selectEverything } from "./choices.ts";
 import type { Computer } from "./computer.ts";
-import { type Scenarios, swap } from "./scene.ts";
+import { expectHeld, type Scenarios, swap } from "./scene.ts";
 import { failNode, skipDays } from "./pool_faults.ts";
 import { returnAfterMonths } from "./episodes.ts";
 import { ignoreFile } from "./user.ts";
@@ -52,13 +52,14 @@ export const gapScenarios: Scenarios = {
     user.write("c/confirmed", ledger.newText("secret"));
     user.write("c/unconfirmed", ledger.newText("secret", { isLarge: true }));
     await killWhileStalled(computer, /^response to PUT .*unconfirmed/);
+    computer.agreesTo = /may be the last copies/;
     await returnAfterMonths(
       office,
       () => colleague(({ remove }) => ["c/confirmed", "c/unconfirmed"].forEach(remove)),
     );
     expectFiles(computer, "c/", ["c/anchor-2", "c/unconfirmed"]);
     const { code, text } = await computer.sync("--once");
-    ledger.check("state", code !== 0 && text.includes("interrupted long ago"), text);
+    ledger.check("state", code !== 0 && text.includes("was interrupted"), text);
     computer.agreesTo = /Upload them\?/;
   },
   async "deleted-long-after-lost-response"({ office, ledger, computer, user, colleague }) {
@@ -69,19 +70,49 @@ export const gapScenarios: Scenarios = {
       if (isOffline) throw new TypeError("fetch failed", { cause: new Error("connection reset") });
     };
     await computer.sync("--once");
-    computer.stall = undefined;
+    [computer.stall, computer.agreesTo] = [undefined, /may be the last copies/];
     await returnAfterMonths(office, () => colleague(({ remove }) => remove("c/new")));
     user.remove("c/new");
+  },
+  async "purged-after-lost-response"(scene) {
+    const { office, ledger, computer, user, colleague } = scene;
+    const names = ["b/x/f", "c/new", "c/reused"];
+    for (const name of [...names, "c/unsent"]) {
+      user.write(name, ledger.newText("secret", { isLarge: name === "c/unsent" }));
+    }
+    await killWhileStalled(computer, /^PUT .*unsent|^response to (PUT|POST .api.uploads)/);
+    await colleague(({ remove }) => names.forEach(remove));
+    await office.colleague.client.files.trash.empty("home/");
+    await colleague(({ write }) => write("c/reused", ledger.newText("secret")));
+    await colleague(({ remove }) => remove("c/reused"));
+    await expectHeld(scene, names);
+    ledger.check("state", (await office.colleague.contents()).has("c/unsent"), "c/unsent waits");
+  },
+  async "renamed-and-deleted-after-lost-response"(scene) {
+    const { ledger, computer, user, colleague } = scene;
+    user.write("c/new", ledger.newText("secret"));
+    await killWhileStalled(computer, /^response to (PUT|POST .api.uploads)/);
+    await colleague(({ rename }) => rename(["c/", "d/"]));
+    await colleague(({ remove }) => remove("d/new"));
+    await expectHeld(scene, ["d/new"]);
+  },
+  async "all-freed-and-deleted-after-lost-response"(scene) {
+    const { ledger, computer, user, colleague } = scene;
+    user.write("c/new", ledger.newText("secret"));
+    await killWhileStalled(computer, /^response to (PUT|POST .api.uploads)/);
+    await colleague(({ remove }) => remove("c/new"));
+    await computer.sync("--once", "--free=home");
+    await expectHeld(scene, ["c/new"], "--select=home");
   },
   async "missed-rename-of-emptied-folder"({ office, ledger, computer, user, colleague }) {
     user.write("b/x/new", ledger.newText("secret"));
     await computer.sync("--once", "--free=home/b/x");
-    await colleague(({ rename }) => rename(["b/x/", "c/z/"]));
+    await colleague(({ rename }) => rename(["b/x/", "b/z/"]));
     // Only the rename records still show where the folder went.
-    await colleague(({ remove }) => remove("c/z/"));
+    await colleague(({ remove }) => remove("b/z/"));
     computer.isCursorExpired = true;
     await selectEverything(office);
-    expectFiles(computer, "c/z/", ["c/z/new"]);
+    expectFiles(computer, "b/z/", ["b/z/new"]);
   },
   async "swap-is-replayed-once"({ ledger, computer, user, colleague }) {
     user.write("b/new", ledger.newText("secret"));

@@ -164,7 +164,10 @@ async function converge(office: Office, writer?: Place): Promise<void> {
   const { ledger, ledger: { world }, computers, colleague } = office;
   let difference: string | undefined;
   for (const end = world.now + settleMsMax; world.now < end; await world.root.sleep(3_000)) {
-    for (const computer of computers) if (!computer.isRunning) void computer.sync();
+    for (const computer of computers) {
+      if (computer.awaitsAnswer) await computer.sync("--once");
+      if (!computer.isRunning) void computer.sync();
+    }
     const rescannedAt = Math.max(...computers.map(({ lostEventAt }) => lostEventAt)) + rescanMs;
     if (world.now < Math.max(rescannedAt, ledger.activeAt + quietMs)) continue;
     const pool = await colleague.contents();

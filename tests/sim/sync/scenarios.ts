@@ -16,6 +16,7 @@ import { type Scenarios, type Scene, swap } from "./scene.ts";
 import { historyLeaks } from "./history_leaks.ts";
 import { searchScenarios } from "./search_scenarios.ts";
 import { guardScenarios } from "./guard_scenarios.ts";
+import { replacementScenarios } from "./replacement_scenarios.ts";
 import { gapScenarios } from "./gap_scenarios.ts";
 
 const isLarge = true;
@@ -308,6 +309,7 @@ export const scenarios: Scenarios = {
   ...searchScenarios,
   ...guardScenarios,
   ...gapScenarios,
+  ...replacementScenarios,
   async "pause-during-transfers"({ ledger, ledger: { world }, computer, user, colleague }) {
     const mine = ledger.newText("secret", { isLarge });
     const theirs = ledger.newText("secret", { isLarge });
