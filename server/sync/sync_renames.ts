@@ -5,7 +5,7 @@
 import { parentOf } from "../../shared/jobs/folders/attachment.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { ifKnown } from "../command/folder_reports.ts";
-import { conditions } from "./state_database.ts";
+import { conditions, freedValue } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import { type Binding, mismatchOf, type SyncState } from "./sync_state.ts";
 import type { SyncContext } from "./sync_context.ts";
@@ -54,7 +54,13 @@ export async function wasRenamedTo(
 ): Promise<boolean> {
   const { folder = binding.folder } = state;
   if (folder === binding.folder || mismatchOf(state, { ...binding, folder })) return false;
-  const move = await moveSince(context, { folder, state, files: "synced" });
+  // Freed files count too. A new state would not recognize the folders in which they were.
+  const freedAt = state.database.number(
+    `SELECT max(modifiedAt) FROM synced WHERE wasIgnored = ${freedValue}`,
+  );
+  const seenAt = state.folderSamples.reduce((at, one) => Math.max(at, one.seenAt), freedAt);
+  const move = await moveSince(context, { folder, state, files: "synced" }) ??
+    (seenAt > 0 ? await ifKnown(context.client.folders.movedSince(folder, seenAt)) : undefined);
   return move?.to === `${binding.folder}/`;
 }
 

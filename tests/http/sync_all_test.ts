@@ -350,6 +350,29 @@ Deno.test("a new share does not inherit the local folder of an earlier one with 
     assert.deepEqual(filesIn(join(shared, "offers (team) 2")), { "new.txt": "new" });
   }));
 
+Deno.test("a freed share that is renamed gets its unsent files only if it was not replaced", () =>
+  withComputer(async (bench) => {
+    const { once, run, grant, root, shared, office: { order } } = bench;
+    const all = ["sync", "--all", "--once", root];
+    await order("PUT /api/files/team/pay/p.txt", "pay");
+    await grant("team/pay", "write");
+    await once();
+    for (const name of ["offers", "pay"]) {
+      change(shared, `${name} (team)/unsent.txt`, name);
+      // The second run records that the freed files are missing.
+      for (const _ of [1, 2]) await assert.rejects(run(...all, `--free=team/${name}`));
+    }
+    await order("DELETE /api/files/team/pay/p.txt");
+    await order("PUT /api/files/team/pay/other.txt", "other");
+    await order("POST /api/moves", { from: "team/offers/", to: "team/bids/" });
+    await order("POST /api/moves", { from: "team/pay/", to: "team/wages/" });
+    await once();
+    await run(...all, "--select=team/bids");
+    assert.match(await failureOf(bench, ...all, "--select=team/wages"), /wages\/ .*other readers/);
+    const unsent = (await poolFiles(bench)).filter((name) => name.endsWith("unsent.txt"));
+    assert.deepEqual(unsent, ["team/bids/unsent.txt"]);
+  }));
+
 Deno.test("a new share ignores an earlier rename of its name by a node with a fast clock", () =>
   withComputer(async ({ once, shared, office: { ports } }) => {
     const at = Date.now() + 60_000;

@@ -137,7 +137,7 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
     to: "",
     invariant: "audience",
     scenario: "swap-with-expired-cursor",
-    also: [{ file: "replaced_folders.ts", from: "added.length === 0", to: "true" }],
+    also: [{ file: "replaced_folders.ts", from: "added.length > 0", to: "false" }],
   },
   "distrust-expired-deletions": {
     file: "sync_proofs.ts",
@@ -191,7 +191,7 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
   },
   "recover-freed-upload": {
     file: "free_space.ts",
-    from: "state.hasPlan = false;",
+    from: "await discardPlan(pass);",
     to: "",
     invariant: "loss",
     scenario: "all-freed-after-upload-error",

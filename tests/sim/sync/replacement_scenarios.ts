@@ -6,8 +6,9 @@ import { expectHeld, type Scenarios, type Scene } from "./scene.ts";
 import { sharedAnchor } from "./user.ts";
 
 export const replacementScenarios: Scenarios = {
-  "freed-and-replaced": (scene) => replaceWhile("free", scene),
-  "deselected-and-replaced": (scene) => replaceWhile("deselect", scene),
+  "freed-and-replaced": (scene) => replaceWhile(scene, "--free=home/b/x"),
+  "deselected-and-replaced": (scene) => replaceWhile(scene, "--deselect=home/b/x"),
+  "all-replaced-inside-freed-share": (scene) => replaceWhile(scene, "--free=home"),
   async "freed-and-replaced-in-renamed-parent"(scene) {
     const { office, ledger, computer, user, colleague } = scene;
     user.write("b/x/diary", ledger.newText("secret"));
@@ -60,10 +61,10 @@ export const replacementScenarios: Scenarios = {
 };
 
 /** Sync sees the deletion, the new folder and its share in separate passes. */
-async function replaceWhile(action: string, scene: Scene): Promise<void> {
+async function replaceWhile(scene: Scene, flag: string): Promise<void> {
   const { office, ledger, computer, user, colleague } = scene;
   user.write("b/x/diary", ledger.newText("secret"));
-  await computer.sync("--once", `--${action}=home/b/x`);
+  await computer.sync("--once", flag);
   await colleague(({ remove }) => remove("b/x/"));
   await office.colleague.client.files.trash.empty("home/b/x/");
   await computer.sync("--once");
