@@ -15,6 +15,6 @@ export function limitWarnings(write: (line: string) => void): Warn {
     writtenAt.set(what, Date.now());
     const cause = error instanceof Error && error.cause ? error.cause : error;
     // An error of fetch() can quote the URL, and a link's path is its secret.
-    write(`${what}: ${messageOf(cause).replace(/\(?https?:\/\/[^/\s]+\/\S*/g, "[URL]")}`);
+    write(`${what}: ${messageOf(cause).replace(/\(?(https?:\/\/[^/\s]+)\/\S*/g, "$1")}`);
   };
 }
