@@ -103,7 +103,7 @@ Deno.test("one command runs a node for each disk, also for a new one and a late 
       async () => /file/.test(await run("ls", `--node=127.0.0.1:${port}`, `--token=${token}`)),
     );
     await run("kill", "--force", "attic-3");
-    await seen("start this node from the dashboard");
+    await seen("failure drill: restart this container");
     await run("stop", "attic");
     await seen("this node was stopped");
   } finally {

@@ -26,9 +26,9 @@ export async function exitAbruptly(
   killed: Omit<Drill, "p2pPort">,
 ): Promise<never> {
   const isTimed = killed.downtimeMs !== undefined;
-  const next = isTimed ? "this node will start again" : "start this node again as usual";
-  log.warn("node_killed", { help: `an admin ran a failure drill: ${next}` });
   const waits = isTimed || config.stayDown;
+  const next = waits ? "this node stays down until it ends" : "start this node again as usual";
+  log.warn("node_killed", { help: `an admin ran a failure drill: ${next}` });
   if (waits) {
     const drill: Drill = { ...killed, p2pPort: seat.p2pPort };
     await Deno.writeTextFile(killMarkOf(seat.lock.folder), JSON.stringify(drill))
@@ -56,7 +56,7 @@ export async function waitOutDrill(seated: Seated): Promise<"none" | "ended" | "
     : undefined;
   const timer = downtimeMs === undefined ? undefined : setTimeout(ended.resolve, downtimeMs);
   const help = downtimeMs === undefined
-    ? "failure drill: start this node from the dashboard, or restart its container"
+    ? "failure drill: restart this container, or start it from another node's dashboard"
     : `failure drill: starting in ${formatDuration(downtimeMs)}`;
   const outcome = await idle(log, { help, until: ended.promise });
   clearTimeout(timer);

@@ -74,6 +74,7 @@ async function checkCompose(box: Box): Promise<void> {
   for (const command of ["exec skyring-node-3-1", "run --rm"]) {
     const said = await box.run(`docker ${command} skyring status 2>&1 || true`);
     assert.match(said, /no node is running/);
+    assert.equal(/failure drill/.test(said), command.startsWith("exec"));
     assert.doesNotMatch(said, /Waiting/);
   }
   await box.until("api health | grep node_expelled");

@@ -48,6 +48,7 @@ type Environment = (name: string) => string | undefined;
 const startAdvice =
   "no node is running under data/; start one with `deno task node`, five with `deno task " +
   "cluster`, or connect to one with `deno task cli login URL` or --node URL";
+const drillAdvice = ", because of a failure drill. To end it, restart the node";
 const loginAdvice =
   "none of the saved addresses responds. Check that the nodes are running; if they have moved, " +
   "use `deno task cli login URL` or `deno task cli logout`";
@@ -173,7 +174,7 @@ async function holderAt(asked: string, places: PathPlaces): Promise<FolderHolder
   const isDown = holder?.isDown === true || hasLeft;
   const state = holder && !isDown
     ? `the node in ${asked} is still starting`
-    : `no node is running in ${asked}`;
+    : `no node is running in ${asked}${holder?.isDown && !hasLeft ? drillAdvice : ""}`;
   throw new SkyringError("unreachable", `Cannot reach node: ${state}`, { data: { isDown } });
 }
 

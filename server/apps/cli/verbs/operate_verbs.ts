@@ -98,8 +98,8 @@ export const killVerb: Verb = {
     await order(command, { method: "POST", verb: "kill" });
     if (command.args.flags.has("dry-run")) return;
     command.terminal.remark(
-      "Watch the repair with `skyring health`. Then start the node again " +
-        "on its machine, or with `skyring cluster start` in a cluster.",
+      "Watch the repair with `skyring health` on another node. To start the node again, restart " +
+        "its command, service or container, or run `skyring cluster start` in a cluster.",
     );
   },
 };
