@@ -1,6 +1,6 @@
 // Compares the real pool with the model after a step. reads.ts has what visitors can read.
 
-import { type Content, isInBucket, isLive, may, type Model } from "./model.ts";
+import { type Content, isAdmin, isInBucket, isLive, may, type Model } from "./model.ts";
 import type { Dice } from "./dice.ts";
 import { contentsOf, filesBelow, largestIn, usage } from "./model_files.ts";
 import { type Allowed, isRenamedSince } from "./model_past.ts";
@@ -173,6 +173,25 @@ export async function checkContents({ admin, model, names }: Scene): Promise<voi
     if (lost.length > 0) {
       throw new Violation("result", `${name} has lost ${lost.join(", ")}`, visitor.lines);
     }
+  }
+}
+
+/** A file that was uploaded with a date has it in the API and over S3, under any later name. */
+export async function checkDates({ admin: { admin }, model, names }: Scene): Promise<void> {
+  const who = model.credentials.find((one) => one.kind === "access" && isAdmin(model, one));
+  for (const name of names) {
+    const mtime = model.files.get(name)?.present?.content.mtime;
+    if (mtime === undefined) continue;
+    admin.stage.judgments.count("result: a file keeps its date");
+    const dates = [(await admin.get(filePath(name, { view: "info" }))).mtime];
+    if (who !== undefined && isInBucket(name)) {
+      admin.stage.judgments.count("result: S3 returns a file's date");
+      const visitor = new Visitor(admin.stage, { who, url: admin.url, lines: admin.lines });
+      const { headers } = await visitor.s3("HEAD", name);
+      dates.push(Math.round(Number(headers.get("x-amz-meta-mtime")) * 1_000));
+    }
+    if (dates.every((date) => date === mtime)) continue;
+    throw new Violation("result", `${name} is dated ${dates} instead of ${mtime}`, admin.lines);
   }
 }
 

@@ -35,6 +35,8 @@ export const subjects: readonly Subject[] = [{
     "write many blocks, and estimate their copies": 0.5,
     "change a link's expiry": 0.5,
     "delete, and press Undo": 0.5,
+    "upload another file under a taken name, and keep both": 0.3,
+    "select a stored file for upload": 0.2,
   },
 }, {
   opening: ["write", "set a quota"],
@@ -47,6 +49,8 @@ export const subjects: readonly Subject[] = [{
     "set a quota": 0.5,
     "change a pool setting": 0.3,
     "restore from the trash": 0.5,
+    "open Space": 0.5,
+    "discard unfinished uploads on the Space page": 0.2,
   },
 }, {
   opening: ["set versioning", "write", "write", "back up"],
@@ -71,6 +75,7 @@ export const subjects: readonly Subject[] = [{
     "delete, and press Undo": 1,
     "follow a file with a link": 0.5,
     "restore an earlier time": 1,
+    "write a file with an old date": 0.7,
   },
 }, {
   opening: ["write", "open a bucket"],
@@ -84,6 +89,8 @@ export const subjects: readonly Subject[] = [{
     "rename a folder": 1.5,
     "share with a person or the group": 0.5,
     "delete a shared folder, and restore or reuse it": 0.7,
+    "open Recent": 0.7,
+    "search": 0.3,
   },
 }];
 

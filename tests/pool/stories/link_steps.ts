@@ -5,7 +5,7 @@ import { sendInParts } from "./api_parts.ts";
 import { crowdBytes } from "./crowd_visits.ts";
 import { type Credential, dayMs, endCredentials, endWithin, isAdmin, isLive } from "./model.ts";
 import { copyOf, inherits, may, type Model, owns, parentOf, token } from "./model.ts";
-import { putFile } from "./model_files.ts";
+import { putFile, putFileAsAdmin } from "./model_files.ts";
 import { followedFiles } from "./model_links.ts";
 import { allOf, byQuota, filePath, newContent, pickActor, pickFile, pickFolder } from "./step.ts";
 import { type Act, type Actor, pickTarget, type Step, Violation } from "./step.ts";
@@ -117,7 +117,7 @@ const shareWithCrowd: Step = {
   plan(model, dice) {
     const file = pickTarget(model, dice);
     const content = { ...newContent(model, dice), size: crowdBytes + 1_000 };
-    const store = (model: Model) => putFile(model, file, content);
+    const store = (model: Model) => putFileAsAdmin(model, file, content);
     const wish: LinkWish = dice.chance("follow", 0.5)
       ? { kind: "folder", name: parentOf(file), crowd: true }
       : { kind: "files", name: file, crowd: true };

@@ -14,6 +14,8 @@ export interface Content {
   readonly size: number;
   /** Stored by S3 with a media type, metadata and a tag, which must stay with it. */
   readonly isLabelled: boolean;
+  /** The modification time that its uploader sent, in ms since the epoch. It must stay with it. */
+  readonly mtime?: number;
 }
 
 export interface Version {
@@ -24,7 +26,7 @@ export interface Version {
   readonly lockedUntil: number;
   /** The step that gave it its name. */
   readonly step: number;
-  /** The user who stored its content in that step. */
+  /** The user who stored its content in that step; "" if the admin token did so instead. */
   author?: string | undefined;
   /** It took part in a rename, so a quota may count it together with identical files. */
   isRenamed?: boolean;
@@ -52,6 +54,7 @@ export interface OpenUpload {
   readonly content: Content;
   /** The id of the only credential that can complete it. An S3 upload has none. */
   readonly owner?: string | undefined;
+  readonly sentAt: number;
   /** The pool may have dropped it. */
   isOld: boolean;
 }

@@ -45,6 +45,12 @@ export function putFile(model: Model, name: string, content: Content): void {
   store(model, name, content);
 }
 
+/** Stores a file that the admin token writes during another user's step. */
+export function putFileAsAdmin(model: Model, name: string, content: Content): void {
+  putFile(model, name, content);
+  Object.assign(entryOf(model, name).present ?? {}, { author: "" });
+}
+
 /** Brings a deleted file back with its ID, and so with its links. */
 export function restoreFile(model: Model, name: string, content: Content): void {
   followWrite(model, { name, content, isRestore: true });

@@ -4,7 +4,7 @@
 import { checkSettings } from "./checks.ts";
 import { deleteFiles, pickFilled } from "./folder_steps.ts";
 import { copyOf, type Model, parentOf, token } from "./model.ts";
-import { filesBelow, putFile, restoreFile } from "./model_files.ts";
+import { filesBelow, putFileAsAdmin, restoreFile } from "./model_files.ts";
 import { removePaused, settlePaused } from "./model_pauses.ts";
 import { readAs } from "./reads.ts";
 import { pickLogin, pressUndo } from "./revert_steps.ts";
@@ -26,7 +26,7 @@ export const pauseSteps: Step[] = [{
     const content = newContent(model, dice);
     const changeFiles = (model: Model) => {
       deleteFiles(model, folder);
-      if (choice !== "undo") putFile(model, name, content);
+      if (choice !== "undo") putFileAsAdmin(model, name, content);
     };
     return {
       ...actor,

@@ -21,7 +21,9 @@ import { deleteFile, expireFiles, giveUpVersions, putFile, usage } from "./model
 import { forgetLinks, widenCandidates } from "./model_links.ts";
 import { addPoint } from "./model_past.ts";
 import { prologue } from "./office.ts";
+import { pageSteps } from "./page_steps.ts";
 import { peopleSteps } from "./people_steps.ts";
+import { photoSteps } from "./photo_steps.ts";
 import { poolSteps } from "./pool_steps.ts";
 import { renameCrashSteps } from "./rename_crash_steps.ts";
 import { revertSteps } from "./revert_steps.ts";
@@ -39,6 +41,8 @@ export const stepsOnFiles = [
   ...versionSteps,
   ...holdSteps,
   ...estimateSteps,
+  ...photoSteps,
+  ...pageSteps,
 ];
 export const allSteps: readonly Step[] = [
   ...stepsOnFiles,

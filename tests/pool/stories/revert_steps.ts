@@ -13,7 +13,8 @@ import {
   renameFolder,
 } from "./folder_steps.ts";
 import { type Credential, may, type Model, type Pair, parentOf, token, topOf } from "./model.ts";
-import { deleteFile, entryOf, filesBelow, moveFile, putFile, restoreFile } from "./model_files.ts";
+import { deleteFile, entryOf, filesBelow, moveFile, putFile } from "./model_files.ts";
+import { putFileAsAdmin, restoreFile } from "./model_files.ts";
 import { isShared } from "./model_folders.ts";
 import type { Dice } from "./dice.ts";
 import {
@@ -71,7 +72,7 @@ const undoDeletion: Step = {
       apply(model) {
         for (const [name] of files) deleteFile(model, name);
         for (const [name, old] of files) {
-          if (name === rewritten) putFile(model, name, content);
+          if (name === rewritten) putFileAsAdmin(model, name, content);
           else restoreFile(model, name, old);
         }
         if (staysPaused) model.lastExposure = model.step;

@@ -10,7 +10,7 @@
 import { until } from "../../e2e/until.ts";
 import { checkAccess, checkContents, checkFiles, checkIndex, checkKeys } from "./checks.ts";
 import { checkPast, checkQuotas, checkSettings, checkUnchanged, findResults } from "./checks.ts";
-import type { Reads, Scene } from "./checks.ts";
+import { checkDates, type Reads, type Scene } from "./checks.ts";
 import { Dice } from "./dice.ts";
 import { checkEvictions, surveySpares } from "./evictions.ts";
 import { checkMovedId, checkUniqueIds } from "./identity_checks.ts";
@@ -265,6 +265,7 @@ async function check(scene: Scene, reads: Reads): Promise<void> {
   await checkFiles(scene);
   await checkIndex(scene);
   await checkContents(scene);
+  await checkDates(scene);
   checkKeys(scene);
   await checkAccess(names.length > 0 ? scene : { ...scene, names: [...model.files.keys()] }, reads);
   await checkPast(scene, reads.dice);

@@ -119,7 +119,7 @@ const emptyTrash: Step = {
 };
 
 const purgePast: Step = {
-  name: "purge the past of a folder in the share dialog",
+  name: "purge the past of a folder",
   weight: 0.8,
   plan(model, dice) {
     const withPast = (folder: string) =>
@@ -135,14 +135,21 @@ const purgePast: Step = {
     const actor = pickActor(model, dice, { ways: ["dashboard"], isAllowed, isFit: isAllowed });
     const entries = entriesBelow(model, folder);
     const isSure = entries.some(([, { deleted }]) => deleted);
+    const isOnSpacePage = dice.chance("page", 0.5);
     return actor && {
       ...actor,
       says: `purges the earlier versions and the trash of ${folder}`,
       names: [folder],
       outcome: "done",
+      situations: {
+        "the past is purged on the Space page": isOnSpacePage,
+        "the past is purged in the share dialog": !isOnSpacePage,
+      },
       logs: isSure ? { action: "trash.purge", subject: folder } : undefined,
       async perform(visitor) {
-        const answer = await visitor.form("/ui/sharing/purge", { name: folder });
+        const answer = isOnSpacePage
+          ? await visitor.form("/ui/space/purge", { folder })
+          : await visitor.form("/ui/sharing/purge", { name: folder });
         const { admin } = visitor;
         for (const [name] of answer.ok ? entries : []) {
           if ((await earlierOf(admin, name)).length === 0) continue;

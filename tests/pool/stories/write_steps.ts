@@ -158,7 +158,8 @@ const writeMany: Step = {
 export function openUpload(model: Model, { name, content, ...actor }: Actor & Upload): Act {
   const { who, way } = actor;
   const upload = { name, content, owner: way === "api" ? who.id : undefined };
-  const apply = (model: Model) => void model.uploads.push({ ...upload, isOld: false });
+  const apply = (model: Model) =>
+    void model.uploads.push({ ...upload, sentAt: model.now, isOld: false });
   return {
     ...actor,
     says: `sends ${content.id} as a part of ${name}`,
