@@ -14,6 +14,7 @@ import { checkSplitFolder, checkUniqueIds } from "./identity_checks.ts";
 import { type Content, copyOf, type Model, token, topOf } from "./model.ts";
 import { bringPast, entryOf, filesBelow, place, putFile, versionsToMove } from "./model_files.ts";
 import type { Allowed } from "./model_past.ts";
+import { deleteAround } from "./model_pauses.ts";
 import { peopleSteps } from "./people_steps.ts";
 import { shareSteps } from "./share_steps.ts";
 import { type Act, filePath, type Step, Violation } from "./step.ts";
@@ -121,7 +122,9 @@ export const crashSteps: Step[] = [
         return { ok: true, isMissed: course.isMissed };
       },
       apply(model) {
-        act.apply(model);
+        if (step.name === "delete a folder" && course.later?.content) {
+          deleteAround(model, course.later.name, act.apply);
+        } else act.apply(model);
         course.other?.apply(model);
         for (const name of course.other?.names ?? []) {
           const entry = model.files.get(name);

@@ -3,7 +3,7 @@
 // Source: docs/folders.md
 
 import { type Credential, endCredentials, inheritedBy, may, type Model } from "./model.ts";
-import { parentOf, token } from "./model.ts";
+import { allGrants, parentOf, token } from "./model.ts";
 import { credentialsOn } from "./model_folders.ts";
 import { queryOf, Violation } from "./step.ts";
 import { Visitor, wordsOf } from "./visitor.ts";
@@ -26,6 +26,19 @@ export function removePaused(
   endCredentials(model, (one) => links.includes(one));
   for (const { grants, name } of permissions) grants.delete(name);
   return links.length + permissions.length > 0;
+}
+
+/** Applies a deletion that a new file survives. Its folders remain, and keep their access. */
+export function deleteAround(model: Model, survivor: string, apply: (model: Model) => void): void {
+  const isAbove = (folder?: string) => folder !== undefined && survivor.startsWith(folder);
+  const links = model.credentials.filter(({ folder }) => isAbove(folder))
+    .map((link) => ({ link, endsAt: link.endsAt }));
+  const permissions = allGrants(model).map((grants) => ({ grants, before: [...grants] }));
+  apply(model);
+  for (const { link, endsAt } of links) link.endsAt = endsAt;
+  for (const { grants, before } of permissions) {
+    for (const [folder, access] of before) if (isAbove(folder)) grants.set(folder, access);
+  }
 }
 
 /** As the admin, resumes or revokes everything that is paused in a folder. */
