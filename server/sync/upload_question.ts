@@ -5,42 +5,55 @@
 import { formatCount } from "../../shared/base/units.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { someOf } from "../command/question.ts";
+import type { StateDatabase } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { Listing } from "./sync_survey.ts";
 
 interface Reason {
   /** The list in the sync state that has the files. */
   readonly list: "unapproved" | "unconfirmed";
-  /** Whether a file is held even if the pool has another one with its name. */
-  readonly coversConflicts: boolean;
+  /** Whether a listed file must still be held. */
+  readonly applies: (database: StateDatabase, name: string) => boolean;
   readonly why: string;
   readonly describe: (folder: string, names: readonly string[]) => string;
 }
 
 const reasons: readonly Reason[] = [{
   list: "unapproved",
-  coversConflicts: true,
+  applies: () => true,
   why: "the pool's folder may now have other readers",
   describe: (folder, names) =>
     `${folder}/ no longer has any file that was synced, so it may be another folder, with other ` +
     `readers. Your copy has ${formatCount(names.length, "unsent file")}: ${someOf(names)}`,
 }, {
   list: "unconfirmed",
-  coversConflicts: false,
-  why: "it may have been uploaded and then deleted",
+  applies: (database, name) => !isOutcomeKnown(database, name),
+  why: "it may have been uploaded and then deleted or moved",
   describe: (folder, names) =>
     `The upload of ${formatCount(names.length, "file")} to ${folder}/ was interrupted: ` +
-    `${someOf(names)}. Either they never arrived, or someone has deleted them since`,
+    `${someOf(names)}. Either they never arrived, or someone has deleted or moved them since`,
 }];
 const choices = [{ value: "upload", label: "Upload them" }];
 
+/**
+ * Whether the pool's file shows how an interrupted upload ended: it is either the last synced
+ * version, or the upload itself. Any other file may have taken the name after a purge.
+ */
+function isOutcomeKnown({ local, remote, synced }: StateDatabase, name: string): boolean {
+  const [here, there, base] = [local.get(name), remote.get(name), synced.get(name)];
+  if (there === undefined) return false;
+  const isLastSynced = there.cid === base?.cid &&
+    (base.wasMoved || there.modifiedAt === base.modifiedAt);
+  return isLastSynced || there.size === here?.size && there.mtime === here.mtime;
+}
+
 /** Keeps a round from uploading those files. */
-export function holdDoubtedUploads({ state }: Pass, { scope, here, there, held }: Listing): void {
-  for (const { list, coversConflicts, why } of reasons) {
+export function holdDoubtedUploads({ state }: Pass, { scope, here, held }: Listing): void {
+  for (const { list, applies, why } of reasons) {
     // A file that is later downloaded under such a name must not be held.
     state[list] = state[list].filter((name) => here.has(name) || !scope.has(name));
     for (const name of state[list]) {
-      if (!here.has(name) || there.has(name) && !coversConflicts) continue;
+      if (!here.has(name) || !applies(state.database, name)) continue;
       held.set(name, { why, isFault: true });
     }
   }
@@ -54,9 +67,9 @@ export async function askAboutUploads(
   { context, folder, questions, state, state: { database } }: Pass,
 ): Promise<"answered" | CliFailure | undefined> {
   questions.clear("upload");
-  for (const { list, coversConflicts, describe } of reasons) {
+  for (const { list, applies, describe } of reasons) {
     const names = state[list] = state[list]
-      .filter((name) => database.local.has(name) && (coversConflicts || !database.remote.has(name)))
+      .filter((name) => database.local.has(name) && applies(database, name))
       .sort();
     if (names.length === 0) continue;
     const text = describe(folder, names);
