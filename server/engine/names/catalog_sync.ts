@@ -251,13 +251,15 @@ export class CatalogSync {
   }
 
   /**
-   * Skips old entries, because a node that was suspended may announce a file whose tombstone has
-   * since expired. If they are still valid, the next comparison fetches them.
+   * Skips old entries of unlisted files, because a suspended node may later announce a file whose
+   * tombstone has since expired. If they are still valid, the next comparison fetches them.
    */
   async #mergeNews(entries: readonly CatalogEntry[]): Promise<void> {
     const { catalog, now } = this.#options;
     const oldestMs = now() - catalogStaleMsMax;
-    await catalog.merge(entries.filter(({ value }) => value.stamp[0] >= oldestMs));
+    const isOld = ({ value }: CatalogEntry): boolean => value.stamp[0] < oldestMs;
+    if (entries.some(isOld)) await catalog.preload(entries.map(({ key }) => key));
+    await catalog.merge(entries.filter((one) => !isOld(one) || catalog.get(one.key) !== undefined));
   }
 
   /** Handles a digest: fetches the named entries that this node lacks. */

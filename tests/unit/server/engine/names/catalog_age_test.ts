@@ -2,7 +2,8 @@
 // its old tombstones.
 
 import assert from "node:assert/strict";
-import { entry, inStep, openNode, until, Wire } from "./catalog_nodes.ts";
+import { encodeCatalogRequest } from "../../../../../shared/names/catalog_message.ts";
+import { entry, inStep, lineage, openNode, until, Wire } from "./catalog_nodes.ts";
 import { recordOfHistory } from "../../../../record_bytes.ts";
 
 Deno.test("a comparison that was noted by a wrong clock is noted again", async () => {
@@ -104,3 +105,23 @@ Deno.test("an outdated catalog drops no tombstone, and cannot catch up for a lis
     assert.equal(await b.catalog.dropOldTombstones(), 0);
     await assert.rejects(b.sync.catchUp("a", new AbortController().signal), { code: "not_ready" });
   }));
+
+Deno.test("a notification with an old stamp can change a listed file, but add none", async () => {
+  const wire = new Wire();
+  const { catalog, stop } = await openNode("a", { wire, peers: [] });
+  const old = (name) => {
+    const { key, value } = entry(name, 2);
+    return { key, value: { ...value, stamp: [Date.now() - 40 * 86_400_000, 0] } };
+  };
+  try {
+    await catalog.merge([entry("converted", 1)]);
+    const request = { kind: "news", entries: [old("converted"), old("deleted")] };
+    await wire.handlers.get("a")("b", encodeCatalogRequest({ lineage, request }));
+    const listed = catalog.page({ after: null, limit: 9 }).map((
+      { key, value },
+    ) => [key.name, value.n]);
+    assert.deepEqual(listed, [["converted", 2]]);
+  } finally {
+    await stop();
+  }
+});
