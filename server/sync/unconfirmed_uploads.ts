@@ -1,12 +1,14 @@
 // Finds the interrupted uploads whose outcome the pool no longer records. Such a file may never
-// have arrived, or may have been deleted since. upload_question.ts asks the user about them.
+// have arrived, or may have been deleted or moved since. upload_question.ts asks the user.
 
+import { versionsShape } from "../../shared/api/file_answers.ts";
 import { settingsAnswer } from "../../shared/api/setting_answers.ts";
 import { hasCode, isRefusal } from "../../shared/base/errors.ts";
 import { tombstoneAgeMs } from "../../shared/base/limits.ts";
 import { parseDuration } from "../../shared/base/units.ts";
 import { renamed } from "../../shared/jobs/folders/attachment.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
+import type { PastVersions } from "../../web/client/past_files.ts";
 import { isFailureOfPool } from "../command/command.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import type { SyncContext } from "./sync_context.ts";
@@ -15,6 +17,7 @@ import type { Pass } from "./sync_pass.ts";
 /** A step that may have started. Only an upload that may have succeeded has `plannedAt`. */
 interface InterruptedStep {
   readonly name: string;
+  readonly operation?: string | undefined;
   readonly plannedAt?: number | undefined;
   readonly local?: { readonly size: number; readonly mtime: number } | undefined;
 }
@@ -27,7 +30,7 @@ const ageMsMin = 86_400_000;
 const clockSkewMs = 10 * 60_000;
 const askedAtOnce = 8;
 
-/** Adds the uploads that may have been deleted after they arrived to `state.unconfirmed`. */
+/** Adds the uploads that may have been removed after they arrived to `state.unconfirmed`. */
 export async function noteUnconfirmedUploads(
   pass: Recovery,
   steps: readonly InterruptedStep[],
@@ -38,31 +41,41 @@ export async function noteUnconfirmedUploads(
   const ageMsMax = hasOld ? Math.max(ageMsMin, await trashPeriodMs(client)) : Infinity;
   const names = new Set(state.unconfirmed);
   await forEachConcurrent(steps, askedAtOnce, async (step) => {
-    if (ageOf(step) > ageMsMax || await mayBeDeleted(pass, step)) names.add(step.name);
+    if (ageOf(step) > ageMsMax || await mayBeRemoved(pass, step)) names.add(step.name);
   });
   state.unconfirmed = [...names];
 }
 
-/** Whether the name has since lost a file that was purged, or that resembles the upload. */
-async function mayBeDeleted(
-  { context: { client }, folder, state: { renames } }: Recovery,
-  { name, plannedAt, local }: InterruptedStep,
+/** Whether the upload was moved away, or its name has since lost a file that may be the upload. */
+async function mayBeRemoved(
+  { context: { client }, folder, state }: Recovery,
+  { name, operation, plannedAt, local }: InterruptedStep,
 ): Promise<boolean> {
   if (plannedAt === undefined) return false;
+  let past = await readPast(client, `${folder}/${name}`);
+  if (operation !== undefined && past.movedOperations?.includes(operation)) return true;
   // A renamed folder takes its trash along.
-  for (const { from, to, isCommitted } of renames) {
-    if (isCommitted && from !== null && to !== null) name = renamed(name, { from, to });
+  let newName = name;
+  for (const { from, to, isCommitted } of state.renames) {
+    if (isCommitted && from !== null && to !== null) newName = renamed(newName, { from, to });
   }
+  if (newName !== name) past = await readPast(client, `${folder}/${newName}`);
+  const { cid, items, purgedUntil = 0 } = past;
   const since = plannedAt - clockSkewMs;
-  try {
-    const { cid, items, purgedUntil = 0 } = await client.files.versions(`${folder}/${name}`);
-    const isInTrash = items.some(({ size, mtime, writtenAt }) =>
+  const isInTrash = cid === null &&
+    items.some(({ size, mtime, writtenAt }) =>
       writtenAt >= since && size === local?.size && mtime === local.mtime
     );
-    return cid === null && (isInTrash || purgedUntil >= since);
+  return isInTrash || purgedUntil >= since;
+}
+
+/** A name without any version is not found, but that error still says what became of its files. */
+async function readPast(client: SyncContext["client"], name: string): Promise<PastVersions> {
+  try {
+    return await client.files.versions(name);
   } catch (error) {
     if (!isRefusal(error) || isFailureOfPool(error)) throw error;
-    return Number(error.data["purgedUntil"]) >= since;
+    return readShape(versionsShape, { ...error.data, cid: null, writtenAt: null, items: [] });
   }
 }
 

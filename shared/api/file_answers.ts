@@ -143,7 +143,13 @@ export const versionsShape = v.object({
     v.pipe(v.record(text, cid), v.description("The content that each `operation` has stored")),
   ),
   purgedUntil: v.optional(
-    v.pipe(time, v.description("When a deleted name last had content that is no longer kept")),
+    v.pipe(
+      time,
+      v.description("When the name last had an upload of the caller that is now purged"),
+    ),
+  ),
+  movedOperations: v.optional(
+    v.pipe(v.array(text), v.description("Each `operation` whose file has moved to another name")),
   ),
 });
 

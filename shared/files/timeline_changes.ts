@@ -51,20 +51,6 @@ export function lastStateTime(entry: FileEntry): number {
   return timelineOf(entry)[0]?.from ?? 0;
 }
 
-/** When a name last had content other than `kept`, unless that content was moved elsewhere. */
-export function lastPurgedTime(
-  entry: FileEntry,
-  kept: readonly Pick<FileRecord, "cid">[],
-): number | undefined {
-  const [states, contents] = [timelineOf(entry), new Set(kept.map(({ cid }) => shortCid(cid)))];
-  for (const [at, state] of states.entries()) {
-    if (state.content === noFile) {
-      if (!isDeletion(state) || state.keptAt !== undefined) return undefined;
-    } else if (!contents.has(state.content)) return states[at - 1]?.from;
-  }
-  return undefined;
-}
-
 /** `after` with its timeline or that of `before`, and a new state if its file is another one. */
 export function withTimeline(before: FileEntry, after: FileEntry, change: TimedChange): FileEntry {
   const { cause, now, keepsTime } = change;

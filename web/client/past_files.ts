@@ -22,7 +22,7 @@ const fields = [
   "mtime",
   "mode",
 ] as const;
-const { items, writtenAt, operations, purgedUntil } = versionsShape.entries;
+const { items, writtenAt, operations, purgedUntil, movedOperations } = versionsShape.entries;
 const version = v.object({ ...v.pick(items.item, fields).entries, cid: checkedCid });
 const pastShape = v.object({
   cid: v.nullable(checkedCid),
@@ -30,6 +30,7 @@ const pastShape = v.object({
   items: v.array(version),
   operations,
   purgedUntil,
+  movedOperations,
 });
 const { name, deletedAt, deletedBy, operation, isHeld, isForeign } =
   deletedListAnswer.entries.items.item.entries;
@@ -78,8 +79,10 @@ export interface PastVersions {
   readonly items: readonly PastVersion[];
   /** The CID that each write with an `operation` has stored. A node of 0.8.0 records none. */
   readonly operations?: Readonly<Record<string, string>> | undefined;
-  /** When a deleted name last had content that is no longer kept. A node of 0.8.0 omits it. */
+  /** When the name last had an upload of yours that is now purged. A node of 0.8.0 omits it. */
   readonly purgedUntil?: number | undefined;
+  /** Each `operation` of yours whose file has moved to another name. A node of 0.8.0 omits it. */
+  readonly movedOperations?: readonly string[] | undefined;
 }
 
 /** A file in the trash. */

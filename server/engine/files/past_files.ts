@@ -23,7 +23,8 @@ import type { PoolPorts } from "./pool_ports.ts";
 import type { TrashMoves } from "./trash_moves.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
 import type { Value } from "../../../shared/cluster/consensus/value.ts";
-import { lastPurgedTime } from "../../../shared/files/timeline_changes.ts";
+import { timelineOf } from "../../../shared/files/timeline_changes.ts";
+import { uploadFatesOf } from "../../../shared/files/upload_fates.ts";
 import { shortCid } from "../../../shared/files/renames.ts";
 
 const pageFiles = 500;
@@ -35,7 +36,7 @@ export function createPastFiles(
 ): Pick<Pool, "versions" | "deleted" | "followRenames" | "giveUp"> {
   const { now } = ports;
   return {
-    async versions(name, mayRead): Promise<PastVersions> {
+    async versions(name, { mayRead, isOwnUpload: isOwn = () => true } = {}): Promise<PastVersions> {
       await ports.assertReadable();
       await trashMoves.tryToFollow(name);
       const { value, last, stale } = await ports.histories.renames.read(name);
@@ -44,12 +45,18 @@ export function createPastFiles(
       const items = (await versionsFor(ports, { name, entry, mayRead }))
         .map((one) => ({ ...shown(one), keptUntil: keptUntil(ports, one, value === undefined) }))
         .filter((version) => version.keptUntil > now());
-      const purge = value === undefined ? describePurge(ports, entry) : {};
-      if (value === undefined && items.length === 0) throw notFound(name, purge);
+      const kept = entry.expiring.filter((one) =>
+        keptUntil(ports, one, value === undefined) > now()
+      );
+      const fates = uploadFatesOf(timelineOf(entry), {
+        kept: file ? [file, ...kept] : kept,
+        isOwn,
+      });
+      if (value === undefined && items.length === 0) throw notFound(name, { ...fates });
       const writtenAt = file?.writtenAt ?? value?.stamp[0] ?? null;
       const operations = operationsOf(entry, file ? [file, ...items] : items);
       const cid = file?.cid ?? null;
-      return { cid, writtenAt, items, stale, ...operations && { operations }, ...purge };
+      return { cid, writtenAt, items, stale, ...operations && { operations }, ...fates };
     },
 
     async deleted(query): Promise<TrashPage> {
@@ -78,13 +85,6 @@ export function createPastFiles(
       return result;
     },
   };
-}
-
-/** Lets a client that missed the response to an upload tell whether it may have been purged. */
-function describePurge(ports: PoolPorts, entry: FileEntry): Pick<PastVersions, "purgedUntil"> {
-  const kept = entry.expiring.filter((one) => keptUntil(ports, one, true) > ports.now());
-  const purgedUntil = lastPurgedTime(entry, kept);
-  return purgedUntil === undefined ? {} : { purgedUntil };
 }
 
 /** Maps each operation to the last of these versions that it stored, if there is any. */

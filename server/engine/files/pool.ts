@@ -25,6 +25,7 @@ import type {
 import type { CopyCount } from "../blocks/holders.ts";
 import type { FolderSpace } from "../../../shared/files/space_usage.ts";
 import type { SearchWord } from "../../../shared/names/search_words.ts";
+import type { IsOwnUpload, UploadFates } from "../../../shared/files/upload_fates.ts";
 
 export interface FileInfo extends FileAttributes, VersionLock {
   readonly name: string;
@@ -242,7 +243,7 @@ export interface EarlierVersion extends ExpiringVersion {
 }
 
 /** What a name held before. */
-export interface PastVersions {
+export interface PastVersions extends UploadFates {
   /** The present version, and when it was written; null if the file is deleted. */
   readonly cid: Cid | null;
   readonly writtenAt: number | null;
@@ -250,8 +251,6 @@ export interface PastVersions {
   readonly items: readonly EarlierVersion[];
   /** Which of these versions each operation has stored, by its ID. */
   readonly operations?: Readonly<Record<string, Cid>>;
-  /** When a deleted name last had content that is no longer kept. */
-  readonly purgedUntil?: number;
   readonly stale: boolean;
 }
 
@@ -553,7 +552,10 @@ export interface Pool extends IndexedReads, TrashViews {
   /** Lists records alone, as object stores do: no copy is counted. */
   entries(query: EntryQuery): Promise<EntryPage>;
   /** Earlier versions of a file, also of a deleted one. restore() brings them back. */
-  versions(name: string, mayRead?: MayRead): Promise<PastVersions>;
+  versions(
+    name: string,
+    reader?: { readonly mayRead?: MayRead | undefined; readonly isOwnUpload?: IsOwnUpload },
+  ): Promise<PastVersions>;
   /** The trash: the last deleted file first. restore() brings them back. */
   deleted(
     options: {

@@ -88,6 +88,25 @@ export const gapScenarios: Scenarios = {
     await expectHeld(scene, names);
     ledger.check("state", (await office.colleague.contents()).has("c/unsent"), "c/unsent waits");
   },
+  async "purged-and-replaced-after-lost-response"(scene) {
+    const { office, ledger, computer, user, colleague } = scene;
+    user.write("c/new", ledger.newText("secret"));
+    await killWhileStalled(computer, /^response to (PUT|POST .api.uploads)/);
+    await colleague(({ remove }) => remove("c/new"));
+    await office.colleague.client.files.trash.empty("home/");
+    await colleague(({ write }) => write("c/new", ledger.newText("secret")));
+    await expectHeld(scene, ["c/new"]);
+  },
+  async "moved-after-lost-response"({ office, ledger, computer, user, colleague }) {
+    user.write("c/new", ledger.newText("secret"));
+    await killWhileStalled(computer, /^response to (PUT|POST .api.uploads)/);
+    await colleague(({ rename }) => rename(["c/new", "b/moved"]));
+    computer.agreesTo = /may be the last copies/;
+    const { code, text } = await computer.sync("--once");
+    ledger.check("state", code !== 0 && text.includes("deleted or moved them"), text);
+    ledger.check("deletion", !(await office.colleague.contents()).has("c/new"), "c/new is back");
+    user.remove("c/new");
+  },
   async "renamed-and-deleted-after-lost-response"(scene) {
     const { ledger, computer, user, colleague } = scene;
     user.write("c/new", ledger.newText("secret"));

@@ -111,9 +111,12 @@ function signed(pool: Pool, caller: Caller): Pool {
     mayRead,
     inherited: caller.inherited,
   });
+  // Anyone else could confirm a guess at the name of a purged file.
+  const isOwnUploadTo = (name: string) => (by = author) =>
+    by === author && may(caller, "create", name);
   return {
     ...pool,
-    versions: (name) => pool.versions(name, mayRead),
+    versions: (name) => pool.versions(name, { mayRead, isOwnUpload: isOwnUploadTo(name) }),
     deleted: (query) => pool.deleted({ ...query, mayRead }),
     trashSize: (prefix, options) => pool.trashSize(prefix, { ...options, mayRead }),
     trashLevel: (prefixes, query) => pool.trashLevel(prefixes, { ...query, mayRead }),
