@@ -21,6 +21,8 @@ export interface RecentQuery {
   readonly before?: number | undefined;
   /** Lists each subfolder of an upload separately. */
   readonly isDetailed?: boolean | undefined;
+  /** With `by`: lists each file directly in the folder separately, and ignores subfolders. */
+  readonly listsFiles?: boolean | undefined;
 }
 
 interface Paged {

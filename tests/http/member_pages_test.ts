@@ -302,6 +302,28 @@ Deno.test("Recent shows an upload as one row, and filters by person and folder",
     }
   }));
 
+Deno.test("Recent expands an upload into its files, whatever their dates", () =>
+  withOffice(async ({ anna, bob, carl }) => {
+    await put(anna, { "team/offers/roll/other": "o" });
+    const names = Array.from({ length: 105 }, (_, at) => `old${at}`);
+    for (const name of names) {
+      await bob(`PUT /api/files/team/offers/roll/${name}?mtime=1000`, { body: "x" });
+    }
+    const linkIn = (text, pattern) => pattern.exec(text)?.[1].replaceAll("&amp;", "&");
+    const more = linkIn((await anna("GET /ui/recent")).text, /href="([^"]*)">\d+ more files/);
+    const listed = [];
+    for (let path = more; path;) {
+      const { text } = await anna(`GET ${path}`);
+      listed.push(...text.match(/(?<=>)(old\d+|other)(?=<\/a>)/g) ?? []);
+      path = linkIn(text, /rel="next" href="(.*?)"/);
+    }
+    assert.deepEqual(listed.toSorted(), names.toSorted());
+    assert.doesNotMatch((await carl(`GET ${more}`)).text, /old\d/);
+    await put(bob, { "team/secret": "s" });
+    const parent = await anna("GET /ui/recent?folder=team/&by=bob&details=files");
+    assert.doesNotMatch(parent.text, /secret/);
+  }));
+
 Deno.test("Recent lists each rename on exactly one page", () =>
   withOffice(async ({ anna }) => {
     for (let at = 0; at < 55; at++) {

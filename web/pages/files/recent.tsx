@@ -49,14 +49,14 @@ export interface RecentView {
 
 /** The URL of the page, or of its live part. */
 export function recentHref(
-  { folder, by, before, isDetailed }: RecentFilter,
+  { folder, by, before, isDetailed, listsFiles }: RecentFilter,
   path = "/ui/recent",
 ): string {
   const query = new URLSearchParams({
     ...folder && { folder },
     ...by && { by },
     ...before !== undefined && { before: String(before) },
-    ...isDetailed && { details: "1" },
+    ...isDetailed && { details: listsFiles ? "files" : "1" },
   });
   return query.size === 0 ? path : `${path}?${query}`;
 }
@@ -155,9 +155,10 @@ function Line({ change, view }: { readonly change: Change; readonly view: Recent
   const trash = `/ui/trash?${new URLSearchParams({ prefix: folder })}`;
   const place = placeName(folder, view);
   const details = { folder, by: change.by ?? tokenAuthor, before: change.at + 1, isDetailed: true };
-  const isExpandable = change.hasSubfolders &&
-    !(view.filter.isDetailed && view.filter.folder === folder);
-  const others = isExpandable ? recentHref(details) : list;
+  // This row counts the subfolders that did not fit in the expanded list.
+  const isRemainder = change.hasSubfolders && view.filter.isDetailed &&
+    view.filter.folder === folder;
+  const others = isRemainder ? list : recentHref({ ...details, listsFiles: !change.hasSubfolders });
   return (
     <p>
       <b>{who}</b> {deed} {latest.map(({ name }, at) => (

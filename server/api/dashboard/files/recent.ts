@@ -41,6 +41,7 @@ function parseFilter(query: URLSearchParams): RecentFilter {
     by: query.get("by") || undefined,
     before: before ? queryInteger(before, { name: "before", min: 0, max: 1e15 }) : undefined,
     isDetailed: query.has("details"),
+    listsFiles: query.get("details") === "files",
   };
 }
 

@@ -10,6 +10,7 @@ import {
   type FileChange,
   hourMs,
   namedMax,
+  newestFirst,
   type RecentChange,
   type RecentPage,
   type RecentQuery,
@@ -35,6 +36,7 @@ type Row = Omit<RecentChange, "pageAt">;
 
 const rowsPerGroupMax = 8;
 const detailedRowsPerGroupMax = 200;
+const filesPerPage = 100;
 /** A folder that has received files in every hour for longer than this is not one upload. */
 const uploadHoursMax = 72;
 const selectGroup = `SELECT folder, name, tree, author, hour, activity.files, edits, at
@@ -42,6 +44,7 @@ const selectGroup = `SELECT folder, name, tree, author, hour, activity.files, ed
 
 /** Reads one page of the changes below some prefixes. */
 export function readRecent(tables: IndexTables, query: IndexQuery): RecentPage<RecentChange> {
+  if (query.listsFiles && query.by !== undefined) return readFiles(tables, query, query.by);
   const roots = query.prefixes.flatMap((prefix) => rootsAt(tables, prefix));
   let groups: Group[] = [];
   for (const root of roots) {
@@ -63,6 +66,30 @@ export function readRecent(tables: IndexTables, query: IndexQuery): RecentPage<R
     for (const row of splitGroup(tables, group, query)) items.push({ ...row, pageAt: group.at });
   }
   return { items, next: overflowAt };
+}
+
+/** Reads one page of an author's files, one row each, by the time at which they were stored. */
+function readFiles(tables: IndexTables, query: IndexQuery, by: string): RecentPage<RecentChange> {
+  const { prefixes, tree, before = Number.MAX_SAFE_INTEGER } = query;
+  const parents = prefixes.flatMap((prefix) => tables.folder(tree, prefix)?.id ?? []);
+  const sql = `SELECT name, author, stored AS at FROM names WHERE parent = ? AND author = ?
+    AND stored >= ? AND stored < ? ORDER BY stored DESC LIMIT ?`;
+  const read = (since: number, limit: number) =>
+    newestFirst(
+      parents.flatMap((parent) =>
+        authorValuesOf(by).flatMap((author) =>
+          tables.all<FileChange & { author: string }>(sql, parent, author, since, before, limit)
+        )
+      ),
+    );
+  const newest = read(0, filesPerPage + 1);
+  const next = newest.length > filesPerPage ? newest[filesPerPage - 1]?.at : undefined;
+  // The cursor is a time, so a page cannot end between files with equal times.
+  const items = (next === undefined ? newest : read(next, -1)).map(({ name, author, at }) => {
+    const [folder, latest] = [folderOf(name), [{ name, at }]];
+    return { folder, scope: folder, ...parseAuthor(author), files: 1, latest, at, pageAt: at };
+  });
+  return { items, next };
 }
 
 /**
