@@ -107,6 +107,24 @@ async function fillPool(url: string): Promise<void> {
   await admin("POST /api/links", { body: { kind: "folder", names: ["team/"], expires } });
 }
 
+async function submitWhileUnreachable(page, url: string): Promise<void> {
+  await page.goto(`${url}/ui/files`);
+  await page.context().setOffline(true);
+  await page.locator("#cut:not([hidden])").waitFor();
+  await page.getByLabel("Words in the name").fill("typed");
+  await page.getByRole("button", { name: "Search" }).click();
+  assert.match(await page.locator("#failure").innerText(), /node did not respond/);
+  assert.equal(await page.getByLabel("Words in the name").inputValue(), "typed");
+  await shoot(page, "failure-plain-form");
+  // The form is sent if the node is back, even before the page has noticed that.
+  await page.context().setOffline(false);
+  await page.evaluate(() => {
+    document.body.classList.add("is-cut");
+    document.querySelector("search button").click();
+  });
+  await page.waitForURL("**/ui/files?q=typed");
+}
+
 Deno.test({
   ...needing(["chromium"], "every button and form shows a failure"),
   ...inProcess,
@@ -145,6 +163,7 @@ Deno.test({
           await page.getByRole("button", { name: "Create link" }).click();
           assert.match(await page.locator("#failure").innerText(), /Cannot .*gone\.txt/);
           await shoot(page, "failure");
+          await submitWhileUnreachable(page, url);
         })
       ));
 

@@ -1,5 +1,6 @@
 // Shows why a request failed when a script sent it for a button or form. The browser itself shows
-// the response to a plain form. Other scripts report a failure with the event `skyring-failure`.
+// the response to a plain form, which is held back while the node is unreachable. Other scripts
+// report a failure with the event `skyring-failure`.
 
 (() => {
   /**
@@ -27,8 +28,8 @@
     if (reason) return reason;
     if (status !== undefined && status < 500) return `The request was refused (HTTP ${status}).`;
     const cause = status === undefined
-      ? "The server did not respond."
-      : `The server is unavailable (HTTP ${status}).`;
+      ? "The node did not respond."
+      : `The node is unavailable (HTTP ${status}).`;
     return isChange
       ? `${cause} Check whether your change was made before you try again.`
       : `${cause} Try again.`;
@@ -74,6 +75,30 @@
     if (isUserAction(event)) clear();
   });
   document.addEventListener("submit", clear);
+
+  /** @type {"idle" | "probing" | "resubmitting"} */
+  let formState = "idle";
+  // The browser's error page would discard what the user typed. This listens on the window, so
+  // that it runs after the scripts that send a form themselves.
+  addEventListener("submit", async (event) => {
+    const { target: form, submitter, defaultPrevented } = event;
+    if (!(form instanceof HTMLFormElement) || defaultPrevented || form.method === "dialog") return;
+    if (formState === "resubmitting" || !document.body.classList.contains("is-cut")) return;
+    event.preventDefault();
+    if (formState === "probing") return;
+    formState = "probing";
+    const signal = AbortSignal.timeout(10_000);
+    const status = (await fetch("/health", { signal }).catch(() => undefined))?.status;
+    // A form cannot be resubmitted from within its own submit event.
+    await new Promise((resolve) => setTimeout(resolve));
+    formState = "idle";
+    if (status === 502 || status === 504) return show({ status, isChange: false });
+    // A poll may have replaced the form meanwhile.
+    if (status === undefined || !(submitter ?? form).isConnected) return show({ isChange: false });
+    formState = "resubmitting";
+    form.requestSubmit(submitter);
+    formState = "idle";
+  });
   document.addEventListener("skyring-failure", (event) => {
     show(/** @type {CustomEvent} */ (event).detail);
   });

@@ -283,8 +283,8 @@ function CutNotice({ name }: { readonly name: string }) {
       <div class="notice">
         <Glyph sign="looking" tone="off" />
         <p>
-          <b>{name} is not responding.</b> This page is <span data-cut-age>a few seconds</span>
-          {"  "}old. Retrying every 2 s.
+          <b>The node “{name}” is not responding.</b> This page is{" "}
+          <span data-cut-age>a few seconds</span>{"  "}old. Retrying every 2 s.
           <OfflineFilesButton />
         </p>
         <button class="btn" type="button" data-try>Try now</button>
