@@ -354,6 +354,13 @@ Deno.test("the search covers all readable folders by default, and understands wi
     assert.match(await wordsOn(anna, "/ui/trash?q=*.pdf"), /1 result for “\*\.pdf”/);
   }));
 
+Deno.test("Space draws folders and the remaining files to one scale", () =>
+  withOffice(async ({ anna }) => {
+    await put(anna, { "anna/taxes/a": "x".repeat(10), "anna/film": "x".repeat(1_000) });
+    const [list] = /class="folder-sizes".*?<\/ul>/s.exec((await anna("GET /ui/space")).text);
+    assert.deepEqual(list.match(/(?<=p-held" d="M0 0h)\d+/g), ["10", "1000"]);
+  }));
+
 Deno.test("Space and Recent agree with the trash after a folder was moved out of reach", () =>
   withOffice(async ({ anna, admin }) => {
     await put(anna, { "anna/old/hidden/a": "12345", "anna/old/b": "b", "anna/mine": "123" });

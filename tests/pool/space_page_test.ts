@@ -47,6 +47,7 @@ simulatedTest("the Space page accounts for the used space, and reclaims it", asy
     "Other": [0],
     "Total": [15_500, 31_000],
   });
+  assert.doesNotMatch((await admin("GET /ui/space")).text, /Delete now/);
   const capacity = 2 * (await admin("GET /api/status")).json.capacity;
   for (const page of ["/", "/ui/space"]) {
     assert.ok((await admin(`GET ${page}`)).text.includes(sizeOf(31_000, capacity)), page);
@@ -72,7 +73,7 @@ simulatedTest("the Space page accounts for the used space, and reclaims it", asy
   assert.equal(await post(anna, "space/uploads", { folder: "anna/" }), "discarded");
   await waitFor(120_000);
   assert.deepEqual((await figures(admin))["Blocks awaiting deletion"], [11_000]);
-  assert.match((await admin("GET /ui/space")).text, /are due <time[^>]*>in 2[34] h/);
+  assert.match((await admin("GET /ui/space")).text, /are due <time[^>]*>in 2[34] h.*Delete now/s);
   await post(admin, "maintenance/collect");
   await waitFor(180_000);
   assert.deepEqual((await figures(admin))["Total"], [10_000, 20_000]);

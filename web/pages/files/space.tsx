@@ -3,7 +3,7 @@
 import { folderOf } from "../../../shared/base/name.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { foldersOf } from "../../../shared/files/lineage.ts";
-import { type SpaceBytes, totalSpace } from "../../../shared/files/space_usage.ts";
+import { totalSpace } from "../../../shared/files/space_usage.ts";
 import { formWords } from "../../../shared/upkeep/policies/form.ts";
 import { bar } from "../../charts/bar.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
@@ -94,8 +94,9 @@ function Ancestors({ view: { folder, home } }: Props) {
 }
 
 function LargestFolders({ view: { folders, bytes, home } }: Props) {
-  const largest = Math.max(...folders.map(totalSpace));
   const rest = folders.reduce((left, row) => left - totalSpace(row), totalSpace(bytes));
+  const restFiles = folders.reduce((left, row) => left - row.files, bytes.files);
+  const largest = Math.max(rest, ...folders.map(totalSpace));
   return (
     <Section id="folders" title="Largest folders" look="">
       <ul class="folder-sizes">
@@ -103,12 +104,13 @@ function LargestFolders({ view: { folders, bytes, home } }: Props) {
           <li>
             <a href={spaceHref(row.name)}>{folderTitle(row.name, home)}</a>
             <span class="num">{formatSize(totalSpace(row))}</span>
-            <Picture svg={folderBar(row, largest)} />
+            <Picture svg={folderBar(row.files, totalSpace(row), largest)} />
           </li>
         ))}
         {rest > 0 && (
           <li class="soft">
             Everything else <span class="num">{formatSize(rest)}</span>
+            <Picture svg={folderBar(restFiles, rest, largest)} />
           </li>
         )}
       </ul>
@@ -122,11 +124,11 @@ function LargestFolders({ view: { folders, bytes, home } }: Props) {
   );
 }
 
-function folderBar(bytes: SpaceBytes, fullBytes: number): string {
-  const other = totalSpace(bytes) - bytes.files;
-  const label = `${formatSize(bytes.files)} of files, ${formatSize(other)} of other data`;
+function folderBar(fileBytes: number, totalBytes: number, fullBytes: number): string {
+  const other = Math.max(0, totalBytes - fileBytes);
+  const label = `${formatSize(fileBytes)} of files, ${formatSize(other)} of other data`;
   const share = (part: number) => Math.ceil(part / fullBytes * 1_000);
-  return bar({ held: share(bytes.files), surplus: share(other) }, { label });
+  return bar({ held: share(fileBytes), surplus: share(other) }, { label });
 }
 
 function LargestFiles({ view: { largestFiles, folder } }: Props) {
@@ -157,7 +159,7 @@ function ReclaimSheets({ view: { folder, home, bytes, isWhole } }: Props) {
       <Sheet
         id="purge"
         action="/ui/space/purge"
-        title={`Delete the earlier versions and the trash of ${place}?`}
+        title={`Purge the earlier versions and the trash of ${place}?`}
         says={`This deletes${amount} permanently, and links to those versions stop working. ` +
           "Current files, and versions on hold, are kept."}
         given={{ folder }}

@@ -27,7 +27,7 @@ export function UsageTable({ view }: { readonly view: SpaceView }) {
       <Row name="Files" sizes={sizesOf("files")} />
       <Row name="Earlier versions" sizes={sizesOf("versions")} note={keptFor(retentionMs)}>
         {mayHave("versions") && (
-          <a class="btn" href="#purge" data-sheet="purge">Delete with the trash…</a>
+          <a class="btn" href="#purge" data-sheet="purge">Purge versions and trash…</a>
         )}
       </Row>
       <Row
@@ -85,9 +85,11 @@ function DiskRows({ disks, view }: { readonly disks: DiskUsage; readonly view: S
   return (
     <>
       <Row name="Blocks awaiting deletion" sizes={[undefined, unusedBytes]} note={note}>
-        <form method="post" action="/ui/maintenance/collect">
-          <button type="submit" class="btn">Delete now</button>
-        </form>
+        {(unusedBytes > 0 || isEstimate || uncountedNodes.length > 0) && (
+          <form method="post" action="/ui/maintenance/collect">
+            <button type="submit" class="btn">Delete now</button>
+          </form>
+        )}
       </Row>
       <Row
         name={rest < 0 ? "Duplicates and pending copies" : "Other"}

@@ -238,7 +238,7 @@ async function startCollect(jobs: Jobs, force: boolean): Promise<JobSnapshot> {
   const waiting = jobs.unfinished("collect").filter(({ snapshot }) => snapshot.state === "waiting");
   const joined = force || waiting.length < collectsWaitingMax ? undefined : waiting.at(-1);
   return joined?.snapshot ??
-    await jobs.start("collect", { what: "remove unreferenced blocks", params: { force } });
+    await jobs.start("collect", { what: "remove blocks awaiting deletion", params: { force } });
 }
 
 function ordered(reply: ControlReply): Ordered {
