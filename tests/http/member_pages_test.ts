@@ -293,7 +293,10 @@ Deno.test("Recent shows an upload as one row, and filters by person and folder",
     assert.doesNotMatch(byBob, /mine|b\.txt|secret/);
     assert.doesNotMatch(await wordsOn(anna, "/ui/recent?folder=team"), /mine|secret/);
     assert.equal((await changes("folder=team/offers/tree/&details=1")).match(/saved/g).length, 12);
-    assert.match(await changes("by=admin+token"), /^Somebody saved b\.txt/);
+    assert.match(
+      await changes("by=admin+token"),
+      /^The admin token or an automatic task saved b\.txt/,
+    );
     assert.match(await changes("by=bob&folder=anna/"), /No changes were found/);
     for (
       const [query, status] of [["folder=bob/", 403], ["folder=.skyring/", 403], ["before=x", 422]]
@@ -322,6 +325,12 @@ Deno.test("Recent expands an upload into its files, whatever their dates", () =>
     await put(bob, { "team/secret": "s" });
     const parent = await anna("GET /ui/recent?folder=team/&by=bob&details=files");
     assert.doesNotMatch(parent.text, /secret/);
+  }));
+
+Deno.test("Recent offers a member's own folders, whichever rows it shows", () =>
+  withOffice(async ({ anna }) => {
+    await put(anna, { "anna/Taxes/a": "a" });
+    assert.match((await anna("GET /ui/recent?by=bob")).text, /<option value="anna\/Taxes\/"/);
   }));
 
 Deno.test("Recent lists each rename on exactly one page", () =>

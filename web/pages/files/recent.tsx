@@ -106,7 +106,7 @@ function Filters({ view }: { readonly view: RecentView }) {
 
 function authorLabel(name: string, { user, people }: RecentView): string {
   if (name === visitorName) return "Visitors with an upload link";
-  if (name === tokenAuthor) return "Admin token or automatic";
+  if (name === tokenAuthor) return "Admin token or automatic task";
   // The start of its ID distinguishes one program's key from another's.
   if (name.startsWith("key ")) return `A program (${name.slice(0, 12)})`;
   return name === user ? "You" : authorText(name, people);
@@ -209,7 +209,9 @@ function wordsOf(
   { user, people }: RecentView,
 ): [string, string] {
   if (by === visitorName) return ["A visitor", "used an upload link for"];
+  const verb = isDeletion ? "deleted" : "saved";
   // Neither the admin token nor a lifecycle rule leaves a name.
-  const who = by === undefined ? "Somebody" : by === user ? "You" : authorText(by, people);
-  return [by?.startsWith("key ") ? capital(who) : who, isDeletion ? "deleted" : "saved"];
+  if (by === undefined) return ["The admin token or an automatic task", verb];
+  const who = by === user ? "You" : authorText(by, people);
+  return [by.startsWith("key ") ? capital(who) : who, verb];
 }

@@ -2,6 +2,7 @@
 // needs no log of its own.
 
 import { visitorName } from "../../../../shared/access/people/account_forms.ts";
+import { homeOf } from "../../../../shared/access/people/rights.ts";
 import { tokenAuthor } from "../../../../shared/jobs/undo/authors.ts";
 import { joinHours, joinPages, newestFirst } from "../../../../shared/names/recent_changes.ts";
 import {
@@ -45,6 +46,15 @@ function parseFilter(query: URLSearchParams): RecentFilter {
   };
 }
 
+/** The subfolders of the selected folder. Without one, a member also gets those of their home. */
+async function folderChoices({ pool, caller }: Services, folder: string): Promise<string[]> {
+  const home = folder === "" ? homeOf(caller) : undefined;
+  const options = { limit: folderChoicesMax };
+  const level = await pool.level(folder, options);
+  const own = home === undefined ? undefined : await unlessRefused(pool.level(home, options));
+  return [...level.folders, ...own?.folders ?? []].map(({ prefix }) => prefix);
+}
+
 async function recentView(services: Services, fields: URLSearchParams): Promise<RecentView> {
   const { pool, caller } = services;
   const filter = parseFilter(fields);
@@ -78,8 +88,7 @@ async function recentView(services: Services, fields: URLSearchParams): Promise<
     changes: newestFirst(changes),
     next,
     authors: [...new Set(authors)].filter((name) => name !== undefined),
-    folders: (await pool.level(folder, { limit: folderChoicesMax })).folders
-      .map(({ prefix }) => prefix),
+    folders: await folderChoices(services, folder),
     isWhole: uploads.isWhole,
     user: caller.name,
     ...await visitorOf(services),
