@@ -81,7 +81,7 @@ function run(t: Deno.TestContext, open: typeof openWebKit, roll: Roll): Promise<
       await upload(phone, paths, /all stored/);
       const first = proxy.sentBytes;
       await visit(phone, `${album}&look=list`);
-      await upload(phone, paths, new RegExp(`all stored; ${roll.count} were already there`));
+      await upload(phone, paths, new RegExp(`all stored; ${roll.count} files skipped`));
       const second = proxy.sentBytes - first;
       console.log(`sent ${first} bytes, then ${second}`);
       assert.ok(second < first / 100);
@@ -93,11 +93,11 @@ function run(t: Deno.TestContext, open: typeof openWebKit, roll: Roll): Promise<
       const list = async () => (await anna("GET /api/files?prefix=anna/IMG_000")).json.items;
       const before = await list();
       const others = await writeRoll(join(folder, "other"), { ...roll, count: 2 });
-      await upload(phone, [...others, paths[2]], /2 names are taken; 1 was already there/);
+      await upload(phone, [...others, paths[2]], /2 files with a name conflict; 1 file/);
       await phone.shoot?.("taken");
-      await press(phone, "Keep both for all 2");
+      await press(phone, "Keep both (2 files)");
       await waitForText(phone, "#uploads", /all stored/);
-      await upload(phone, others, /^2 of 2 files stored\s+all stored; 2 were already there/);
+      await upload(phone, others, /^2 of 2 files stored\s+all stored; 2 files skipped/);
       const added = (await list()).filter(({ cid }) => !before.some((old) => old.cid === cid));
       assert.deepEqual(added.map(({ name }) => name), [
         "anna/IMG_0000 (2).JPG",
@@ -105,11 +105,11 @@ function run(t: Deno.TestContext, open: typeof openWebKit, roll: Roll): Promise<
       ]);
     });
 
-    await t.step("Replace all spares a photo of the same selection", async () => {
+    await t.step("Replacing all spares a photo of the same selection", async () => {
       const edited = await writeRoll(join(folder, "edited"), { count: 9, fileBytes: 100 });
       await visit(phone, `${album}&look=list`);
-      await upload(phone, [...edited.slice(1), paths[4]], /8 names are taken; 1 was/);
-      await press(phone, "Replace all 8");
+      await upload(phone, [...edited.slice(1), paths[4]], /8 files with a name .*; 1 file/);
+      await press(phone, "Replace (8 files)");
       await waitForText(phone, "#uploads", /all stored/);
       const expected = { "3.PNG": edited[3], "4.jpeg": paths[4], "4%20(2).jpeg": edited[4] };
       for (const [name, path] of Object.entries(expected)) {

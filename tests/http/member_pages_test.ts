@@ -357,6 +357,8 @@ Deno.test("the search covers all readable folders by default, and understands wi
     assert.match(await wordsOn(anna, "/ui/files?q=*.pdf"), /1 result for .*x\.PDF/);
     assert.match(await wordsOn(anna, "/ui/files?q=*"), /4 results/);
     assert.match(await wordsOn(anna, "/ui/files?q=*.pdf&prefix=anna/"), /No results/);
+    await put(anna, { "anna/Taxes/bill": "b" });
+    assert.match(await wordsOn(anna, "/ui/files?q=bill"), /Search results.*My files\/Taxes\//);
     assert.match((await anna("GET /ui/part/find?q=*.pdf")).text, /x\.PDF/);
     assert.deepEqual((await anna("GET /api/files?words=*")).json.items, []);
     await bob("DELETE /api/files/team/offers/x.PDF");

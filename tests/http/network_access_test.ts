@@ -19,7 +19,7 @@ const name = "files.example.org";
 const [lan, outside] = ["http://192.168.1.2:8080", `https://${name}`];
 const proxied = { "x-forwarded-proto": "https", "x-forwarded-for": "203.0.113.9" };
 const notes = {
-  machine: /works on this machine only/,
+  machine: /works only on the computer that runs Skyring/,
   network: /works on this network only/,
   anyone: /is a public address/,
   unconfirmed: /only if files.example.org is open/,

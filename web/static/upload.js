@@ -513,8 +513,7 @@
       Math.max(.001, (performance.now() - startedAt) / 1000);
     const skipped = those("skipped").length;
     const stored = those("stored").length + skipped;
-    const all = `${whole(uploads.length)} ${uploads.length === 1 ? "file" : "files"}`;
-    total.title.textContent = `${whole(stored)} of ${all} stored`;
+    total.title.textContent = `${whole(stored)} of ${fileCount(uploads.length)} stored`;
     const skippedBytes = those("skipped").reduce((sum, { file }) => sum + file.size, 0);
     total.bar.value = isBusy() && bytes > 0
       ? (sent + skippedBytes) / (bytes + skippedBytes) * 100
@@ -527,8 +526,11 @@
       : isBusy()
       ? `${size(rate)}/s${left}`
       : endWords();
-    const already = `; ${whole(skipped)} ${skipped === 1 ? "was" : "were"} already there`;
-    total.says.textContent = status + (skipped > 0 ? already : "");
+    total.says.textContent = [
+      status,
+      skipped > 0 && stored > skipped && `${fileCount(stored - skipped)} uploaded`,
+      skipped > 0 && `${fileCount(skipped)} skipped as identical`,
+    ].filter((words) => words).join("; ");
     showOrders(total.acts);
   }
 
@@ -537,7 +539,7 @@
     const missing = those("failed", "cancelled").length;
     const others = unread.length > 1 ? ` and ${whole(unread.length - 1)} more` : "";
     return [
-      taken > 0 && `${plural(taken, "name is", "names are")} taken`,
+      taken > 0 && `${fileCount(taken)} with a name conflict`,
       missing > 0 && `${whole(missing)} of ${whole(uploads.length)} not stored`,
       unread.length > 0 && `the browser could not read ${unread[0]}${others}`,
     ].filter((words) => words).join("; ") || "all stored";
@@ -550,8 +552,8 @@
     /** @type {[boolean, string, () => void][]} */
     const possible = [
       [isBusy(), "Cancel", () => cancel(uploads)],
-      [asksAll, `Keep both for all ${whole(taken)}`, () => again(those("taken"), keepBoth)],
-      [asksAll, `Replace all ${whole(taken)}`, replaceAll],
+      [asksAll, `Keep both (${fileCount(taken)})`, () => again(those("taken"), keepBoth)],
+      [asksAll, `Replace (${fileCount(taken)})`, replaceAll],
       [failed > 1, `Try all ${whole(failed)} again`, () => again(those("failed"), retry)],
     ];
     const orders = possible.filter(([applies]) => applies);
@@ -592,6 +594,9 @@
 
   /** @param {number} count */
   const whole = (count) => count.toLocaleString("en");
+
+  /** @param {number} count */
+  const fileCount = (count) => `${whole(count)} ${count === 1 ? "file" : "files"}`;
 
   /** @param {number} seconds */
   function duration(seconds) {

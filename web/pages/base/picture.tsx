@@ -236,7 +236,8 @@ export function OnlyHere({ start }: { readonly start: "node" | "cluster" }) {
       <p class="line tone">
         <Glyph sign="looking" />
         <span>
-          <b>This works on this machine only.</b> For other machines, start Skyring like this:
+          <b>This works only on the computer that runs Skyring.</b>{" "}
+          For other machines, start Skyring like this:
         </span>
       </p>
       <Command

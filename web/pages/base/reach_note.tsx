@@ -22,7 +22,11 @@ export function ReachNote({ url, reach, isConfigured, isAdmin }: LinkAddress) {
       <Glyph sign="looking" />
       <span>
         <b class="tone">
-          {isPublic ? "This public address has no HTTPS." : `This works on this ${reach} only.`}
+          {isPublic
+            ? "This public address has no HTTPS."
+            : reach === "machine"
+            ? "This address works only on the computer that runs Skyring."
+            : "This works on this network only."}
         </b>{" "}
         {isAdmin ? <a href="/ui/network">Set up network access</a> : "An admin can change that."}
       </span>

@@ -76,6 +76,12 @@ export function folderTitle(folder: string, home: string | undefined): string {
   return folder === home ? "My files" : baseOf(folder) || "All files";
 }
 
+/** A row's label: its name within the open folder, or its whole path among search results. */
+function shownName(name: string, { level, prefix, home }: FilesView): string {
+  if (level !== null) return name.slice(prefix.lastIndexOf("/") + 1);
+  return home !== undefined && name.startsWith(home) ? `My files/${name.slice(home.length)}` : name;
+}
+
 /** The table. */
 export function FileTable({ view }: { readonly view: FilesView }) {
   const { items } = view;
@@ -110,14 +116,13 @@ export function FileTable({ view }: { readonly view: FilesView }) {
 
 /** The grid. */
 export function FileGrid({ view }: { readonly view: FilesView }) {
-  const { items, level, order, look } = view;
-  const shownFrom = level === null ? 0 : view.prefix.lastIndexOf("/") + 1;
+  const { items, order, look } = view;
   return (
     <PhotoGrid>
       {view.folders.map(({ prefix }) => (
         <Tile
           id={`tile-${prefix}`}
-          name={prefix.slice(shownFrom)}
+          name={shownName(prefix, view)}
           href={filesHref({ prefix, order, look })}
         >
           <label class="pick">
@@ -131,7 +136,7 @@ export function FileGrid({ view }: { readonly view: FilesView }) {
         return (
           <Tile
             id={`tile-${mark}-${name}`}
-            name={name.slice(shownFrom)}
+            name={shownName(name, view)}
             href={fileHref(name)}
             file={{
               size,
@@ -264,7 +269,7 @@ function MenuLink({ name, view }: { readonly name: string; readonly view: FilesV
 function Folder({ folder, view }: { readonly folder: FolderRow; readonly view: FilesView }) {
   const { prefix, files, bytes, changedAt, by, isPartial } = folder;
   const least = isPartial ? "≥ " : "";
-  const name = prefix.slice(view.level === null ? 0 : view.prefix.lastIndexOf("/") + 1, -1);
+  const name = shownName(prefix, view).slice(0, -1);
   return (
     <tr id={`row-${prefix}`} draggable="true">
       <Pick name={prefix} />
@@ -341,8 +346,6 @@ function Row({ file, view, children }: {
   readonly view: FilesView;
   readonly children?: Child;
 }) {
-  // Inside a folder, the list shows names without the folder.
-  const shownFrom = view.level === null ? 0 : view.prefix.lastIndexOf("/") + 1;
   const isAway = view.home !== undefined && view.copiesKnown && file.replicas.least === 0;
   return (
     <tr id={`row-${file.name}`} draggable="true">
@@ -350,7 +353,7 @@ function Row({ file, view, children }: {
       <td class="name clip">
         <Icon name={file.name} />
         <a href={fileHref(file.name)} title={file.name}>
-          <PathAndName name={file.name.slice(shownFrom)} />
+          <PathAndName name={shownName(file.name, view)} />
         </a>
       </td>
       <Shared name={file.name} view={view} />

@@ -63,7 +63,7 @@ export function FilesPage(
   return (
     <Page
       view={frame}
-      title={folderTitle(folder, home)}
+      title={titleOf(view)}
       page={folder === "" ? "files" : pageOfName(folder, frame)}
       look="files"
     >
@@ -135,6 +135,10 @@ function Result(
   );
 }
 
+function titleOf({ prefix, query, home }: FilesView): string {
+  return prefix === "" && query !== "" ? "Search results" : folderTitle(folderOf(prefix), home);
+}
+
 function FolderHead({ view, frame }: PageProps<FilesView>) {
   const { home, attached } = view;
   const folder = folderOf(view.prefix);
@@ -146,7 +150,7 @@ function FolderHead({ view, frame }: PageProps<FilesView>) {
           home={home}
         />
       )}
-      title={folderTitle(folder, home)}
+      title={titleOf(view)}
       says={attached === null ? undefined : (
         <Reach
           folder={folder}
