@@ -53,7 +53,7 @@ export function isSampleGone({ database, folderSamples }: SyncState, folder: str
 
 /** Updates the samples in a deselected folder. Call it before its freed files are forgotten. */
 export function sampleFolders(state: SyncState, deselected: string): void {
-  const { database, database: { local, remote, synced } } = state;
+  const { database, database: { local, synced } } = state;
   const changedFolders = (condition: string) =>
     foldersAround(database.names(
       `SELECT min(name) || '.' AS name FROM dirty WHERE ${isInside} AND ${condition}
@@ -72,12 +72,40 @@ export function sampleFolders(state: SyncState, deselected: string): void {
       const last = old ?? { name, ids: [], seenAt: 0 };
       samples.set(name, isRecognized(state, name) ? takeSample(database, last) : last);
     } else if (!synced.hasWithin(name)) {
-      // The sample of a new local folder also covers its subfolders.
-      const isCovered = name !== deselected && !remote.hasWithin(parentFolder(name));
-      if (!isCovered) samples.set(name, takeSample(database, { name, seenAt: 0 }));
+      if (!isCovered(state, name)) samples.set(name, takeSample(database, { name, seenAt: 0 }));
     }
   }
   state.folderSamples = [...samples.values()];
+}
+
+/**
+ * Samples the folders that were freed by a release without samples. Call it before the change feed
+ * is read, since the next change may be a replacement.
+ */
+export function addMissingSamples(state: SyncState): void {
+  if (state.hasSamples) return;
+  state.hasSamples = true;
+  const { database, database: { local, synced, folders } } = state;
+  const sampled = new Set(state.folderSamples.map(({ name }) => name));
+  const names = state.deselected
+    .flatMap((name) => local.names(`${isInside} AND ${conditions.isFolder}`, ...rangeOf(name)));
+  for (const name of new Set(names).difference(sampled)) {
+    if (synced.hasWithin(name) || isCovered(state, name)) continue;
+    const known = folders.get(name);
+    // If the pool once lacked this folder, any files under its name belong to another one.
+    if (known !== undefined && !known.isInPool) {
+      state.folderSamples.push({ name, ids: [], seenAt: 0 });
+    } else {
+      const newest = `SELECT max(modifiedAt) FROM remote WHERE ${isInside}`;
+      const seenAt = database.number(newest, ...rangeOf(name));
+      state.folderSamples.push(takeSample(database, { name, seenAt }));
+    }
+  }
+}
+
+/** Whether a folder is inside a new local folder, whose sample also covers its subfolders. */
+function isCovered({ deselected, database }: SyncState, name: string): boolean {
+  return !deselected.includes(name) && !database.remote.hasWithin(parentFolder(name));
 }
 
 function takeSample(

@@ -35,11 +35,17 @@ import { flagMissingFiles, renameDeselected } from "./deselected_folders.ts";
 const racesMax = 8;
 const { isUntouched } = conditions;
 
-/** Applies the pool's finished folder renames locally. @returns whether it applied any */
-export async function followPoolRenames(pass: Pass): Promise<boolean> {
+/**
+ * Applies the pool's finished folder renames locally.
+ * @param access the result of readShareAccess() @returns whether it applied any
+ */
+export async function followPoolRenames(
+  pass: Pass,
+  access: string[] | undefined,
+): Promise<boolean> {
   const { state } = pass;
   const hasApplied = await applyQueuedRenames(pass);
-  await doubtRefilledFolders(pass);
+  await doubtRefilledFolders(pass, access);
   const isWaiting = state.hasFeedGap || state.renames.some(({ isCommitted }) => isCommitted);
   if (isWaiting || !queueReplacedFolders(pass)) return hasApplied;
   // Otherwise, after a crash, the conflict name would look like a rename by the user.
@@ -327,7 +333,7 @@ function renameInState({ state }: Pass, rename: FolderRename): void {
   state.mounts = state.mounts.map(([name, disk]) => [renamed(name, rename), disk]);
   // The rename can leave such a file behind, so list both names. The unused one is dropped later.
   state.vanished = [...new Set(state.vanished.flatMap((name) => [name, renamed(name, rename)]))];
-  for (const list of ["unconfirmed", "unapproved", "doubtedFolders", "suspects"] as const) {
+  for (const list of ["unconfirmed", "doubtedFolders", "suspects"] as const) {
     state[list] = state[list].map((name) => renamed(name, rename));
   }
   for (const sample of state.folderSamples) sample.name = renamed(sample.name, rename);

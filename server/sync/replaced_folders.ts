@@ -1,7 +1,7 @@
 // Protects the unsent files of a folder that was deleted, or moved where sync cannot follow. If
 // the pool now has an unrelated folder of that name, other people may be able to read it. The local
 // folder then becomes a conflict copy, as if the other one had been renamed to its name.
-// The synced folder itself cannot be renamed, so its files wait for the user (upload_question.ts).
+// The synced folder itself cannot be renamed, so sync asks the user instead (upload_question.ts).
 
 import { opensFolder } from "../../shared/jobs/folders/attachment.ts";
 import { isInAny } from "../../shared/sync/folder_selection.ts";
@@ -11,6 +11,9 @@ import { unsentFilesIn } from "./deselected_folders.ts";
 import { hasSyncedFile, isRecognized } from "./folder_samples.ts";
 import type { Pass } from "./sync_pass.ts";
 import { awaitsMissedRenames, type SyncState } from "./sync_state.ts";
+
+/** How often the access to a share is recorded again, to follow ordinary changes of permissions. */
+const accessAgeMsMax = 3_600_000;
 
 /** Remembers those of these folders that are no longer recognizable in the pool. */
 export function doubtFolders(state: SyncState, names: readonly string[]): void {
@@ -25,8 +28,12 @@ export function doubtFolders(state: SyncState, names: readonly string[]): void {
 /**
  * Doubts the folders with unsent files whose known files were all deleted in the pool, if they now
  * have other files and their own access settings. Without those, they have their parent's readers.
+ * @param access the result of readShareAccess()
  */
-export async function doubtRefilledFolders(pass: Pass): Promise<void> {
+export async function doubtRefilledFolders(
+  pass: Pass,
+  access: string[] | undefined,
+): Promise<void> {
   const { state, state: { database } } = pass;
   if (state.hidesNames || awaitsMissedRenames(state)) return;
   const renaming = state.renames.flatMap(({ from, to }) => [from ?? [], to ?? []].flat());
@@ -37,16 +44,15 @@ export async function doubtRefilledFolders(pass: Pass): Promise<void> {
   );
   const sampled = state.folderSamples.map(({ name }) => name);
   const selected = sampled.filter((name) => !isInAny(name, [...state.deselected, ...renaming]));
-  if (deleted.length + selected.length === 0) return;
+  const hasLostFiles = deleted.length + selected.length > 0;
+  await doubtSyncedFolder(pass, { access, hasLostFiles });
+  if (!hasLostFiles) return;
   const emptied = [...foldersAround(deleted)]
     .filter((name) => !isInAny(name, renaming) && !renaming.some((one) => one.startsWith(name)));
-  // A share is found by its name alone, so even an empty one may be another folder.
-  const isShare = pass.host.namedAt !== undefined;
-  if ((isShare || database.remote.hasWithin("")) && await mayHaveOtherReaders(pass, "")) {
-    state.unapproved = [...new Set([...state.unapproved, ...unsentFilesIn(database, "")])];
-  }
   for (const name of new Set([...emptied, ...selected])) {
-    if (!database.remote.hasWithin(name) || !await mayHaveOtherReaders(pass, name)) continue;
+    if (!database.remote.hasWithin(name) || !isAtRisk(state, name)) continue;
+    // A shared folder that is emptied and refilled regularly must not conflict each time.
+    if (!addNew(state.knownAccess, await readAccess(pass, name))) continue;
     state.doubtedFolders = [...new Set([...state.doubtedFolders, name])].sort();
   }
   // A sample that still matches is needed until the folder has synced files again.
@@ -56,22 +62,65 @@ export async function doubtRefilledFolders(pass: Pass): Promise<void> {
   state.folderSamples = state.folderSamples.filter(({ name }) => !finished.has(name));
 }
 
-/** Whether a folder has unsent files, no known file in the pool, and new access settings. */
-async function mayHaveOtherReaders(
-  { context, folder, state }: Pass,
-  name: string,
-): Promise<boolean> {
-  if (isRecognized(state, name) || unsentFilesIn(state.database, name).length === 0) return false;
+/**
+ * Reads the access to a share, unless its record is recent. Call it before the change feed is read:
+ * if the share is still recognized afterwards, this access cannot be that of a replacement.
+ */
+export async function readShareAccess(pass: Pass): Promise<string[] | undefined> {
+  const { host, state: { hidesNames, rootAccess } } = pass;
+  const isRecent = Math.abs(Date.now() - (rootAccess?.readAt ?? 0)) < accessAgeMsMax;
+  if (host.namedAt === undefined || hidesNames || isRecent) return undefined;
+  // Hidden access cannot be compared, so recording it would conceal every replacement.
+  const hidden = hiddenAccess(`${pass.folder}/`);
+  return (await readAccess(pass, ""))
+    .filter((one) => one !== hidden || rootAccess?.entries.includes(hidden));
+}
+
+/** Stops all uploads if the whole pool folder is unrecognizable, and its access has grown. */
+async function doubtSyncedFolder(
+  pass: Pass,
+  { access, hasLostFiles }: { access: string[] | undefined; hasLostFiles: boolean },
+): Promise<void> {
+  const { host, state, state: { database, rootAccess } } = pass;
+  // A share is found by its name alone, so even one that never had files may be another folder.
+  const isSuspect = host.namedAt === undefined
+    ? hasLostFiles && database.remote.hasWithin("")
+    : hasLostFiles || rootAccess !== undefined;
+  if (state.isUnapproved || !isSuspect && access === undefined) return;
+  if (!isAtRisk(state, "")) {
+    if (access !== undefined) state.rootAccess = { entries: access, readAt: Date.now() };
+  } else if (isSuspect) {
+    const entries = await readAccess(pass, "");
+    state.isUnapproved = entries.some((one) => !rootAccess?.entries.includes(one));
+    state.rootAccess = { entries, readAt: Date.now() };
+  }
+}
+
+/** Whether a folder has unsent files, and no known file in the pool. */
+function isAtRisk(state: SyncState, name: string): boolean {
+  return !isRecognized(state, name) && unsentFilesIn(state.database, name).length > 0;
+}
+
+/** Lists the permissions, keys and links that open a folder or its subfolders. */
+async function readAccess({ context, folder }: Pass, name: string): Promise<string[]> {
   const whole = `${folder}/${name}`;
   const { attached = [], hasHidden } = await ifKnown(context.client.folders.info(whole)) ?? {};
   // A home folder keeps its identity even if it is emptied.
-  if (attached.some((one) => one.kind === "own-folder" && one.folder === whole)) return false;
+  if (attached.some((one) => one.kind === "own-folder" && one.folder === whole)) return [];
   const access = attached.filter((one) => opensFolder(one) && one.folder.startsWith(whole))
     .map((one) => `${one.kind} ${one.id} ${one.folder}`);
-  if (hasHidden) access.push(`hidden ${whole}`);
-  // A shared folder that is emptied and refilled regularly must not conflict each time.
-  const added = access.filter((one) => !state.knownAccess.includes(one));
-  state.knownAccess.push(...added);
+  return hasHidden ? [...access, hiddenAccess(whole)] : access;
+}
+
+/** The single entry that stands for all access that the caller's key may not see. */
+function hiddenAccess(folder: string): string {
+  return `hidden ${folder}`;
+}
+
+/** Adds the entries that a list lacks. @returns whether there were any */
+function addNew(known: string[], entries: readonly string[]): boolean {
+  const added = entries.filter((one) => !known.includes(one));
+  known.push(...added);
   return added.length > 0;
 }
 

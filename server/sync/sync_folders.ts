@@ -24,6 +24,7 @@ import { loadSides, type Survey } from "./sync_survey.ts";
 import { recordAbsentFolders } from "./absent_folders.ts";
 import { awaitsMissedRenames } from "./sync_state.ts";
 import { requireSendable } from "./upload_guard.ts";
+import { unapprovedReason } from "./upload_question.ts";
 import { ChangedMeanwhile } from "../transfer/local/local_entry.ts";
 import type { SyncContext } from "./sync_context.ts";
 
@@ -55,7 +56,7 @@ export async function sendLocalRenames(
   for (let count = -1; count !== open.length;) {
     count = open.length;
     open = open.filter(({ from, to }) => {
-      const why = refused.get(from);
+      const why = state.isUnapproved ? unapprovedReason : refused.get(from);
       const isBusy = awaitsMissedRenames(state) ||
         running.some((name) => name.startsWith(from) || name.startsWith(to));
       if (!why && !isBusy && isFree(from) && isFree(to)) return why === undefined;

@@ -54,7 +54,8 @@ import { applyChoices, protectMissingFiles } from "./folder_choices.ts";
 import { withSpaceConsent } from "./space_question.ts";
 import { nextPauseAt, pauseAbsentFolders } from "./absent_folders.ts";
 import { removeTransferLog } from "./transfer_log.ts";
-import { askAboutUploads, holdDoubtedUploads } from "./upload_question.ts";
+import { readShareAccess } from "./replaced_folders.ts";
+import { askAboutUploads, holdUnconfirmedUploads, withoutUnapproved } from "./upload_question.ts";
 
 /** How a pass ended. */
 export interface RunResult {
@@ -221,6 +222,7 @@ async function runLaneRound(outer: Rounds, { pass, names, held, run }: LaneRound
  */
 async function updateTrees(rounds: Rounds): Promise<boolean> {
   const { root, seen, state } = rounds;
+  const access = await readShareAccess(rounds);
   try {
     await rounds.remote.update();
   } catch (error) {
@@ -237,7 +239,7 @@ async function updateTrees(rounds: Rounds): Promise<boolean> {
   requireSameRoot(root, seen);
   await recoverSteps(rounds).catch(flushErrorHandler(rounds));
   protectMissingFiles(rounds);
-  return await followPoolRenames(rounds);
+  return await followPoolRenames(rounds, access);
 }
 
 /** Returns an error handler that lets the pass continue, and report a failed flush at its end. */
@@ -267,15 +269,15 @@ async function runRound(
   markIgnored(sides);
   await forgetForeignFiles(rounds, sides);
   await protectLostVersions(rounds, sides);
-  holdDoubtedUploads(rounds, sides);
+  holdUnconfirmedUploads(rounds, sides);
   recoverLostWrites(context, sides);
   const checked = await checkContents(context, sides);
   // Rescan files that have moved since the scan, or their old names would be planned as deletions.
   rounds.scanner.report(checked.replaced);
   const isOutdated = checked.replaced.length > 0 && !isLast;
   const survey = { ...checked, ...holdUnsent(checked) };
-  const wanted = planRound(survey, { isPaused: rounds.restores.isHolding });
-  const plan = withoutForbidden(rounds, wanted);
+  const wanted = planRound(survey, { isPaused: rounds.restores.isHolding || state.isUnapproved });
+  const plan = withoutUnapproved(rounds, withoutForbidden(rounds, wanted));
   for (const name of plan.settled) noteSettled(name, { survey, common: state.common });
   const noteFlushError = flushErrorHandler(rounds);
   const save = () => storeSyncedVersions(rounds, stored).catch(noteFlushError);

@@ -31,6 +31,7 @@ import {
   type SyncState,
 } from "./sync_state.ts";
 import { requireUsualArguments, StateReopened } from "./folder_choices.ts";
+import { addMissingSamples } from "./folder_samples.ts";
 import { upgradeFreedFlags } from "./deselected_folders.ts";
 import type { SyncContext } from "./sync_context.ts";
 
@@ -152,6 +153,7 @@ async function bindState(
 ): Promise<SyncState> {
   const { root, givenFolder } = session;
   let state = loadState(opened.database);
+  addMissingSamples(state);
   const followed = state.formerName === givenFolder ? state.folder : undefined;
   const folder = session.folder = renamedTo ?? followed ?? givenFolder;
   const formerName = folder === givenFolder ? undefined : givenFolder;

@@ -129,8 +129,8 @@ export const settingsShape = v.object({
   vanished: list(v.string()),
   /** The files that are held because they may have been uploaded and then deleted. */
   unconfirmed: list(v.string()),
-  /** The files that are held because the whole pool folder may have been replaced. */
-  unapproved: list(v.string()),
+  /** Whether all local changes wait for the user, since the pool folder may have been replaced. */
+  isUnapproved: flag,
   /**
    * The ID of the `sync` process that last scanned the whole local folder. Any other process must
    * do its own full scan, since it may have different exclude patterns.
@@ -161,7 +161,11 @@ export const settingsShape = v.object({
    * `ids` has some of a folder's files, and `seenAt` is the pool's time of its last known change.
    */
   folderSamples: list(v.object({ name: v.string(), ids: list(v.string()), seenAt: v.number() })),
-  /** The shares and links of refilled folders that sync has already warned about. */
+  /** Whether `folderSamples` is complete. 0.8.0 drops both fields. */
+  hasSamples: flag,
+  /** The shares and links of the whole pool folder, as of `readAt` by this computer's clock. */
+  rootAccess: v.optional(v.object({ entries: list(v.string()), readAt: v.number() })),
+  /** The shares and links of refilled subfolders that sync has already warned about. */
   knownAccess: list(v.string()),
   /** The folder renames in the pool that this computer has yet to repeat, oldest first. */
   renames: list(renameShape),

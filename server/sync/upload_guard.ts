@@ -58,9 +58,9 @@ function hasPlannedFolders({ name, here }: Outgoing): boolean {
   });
 }
 
-/** Whether neither side has renamed a folder on the path without the other side following. */
+/** Whether no folder on the path may have been replaced, or was renamed on only one side. */
 function matchesPoolFolders({ state }: Pass, { name, here, isFolderRename }: Outgoing): boolean {
-  if (awaitsMissedRenames(state)) return false;
+  if (state.isUnapproved || awaitsMissedRenames(state)) return false;
   const renaming = state.renames.flatMap(({ from, to }) => [from ?? [], to ?? []].flat());
   if (isInAny(name, [...renaming, ...undecidedFolders(state)])) return false;
   return isFolderRename || foldersAbove(name).every((above) => {

@@ -2,37 +2,19 @@
 // private one (replaced_folders.ts), until the user agrees. It never offers to delete the files, as
 // no other copy may exist.
 
+import { messageOf } from "../../shared/base/errors.ts";
 import { formatCount } from "../../shared/base/units.ts";
+import type { SyncPlan } from "../../shared/sync/sync_plan.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { someOf } from "../command/question.ts";
 import type { StateDatabase } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
+import { sendingDeeds } from "./sync_restores.ts";
 import type { Listing } from "./sync_survey.ts";
 
-interface Reason {
-  /** The list in the sync state that has the files. */
-  readonly list: "unapproved" | "unconfirmed";
-  /** Whether a listed file must still be held. */
-  readonly applies: (database: StateDatabase, name: string) => boolean;
-  readonly why: string;
-  readonly describe: (folder: string, names: readonly string[]) => string;
-}
+/** The error message for a local change that waits because `state.isUnapproved` is set. */
+export const unapprovedReason = "the pool's folder may now have other readers";
 
-const reasons: readonly Reason[] = [{
-  list: "unapproved",
-  applies: () => true,
-  why: "the pool's folder may now have other readers",
-  describe: (folder, names) =>
-    `${folder}/ no longer has any file that was synced, so it may be another folder, with other ` +
-    `readers. Your copy has ${formatCount(names.length, "unsent file")}: ${someOf(names)}`,
-}, {
-  list: "unconfirmed",
-  applies: (database, name) => !isOutcomeKnown(database, name),
-  why: "it may have been uploaded and then deleted or moved",
-  describe: (folder, names) =>
-    `The upload of ${formatCount(names.length, "file")} to ${folder}/ was interrupted: ` +
-    `${someOf(names)}. Either they never arrived, or someone has deleted or moved them since`,
-}];
 const choices = [{ value: "upload", label: "Upload them" }];
 
 /**
@@ -47,44 +29,68 @@ function isOutcomeKnown({ local, remote, synced }: StateDatabase, name: string):
   return isLastSynced || there.size === here?.size && there.mtime === here.mtime;
 }
 
-/** Keeps a round from uploading those files. */
-export function holdDoubtedUploads({ state }: Pass, { scope, here, held }: Listing): void {
-  for (const { list, applies, why } of reasons) {
-    // A file that is later downloaded under such a name must not be held.
-    state[list] = state[list].filter((name) => here.has(name) || !scope.has(name));
-    for (const name of state[list]) {
-      if (!here.has(name) || !applies(state.database, name)) continue;
-      held.set(name, { why, isFault: true });
-    }
+/** Keeps a round from uploading the files that may have been uploaded before. */
+export function holdUnconfirmedUploads({ state }: Pass, { scope, here, held }: Listing): void {
+  const why = "it may have been uploaded and then deleted or moved";
+  // A file that is later downloaded under such a name must not be held.
+  state.unconfirmed = state.unconfirmed.filter((name) => here.has(name) || !scope.has(name));
+  for (const name of state.unconfirmed) {
+    if (!here.has(name) || isOutcomeKnown(state.database, name)) continue;
+    held.set(name, { why, isFault: true });
   }
 }
 
+/** Turns every local change into a fault while the pool's folder may be another one. */
+export function withoutUnapproved({ state }: Pass, plan: SyncPlan): SyncPlan {
+  if (!state.isUnapproved) return plan;
+  const faults = plan.steps.filter(({ deed }) => sendingDeeds.has(deed))
+    .map(({ name }) => ({ name, why: unapprovedReason }));
+  const steps = plan.steps.filter(({ deed }) => !sendingDeeds.has(deed));
+  return { ...plan, steps, faults: [...plan.faults, ...faults] };
+}
+
 /**
- * Asks whether to upload those files, for one reason at a time.
+ * Asks whether to upload the held changes, for one reason at a time.
+ * @param pass with the errors of this pass, by full path in the pool
  * @returns "answered" if the files must be planned again, or the failure to report while they wait
  */
 export async function askAboutUploads(
-  { context, folder, questions, state, state: { database } }: Pass,
+  pass: Pass & { readonly failed: ReadonlyMap<string, unknown> },
 ): Promise<"answered" | CliFailure | undefined> {
+  const { folder, failed, questions, state, state: { database } } = pass;
   questions.clear("upload");
-  for (const { list, applies, describe } of reasons) {
-    const names = state[list] = state[list]
-      .filter((name) => database.local.has(name) && applies(database, name))
-      .sort();
-    if (names.length === 0) continue;
-    const text = describe(folder, names);
-    const answer = await questions.ask(
-      { kind: "upload", text: `${text}.`, names, choices },
-      async () => await questions.confirms(context, `${text}. Upload them?`) ? "upload" : undefined,
-    );
-    if (answer === undefined) {
-      const advice =
-        "To decide, use the dashboard, or run sync again at a terminal. In a script, " +
-        "move those files out of the folder, or upload them with --reset";
-      return new CliFailure(exitCodes.failed, `${text}. ${advice}`);
-    }
-    for (const name of state[list].splice(0)) database.markDirty(name);
-    return "answered";
+  const unapproved = [...failed].filter(([, error]) => messageOf(error) === unapprovedReason)
+    .map(([name]) => name.slice(folder.length + 1)).sort();
+  if (unapproved.length > 0) {
+    const text = `${folder}/ may have been replaced by another folder, with other readers. Your ` +
+      `copy has ${formatCount(unapproved.length, "unsent change")}: ${someOf(unapproved)}`;
+    const refusal = await askForConsent(pass, { text, names: unapproved });
+    state.isUnapproved = refusal !== undefined;
+    return refusal ?? "answered";
   }
-  return undefined;
+  const names = state.unconfirmed = state.unconfirmed
+    .filter((name) => database.local.has(name) && !isOutcomeKnown(database, name)).sort();
+  if (names.length === 0) return undefined;
+  const text =
+    `The upload of ${formatCount(names.length, "file")} to ${folder}/ was interrupted: ` +
+    `${someOf(names)}. Either they never arrived, or someone has deleted or moved them since`;
+  const refusal = await askForConsent(pass, { text, names });
+  if (refusal !== undefined) return refusal;
+  for (const name of state.unconfirmed.splice(0)) database.markDirty(name);
+  return "answered";
+}
+
+/** @returns the failure to report, unless the user agrees to the uploads */
+async function askForConsent(
+  { context, questions }: Pass,
+  { text, names }: { readonly text: string; readonly names: readonly string[] },
+): Promise<CliFailure | undefined> {
+  const answer = await questions.ask(
+    { kind: "upload", text: `${text}.`, names, choices },
+    async () => await questions.confirms(context, `${text}. Upload them?`) ? "upload" : undefined,
+  );
+  if (answer !== undefined) return undefined;
+  const advice = "To decide, use the dashboard, or run sync again at a terminal. In a script, " +
+    "move those files out of the folder, or upload them with --reset";
+  return new CliFailure(exitCodes.failed, `${text}. ${advice}`);
 }

@@ -62,8 +62,8 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
   },
   "compare-by-name": {
     file: "sync_rounds.ts",
-    from: "planRound(survey, { isPaused: rounds.restores.isHolding })",
-    to: "planRound(survey, { isPaused: true })",
+    from: "isPaused: rounds.restores.isHolding || state.isUnapproved",
+    to: "isPaused: true",
     invariant: "identity",
     scenario: "kills-while-names-are-reused",
   },

@@ -84,9 +84,13 @@ async function replaceShare(scene: Scene, flag: string): Promise<void> {
   const names = [...(await scene.office.colleague.contents()).keys()];
   await colleague(({ remove }) => names.filter((one) => !one.endsWith("/")).forEach(remove));
   await colleague(({ write }) => {
-    for (const name of [`a/${sharedAnchor}`, "c/notes"]) write(name, ledger.newText("public"));
+    for (const name of [`a/${sharedAnchor}`, "c/notes", "d/f"]) {
+      write(name, ledger.newText("public"));
+    }
   });
+  await share(scene, "d/", "read");
   await expectHeld(scene, ["diary", "c/notes"], "--select=home");
+  await share(scene, "d/", "none");
 }
 
 /** Deletes and purges a folder, and creates another one that reuses a file's name. */

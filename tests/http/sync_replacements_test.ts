@@ -1,0 +1,100 @@
+// `sync` when a share or a freed folder is emptied, or replaced by a folder with other readers.
+
+import assert from "node:assert/strict";
+import { renameSync } from "node:fs";
+import { join } from "node:path";
+import { StateDatabase } from "../../server/sync/state_database.ts";
+import { stateName } from "../../server/sync/sync_state.ts";
+import { change, failureOf } from "../unit/server/sync/synced_folders.ts";
+import { type ComputerBench, filesIn, withComputer } from "./computer_bench.ts";
+
+async function filesInPool({ office }: ComputerBench, folder: string) {
+  return (await office.names()).filter((name) => name.startsWith(folder) && !name.endsWith("/"));
+}
+
+async function shareWithCarl({ office }: ComputerBench, folder: string) {
+  await office.order("PUT /api/rights", { folder, user: "carl", access: "read" });
+}
+
+Deno.test("no local change reaches a replaced share until the user agrees", () =>
+  withComputer(async (bench) => {
+    const { once, run, root, shared, office: { order } } = bench;
+    const [all, local] = [["sync", "--all", "--once", root], join(shared, "offers (team)")];
+    await once();
+    change(local, "diary.txt", "secret");
+    for (const name of ["a.txt", "sub/b.txt"]) await order(`DELETE /api/files/team/offers/${name}`);
+    const others = ["team/offers/new/one", "team/offers/two"];
+    for (const name of others) await order(`PUT /api/files/${name}`, name);
+    await shareWithCarl(bench, "team/offers");
+    assert.match(await failureOf(bench, ...all), /other readers.*: diary.txt/);
+
+    for (const name of ["diary.txt", "new", "two"]) {
+      renameSync(join(local, name), join(local, `my-${name}`));
+    }
+    change(local, "copy.txt", "secret too");
+    assert.match(await failureOf(bench, ...all), /other readers.*4 unsent changes/);
+    assert.deepEqual(await filesInPool(bench, "team/offers/"), others);
+
+    await run("sync", "--once", "--reset", "--all", root);
+    assert.ok((await filesInPool(bench, "team/offers/")).includes("team/offers/my-diary.txt"));
+  }));
+
+Deno.test("an emptied share accepts uploads if its access is unchanged", () =>
+  withComputer(async (bench) => {
+    const { once, grant, shared, office: { order } } = bench;
+    await order("PUT /api/files/team/out/scan1.pdf", "1");
+    await grant("team/out", "write");
+    await once();
+    await order("DELETE /api/files/team/out/scan1.pdf");
+    change(shared, "out (team)/scan2.pdf", "2");
+    await once();
+    assert.deepEqual(await filesInPool(bench, "team/out/"), ["team/out/scan2.pdf"]);
+  }));
+
+Deno.test("sync asks before it uploads to a share with no known file and new readers", () =>
+  withComputer(async (bench) => {
+    const { once, grant, root, shared, office: { order } } = bench;
+    await order("PUT /api/files/team/out/first", "first");
+    await grant("team/out", "write");
+    await order("DELETE /api/files/team/out/first");
+    await once();
+    change(shared, "out (team)/diary.txt", "secret");
+    await order("PUT /api/files/team/out/other", "other");
+    await shareWithCarl(bench, "team/out");
+    assert.match(await failureOf(bench, "sync", "--all", "--once", root), /other readers/);
+    assert.deepEqual(await filesInPool(bench, "team/out/"), ["team/out/other"]);
+  }));
+
+Deno.test("a folder that 0.8.0 freed gets its unsent files only if it was not replaced", () =>
+  withComputer(async (bench) => {
+    const { run, root, office: { order } } = bench;
+    const sync = (...flags: string[]) => run("sync", "--once", root, "dora", ...flags);
+    const folders = ["kept", "trip"];
+    for (const name of ["", ...folders]) {
+      await order(`PUT /api/files/${join("dora", name, "p")}`, name);
+    }
+    Deno.mkdirSync(root, { recursive: true });
+    await sync();
+    for (const name of folders) {
+      change(root, `${name}/diary.txt`, name);
+      await assert.rejects(sync(`--free=dora/${name}`));
+    }
+    await sync();
+    {
+      using database = new StateDatabase(join(root, stateName));
+      database.run(
+        "UPDATE settings SET json = json_remove(json, '$.folderSamples', '$.hasSamples')",
+      );
+      database.commit();
+    }
+    await order("DELETE /api/files/dora/trip/p");
+    for (const name of folders) {
+      await order(`PUT /api/files/dora/${name}/new`, "new");
+      await shareWithCarl(bench, `dora/${name}`);
+    }
+    await sync();
+    for (const name of folders) await sync(`--select=dora/${name}`);
+    assert.deepEqual(await filesInPool(bench, "dora/trip/"), ["dora/trip/new"]);
+    assert.ok((await filesInPool(bench, "dora/kept/")).includes("dora/kept/diary.txt"));
+    assert.ok(Object.keys(filesIn(root)).some((name) => /^trip \(conflict .*diary/.test(name)));
+  }));
