@@ -70,8 +70,8 @@ export async function readShareAccess(pass: Pass): Promise<string[] | undefined>
   const { host, state: { hidesNames, rootAccess } } = pass;
   const isRecent = Math.abs(Date.now() - (rootAccess?.readAt ?? 0)) < accessAgeMsMax;
   if (host.namedAt === undefined || hidesNames || isRecent) return undefined;
-  // Hidden access cannot be compared, so recording it would conceal every replacement.
-  const hidden = hiddenAccess(`${pass.folder}/`);
+  // Recording access that cannot be compared would conceal every replacement.
+  const hidden = unknownAccess(`${pass.folder}/`);
   return (await readAccess(pass, ""))
     .filter((one) => one !== hidden || rootAccess?.entries.includes(hidden));
 }
@@ -104,16 +104,17 @@ function isAtRisk(state: SyncState, name: string): boolean {
 /** Lists the permissions, keys and links that open a folder or its subfolders. */
 async function readAccess({ context, folder }: Pass, name: string): Promise<string[]> {
   const whole = `${folder}/${name}`;
-  const { attached = [], hasHidden } = await ifKnown(context.client.folders.info(whole)) ?? {};
+  const { attached = [], hasHidden, hiddenAccess } =
+    await ifKnown(context.client.folders.info(whole)) ?? {};
   // A home folder keeps its identity even if it is emptied.
   if (attached.some((one) => one.kind === "own-folder" && one.folder === whole)) return [];
   const access = attached.filter((one) => opensFolder(one) && one.folder.startsWith(whole))
     .map((one) => `${one.kind} ${one.id} ${one.folder}`);
-  return hasHidden ? [...access, hiddenAccess(whole)] : access;
+  return hasHidden ? [...access, hiddenAccess ?? unknownAccess(whole)] : access;
 }
 
-/** The single entry that stands for all access that the caller's key may not see. */
-function hiddenAccess(folder: string): string {
+/** Stands for the access that a limited key may not see, since a node of 0.8.0 has no digest. */
+function unknownAccess(folder: string): string {
   return `hidden ${folder}`;
 }
 

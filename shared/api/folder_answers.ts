@@ -43,6 +43,10 @@ export const folderAnswer = answer(
         "Whether the folder or a subfolder has access or settings that only admins can see",
       ),
     ),
+    hiddenAccess: v.pipe(
+      v.optional(text),
+      v.description("With `hasHidden`: an opaque value that changes whenever that access does"),
+    ),
     unfinishedRename: v.pipe(
       v.optional(v.object({
         from: text,

@@ -7,6 +7,7 @@ import { StateDatabase } from "../../server/sync/state_database.ts";
 import { stateName } from "../../server/sync/sync_state.ts";
 import { change, failureOf } from "../unit/server/sync/synced_folders.ts";
 import { type ComputerBench, filesIn, withComputer } from "./computer_bench.ts";
+import { withCommandLine } from "./office.ts";
 
 async function filesInPool({ office }: ComputerBench, folder: string) {
   return (await office.names()).filter((name) => name.startsWith(folder) && !name.endsWith("/"));
@@ -97,4 +98,28 @@ Deno.test("a folder that 0.8.0 freed gets its unsent files only if it was not re
     assert.deepEqual(await filesInPool(bench, "dora/trip/"), ["dora/trip/new"]);
     assert.ok((await filesInPool(bench, "dora/kept/")).includes("dora/kept/diary.txt"));
     assert.ok(Object.keys(filesIn(root)).some((name) => /^trip \(conflict .*diary/.test(name)));
+  }));
+
+Deno.test("with a limited key, sync tells a refill from a replacement with new readers", () =>
+  withComputer(async (bench) => {
+    const { root, office, office: { order } } = bench;
+    const person = await office.keyOf("dora", { folder: "dora" });
+    for (const name of ["anchor", "out/0"]) await order(`PUT /api/files/dora/${name}`, name);
+    await shareWithCarl(bench, "dora/out");
+    Deno.mkdirSync(root, { recursive: true });
+    await withCommandLine({ app: office.app, person }, async ({ run }) => {
+      const isMergedWithRefill = async (round) => {
+        change(root, `out/unsent-${round}`, "secret");
+        for (const name of await filesInPool(bench, "dora/out/")) {
+          await order(`DELETE /api/files/${name}`);
+        }
+        await order(`PUT /api/files/dora/out/${round}`, `${round}`);
+        await run("sync", "--once", root, "dora");
+        return (await filesInPool(bench, "dora/out/")).includes(`dora/out/unsent-${round}`);
+      };
+      await run("sync", "--once", root, "dora");
+      assert.deepEqual([await isMergedWithRefill(1), await isMergedWithRefill(2)], [false, true]);
+      await order("PUT /api/rights", { folder: "dora/out", user: "bob", access: "read" });
+      assert.equal(await isMergedWithRefill(3), false);
+    });
   }));

@@ -43,6 +43,8 @@ export interface FolderInfo {
   readonly paused?: readonly FolderAttachment[] | undefined;
   /** Whether more is attached, which only admins see. */
   readonly hasHidden: boolean;
+  /** Changes whenever that hidden access does. A node of 0.8.0 omits it. */
+  readonly hiddenAccess?: string | undefined;
   /** Its two names during a rename. `files.move()` resumes an interrupted one. */
   readonly unfinishedRename?: {
     readonly from: string;

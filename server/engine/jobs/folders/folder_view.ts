@@ -1,12 +1,14 @@
 // What a caller may know about a folder: its size, its attachments, and where it was moved.
 
 import type { FolderView } from "../../../../shared/api/folder_answers.ts";
+import { assert } from "../../../../shared/base/assert.ts";
 import { isSkyringError, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import {
   attachedWithin,
   type Attachment,
   isKnownTo,
   mayEnd,
+  opensFolder,
   renamed,
   topOf,
 } from "../../../../shared/jobs/folders/attachment.ts";
@@ -16,6 +18,7 @@ import { may, sees } from "../../../../shared/access/people/rights.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { within } from "../../../platform/work/until_aborted.ts";
 import { JobRecords } from "../bulk/job_records.ts";
+import { sign } from "../../access/auth/signing.ts";
 import { linkLists, linkNamesMax } from "../../access/links/link_records.ts";
 import { readLinkList } from "../../access/links/open_link.ts";
 import { assertMay } from "../../access/people/guarded_pool.ts";
@@ -38,7 +41,9 @@ export async function knownAttachments(
   ports: FolderPorts,
   folder: string,
   { linksMax = Infinity }: { readonly linksMax?: number } = {},
-): Promise<Pick<FolderView, "attached" | "hasHidden"> & { readonly mayEndSome: boolean }> {
+): Promise<
+  Pick<FolderView, "attached" | "hasHidden" | "hiddenAccess"> & { readonly mayEndSome: boolean }
+> {
   const { caller } = ports;
   function* selectLinks(links: FolderLinks): Generator<Attachment> {
     let known = 0;
@@ -49,15 +54,26 @@ export async function knownAttachments(
   }
   const all = await attachmentsOf(ports, { folder, isSure: false, selectLinks });
   all.push(...await linksOfOldName(ports, folder));
-  const isHidden = attachedWithin(all, folder).some((item) => !isKnownTo(caller, item));
+  // Whoever can rename or delete a folder needs to know that this concerns others.
+  const hidden = may(caller, "write", folder)
+    ? attachedWithin(all, folder).filter((item) => !isKnownTo(caller, item))
+    : [];
   return {
     attached: all.filter((item) => isKnownTo(caller, item))
       .map(attachmentRow),
-    // Whoever can rename or delete a folder needs to know that this concerns others.
-    hasHidden: isHidden && may(caller, "write", folder),
+    hasHidden: hidden.length > 0,
+    ...hidden.length > 0 && { hiddenAccess: digestOfAccess(ports, hidden) },
     mayEndSome: may(caller, "write", folder) &&
       attachedWithin(all, folder).some((item) => item.kind !== "file-link" && mayEnd(caller, item)),
   };
+}
+
+/** Changes whenever that access does. It is keyed, so that nobody can confirm a guess at a user. */
+function digestOfAccess(ports: FolderPorts, items: readonly Attachment[]): string {
+  const [poolKey] = ports.accessKeys();
+  assert(poolKey !== undefined, "a pool has a signing key");
+  const access = items.filter(opensFolder).map(({ kind, id, folder }) => [kind, id, folder]).sort();
+  return sign(`skyring hidden access\n${JSON.stringify(access)}`, poolKey);
 }
 
 /** The paused links and permissions on exactly this folder, and what the caller may do. */
