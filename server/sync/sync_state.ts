@@ -161,7 +161,7 @@ export const settingsShape = v.object({
    * `ids` has some of a folder's files, and `seenAt` is the pool's time of its last known change.
    */
   folderSamples: list(v.object({ name: v.string(), ids: list(v.string()), seenAt: v.number() })),
-  /** Whether `folderSamples` is complete. 0.8.0 drops both fields. */
+  /** Whether all deselected folders were sampled. Sync of 0.8.0 erases this and the samples. */
   hasSamples: flag,
   /** The shares and links of the whole pool folder, as of `readAt` by this computer's clock. */
   rootAccess: v.optional(v.object({ entries: list(v.string()), readAt: v.number() })),

@@ -1,5 +1,5 @@
-// What became of the uploads to a name whose content it no longer keeps. A client that missed the
-// response to an upload needs this to tell a lost request from a file that was removed since.
+// Reports which uploads to a name were later purged or moved. A client that missed the response
+// to an upload needs this to tell a lost request from a file that was removed since.
 
 import type { Cid } from "../base/ids.ts";
 import { shortCid } from "./renames.ts";
@@ -7,7 +7,7 @@ import { isDeletion, type NameState, noFile } from "./timeline.ts";
 
 /** Each field is absent if there is nothing to report. */
 export interface UploadFates {
-  /** When the name last had content that is no longer kept. A purge also erases operation IDs. */
+  /** When a purged upload was last current. It is a time, since a purge erases operation IDs. */
   readonly purgedUntil?: number;
   /** The operations whose files were moved to another name. */
   readonly movedOperations?: string[];

@@ -1,4 +1,4 @@
-// What `?view=versions` says about uploads whose content a name no longer keeps, and to whom.
+// Tests that `?view=versions` reports purged and moved uploads only to their author.
 
 import assert from "node:assert/strict";
 import { withTeam } from "./team.ts";

@@ -54,7 +54,7 @@ export async function knownAttachments(
   }
   const all = await attachmentsOf(ports, { folder, isSure: false, selectLinks });
   all.push(...await linksOfOldName(ports, folder));
-  // Whoever can rename or delete a folder needs to know that this concerns others.
+  // A caller who can rename or delete the folder must learn that other people have access.
   const hidden = may(caller, "write", folder)
     ? attachedWithin(all, folder).filter((item) => !isKnownTo(caller, item))
     : [];
@@ -68,7 +68,7 @@ export async function knownAttachments(
   };
 }
 
-/** Changes whenever that access does. It is keyed, so that nobody can confirm a guess at a user. */
+/** Hashes who can open a folder. The key keeps callers from confirming a guessed user name. */
 function digestOfAccess(ports: FolderPorts, items: readonly Attachment[]): string {
   const [poolKey] = ports.accessKeys();
   assert(poolKey !== undefined, "a pool has a signing key");
