@@ -92,10 +92,13 @@ Deno.test(
       await connectComputer(visit);
     });
 
-    await t.step(
-      "an admin renews it, even while one name is dead",
-      () => renewWithDeadName(visit, first),
-    );
+    await t.step("an admin renews it, even while one name is dead", async () => {
+      // Pebble reuses one valid authorization in a hundred, even with PEBBLE_AUTHZREUSE=0. A new
+      // instance has none, so it always tests the dead name.
+      await pebble.stop();
+      pebble = await startPebble(laptop, { server: front, validSeconds: 86_400 });
+      await renewWithDeadName(visit, first);
+    });
   },
 );
 
@@ -213,8 +216,8 @@ async function renewWithDeadName({ host, trust, adminUrl }: Visit, node: LabHost
   const { code, text } = await node.run(renew);
   assert.equal(code, 1, text);
   assert.match(text, /Cannot renew every name: old\.example: /);
-  await until("a certificate without the name", async () => !await works("old.example"));
-  assert.ok(await works(name));
+  await until("a certificate from the new CA", () => works(name));
+  assert.ok(!await works("old.example"));
   await until(
     "the problem",
     async () =>
