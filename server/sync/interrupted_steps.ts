@@ -51,8 +51,10 @@ const stepShape = v.object({
   local: v.optional(v.object({ ...attributes, mtime: v.number(), inode: number, born: number })),
   /** The ID of the round, which its uploads carry. */
   operation: text,
-  /** When an upload was planned, unless it is known to have failed. */
+  /** The pool's time when an upload was planned, unless it is known to have failed. */
   plannedAt: number,
+  /** The name that the synced pool folder had when an upload was planned. */
+  folder: text,
   /** Whether the local mtime is the time of the last write, and was not set by a program. */
   hasWriteTime: v.boolean(),
   /** Whether the local file was flushed, so that only the user can have removed or replaced it. */
@@ -91,6 +93,7 @@ export function recordPlan(
   const [{ state }, outgoing] = [pass, new Map<string, PlannedStep>()];
   const save = (key: string, step: PlannedStep) =>
     state.database.settings.set(key, { json: JSON.stringify(step) });
+  const upload = { operation, plannedAt: pass.remote.poolTime, folder: pass.folder };
   state.hasPlan = true;
   for (const [at, { deed, name, from = name }] of steps.entries()) {
     const isIncoming = deed === "pull" || deed === "keep both" || deed === "move here";
@@ -99,7 +102,7 @@ export function recordPlan(
     const source = isIncoming
       ? { remote: survey.there.get(name), operation }
       : deed === "push"
-      ? { local: file, operation, plannedAt: Date.now(), isFlushed: flushes.get(name)?.isFlushed }
+      ? { ...upload, local: file, isFlushed: flushes.get(name)?.isFlushed }
       : { local: base };
     const hasWriteTime = file !== undefined && file.mtime !== base?.mtime &&
       Math.abs(file.ctime - file.mtime) <= ctimeStepMs;
@@ -114,8 +117,8 @@ export function recordPlan(
       ? step.isFlushed
       : await flushFile(pass, [name, file]).then(() => true, () => false);
     const isRefused = isRefusal(error) && !error.retriable && !mayHaveHappened(error);
-    const plannedAt = isRefused || error instanceof CliFailure ? undefined : step.plannedAt;
-    save(prefixes.failed + name, { ...step, isFlushed, plannedAt });
+    const hasFailed = isRefused || error instanceof CliFailure;
+    save(prefixes.failed + name, { ...step, isFlushed, ...hasFailed && { plannedAt: undefined } });
   };
 }
 
@@ -150,8 +153,11 @@ export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promi
   const steps = readPlan(state, isNested ? prefixes.failed : prefixes.all);
   // The save lane removes nothing, since a step may have failed after it read the change feed.
   if (!isNested) database.settings.deleteWhere(...within(prefixes.all));
-  if (steps.length === 0 || state.isUnbound || state.isUnproven) return;
-  if (state.isCopy) return await noteUnconfirmedUploads(pass, steps);
+  if (steps.length === 0) return;
+  // The plan may describe other files, so none counts as synced. Its uploads may have arrived.
+  if (state.isUnbound || state.isUnproven || state.isCopy) {
+    return await noteUnconfirmedUploads(pass, steps);
+  }
   const names = JSON.stringify(steps.flatMap(({ name, from }) => [name, from]));
   const inodes = JSON.stringify(steps.flatMap(({ local }) => local?.inode || []));
   const isListed = "IN (SELECT value FROM json_each(?))";

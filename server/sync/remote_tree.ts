@@ -43,6 +43,7 @@ export class RemoteTree {
   #checkedAt = -Infinity;
   #check: Promise<void> | undefined;
   #hasRenames = false;
+  #poolTime: number | undefined;
 
   constructor(context: SyncContext, { folder, state, closesGaps = true }: {
     folder: string;
@@ -105,6 +106,14 @@ export class RemoteTree {
   get condition(): RenameCondition {
     const { cursor } = this.#pages.findLast(({ renames }) => renames.length === 0) ?? this.#state;
     return { unlessRenamed: cursor };
+  }
+
+  /**
+   * The pool's clock when the feed was last read. Unlike this computer's clock, it can be compared
+   * with the times of the pool's files. With a node of 0.8.0, only the computer's is available.
+   */
+  get poolTime(): number {
+    return this.#poolTime ?? Date.now();
   }
 
   /** Makes the next update() list the whole pool folder instead of relying on the change feed. */
@@ -208,8 +217,10 @@ export class RemoteTree {
     options: ChangeOptions = {},
   ): Promise<ChangePage | undefined> {
     try {
-      const page = this.#context.client.files.changes(this.#prefix, { ...options, cursor });
-      return await requireRoute("sync", page);
+      const request = this.#context.client.files.changes(this.#prefix, { ...options, cursor });
+      const page = await requireRoute("sync", request);
+      this.#poolTime = page.time;
+      return page;
     } catch (error) {
       // `not_ready` means that the node that issued the change feed cursor is down. Drop the cursor
       // and list the folder through another node, instead of waiting minutes for that node.

@@ -19,6 +19,7 @@ interface InterruptedStep {
   readonly name: string;
   readonly operation?: string | undefined;
   readonly plannedAt?: number | undefined;
+  readonly folder?: string | undefined;
   readonly local?: { readonly size: number; readonly mtime: number } | undefined;
 }
 
@@ -26,7 +27,7 @@ type Recovery = Pick<Pass, "context" | "folder" | "state">;
 
 /** Without a minimum, a pool that keeps no trash would cause a question after every restart. */
 const ageMsMin = 86_400_000;
-/** How far this computer's clock may be ahead of the pool's. */
+/** How far the clocks of two nodes may differ. */
 const clockSkewMs = 10 * 60_000;
 const askedAtOnce = 8;
 
@@ -36,7 +37,9 @@ export async function noteUnconfirmedUploads(
   steps: readonly InterruptedStep[],
 ): Promise<void> {
   const { context: { client }, state } = pass;
-  const ageOf = ({ plannedAt = Infinity }: InterruptedStep) => Date.now() - plannedAt;
+  if (steps.every(({ plannedAt }) => plannedAt === undefined)) return;
+  const now = await readPoolTime(pass);
+  const ageOf = ({ plannedAt = Infinity }: InterruptedStep) => now - plannedAt;
   const hasOld = steps.some((step) => ageOf(step) > ageMsMin);
   const ageMsMax = hasOld ? Math.max(ageMsMin, await trashPeriodMs(client)) : Infinity;
   const names = new Set(state.unconfirmed);
@@ -47,26 +50,43 @@ export async function noteUnconfirmedUploads(
 }
 
 /** Whether the upload was moved away, or its name has since lost a file that may be the upload. */
-async function mayBeRemoved(
-  { context: { client }, folder, state }: Recovery,
-  { name, operation, plannedAt, local }: InterruptedStep,
-): Promise<boolean> {
+async function mayBeRemoved(pass: Recovery, step: InterruptedStep): Promise<boolean> {
+  const { operation, plannedAt, local } = step;
   if (plannedAt === undefined) return false;
-  let past = await readPast(client, `${folder}/${name}`);
-  if (operation !== undefined && past.movedOperations?.includes(operation)) return true;
-  // A renamed folder takes its trash along.
-  let newName = name;
-  for (const { from, to, isCommitted } of state.renames) {
-    if (isCommitted && from !== null && to !== null) newName = renamed(newName, { from, to });
-  }
-  if (newName !== name) past = await readPast(client, `${folder}/${newName}`);
-  const { cid, items, purgedUntil = 0 } = past;
   const since = plannedAt - clockSkewMs;
-  const isInTrash = cid === null &&
-    items.some(({ size, mtime, writtenAt }) =>
-      writtenAt >= since && size === local?.size && mtime === local.mtime
-    );
-  return isInTrash || purgedUntil >= since;
+  for (const path of pathsOf(pass, step)) {
+    const past = await readPast(pass.context.client, path);
+    const { cid, items, purgedUntil = 0, movedOperations = [] } = past;
+    const isMoved = operation !== undefined && movedOperations.includes(operation);
+    const isInTrash = cid === null &&
+      items.some(({ size, mtime, writtenAt }) =>
+        writtenAt >= since && size === local?.size && mtime === local.mtime
+      );
+    if (isMoved || isInTrash || purgedUntil >= since) return true;
+  }
+  return false;
+}
+
+/**
+ * The paths that an upload may have had in the pool. A renamed folder takes its trash along, but
+ * the record of a purge stays under the old name.
+ */
+function pathsOf({ folder, state }: Recovery, step: InterruptedStep): Set<string> {
+  const names = [step.name];
+  for (const { from, to, isCommitted } of state.renames) {
+    if (!isCommitted || from === null || to === null) continue;
+    names.push(renamed(names.at(-1) ?? step.name, { from, to }));
+  }
+  const roots = [folder, step.folder ?? folder];
+  return new Set(roots.flatMap((root) => names.map((name) => `${root}/${name}`)));
+}
+
+/** Falls back on this computer's clock if the node runs 0.8.0, or the folder is inaccessible. */
+async function readPoolTime({ context: { client }, folder }: Recovery): Promise<number> {
+  const page = await client.files.changes(`${folder}/`).catch((error) => {
+    if (!isRefusal(error) || isFailureOfPool(error)) throw error;
+  });
+  return page?.time ?? Date.now();
 }
 
 /** A name without any version is not found, but that error still says what became of its files. */

@@ -46,6 +46,9 @@ export const changesAnswer = answer(
     ),
     cursor: v.pipe(text, v.description("The cursor for the next request")),
     more: v.pipe(v.boolean(), v.description("Whether more changes are available now")),
+    time: v.optional(
+      v.pipe(time, v.description("The node's clock, in milliseconds since the epoch")),
+    ),
     isRenaming: v.optional(
       v.pipe(
         v.boolean(),

@@ -7,7 +7,7 @@ import { StateDatabase } from "../../server/sync/state_database.ts";
 import { stateName } from "../../server/sync/sync_state.ts";
 import { change, failureOf } from "../unit/server/sync/synced_folders.ts";
 import { type ComputerBench, filesIn, withComputer } from "./computer_bench.ts";
-import { withCommandLine } from "./office.ts";
+import { rename, withCommandLine } from "./office.ts";
 
 async function filesInPool({ office }: ComputerBench, folder: string) {
   return (await office.names()).filter((name) => name.startsWith(folder) && !name.endsWith("/"));
@@ -121,5 +121,30 @@ Deno.test("with a limited key, sync tells a refill from a replacement with new r
       assert.deepEqual([await isMergedWithRefill(1), await isMergedWithRefill(2)], [false, true]);
       await order("PUT /api/rights", { folder: "dora/out", user: "bob", access: "read" });
       assert.equal(await isMergedWithRefill(3), false);
+    });
+  }));
+
+Deno.test("a purged upload with a lost response stays away after the synced folder's rename", () =>
+  withComputer(async (bench) => {
+    const { root, dora: person, office, office: { order } } = bench;
+    let isOffline = false;
+    const fetch = async (request) => {
+      const response = isOffline ? undefined : await office.app.fetch(request);
+      isOffline ||= request.method === "PUT" && request.url.includes("/work/payslip");
+      return isOffline ? new Response(null, { status: 500 }) : response;
+    };
+    await order("PUT /api/files/dora/work/kept", "kept");
+    await withCommandLine({ app: { fetch }, person }, async (computer) => {
+      const once = ["sync", "--once", root, "dora/work"];
+      await computer.run(...once);
+      change(root, "payslip", "secret");
+      await failureOf(computer, ...once);
+      isOffline = false;
+      await order("DELETE /api/files/dora/work/payslip");
+      await order("DELETE /api/trash?prefix=dora/work/");
+      const { status, text } = await rename(office.admin, { from: "dora/work/", to: "dora/job/" });
+      assert.ok(status < 300, text);
+      assert.match(await failureOf(computer, ...once), /was interrupted: payslip/);
+      assert.deepEqual(await filesInPool(bench, "dora/"), ["dora/job/kept"]);
     });
   }));

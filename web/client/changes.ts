@@ -59,6 +59,8 @@ export interface ChangePage {
   readonly cursor: string;
   /** Whether more changes are available now. */
   readonly more: boolean;
+  /** The node's clock, in milliseconds since the epoch. A node of 0.8.0 omits it. */
+  readonly time?: number | undefined;
   /** Whether recent changes may be missing. A later page will have them. */
   readonly stale: boolean;
   /** True if the page is stale because the folder is being renamed, and lacks some files. */
@@ -66,8 +68,10 @@ export interface ChangePage {
 }
 
 const pageShape = v.object({
-  ...fieldsOf(changesAnswer, ["renames", "checkpoint", "replayed", "cursor", "more", "isRenaming"])
-    .entries,
+  ...fieldsOf(
+    changesAnswer,
+    ["renames", "checkpoint", "replayed", "cursor", "more", "time", "isRenaming"],
+  ).entries,
   items: v.array(v.object({ name: v.string(), file: v.unknown() })),
 });
 /** The time that a node gets to respond to a long poll, in addition to the requested `waitMs`. */

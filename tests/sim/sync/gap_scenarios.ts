@@ -77,6 +77,7 @@ export const gapScenarios: Scenarios = {
   async "purged-after-lost-response"(scene) {
     const { office, ledger, computer, user, colleague } = scene;
     const names = ["b/x/f", "c/new", "c/reused"];
+    computer.machine.skewMs = 3_600_000;
     for (const name of [...names, "c/unsent"]) {
       user.write(name, ledger.newText("secret", { isLarge: name === "c/unsent" }));
     }
@@ -113,6 +114,15 @@ export const gapScenarios: Scenarios = {
     await killWhileStalled(computer, /^response to (PUT|POST .api.uploads)/);
     await colleague(({ rename }) => rename(["c/", "d/"]));
     await colleague(({ remove }) => remove("d/new"));
+    await expectHeld(scene, ["d/new"]);
+  },
+  async "purged-and-renamed-after-lost-response"(scene) {
+    const { office, ledger, computer, user, colleague } = scene;
+    user.write("c/new", ledger.newText("secret"));
+    await killWhileStalled(computer, /^response to (PUT|POST .api.uploads)/);
+    await colleague(({ remove }) => remove("c/new"));
+    await office.colleague.client.files.trash.empty("home/");
+    await colleague(({ rename }) => rename(["c/", "d/"]));
     await expectHeld(scene, ["d/new"]);
   },
   async "all-freed-and-deleted-after-lost-response"(scene) {

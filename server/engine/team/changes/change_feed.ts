@@ -141,7 +141,8 @@ export class ChangeFeed {
         const source = await this.#readLog(node, { after, prefixes, limit }, signal);
         after = source.position;
         const next = encodeChangeCursor({ ...after, node }, signer);
-        const page = { ...visiblePart(source, view), ...history, cursor: next };
+        const time = this.#ports.now();
+        const page = { ...visiblePart(source, view), ...history, cursor: next, time };
         const leftMs = this.#isStopped ? 0 : poll.deadline - performance.now();
         if (page.items.length + page.renames.length > 0 || page.more || leftMs <= 0) return page;
         await waitFor(leftMs, AbortSignal.any([signal, poll.wake.signal]));
