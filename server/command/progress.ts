@@ -4,7 +4,7 @@
 // for the rate either, but they do for the time left, since the rest is probably unchanged too.
 
 import { formatRate, formatSize, formatTimeLeft } from "../../shared/base/units.ts";
-import type { Terminal } from "./terminal.ts";
+import { eraseLine, type Terminal } from "./terminal.ts";
 
 const redrawMs = 100;
 const plainLineMs = 5_000;
@@ -65,7 +65,7 @@ export function startProgress(options: ProgressOptions): Progress {
     shownAt = now();
     const reading = { ...meter.read(), donePerSecond: pace.read().bytesPerSecond };
     const line = progressLine({ label: waiting ?? label, total, ...reading }, terminal);
-    terminal.complain(terminal.errorIsTerminal ? `\r\x1b[K${line}` : `${line}\n`);
+    terminal.complain(terminal.errorIsTerminal ? eraseLine + line : `${line}\n`);
   };
   show(terminal.errorIsTerminal);
   return {
@@ -93,7 +93,7 @@ export function startProgress(options: ProgressOptions): Progress {
       show(terminal.errorIsTerminal);
     },
     end: () => {
-      if (!ended && !hidden && terminal.errorIsTerminal) terminal.complain("\r\x1b[K");
+      if (!ended && !hidden && terminal.errorIsTerminal) terminal.complain(eraseLine);
       ended = true;
       clearTimeout(delayed);
     },

@@ -13,6 +13,8 @@ export class ReaderGone extends Error {
 
 /** For outputs that do not know their width. */
 const columnsDefault = 80;
+/** Moves the cursor to the start of its line, and erases that line. */
+export const eraseLine = "\r\x1b[K";
 
 /** The two streams of a command, and the flags for its output. */
 export interface Terminal {
@@ -49,19 +51,32 @@ export interface Terminal {
 export function createTerminal(options: { json: boolean; quiet: boolean }): Terminal {
   const encoder = new TextEncoder();
   const errorIsTerminal = Deno.stderr.isTerminal();
+  const outputIsTerminal = Deno.stdout.isTerminal();
+  // A progress bar has no line break, so any other text would continue its line.
+  let showsBar = false;
+  const complain = (text: string) => {
+    showsBar = text.startsWith(eraseLine) && text !== eraseLine;
+    writeSync(Deno.stderr, encoder.encode(text));
+  };
+  const eraseBar = () => showsBar && complain(eraseLine);
+  const print = (text: string) => {
+    if (outputIsTerminal) eraseBar();
+    writeSync(Deno.stdout, encoder.encode(text));
+  };
   const say = (line: string) => {
-    if (!options.json) writeSync(Deno.stdout, encoder.encode(`${printable(line)}\n`));
+    if (!options.json) print(`${printable(line)}\n`);
   };
   const give = (value: unknown) => {
-    if (options.json) writeSync(Deno.stdout, encoder.encode(`${JSON.stringify(value)}\n`));
+    if (options.json) print(`${JSON.stringify(value)}\n`);
   };
-  const complain = (text: string) => writeSync(Deno.stderr, encoder.encode(text));
-  const tell = (level: "info" | "warn", line: string) =>
+  const tell = (level: "info" | "warn", line: string) => {
+    eraseBar();
     complain(`${withPriority(level, `skyring: ${printable(line)}`)}\n`);
+  };
   return {
     ...options,
     errorIsTerminal,
-    outputIsTerminal: Deno.stdout.isTerminal(),
+    outputIsTerminal,
     wasTyped,
     columns: errorIsTerminal ? columnsOf() : columnsDefault,
     say,
@@ -72,7 +87,7 @@ export function createTerminal(options: { json: boolean; quiet: boolean }): Term
     },
     table: (rows, value) => {
       const lines = options.json ? [] : tableLines(rows);
-      writeSync(Deno.stdout, encoder.encode(lines.map((line) => `${printable(line)}\n`).join("")));
+      print(lines.map((line) => `${printable(line)}\n`).join(""));
       give(value);
     },
     writeBytes: async (bytes) => {
@@ -87,7 +102,10 @@ export function createTerminal(options: { json: boolean; quiet: boolean }): Term
     remark: (line) => {
       if (!options.quiet) tell("info", line);
     },
-    ask: askLine,
+    ask: (question, signal) => {
+      eraseBar();
+      return askLine(question, signal);
+    },
   };
 }
 

@@ -150,7 +150,6 @@ async function saveAll(
     for await (const item of readAhead(items)) {
       const outcome = await save(item, { output, progress, signal });
       const isLine = target === undefined || "missing" in outcome || "writtenAs" in outcome;
-      if (isLine && terminal.errorIsTerminal) terminal.complain("\r\x1b[K");
       tally.add(outcome, isLine);
     }
     const leftovers = await output?.finish() ?? [];
