@@ -96,6 +96,25 @@ async function doubtSyncedFolder(
   }
 }
 
+/**
+ * Whether one of these files belongs in a pool folder that has only unknown files, and its own
+ * shares or links. Such a folder may be a replacement.
+ */
+export async function mayHaveOtherReaders(pass: Pass, names: readonly string[]): Promise<boolean> {
+  const { state } = pass;
+  if (state.hidesNames) return false;
+  if (state.isUnapproved) return true;
+  let checked: string | undefined;
+  for (const name of ["", ...foldersAround(names)].sort()) {
+    // The access of a folder includes that of its subfolders.
+    if (checked !== undefined && name.startsWith(checked)) continue;
+    if (!state.database.remote.hasWithin(name) || isRecognized(state, name)) continue;
+    if ((await readAccess(pass, name)).length > 0) return true;
+    checked = name;
+  }
+  return false;
+}
+
 /** Whether a folder has unsent files, and no known file in the pool. */
 function isAtRisk(state: SyncState, name: string): boolean {
   return !isRecognized(state, name) && unsentFilesIn(state.database, name).length > 0;

@@ -6,6 +6,7 @@ import { formatCount } from "../../shared/base/units.ts";
 import { awaitsDecision } from "../../shared/sync/lost_versions.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { someOf } from "../command/question.ts";
+import { mayHaveOtherReaders } from "./replaced_folders.ts";
 import type { Pass } from "./sync_pass.ts";
 
 /**
@@ -13,9 +14,8 @@ import type { Pass } from "./sync_pass.ts";
  * --force does not answer it, because a script that always passes it could delete the only copies.
  * @returns "answered" if the files must be planned again, or the failure to report while they wait
  */
-export async function askAboutVanished(
-  { context, folder, questions, state, state: { database } }: Pass,
-): Promise<"answered" | CliFailure | undefined> {
+export async function askAboutVanished(pass: Pass): Promise<"answered" | CliFailure | undefined> {
+  const { context, folder, questions, state, state: { database } } = pass;
   questions.clear("rollback");
   const { synced, local, remote } = database;
   const names = state.vanished.filter((name) =>
@@ -23,10 +23,13 @@ export async function askAboutVanished(
   ).sort();
   state.vanished = names;
   if (names.length === 0) return undefined;
+  const warning = await mayHaveOtherReaders(pass, names)
+    ? ". Their folder may have been replaced, so other people may be able to read what you upload"
+    : "";
   const text =
     `The pool no longer has the synced content of ${formatCount(names.length, "file")} ` +
     `in ${folder}/: ${someOf(names)}. Either someone moved, deleted or replaced that content ` +
-    "and it is not in the trash, or the pool was rolled back";
+    `and it is not in the trash, or the pool was rolled back${warning}`;
   const verb = names.some((name) => remote.has(name)) ? "Discard" : "Delete";
   const discard = `${verb} the local files, which may be the last copies`;
   const choices = [
@@ -43,7 +46,7 @@ export async function askAboutVanished(
   });
   if (answer === undefined) {
     const advice = "To decide, use the dashboard, or run sync again at a terminal. In a script, " +
-      "delete those local files, or upload them again with --reset";
+      "move those files out of the folder, or upload them again with --reset";
     return new CliFailure(exitCodes.failed, `${text}. ${advice}`);
   }
   for (const name of names) {

@@ -151,8 +151,10 @@ export async function runRounds(pass: Pass): Promise<RunResult> {
     rounds.state.hasUncheckedListing = false;
     for (const ask of [askAboutVanished, askAboutUploads]) {
       const outcome = await ask(rounds);
-      if (outcome === "answered") isFinished = false;
-      else rounds.refusal ??= outcome;
+      isFinished = outcome !== "answered";
+      // An answer changes the plan, and with it the files that the next question would list.
+      if (outcome === "answered") break;
+      rounds.refusal ??= outcome;
     }
   }
   restores.finish();

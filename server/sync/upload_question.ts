@@ -62,8 +62,9 @@ export async function askAboutUploads(
   const unapproved = [...failed].filter(([, error]) => messageOf(error) === unapprovedReason)
     .map(([name]) => name.slice(folder.length + 1)).sort();
   if (unapproved.length > 0) {
-    const text = `${folder}/ may have been replaced by another folder, with other readers. Your ` +
-      `copy has ${formatCount(unapproved.length, "unsent change")}: ${someOf(unapproved)}`;
+    const text = `The folder ${folder}/ may have been replaced by one with other readers, so ` +
+      "uploads to it stay paused until you confirm. Your copy has " +
+      `${formatCount(unapproved.length, "unsent change")}: ${someOf(unapproved)}`;
     const refusal = await askForConsent(pass, { text, names: unapproved });
     state.isUnapproved = refusal !== undefined;
     return refusal ?? "answered";
@@ -85,8 +86,9 @@ async function askForConsent(
   { context, questions }: Pass,
   { text, names }: { readonly text: string; readonly names: readonly string[] },
 ): Promise<CliFailure | undefined> {
+  const alternative = "To keep a file out of the pool, first move it out of the local folder.";
   const answer = await questions.ask(
-    { kind: "upload", text: `${text}.`, names, choices },
+    { kind: "upload", text: `${text}. ${alternative}`, names, choices },
     async () => await questions.confirms(context, `${text}. Upload them?`) ? "upload" : undefined,
   );
   if (answer !== undefined) return undefined;

@@ -148,3 +148,18 @@ Deno.test("a purged upload with a lost response stays away after the synced fold
       assert.deepEqual(await filesInPool(bench, "dora/"), ["dora/job/kept"]);
     });
   }));
+
+Deno.test("the question about purged files warns if their folder may have other readers", () =>
+  withComputer(async (bench) => {
+    const { run, root, office: { order } } = bench;
+    const once = ["sync", "--once", root, "dora/work"];
+    await order("PUT /api/files/dora/work/a", "a");
+    await run(...once);
+    await order("DELETE /api/files/dora/work/a");
+    await order("DELETE /api/trash?prefix=dora/work/");
+    await order("PUT /api/files/dora/work/other", "other");
+    assert.match(await failureOf(bench, ...once), /rolled back\. To decide/);
+    await shareWithCarl(bench, "dora/work");
+    const warning = /no longer has the synced content.*other people may be able to read/;
+    assert.match(await failureOf(bench, ...once), warning);
+  }));

@@ -161,11 +161,13 @@ function Progress({ files, filesTotal, bytes, bytesTotal }: NonNullable<SyncDeta
 }
 
 function Problems({ details, failed }: { readonly details: SyncDetails; readonly failed: number }) {
-  const { errors, failedFolders, conflicts, conflictCount, notes } = details;
+  const { errors, failedFolders, conflicts, conflictCount, notes, questions } = details;
   return (
     <>
       <List title="Errors" items={errors} total={failed + failedFolders}>
-        Sync retries these automatically.
+        {questions.length > 0
+          ? "Some of these wait for a decision. Sync retries the others automatically."
+          : "Sync retries these automatically."}
       </List>
       <List
         title="Conflicts"
