@@ -37,7 +37,8 @@ const { isUntouched } = conditions;
 
 /**
  * Applies the pool's finished folder renames locally.
- * @param access the result of readShareAccess() @returns whether it applied any
+ * @param access the share's readers before the feed was read, if their record was due for renewal
+ * @returns whether it applied any
  */
 export async function followPoolRenames(
   pass: Pass,
@@ -333,7 +334,7 @@ function renameInState({ state }: Pass, rename: FolderRename): void {
   state.mounts = state.mounts.map(([name, disk]) => [renamed(name, rename), disk]);
   // The rename can leave such a file behind, so list both names. The unused one is dropped later.
   state.vanished = [...new Set(state.vanished.flatMap((name) => [name, renamed(name, rename)]))];
-  for (const list of ["unconfirmed", "doubtedFolders", "suspects"] as const) {
+  for (const list of ["unconfirmed", "doubtedFolders", "refilledFolders", "suspects"] as const) {
     state[list] = state[list].map((name) => renamed(name, rename));
   }
   for (const sample of state.folderSamples) sample.name = renamed(sample.name, rename);

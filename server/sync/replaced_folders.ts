@@ -9,6 +9,7 @@ import { foldersAround } from "../../shared/sync/sides.ts";
 import { ifKnown } from "../command/folder_reports.ts";
 import { unsentFilesIn } from "./deselected_folders.ts";
 import { hasSyncedFile, isRecognized } from "./folder_samples.ts";
+import { conditions, rangeOf, type StateDatabase } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import { awaitsMissedRenames, type SyncState } from "./sync_state.ts";
 
@@ -28,7 +29,7 @@ export function doubtFolders(state: SyncState, names: readonly string[]): void {
 /**
  * Doubts the folders with unsent files whose known files were all deleted in the pool, if they now
  * have other files and their own access settings. Without those, they have their parent's readers.
- * @param access the result of readShareAccess()
+ * @param access the share's readers before the feed was read, if their record was due for renewal
  */
 export async function doubtRefilledFolders(
   pass: Pass,
@@ -46,11 +47,17 @@ export async function doubtRefilledFolders(
   const selected = sampled.filter((name) => !isInAny(name, [...state.deselected, ...renaming]));
   const hasLostFiles = deleted.length + selected.length > 0;
   await doubtSyncedFolder(pass, { access, hasLostFiles });
+  await checkRefilledFolders(pass);
   if (!hasLostFiles) return;
   const emptied = [...foldersAround(deleted)]
     .filter((name) => !isInAny(name, renaming) && !renaming.some((one) => one.startsWith(name)));
   for (const name of new Set([...emptied, ...selected])) {
-    if (!database.remote.hasWithin(name) || !isAtRisk(state, name)) continue;
+    if (!database.remote.hasWithin(name) || isRecognized(state, name)) continue;
+    if (unsentFilesIn(database, name).length === 0) {
+      // Its old files can outlive this pass, for example if their deletion needs confirmation.
+      if (hasFormerFiles(database, name)) addNew(state.refilledFolders, [name]);
+      continue;
+    }
     // A shared folder that is emptied and refilled regularly must not conflict each time.
     if (!addNew(state.knownAccess, await readAccess(pass, name))) continue;
     state.doubtedFolders = [...new Set([...state.doubtedFolders, name])].sort();
@@ -87,37 +94,45 @@ async function doubtSyncedFolder(
     ? hasLostFiles && database.remote.hasWithin("")
     : hasLostFiles || rootAccess !== undefined;
   if (state.isUnapproved || !isSuspect && access === undefined) return;
-  if (!isAtRisk(state, "")) {
+  if (isRecognized(state, "") || !hasPrivateFiles(database)) {
     if (access !== undefined) state.rootAccess = { entries: access, readAt: Date.now() };
   } else if (isSuspect) {
     const entries = await readAccess(pass, "");
     state.isUnapproved = entries.some((one) => !rootAccess?.entries.includes(one));
+    state.unapprovedFolder = undefined;
     state.rootAccess = { entries, readAt: Date.now() };
   }
 }
 
 /**
- * Whether one of these files belongs in a pool folder that has only unknown files, and its own
- * shares or links. Such a folder may be a replacement.
+ * Stops all uploads if a local change has appeared in a refilled folder with new readers. A
+ * conflict name is no longer possible, since the local folder already has the other one's files.
  */
-export async function mayHaveOtherReaders(pass: Pass, names: readonly string[]): Promise<boolean> {
-  const { state } = pass;
-  if (state.hidesNames) return false;
-  if (state.isUnapproved) return true;
-  let checked: string | undefined;
-  for (const name of ["", ...foldersAround(names)].sort()) {
-    // The access of a folder includes that of its subfolders.
-    if (checked !== undefined && name.startsWith(checked)) continue;
-    if (!state.database.remote.hasWithin(name) || isRecognized(state, name)) continue;
-    if ((await readAccess(pass, name)).length > 0) return true;
-    checked = name;
+async function checkRefilledFolders(pass: Pass): Promise<void> {
+  const { state, state: { database } } = pass;
+  for (const name of state.refilledFolders.splice(0)) {
+    if (unsentFilesIn(database, name).length === 0) {
+      if (hasFormerFiles(database, name)) state.refilledFolders.push(name);
+    } else if (addNew(state.knownAccess, await readAccess(pass, name))) {
+      state.unapprovedFolder = state.isUnapproved ? undefined : name;
+      state.isUnapproved = true;
+    }
   }
-  return false;
 }
 
-/** Whether a folder has unsent files, and no known file in the pool. */
-function isAtRisk(state: SyncState, name: string): boolean {
-  return !isRecognized(state, name) && unsentFilesIn(state.database, name).length > 0;
+/** Whether this computer has any file that the pool's folder lacks. */
+export function hasPrivateFiles(database: StateDatabase): boolean {
+  return hasFormerFiles(database, "") || unsentFilesIn(database, "").length > 0;
+}
+
+/** Whether a local folder still has synced files that the pool has since deleted or replaced. */
+function hasFormerFiles({ synced }: StateDatabase, folder: string): boolean {
+  return synced.names(
+    `name >= ? AND name < ? AND NOT ${conditions.isFolder}
+    AND EXISTS (SELECT 1 FROM local WHERE name = synced.name AND skipped IS NULL)
+    AND NOT EXISTS (SELECT 1 FROM remote WHERE name = synced.name AND cid = synced.cid) LIMIT 1`,
+    ...rangeOf(folder),
+  ).length > 0;
 }
 
 /** Lists the permissions, keys and links that open a folder or its subfolders. */

@@ -279,7 +279,9 @@ async function runRound(
   const isOutdated = checked.replaced.length > 0 && !isLast;
   const survey = { ...checked, ...holdUnsent(checked) };
   const wanted = planRound(survey, { isPaused: rounds.restores.isHolding || state.isUnapproved });
-  const plan = withoutUnapproved(rounds, withoutForbidden(rounds, wanted));
+  const permitted = withoutForbidden(rounds, wanted);
+  // The pause after a restore holds the same changes, and would end if it saw none.
+  const plan = rounds.restores.isHolding ? permitted : withoutUnapproved(rounds, permitted);
   for (const name of plan.settled) noteSettled(name, { survey, common: state.common });
   const noteFlushError = flushErrorHandler(rounds);
   const save = () => storeSyncedVersions(rounds, stored).catch(noteFlushError);

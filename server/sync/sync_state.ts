@@ -129,8 +129,12 @@ export const settingsShape = v.object({
   vanished: list(v.string()),
   /** The files that are held because they may have been uploaded and then deleted. */
   unconfirmed: list(v.string()),
+  /** The inode, size and mtime of those files, by which they stay held after a local rename. */
+  unconfirmedStamps: list(v.string()),
   /** Whether all local changes wait for the user, since the pool folder may have been replaced. */
   isUnapproved: flag,
+  /** The subfolder that is the reason for `isUnapproved`. Absent for the whole synced folder. */
+  unapprovedFolder: text,
   /**
    * The ID of the `sync` process that last scanned the whole local folder. Any other process must
    * do its own full scan, since it may have different exclude patterns.
@@ -156,6 +160,8 @@ export const settingsShape = v.object({
   filesBeforeGap: list(v.object({ name: v.string(), id: text, modifiedAt: v.number() })),
   /** The local folders whose names may belong to other folders in the pool. */
   doubtedFolders: list(v.string()),
+  /** The local folders that still have old files, while the pool's folder has only new ones. */
+  refilledFolders: list(v.string()),
   /**
    * Identifies the pool's folders that are deselected, but still exist locally (folder_samples.ts).
    * `ids` has some of a folder's files, and `seenAt` is the pool's time of its last known change.

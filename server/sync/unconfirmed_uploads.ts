@@ -11,6 +11,7 @@ import { readShape } from "../../web/client/answer_shape.ts";
 import type { PastVersions } from "../../web/client/past_files.ts";
 import { isFailureOfPool } from "../command/command.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
+import type { StateDatabase } from "./state_database.ts";
 import type { SyncContext } from "./sync_context.ts";
 import type { Pass } from "./sync_pass.ts";
 
@@ -20,7 +21,13 @@ interface InterruptedStep {
   readonly operation?: string | undefined;
   readonly plannedAt?: number | undefined;
   readonly folder?: string | undefined;
-  readonly local?: { readonly size: number; readonly mtime: number } | undefined;
+  readonly local?: StampedFile | undefined;
+}
+
+interface StampedFile {
+  readonly inode?: number | undefined;
+  readonly size: number;
+  readonly mtime: number;
 }
 
 type Recovery = Pick<Pass, "context" | "folder" | "state">;
@@ -43,10 +50,30 @@ export async function noteUnconfirmedUploads(
   const hasOld = steps.some((step) => ageOf(step) > ageMsMin);
   const ageMsMax = hasOld ? Math.max(ageMsMin, await trashPeriodMs(client)) : Infinity;
   const names = new Set(state.unconfirmed);
+  const stamps = new Set(state.unconfirmedStamps);
   await forEachConcurrent(steps, askedAtOnce, async (step) => {
-    if (ageOf(step) > ageMsMax || await mayBeRemoved(pass, step)) names.add(step.name);
+    if (ageOf(step) <= ageMsMax && !await mayBeRemoved(pass, step)) return;
+    names.add(step.name);
+    if (step.local && !isOutcomeKnown(state.database, step.name)) stamps.add(stampOf(step.local));
   });
-  state.unconfirmed = [...names];
+  [state.unconfirmed, state.unconfirmedStamps] = [[...names], [...stamps]];
+}
+
+/** Identifies an unchanged local file, whatever its name. */
+export function stampOf({ inode = 0, size, mtime }: StampedFile): string {
+  return `${inode} ${size} ${mtime}`;
+}
+
+/**
+ * Whether the pool's file shows how an interrupted upload ended: it is either the last synced
+ * version, or the upload itself. Any other file may have taken the name after a purge.
+ */
+export function isOutcomeKnown({ local, remote, synced }: StateDatabase, name: string): boolean {
+  const [here, there, base] = [local.get(name), remote.get(name), synced.get(name)];
+  if (there === undefined) return false;
+  const isLastSynced = there.cid === base?.cid &&
+    (base.wasMoved || there.modifiedAt === base.modifiedAt);
+  return isLastSynced || there.size === here?.size && there.mtime === here.mtime;
 }
 
 /** Whether the upload was moved away, or its name has since lost a file that may be the upload. */

@@ -62,7 +62,8 @@ function hasPlannedFolders({ name, here }: Outgoing): boolean {
 function matchesPoolFolders({ state }: Pass, { name, here, isFolderRename }: Outgoing): boolean {
   if (state.isUnapproved || awaitsMissedRenames(state)) return false;
   const renaming = state.renames.flatMap(({ from, to }) => [from ?? [], to ?? []].flat());
-  if (isInAny(name, [...renaming, ...undecidedFolders(state)])) return false;
+  const doubted = [...undecidedFolders(state), ...state.refilledFolders];
+  if (isInAny(name, [...renaming, ...doubted])) return false;
   return isFolderRename || foldersAbove(name).every((above) => {
     const local = here.get(above);
     const known = state.database.folders.get(above);

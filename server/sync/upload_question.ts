@@ -7,33 +7,27 @@ import { formatCount } from "../../shared/base/units.ts";
 import type { SyncPlan } from "../../shared/sync/sync_plan.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { someOf } from "../command/question.ts";
-import type { StateDatabase } from "./state_database.ts";
+import { hasPrivateFiles } from "./replaced_folders.ts";
 import type { Pass } from "./sync_pass.ts";
 import { sendingDeeds } from "./sync_restores.ts";
 import type { Listing } from "./sync_survey.ts";
+import { isOutcomeKnown, stampOf } from "./unconfirmed_uploads.ts";
 
 /** The error message for a local change that waits because `state.isUnapproved` is set. */
 export const unapprovedReason = "the pool's folder may now have other readers";
 
 const choices = [{ value: "upload", label: "Upload them" }];
 
-/**
- * Whether the pool's file shows how an interrupted upload ended: it is either the last synced
- * version, or the upload itself. Any other file may have taken the name after a purge.
- */
-function isOutcomeKnown({ local, remote, synced }: StateDatabase, name: string): boolean {
-  const [here, there, base] = [local.get(name), remote.get(name), synced.get(name)];
-  if (there === undefined) return false;
-  const isLastSynced = there.cid === base?.cid &&
-    (base.wasMoved || there.modifiedAt === base.modifiedAt);
-  return isLastSynced || there.size === here?.size && there.mtime === here.mtime;
-}
-
 /** Keeps a round from uploading the files that may have been uploaded before. */
 export function holdUnconfirmedUploads({ state }: Pass, { scope, here, held }: Listing): void {
   const why = "it may have been uploaded and then deleted or moved";
   // A file that is later downloaded under such a name must not be held.
-  state.unconfirmed = state.unconfirmed.filter((name) => here.has(name) || !scope.has(name));
+  const names = new Set(state.unconfirmed.filter((name) => here.has(name) || !scope.has(name)));
+  const stamps = new Set(state.unconfirmedStamps);
+  for (const [name, file] of stamps.size > 0 ? here : []) {
+    if (stamps.has(stampOf(file))) names.add(name);
+  }
+  state.unconfirmed = [...names];
   for (const name of state.unconfirmed) {
     if (!here.has(name) || isOutcomeKnown(state.database, name)) continue;
     held.set(name, { why, isFault: true });
@@ -62,15 +56,17 @@ export async function askAboutUploads(
   const unapproved = [...failed].filter(([, error]) => messageOf(error) === unapprovedReason)
     .map(([name]) => name.slice(folder.length + 1)).sort();
   if (unapproved.length > 0) {
-    const text = `The folder ${folder}/ may have been replaced by one with other readers, so ` +
-      "uploads to it stay paused until you confirm. Your copy has " +
+    const text = `The folder ${folder}/${state.unapprovedFolder ?? ""} may have been replaced by ` +
+      "one with other readers. Your copy has " +
       `${formatCount(unapproved.length, "unsent change")}: ${someOf(unapproved)}`;
     const refusal = await askForConsent(pass, { text, names: unapproved });
     state.isUnapproved = refusal !== undefined;
     return refusal ?? "answered";
   }
+  state.isUnapproved &&= hasPrivateFiles(database);
   const names = state.unconfirmed = state.unconfirmed
     .filter((name) => database.local.has(name) && !isOutcomeKnown(database, name)).sort();
+  state.unconfirmedStamps = names.flatMap((name) => database.local.get(name) ?? []).map(stampOf);
   if (names.length === 0) return undefined;
   const text =
     `The upload of ${formatCount(names.length, "file")} to ${folder}/ was interrupted: ` +
@@ -78,6 +74,7 @@ export async function askAboutUploads(
   const refusal = await askForConsent(pass, { text, names });
   if (refusal !== undefined) return refusal;
   for (const name of state.unconfirmed.splice(0)) database.markDirty(name);
+  state.unconfirmedStamps = [];
   return "answered";
 }
 

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { StateDatabase } from "../../server/sync/state_database.ts";
 import { stateName } from "../../server/sync/sync_state.ts";
 import { change, failureOf } from "../unit/server/sync/synced_folders.ts";
+import { until } from "../e2e/until.ts";
 import { type ComputerBench, filesIn, withComputer } from "./computer_bench.ts";
 import { rename, withCommandLine } from "./office.ts";
 
@@ -124,27 +125,30 @@ Deno.test("with a limited key, sync tells a refill from a replacement with new r
     });
   }));
 
-Deno.test("a purged upload with a lost response stays away after the synced folder's rename", () =>
+Deno.test("a purged upload with a lost response stays away after renames on both sides", () =>
   withComputer(async (bench) => {
     const { root, dora: person, office, office: { order } } = bench;
     let isOffline = false;
     const fetch = async (request) => {
       const response = isOffline ? undefined : await office.app.fetch(request);
-      isOffline ||= request.method === "PUT" && request.url.includes("/work/payslip");
+      isOffline ||= request.method === "PUT" && request.url.includes("/work/hr/payslip");
       return isOffline ? new Response(null, { status: 500 }) : response;
     };
     await order("PUT /api/files/dora/work/kept", "kept");
     await withCommandLine({ app: { fetch }, person }, async (computer) => {
       const once = ["sync", "--once", root, "dora/work"];
       await computer.run(...once);
-      change(root, "payslip", "secret");
+      change(root, "hr/payslip", "secret");
       await failureOf(computer, ...once);
       isOffline = false;
-      await order("DELETE /api/files/dora/work/payslip");
+      await order("DELETE /api/files/dora/work/hr/payslip");
       await order("DELETE /api/trash?prefix=dora/work/");
       const { status, text } = await rename(office.admin, { from: "dora/work/", to: "dora/job/" });
       assert.ok(status < 300, text);
-      assert.match(await failureOf(computer, ...once), /was interrupted: payslip/);
+      renameSync(join(root, "hr"), join(root, "staff"));
+      assert.match(await failureOf(computer, ...once), /was interrupted: staff.payslip/);
+      renameSync(join(root, "staff"), join(root, "people"));
+      assert.match(await failureOf(computer, ...once), /was interrupted: people.payslip/);
       assert.deepEqual(await filesInPool(bench, "dora/"), ["dora/job/kept"]);
     });
   }));
@@ -158,8 +162,70 @@ Deno.test("the question about purged files warns if their folder may have other 
     await order("DELETE /api/files/dora/work/a");
     await order("DELETE /api/trash?prefix=dora/work/");
     await order("PUT /api/files/dora/work/other", "other");
-    assert.match(await failureOf(bench, ...once), /rolled back\. To decide/);
     await shareWithCarl(bench, "dora/work");
     const warning = /no longer has the synced content.*other people may be able to read/;
     assert.match(await failureOf(bench, ...once), warning);
+  }));
+
+Deno.test("uploads to a replaced share resume once no file of the old one is left", () =>
+  withComputer(async (bench) => {
+    const { once, root, shared, office: { order } } = bench;
+    const local = join(shared, "offers (team)");
+    await once();
+    change(local, "diary.txt", "secret");
+    for (const name of ["a.txt", "sub/b.txt"]) await order(`DELETE /api/files/team/offers/${name}`);
+    await order("PUT /api/files/team/offers/two", "two");
+    await shareWithCarl(bench, "team/offers");
+    assert.match(await failureOf(bench, "sync", "--all", "--once", root), /other readers/);
+    change(local, "diary.txt", undefined);
+    await once();
+    change(local, "three", "public");
+    await once();
+    const expected = ["team/offers/three", "team/offers/two"];
+    assert.deepEqual(await filesInPool(bench, "team/offers/"), expected);
+  }));
+
+for (const inner of ["", "old/"]) {
+  Deno.test(`an old file of the replaced dora/work/${inner} is held if it is edited later`, () =>
+    withComputer(async (bench) => {
+      const { run, root, answers, office: { order } } = bench;
+      const [once, folder] = [["sync", "--once", root, "dora/work"], `dora/work/${inner}`];
+      const names = Array.from({ length: 30 }, (_, at) => `${folder}f${at}`);
+      if (inner !== "") await order("PUT /api/files/dora/work/kept", "kept");
+      for (const name of names) await order(`PUT /api/files/${name}`, name);
+      await run(...once);
+      for (const name of names) await order(`DELETE /api/files/${name}`);
+      await order(`PUT /api/files/${folder}other`, "other");
+      await shareWithCarl(bench, folder);
+      assert.match(await failureOf(bench, ...once), /--force deletes them/);
+      change(root, `${inner}f1`, "secret");
+      assert.match(await failureOf(bench, ...once), /f1: .*other readers/);
+      assert.deepEqual(await filesInPool(bench, folder), [`${folder}other`]);
+      answers.push("y");
+      const { complaints } = await run(...once, "--force");
+      assert.ok(complaints.includes(`The folder ${folder} may have been replaced`), complaints);
+      assert.deepEqual(await filesInPool(bench, folder), [`${folder}f1`, `${folder}other`]);
+    }));
+}
+
+Deno.test("the pause after an undo holds even if the shared folder looks replaced", () =>
+  withComputer(async (bench) => {
+    const { run, root, office: { order } } = bench;
+    const [once, names] = [["sync", "--once", root, "team/offers"], ["a.txt", "sub/b.txt"]];
+    await run(...once);
+    const at = Date.now();
+    await until("a later time", () => Date.now() > at);
+    for (const name of names) {
+      change(root, `${name}.locked`, `encrypted ${name}`);
+      change(root, name, undefined);
+    }
+    await run(...once, "--force");
+    change(root, "ransom-note", "pay");
+    const { id } = await order("POST /api/undo", { folder: "team", at, trashNewer: true });
+    await until("the undo", async () => (await order(`GET /api/undo/${id}`)).state === "done");
+    assert.match(await failureOf(bench, ...once), /--after-undo replace/);
+    await run(...once, "--after-undo", "replace");
+    const expected = names.map((name) => `team/offers/${name}`);
+    assert.deepEqual(await filesInPool(bench, "team/offers/"), expected);
+    assert.deepEqual(Object.keys(filesIn(root)).sort(), names);
   }));

@@ -10,7 +10,8 @@ import type { Survey } from "../../../../server/sync/sync_survey.ts";
 function planDownloads(pass: Pass, names: string[], isNested = false): void {
   const there = new Map(names.map((name) => [name, { cid: name, size: 1 }]));
   const survey = { here: new Map(), there } as Survey;
-  recordPlan(pass, names.map((name) => ({ deed: "pull", name })), { survey, isNested });
+  const steps = names.map((name) => ({ deed: "pull", name }));
+  recordPlan({ ...pass, remote: { poolTime: 0 } }, steps, { survey, isNested });
   commitState(pass.state);
 }
 
