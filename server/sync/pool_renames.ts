@@ -24,7 +24,12 @@ import {
 } from "./local_folders.ts";
 import { isSampleGone } from "./folder_samples.ts";
 import { queueMissedRenames } from "./missed_renames.ts";
-import { doubtFolders, doubtRefilledFolders, queueReplacedFolders } from "./replaced_folders.ts";
+import {
+  checkRefilledFolders,
+  doubtFolders,
+  doubtRefilledFolders,
+  queueReplacedFolders,
+} from "./replaced_folders.ts";
 import { conditions, rangeOf, type StateDatabase, within } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import { isStalled, type PoolRename, type SyncState } from "./sync_state.ts";
@@ -47,6 +52,7 @@ export async function followPoolRenames(
   const { state } = pass;
   const hasApplied = await applyQueuedRenames(pass);
   await doubtRefilledFolders(pass, access);
+  await checkRefilledFolders(pass);
   const isWaiting = state.hasFeedGap || state.renames.some(({ isCommitted }) => isCommitted);
   if (isWaiting || !queueReplacedFolders(pass)) return hasApplied;
   // Otherwise, after a crash, the conflict name would look like a rename by the user.

@@ -5,11 +5,11 @@
 
 import { opensFolder } from "../../shared/jobs/folders/attachment.ts";
 import { isInAny } from "../../shared/sync/folder_selection.ts";
-import { foldersAround } from "../../shared/sync/sides.ts";
+import { foldersAbove, foldersAround } from "../../shared/sync/sides.ts";
 import { ifKnown } from "../command/folder_reports.ts";
 import { unsentFilesIn } from "./deselected_folders.ts";
 import { hasSyncedFile, isRecognized } from "./folder_samples.ts";
-import { conditions, rangeOf, type StateDatabase } from "./state_database.ts";
+import { conditions, freedValue, rangeOf, type StateDatabase } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
 import { awaitsMissedRenames, type SyncState } from "./sync_state.ts";
 
@@ -47,21 +47,23 @@ export async function doubtRefilledFolders(
   const selected = sampled.filter((name) => !isInAny(name, [...state.deselected, ...renaming]));
   const hasLostFiles = deleted.length + selected.length > 0;
   await doubtSyncedFolder(pass, { access, hasLostFiles });
-  await checkRefilledFolders(pass);
   if (!hasLostFiles) return;
   const emptied = [...foldersAround(deleted)]
     .filter((name) => !isInAny(name, renaming) && !renaming.some((one) => one.startsWith(name)));
+  const refilled = new Set(state.refilledFolders);
   for (const name of new Set([...emptied, ...selected])) {
     if (!database.remote.hasWithin(name) || isRecognized(state, name)) continue;
     if (unsentFilesIn(database, name).length === 0) {
       // Its old files can outlive this pass, for example if their deletion needs confirmation.
-      if (hasFormerFiles(database, name)) addNew(state.refilledFolders, [name]);
+      const isCovered = foldersAbove(name).some((above) => refilled.has(above));
+      if (!isCovered && !isInAny(name, state.deselected)) refilled.add(name);
       continue;
     }
     // A shared folder that is emptied and refilled regularly must not conflict each time.
     if (!addNew(state.knownAccess, await readAccess(pass, name))) continue;
     state.doubtedFolders = [...new Set([...state.doubtedFolders, name])].sort();
   }
+  state.refilledFolders = [...refilled];
   // A sample that still matches is needed until the folder has synced files again.
   const finished = new Set(
     selected.filter((name) => hasSyncedFile(database, name) || !isRecognized(state, name)),
@@ -104,22 +106,6 @@ async function doubtSyncedFolder(
   }
 }
 
-/**
- * Stops all uploads if a local change has appeared in a refilled folder with new readers. A
- * conflict name is no longer possible, since the local folder already has the other one's files.
- */
-async function checkRefilledFolders(pass: Pass): Promise<void> {
-  const { state, state: { database } } = pass;
-  for (const name of state.refilledFolders.splice(0)) {
-    if (unsentFilesIn(database, name).length === 0) {
-      if (hasFormerFiles(database, name)) state.refilledFolders.push(name);
-    } else if (addNew(state.knownAccess, await readAccess(pass, name))) {
-      state.unapprovedFolder = state.isUnapproved ? undefined : name;
-      state.isUnapproved = true;
-    }
-  }
-}
-
 /** Whether this computer has any file that the pool's folder lacks. */
 export function hasPrivateFiles(database: StateDatabase): boolean {
   return hasFormerFiles(database, "") || unsentFilesIn(database, "").length > 0;
@@ -128,11 +114,33 @@ export function hasPrivateFiles(database: StateDatabase): boolean {
 /** Whether a local folder still has synced files that the pool has since deleted or replaced. */
 function hasFormerFiles({ synced }: StateDatabase, folder: string): boolean {
   return synced.names(
-    `name >= ? AND name < ? AND NOT ${conditions.isFolder}
-    AND EXISTS (SELECT 1 FROM local WHERE name = synced.name AND skipped IS NULL)
+    `name >= ? AND name < ? AND NOT ${conditions.isFolder} AND wasIgnored IS NOT ${freedValue}
     AND NOT EXISTS (SELECT 1 FROM remote WHERE name = synced.name AND cid = synced.cid) LIMIT 1`,
     ...rangeOf(folder),
   ).length > 0;
+}
+
+/** Forgets the refilled folders whose old files are gone, and checks those with local changes. */
+export async function checkRefilledFolders(pass: Pass): Promise<void> {
+  const { state, state: { database } } = pass;
+  state.refilledFolders = state.refilledFolders.filter((name) => hasFormerFiles(database, name));
+  const changed = state.refilledFolders.filter((name) => unsentFilesIn(database, name).length > 0);
+  await holdForNewReaders(pass, changed.filter((name) => !isInAny(name, state.deselected)));
+}
+
+/**
+ * Stops all uploads if one of these names is in a refilled folder with new readers. It is too late
+ * for a conflict name, since the local folder already has the other folder's files.
+ */
+export async function holdForNewReaders(pass: Pass, names: readonly string[]): Promise<void> {
+  const { state } = pass;
+  const affected = foldersAround(names.map((name) => `${name}.`));
+  for (const name of state.refilledFolders.filter((one) => affected.has(one))) {
+    if (!addNew(state.knownAccess, await readAccess(pass, name))) continue;
+    state.unapprovedFolder = state.isUnapproved ? undefined : name;
+    state.isUnapproved = true;
+  }
+  state.refilledFolders = state.refilledFolders.filter((name) => !affected.has(name));
 }
 
 /** Lists the permissions, keys and links that open a folder or its subfolders. */

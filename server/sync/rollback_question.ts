@@ -6,6 +6,7 @@ import { formatCount } from "../../shared/base/units.ts";
 import { awaitsDecision } from "../../shared/sync/lost_versions.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { someOf } from "../command/question.ts";
+import { holdForNewReaders } from "./replaced_folders.ts";
 import type { Pass } from "./sync_pass.ts";
 
 /**
@@ -13,9 +14,8 @@ import type { Pass } from "./sync_pass.ts";
  * --force does not answer it, because a script that always passes it could delete the only copies.
  * @returns "answered" if the files must be planned again, or the failure to report while they wait
  */
-export async function askAboutVanished(
-  { context, folder, questions, state, state: { database } }: Pass,
-): Promise<"answered" | CliFailure | undefined> {
+export async function askAboutVanished(pass: Pass): Promise<"answered" | CliFailure | undefined> {
+  const { context, folder, questions, state, state: { database } } = pass;
   questions.clear("rollback");
   const { synced, local, remote } = database;
   const names = state.vanished.filter((name) =>
@@ -23,6 +23,7 @@ export async function askAboutVanished(
   ).sort();
   state.vanished = names;
   if (names.length === 0) return undefined;
+  await holdForNewReaders(pass, names);
   const warning = state.isUnapproved
     ? ". The folder may have been replaced, so other people may be able to read what you upload"
     : "";

@@ -3,6 +3,7 @@
 import { agreeing } from "../../shared/base/plurals.ts";
 import { formatCount } from "../../shared/base/units.ts";
 import { counted } from "../../shared/base/words.ts";
+import { isInAny } from "../../shared/sync/folder_selection.ts";
 import {
   type Loss,
   lossesIn,
@@ -18,6 +19,7 @@ import type { Sides, Step } from "../../shared/sync/sides.ts";
 import { isConversionName } from "../../shared/jobs/undo/file_evidence.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { someOf } from "../command/question.ts";
+import { holdForNewReaders } from "./replaced_folders.ts";
 import type { RestoreGuard } from "./sync_restores.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { SyncState } from "./sync_state.ts";
@@ -82,9 +84,13 @@ export async function withConsent(
   state.suspects = answer === "delete" ? [] : [...new Set([...state.suspects, ...suspects])];
   if (answer === "delete") return { allowed: steps, losses: [] };
   if (answer === "restore") {
+    await holdForNewReaders(pass, gone.filter(({ deed }) => deed === "delete here").map(oldNameOf));
     return void gone.forEach((step) => state.common.delete(oldNameOf(step)));
   }
-  const advice = suspects.length > 0 ? "" : ", and --reset restores them";
+  // --reset would upload without asking, even to the readers of a replaced folder.
+  const isRisky = suspects.length > 0 || state.isUnapproved ||
+    gone.some(({ name }) => isInAny(name, state.refilledFolders));
+  const advice = isRisky ? "" : ", and --reset restores them";
   const message = `${what}; --force deletes them on the other side, too${advice}`;
   const held = new Set(state.suspects);
   const isHeld = (step: Step) => waiting.has(step) || step.deed === "push" && held.has(step.name);

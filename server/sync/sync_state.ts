@@ -135,6 +135,8 @@ export const settingsShape = v.object({
   isUnapproved: flag,
   /** The subfolder that is the reason for `isUnapproved`. Absent for the whole synced folder. */
   unapprovedFolder: text,
+  /** The changes that have waited since `isUnapproved` was set. */
+  unapprovedNames: list(v.string()),
   /**
    * The ID of the `sync` process that last scanned the whole local folder. Any other process must
    * do its own full scan, since it may have different exclude patterns.

@@ -62,8 +62,10 @@ function hasPlannedFolders({ name, here }: Outgoing): boolean {
 function matchesPoolFolders({ state }: Pass, { name, here, isFolderRename }: Outgoing): boolean {
   if (state.isUnapproved || awaitsMissedRenames(state)) return false;
   const renaming = state.renames.flatMap(({ from, to }) => [from ?? [], to ?? []].flat());
-  const doubted = [...undecidedFolders(state), ...state.refilledFolders];
-  if (isInAny(name, [...renaming, ...doubted])) return false;
+  if (isInAny(name, [...renaming, ...undecidedFolders(state)])) return false;
+  // The save lane does not check the readers of a refilled folder, so new files in it must wait.
+  const isNew = !isFolder(name) && !state.database.remote.has(name);
+  if (isNew && isInAny(name, state.refilledFolders)) return false;
   return isFolderRename || foldersAbove(name).every((above) => {
     const local = here.get(above);
     const known = state.database.folders.get(above);

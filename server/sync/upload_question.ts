@@ -4,6 +4,7 @@
 
 import { messageOf } from "../../shared/base/errors.ts";
 import { formatCount } from "../../shared/base/units.ts";
+import { bare, foldersAbove } from "../../shared/sync/sides.ts";
 import type { SyncPlan } from "../../shared/sync/sync_plan.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { someOf } from "../command/question.ts";
@@ -61,9 +62,14 @@ export async function askAboutUploads(
       `${formatCount(unapproved.length, "unsent change")}: ${someOf(unapproved)}`;
     const refusal = await askForConsent(pass, { text, names: unapproved });
     state.isUnapproved = refusal !== undefined;
+    state.unapprovedNames = refusal ? [...new Set([...state.unapprovedNames, ...unapproved])] : [];
     return refusal ?? "answered";
   }
-  state.isUnapproved &&= hasPrivateFiles(database);
+  // A held file that is only excluded would be uploaded once its pattern is removed.
+  const isExcluded = (name: string) =>
+    [name, ...foldersAbove(name)].some((one) => database.local.get(bare(one))?.skipped);
+  state.isUnapproved &&= state.unapprovedNames.some(isExcluded) || hasPrivateFiles(database);
+  if (!state.isUnapproved) state.unapprovedNames = [];
   const names = state.unconfirmed = state.unconfirmed
     .filter((name) => database.local.has(name) && !isOutcomeKnown(database, name)).sort();
   state.unconfirmedStamps = names.flatMap((name) => database.local.get(name) ?? []).map(stampOf);

@@ -7,7 +7,13 @@ import { StateDatabase } from "../../server/sync/state_database.ts";
 import { stateName } from "../../server/sync/sync_state.ts";
 import { change, failureOf } from "../unit/server/sync/synced_folders.ts";
 import { until } from "../e2e/until.ts";
-import { type ComputerBench, filesIn, withComputer } from "./computer_bench.ts";
+import {
+  type ComputerBench,
+  computersOf,
+  filesIn,
+  submit,
+  withComputer,
+} from "./computer_bench.ts";
 import { rename, withCommandLine } from "./office.ts";
 
 async function filesInPool({ office }: ComputerBench, folder: string) {
@@ -176,7 +182,10 @@ Deno.test("uploads to a replaced share resume once no file of the old one is lef
     for (const name of ["a.txt", "sub/b.txt"]) await order(`DELETE /api/files/team/offers/${name}`);
     await order("PUT /api/files/team/offers/two", "two");
     await shareWithCarl(bench, "team/offers");
-    assert.match(await failureOf(bench, "sync", "--all", "--once", root), /other readers/);
+    const all = ["sync", "--all", "--once", root];
+    assert.match(await failureOf(bench, ...all), /other readers/);
+    await bench.run(...all, "--exclude=diary.txt");
+    assert.match(await failureOf(bench, ...all), /other readers/);
     change(local, "diary.txt", undefined);
     await once();
     change(local, "three", "public");
@@ -185,28 +194,104 @@ Deno.test("uploads to a replaced share resume once no file of the old one is lef
     assert.deepEqual(await filesInPool(bench, "team/offers/"), expected);
   }));
 
-for (const inner of ["", "old/"]) {
-  Deno.test(`an old file of the replaced dora/work/${inner} is held if it is edited later`, () =>
-    withComputer(async (bench) => {
-      const { run, root, answers, office: { order } } = bench;
-      const [once, folder] = [["sync", "--once", root, "dora/work"], `dora/work/${inner}`];
-      const names = Array.from({ length: 30 }, (_, at) => `${folder}f${at}`);
-      if (inner !== "") await order("PUT /api/files/dora/work/kept", "kept");
-      for (const name of names) await order(`PUT /api/files/${name}`, name);
-      await run(...once);
-      for (const name of names) await order(`DELETE /api/files/${name}`);
-      await order(`PUT /api/files/${folder}other`, "other");
-      await shareWithCarl(bench, folder);
-      assert.match(await failureOf(bench, ...once), /--force deletes them/);
-      change(root, `${inner}f1`, "secret");
-      assert.match(await failureOf(bench, ...once), /f1: .*other readers/);
-      assert.deepEqual(await filesInPool(bench, folder), [`${folder}other`]);
-      answers.push("y");
-      const { complaints } = await run(...once, "--force");
-      assert.ok(complaints.includes(`The folder ${folder} may have been replaced`), complaints);
-      assert.deepEqual(await filesInPool(bench, folder), [`${folder}f1`, `${folder}other`]);
-    }));
+/** Replaces a synced folder of 30 files with a shared one, so that their deletion must wait. */
+async function replaceLargeFolder(bench: ComputerBench, folder: string, once: string[]) {
+  const { order } = bench.office;
+  const names = Array.from({ length: 30 }, (_, at) => `${folder}f${at}`);
+  for (const name of names) await order(`PUT /api/files/${name}`, name);
+  await bench.run(...once);
+  for (const name of names) await order(`DELETE /api/files/${name}`);
+  await order(`PUT /api/files/${folder}other`, "other");
+  await shareWithCarl(bench, folder);
+  const failure = await failureOf(bench, ...once);
+  assert.match(failure, /--force deletes them/);
+  assert.doesNotMatch(failure, /--reset/);
 }
+
+Deno.test("an old file of a replaced folder is held if it is edited later", () =>
+  withComputer(async (bench) => {
+    const { run, root, answers } = bench;
+    const once = ["sync", "--once", root, "dora/work"];
+    await replaceLargeFolder(bench, "dora/work/", once);
+    change(root, "f1", "secret");
+    assert.match(await failureOf(bench, ...once), /f1: .*other readers/);
+    assert.deepEqual(await filesInPool(bench, "dora/"), ["dora/work/other"]);
+    answers.push("y");
+    await run(...once, "--force");
+    assert.deepEqual(await filesInPool(bench, "dora/"), ["dora/work/f1", "dora/work/other"]);
+  }));
+
+Deno.test("an old file of a replaced subfolder is held, even after a local rename", () =>
+  withComputer(async (bench) => {
+    const { root, office: { order } } = bench;
+    const once = ["sync", "--once", root, "dora/work"];
+    await order("PUT /api/files/dora/work/kept", "kept");
+    await replaceLargeFolder(bench, "dora/work/old/", once);
+    renameSync(join(root, "old"), join(root, "new"));
+    await failureOf(bench, ...once);
+    change(root, "new/f1", "secret");
+    assert.match(await failureOf(bench, ...once, "--force"), /work.new. may have been replaced/);
+    assert.deepEqual(await filesInPool(bench, "dora/"), ["dora/work/kept", "dora/work/new/other"]);
+  }));
+
+Deno.test("restoring the old files of a replaced subfolder needs a second confirmation", () =>
+  withComputer(async (bench) => {
+    const { root, browser, office: { order } } = bench;
+    const once = ["sync", "--all", "--once", root];
+    await order("PUT /api/files/dora/kept", "kept");
+    await replaceLargeFolder(bench, "dora/old/", once);
+    const [name] = await computersOf(browser);
+    const page = (await browser(`GET /ui/computer?name=${name}`)).text;
+    const question = /id="question-(\w+)"/.exec(page)[1];
+    await submit(browser, "computer/answer", { name, question, choice: "restore" });
+    assert.match(await failureOf(bench, ...once), /other readers.*30 unsent changes/);
+    assert.deepEqual(await filesInPool(bench, "dora/old/"), ["dora/old/other"]);
+  }));
+
+Deno.test("a refilled subfolder accepts uploads once its old files are gone", () =>
+  withComputer(async (bench) => {
+    const { root, dora: person, office, office: { order } } = bench;
+    let failsDownload = true;
+    const fetch = (request) =>
+      failsDownload && request.method === "GET" && request.url.includes("out/v2")
+        ? new Response(null, { status: 500 })
+        : office.app.fetch(request);
+    for (const name of ["kept", "out/v1"]) await order(`PUT /api/files/dora/work/${name}`, name);
+    await shareWithCarl(bench, "dora/work/out/");
+    await withCommandLine({ app: { fetch }, person }, async (computer) => {
+      const once = ["sync", "--once", root, "dora/work"];
+      await computer.run(...once);
+      await order("DELETE /api/files/dora/work/out/v1");
+      await order("PUT /api/files/dora/work/out/v2", "2".repeat(300_000));
+      await order("PUT /api/files/dora/work/out/v3", "3");
+      await failureOf(computer, ...once);
+      failsDownload = false;
+      change(root, "out/note", "public");
+      await computer.run(...once);
+      assert.ok((await filesInPool(bench, "dora/")).includes("dora/work/out/note"));
+    });
+  }));
+
+Deno.test("a deselected folder becomes a conflict copy if it gets files after its replacement", () =>
+  withComputer(async (bench) => {
+    const { run, root, office: { order } } = bench;
+    const once = ["sync", "--once", root, "dora/work"];
+    for (const name of ["kept", "trip/a"]) await order(`PUT /api/files/dora/work/${name}`, name);
+    await run(...once);
+    await run(...once, "--deselect=dora/work/trip");
+    await order("DELETE /api/files/dora/work/trip/a");
+    await order("PUT /api/files/dora/work/trip/other", "other");
+    await shareWithCarl(bench, "dora/work/trip/");
+    await run(...once);
+    change(root, "trip/diary", "secret");
+    change(root, "unrelated", "public");
+    await run(...once);
+    // The old file has no trash under its conflict name, so sync asks about it.
+    const failure = await failureOf(bench, ...once, "--select=dora/work/trip");
+    assert.match(failure, /synced content of 1 file.*conflict/);
+    assert.deepEqual(await filesInPool(bench, "dora/work/trip/"), ["dora/work/trip/other"]);
+    assert.ok(Object.keys(filesIn(root)).some((name) => /conflict.*diary/.test(name)));
+  }));
 
 Deno.test("the pause after an undo holds even if the shared folder looks replaced", () =>
   withComputer(async (bench) => {
