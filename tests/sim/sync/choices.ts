@@ -35,7 +35,17 @@ export async function selectPartOfShare(office: Office, computer: Computer): Pro
   ledger.count("part of share");
   computer.onEvent = undefined;
   await computer.sync("--once", `--free=${poolFolder}`);
-  // Otherwise a power failure could bring the freed files back.
+  await selectUntilCrash(computer, folder);
+  await computer.sync("--once");
+  if (present().length === 0) await computer.sync("--once", `--select=${poolFolder}${folder}`);
+  ledger.check("choice", `${present()}` === `${wanted}`, `${folder} gives [${present()}]`);
+  await selectEverything(office);
+}
+
+/** Selects a folder in a pass that is killed or loses power at a random point. */
+export async function selectUntilCrash(computer: Computer, folder: string): Promise<void> {
+  const { prng } = computer.ledger.world;
+  // Otherwise a power failure could bring freed files back.
   computer.machine.disk.flushAll();
   let eventsLeft = prng.int(120);
   computer.onEvent = () => {
@@ -43,10 +53,6 @@ export async function selectPartOfShare(office: Office, computer: Computer): Pro
   };
   await computer.syncUntilExit(`--select=${poolFolder}${folder}`);
   computer.onEvent = undefined;
-  await computer.sync("--once");
-  if (present().length === 0) await computer.sync("--once", `--select=${poolFolder}${folder}`);
-  ledger.check("choice", `${present()}` === `${wanted}`, `${folder} gives [${present()}]`);
-  await selectEverything(office);
 }
 
 /** Leaves space for one large file at most. */

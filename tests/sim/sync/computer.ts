@@ -96,7 +96,7 @@ export class Computer {
       ledger.trace(`${name} ${text.trimEnd()}`);
       const taken = takenName.exec(text)?.[1];
       if (taken !== undefined) this.takenNames.add(taken);
-      this.awaitsAnswer ||= syncsAll && text.includes("upload them with --reset");
+      this.awaitsAnswer ||= syncsAll && /upload them (again )?with --reset/.test(text);
       const isFailure = /trying again|internal error|is damaged/.test(text);
       const isOutage = text.includes("Cannot reach") ||
         ledger.world.now < ledger.outageUntil && outageError.test(text);

@@ -2,13 +2,46 @@
 
 import { isFolder, parentFolder } from "../../../shared/sync/sides.ts";
 import { selectEverything } from "./choices.ts";
+import { playPurge, playSuspension } from "./deletion_episodes.ts";
+import { discardedBy, expectDeleted } from "./deletions.ts";
 import { poolFolder } from "./ledger.ts";
 import { type Office, settle } from "./office.ts";
 import { loseBlocks, skipDays } from "./pool_faults.ts";
+import { playReplacedFolder, playReplacedShare } from "./replacement_episodes.ts";
 import { act, allActs, ignoreFile, nestedPattern, recording } from "./user.ts";
 
+interface Episode {
+  play(office: Office): Promise<void>;
+  /** How likely it is in a run that is not harsh. */
+  readonly probability: number;
+}
+
+/** The episodes in the order of a run. The last one removes most files. */
+const episodes: Readonly<Record<string, Episode>> = {
+  "late-pattern": { play: playLatePattern, probability: 0.3 },
+  "purge": { play: playPurge, probability: 0.5 },
+  "suspension": { play: playSuspension, probability: 0.25 },
+  "absence": { play: playAbsence, probability: 0.3 },
+  "replaced-folder": { play: playReplacedFolder, probability: 0.3 },
+  "lost-blocks": { play: playLostBlocks, probability: 0.2 },
+  "replaced-share": { play: playReplacedShare, probability: 0.2 },
+};
+
+/** Plays the episodes with these names, or else a random selection. */
+export async function playEpisodes(office: Office, names?: readonly string[]): Promise<void> {
+  const { isHarsh, world: { prng } } = office.ledger;
+  const known = Object.keys(episodes);
+  const unknown = names?.find((name) => !known.includes(name));
+  if (unknown !== undefined) throw new Error(`Cannot play ${unknown}: expected one of ${known}`);
+  for (const [name, { play, probability }] of Object.entries(episodes)) {
+    if (!(names?.includes(name) ?? (isHarsh || prng.chance(probability)))) continue;
+    office.ledger.trace(`EPISODE ${name}`);
+    await play(office);
+  }
+}
+
 /** The computers are off for months, with unsent edits, while the colleague keeps working. */
-export async function playAbsence(office: Office): Promise<void> {
+async function playAbsence(office: Office): Promise<void> {
   const { ledger, ledger: { world: { prng } }, computers, colleague } = office;
   ledger.count("long absence");
   for (const { place } of computers) {
@@ -25,12 +58,8 @@ export async function playAbsence(office: Office): Promise<void> {
 
 /** Changes the pool, syncs months later, and checks that no discarded text has come back. */
 export async function returnAfterMonths(office: Office, change: () => Promise<void>) {
-  const { ledger, ledger: { world: { prng } }, computers, colleague } = office;
-  const readTexts = async () =>
-    new Set((await colleague.contents()).values().filter((text) => /^(public|secret)/.test(text)));
-  const before = await readTexts();
-  await change();
-  const discarded = before.difference(await readTexts());
+  const { ledger: { world: { prng } }, computers } = office;
+  const discarded = await discardedBy(office, change);
   await skipDays(office, 45 + prng.int(400));
   for (const computer of computers) {
     // A busy pool has trimmed its change log by now.
@@ -41,12 +70,11 @@ export async function returnAfterMonths(office: Office, change: () => Promise<vo
     await computer.sync("--once");
     computer.onEvent = undefined;
   }
-  const after = await readTexts();
-  for (const text of discarded) ledger.check("deletion", !after.has(text), `${text} has come back`);
+  await expectDeleted(office, discarded);
 }
 
 /** Some or all nodes lose a synced file's blocks. A user frees its folder, and renames it. */
-export async function playLostBlocks(office: Office): Promise<void> {
+async function playLostBlocks(office: Office): Promise<void> {
   const { ledger, ledger: { world: { prng } }, pool, computers, colleague } = office;
   const anchor = (await colleague.contents()).keys().find((name) => name.endsWith("anchor-2"));
   const folder = `${parentFolder(anchor)}damaged/`;
@@ -68,7 +96,7 @@ export async function playLostBlocks(office: Office): Promise<void> {
 }
 
 /** A user excludes a new file during a pass, at the latest after its upload has been planned. */
-export async function playLatePattern(office: Office): Promise<void> {
+async function playLatePattern(office: Office): Promise<void> {
   const { ledger, ledger: { world: { prng } }, computers } = office;
   const computer = prng.pick(computers);
   const user = recording(ledger, computer.place);

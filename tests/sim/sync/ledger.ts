@@ -18,6 +18,8 @@ export const allFaults = [
   "power failure",
   "expired cursor",
   "node failure",
+  "suspension",
+  "purge",
 ] as const;
 export type Fault = typeof allFaults[number];
 /** office.ts describes them. */

@@ -1,6 +1,7 @@
 // `deno task sim:sync [--seed N] [--runs N | --seconds N] [--mutant M] [--scenario S] [--trace]`
 // Without --seed, it starts at a random one. `--trace` prints every operation and fault.
 // `--harsh` enables every kind of fault in each run. `--nodes` sets the size of the pool.
+// `--episodes A,B` plays exactly these of episodes.ts, after `--phases N` phases of random actions.
 // `--seconds` counts CPU time, so that a busy or suspended machine does not shorten a campaign.
 
 import process from "node:process";
@@ -20,12 +21,16 @@ const { values } = parseArgs({
     seconds: text,
     mutant: text,
     scenario: text,
+    phases: text,
+    episodes: text,
     harsh: { type: "boolean" },
     trace: { type: "boolean" },
   },
 });
-const nodes = values.nodes === undefined ? undefined : Number(values.nodes);
-const options = { ...values, nodes, print: values.trace ? console.log : undefined };
+const [nodes, phases] = [values.nodes, values.phases].map((one) => one ? Number(one) : undefined);
+const episodes = values.episodes?.split(",").filter(Boolean);
+const print = values.trace ? console.log : undefined;
+const options = { ...values, nodes, phases, episodes, print };
 const first = Number(values.seed ?? Math.floor(Math.random() * 2 ** 30));
 const runsMax = Number(values.runs ?? (values.seconds ? Infinity : values.seed ? 1 : 100));
 const secondsMax = Number(values.seconds ?? Infinity);

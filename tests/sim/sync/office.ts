@@ -3,7 +3,7 @@
 //
 //   convergence   all disks and the pool get the same files, and a further pass does nothing
 //   loss          every text that no user has discarded still exists
-//   deletion      what others deleted during a long absence stays deleted (episodes.ts)
+//   deletion      a deleted text returns only if a user agrees to that (deletions.ts)
 //   audience      the guest can never read a secret
 //   history       nor is there a secret in the trash or versions that the guest can read
 //   ignored       a file that was ignored when it was written never reaches the pool
@@ -113,7 +113,7 @@ export async function openOffice(
 
 /** Lets sync run without faults until all agree, stops it, and checks the invariants. */
 export async function settle(office: Office, writer?: Place): Promise<void> {
-  const { ledger, computers, colleague, guest } = office;
+  const { ledger, computers, colleague } = office;
   ledger.trace("SETTLING");
   await ledger.endFaults();
   await converge(office, writer);
@@ -123,14 +123,7 @@ export async function settle(office: Office, writer?: Place): Promise<void> {
     .filter(([name]) => isIgnored(name));
   const texts = new Set([...contents, ...local].map(([, text]) => text));
   for (const text of ledger.wanted) ledger.check("loss", texts.has(text), `${text} is gone`);
-  for (const { name, cid } of await guest.history()) {
-    const text = await office.readContent(cid);
-    ledger.check(
-      "history",
-      !text.startsWith("secret"),
-      `${text} is readable in the past of ${name}`,
-    );
-  }
+  await checkHistory(office);
   const { attached } = await colleague.client.folders.info(poolFolder);
   const shares = attached.filter(({ text }) => text.includes("guest"))
     .map(({ folder }) => folder.slice(poolFolder.length));
@@ -144,6 +137,15 @@ export async function settle(office: Office, writer?: Place): Promise<void> {
       isIdle,
       `a further pass on ${computer.place.owner} reports ${text}`,
     );
+  }
+}
+
+/** Requires that no file, version or deleted file that the guest can read is a secret. */
+export async function checkHistory({ ledger, guest, readContent }: Office): Promise<void> {
+  for (const { name, cid } of await guest.history()) {
+    const text = await readContent(cid);
+    const details = `${text} is readable in the past of ${name}`;
+    ledger.check("history", !text.startsWith("secret"), details);
   }
 }
 

@@ -28,6 +28,30 @@ export function failNode(
   }).catch((error) => ledger.violate("error", `${node.name} does not restart: ${error}`));
 }
 
+/** Suspends a node that computers use for up to a minute, unless one is down already. */
+export function suspendBriefly(office: Office): void {
+  const { ledger, ledger: { world: { prng, root } }, pool } = office;
+  const node = prng.pick(pool.nodes.slice(1));
+  if (node === undefined || ledger.outageUntil === Infinity) return;
+  ledger.count("short suspension");
+  void root.sleep(prng.between(500, prng.chance(0.7) ? 15_000 : 60_000))
+    .then(suspendNode(office, node));
+}
+
+/** Freezes a node, whose connections stay open. @returns a function that resumes it */
+export function suspendNode({ ledger, pool }: Office, node: LocalNode): () => Promise<void> {
+  ledger.outageUntil = Infinity;
+  ledger.trace(`NODE ${node.name} is suspended`);
+  const suspension = node.machine.suspend();
+  return async () => {
+    ledger.trace(`NODE ${node.name} resumes`);
+    suspension[Symbol.dispose]();
+    await pool.formed()
+      .catch((error) => ledger.violate("error", `${node.name} does not rejoin: ${error}`));
+    ledger.outageUntil = ledger.world.now + patienceMs;
+  };
+}
+
 /** Lets days pass, in which the trash expires and the computers' nodes restart. */
 export async function skipDays({ ledger, ledger: { world }, pool }: Office, days: number) {
   ledger.trace(`${days} DAYS pass`);

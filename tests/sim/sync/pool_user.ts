@@ -116,6 +116,24 @@ export class PoolUser {
     }
   }
 
+  /** Empties a folder's trash. During an outage, some of it may remain. */
+  async purge(folder = ""): Promise<void> {
+    this.ledger.trace(`USER pool: purge ${poolFolder}${folder}`);
+    try {
+      await this.client.files.trash.empty(poolFolder + folder);
+    } catch (error) {
+      if (!hasCode(error, "conflict") && !this.#isOutage(error)) throw error;
+      this.ledger.trace(`USER pool is refused: ${error}`);
+    }
+  }
+
+  /** Grants or revokes a user's access to a folder. */
+  async share(folder: string, grant: { user: string; access: "read" | "none" }): Promise<void> {
+    const json = { folder: poolFolder + folder, ...grant };
+    this.ledger.trace(`USER pool: share ${JSON.stringify(json)}`);
+    await this.client.request("PUT", "/api/rights", { json });
+  }
+
   #isOutage(error: unknown): boolean {
     return this.ledger.world.now < this.ledger.outageUntil && error.retriable === true;
   }

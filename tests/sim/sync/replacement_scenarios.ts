@@ -100,7 +100,6 @@ async function replace({ office, ledger, colleague }: Scene, folder: string): Pr
   await colleague(({ write }) => write(`${folder}f`, ledger.newText("public")));
 }
 
-async function share({ office }: Scene, folder: string, access: string): Promise<void> {
-  const json = { folder: `home/${folder}`, user: "guest", access };
-  await office.colleague.client.request("PUT", "/api/rights", { json });
+function share({ office }: Scene, folder: string, access: "read" | "none"): Promise<void> {
+  return office.colleague.share(folder, { user: "guest", access });
 }

@@ -14,14 +14,18 @@ import { differenceOf, type Office, openOffice, settle } from "./office.ts";
 import { playScenario } from "./scenarios.ts";
 import { act, allActs, chainActs, mirrored, type Place, renameActs } from "./user.ts";
 import { chooseRandomly, selectEverything, selectPartOfShare, shrinkDisk } from "./choices.ts";
-import { playAbsence, playLatePattern, playLostBlocks } from "./episodes.ts";
-import { failNode } from "./pool_faults.ts";
+import { playEpisodes } from "./episodes.ts";
+import { failNode, suspendBriefly } from "./pool_faults.ts";
 
 interface Options {
   /** The name of a bug to inject. */
   readonly mutant?: string | undefined;
   /** The name of a scenario to play instead of random actions. */
   readonly scenario?: string | undefined;
+  /** How many phases of random actions precede the episodes. The default is two. */
+  readonly phases?: number | undefined;
+  /** The names of the episodes to play, instead of a random selection. */
+  readonly episodes?: readonly string[] | undefined;
   /** Makes all users act, under every kind of fault. */
   readonly harsh?: boolean | undefined;
   /** By default, three in random runs and failover scenarios, otherwise one. */
@@ -55,7 +59,7 @@ const actsOfOneUser = {
 
 /** Runs one seed. Runs must not overlap. */
 export async function simulateSync(seed: number, options: Options = {}): Promise<Outcome> {
-  const { mutant, scenario, print, harsh = false } = options;
+  const { mutant, scenario, phases, episodes, print, harsh = false } = options;
   const verbs = mutant
     ? [await syncMutant(mutant)]
     : scenario?.startsWith("batches-")
@@ -63,15 +67,19 @@ export async function simulateSync(seed: number, options: Options = {}): Promise
     : [syncVerb, syncVerb, syncVerb, await syncInSmallBatches()];
   const { nodes = !scenario || scenario.startsWith("failover-") ? 3 : 1 } = options;
   const command = `deno task sim:sync --seed ${seed} --nodes ${nodes} --trace` +
-    (harsh ? " --harsh" : "") +
+    (harsh ? " --harsh" : "") + (phases === undefined ? "" : ` --phases ${phases}`) +
+    (episodes ? ` --episodes=${episodes}` : "") +
     (mutant ? ` --mutant ${mutant}` : "") + (scenario ? ` --scenario ${scenario}` : "");
   return await simulate(seed, async (world) => {
     const ledger = new Ledger(world, print);
     ledger.isHarsh = harsh;
-    const isAboutIds = !scenario && seed % 3 === 0;
+    const isAboutIds = !scenario && phases === undefined && seed % 3 === 0;
     const length = scenario || isAboutIds ? 1 : world.prng.chance(0.3) ? 3 : 2;
     const chosen = Array.from({ length }, () => world.prng.pick(verbs) as Verb);
-    const playRandomly = isAboutIds ? playIdentities : playPhases;
+    const playRandomly = isAboutIds ? playIdentities : async (office: Office) => {
+      await playPhases(office, phases);
+      await playEpisodes(office, episodes);
+    };
     const lastSyncsAll = scenario?.startsWith("all-") ?? seed % 6 === 5;
     const hasBirthTimes = !isAboutIds || seed % 9 !== 0;
     const run = openOffice(ledger, chosen, { hasBirthTimes, lastSyncsAll, nodes })
@@ -84,13 +92,13 @@ export async function simulateSync(seed: number, options: Options = {}): Promise
   });
 }
 
-async function playPhases(office: Office): Promise<void> {
+async function playPhases(office: Office, count = 2): Promise<void> {
   const { ledger, ledger: { world: { prng } }, computers, colleague } = office;
   if (prng.chance(0.2)) {
     ledger.count("old nodes");
     for (const computer of computers) computer.hasOldNodes = true;
   }
-  for (let phase = 0; phase < 2; phase++) {
+  for (let phase = 0; phase < count; phase++) {
     const kind = ledger.isHarsh
       ? "all users"
       : prng.pick(["all users", "all users", "sole writer", "renames", "reused names"] as const) ??
@@ -124,9 +132,6 @@ async function playPhases(office: Office): Promise<void> {
     await settle(office);
   }
   for (const computer of computers) computer.onEvent = undefined;
-  if (ledger.isHarsh || prng.chance(0.3)) await playLatePattern(office);
-  if (ledger.isHarsh || prng.chance(0.3)) await playAbsence(office);
-  if (ledger.isHarsh || prng.chance(0.2)) await playLostBlocks(office);
 }
 
 async function play(office: Office, { writer, acts, faults, hasChoices }: Phase): Promise<void> {
@@ -147,6 +152,10 @@ async function play(office: Office, { writer, acts, faults, hasChoices }: Phase)
     if (ledger.fault("power failure", probability)) computer.cutPower();
     if (ledger.fault("expired cursor", probability)) computer.isCursorExpired = true;
     if (ledger.fault("node failure", probability)) failNode(office);
+    if (ledger.fault("suspension", probability / 2)) suspendBriefly(office);
+    if (ledger.fault("purge", probability)) {
+      colleagueIsDone = colleagueIsDone.then(() => colleague.purge());
+    }
   };
   ledger.faults = faults;
   const choosers = computers.filter(({ place }) => hasChoices && place.owner !== writer?.owner);

@@ -9,16 +9,25 @@ import { simulateSync } from "./run.ts";
 import { scenarios } from "./scenarios.ts";
 
 const seed = 1 + Number(Deno.env.get("SKYRING_SIM_SEED") ?? 0);
+/** The event that shows that each episode has done its work. */
+const episodeEvents = {
+  "late-pattern": "late pattern",
+  "purge": "lost response",
+  "suspension": "long suspension",
+  "absence": "long absence",
+  "replaced-folder": "replaced folder",
+  "lost-blocks": "lost blocks",
+  "replaced-share": "replaced share",
+};
+const nodeEvents = ["outage", "long suspension"];
 /** What random runs must reach. Only `sync --all` selects a part of a share. */
 const randomEvents = [
   ...allFaults,
   "full quota",
   "link check",
   "part of share",
-  "outage",
-  "long absence",
-  "lost blocks",
-  "late pattern",
+  ...nodeEvents,
+  ...Object.values(episodeEvents),
   "nested ignore file",
   "local ignore edit",
 ];
@@ -36,20 +45,23 @@ function outcomeOf(scenario: string): ReturnType<typeof simulateSync> {
 
 Deno.test("sync keeps its invariants in random runs, and one seed gives one trace", async () => {
   const missing = new Set(randomEvents);
-  const traces: number[] = [];
+  const runs = [];
   // Any change to the product changes what a seed does, so the number of seeds is not fixed.
-  while (missing.size > 0 && traces.length < randomRunsMax) {
-    const harsh = traces.length >= ordinaryRuns;
-    // Three nodes are much slower, so they are used only until one has failed.
-    const nodes = harsh && missing.has("outage") ? 3 : 1;
-    const { violation, trace, counts } = await simulateSync(seed + traces.length, { harsh, nodes });
+  while (missing.size > 0 && runs.length < randomRunsMax) {
+    const harsh = runs.length >= ordinaryRuns;
+    // Three nodes are much slower, so they get short runs, and only for the events that need them.
+    const nodes = harsh && nodeEvents.some((event) => missing.has(event)) ? 3 : 1;
+    const episodes = Object.keys(episodeEvents).filter((name) => missing.has(episodeEvents[name]));
+    const options = { harsh, nodes, episodes, phases: nodes > 1 ? 1 : undefined };
+    const { violation, trace, counts } = await simulateSync(seed + runs.length, options);
     assert.ifError(violation);
-    traces.push(trace);
+    runs.push({ trace, options });
     for (const event of Object.keys(counts)) missing.delete(event);
   }
   assert.deepEqual([...missing], [], "no run has reached these");
-  assert.equal(new Set(traces).size, traces.length);
-  assert.equal((await simulateSync(seed, { nodes: 1 })).trace, traces[0]);
+  assert.equal(new Set(runs.map(({ trace }) => trace)).size, runs.length);
+  // The first run is the longest, since it plays most episodes.
+  assert.equal((await simulateSync(seed + 1, runs[1].options)).trace, runs[1].trace);
 });
 
 Deno.test("a simulated user's copy of a torn file has the same bytes", () => {
