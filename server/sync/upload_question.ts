@@ -17,7 +17,7 @@ import { isOutcomeKnown, stampOf } from "./unconfirmed_uploads.ts";
 /** The error message for a local change that waits because `state.isUnapproved` is set. */
 export const unapprovedReason = "the pool's folder may now have other readers";
 
-const choices = [{ value: "upload", label: "Upload them" }];
+const choices = [{ value: "upload", label: "Upload anyway" }];
 
 /** Keeps a round from uploading the files that may have been uploaded before. */
 export function holdUnconfirmedUploads({ state }: Pass, { scope, here, held }: Listing): void {
@@ -76,7 +76,7 @@ export async function askAboutUploads(
   if (names.length === 0) return undefined;
   const text =
     `The upload of ${formatCount(names.length, "file")} to ${folder}/ was interrupted: ` +
-    `${someOf(names)}. Either they never arrived, or someone has deleted or moved them since`;
+    `${someOf(names)}. Either it never arrived, or someone has since deleted or moved its content`;
   const refusal = await askForConsent(pass, { text, names });
   if (refusal !== undefined) return refusal;
   for (const name of state.unconfirmed.splice(0)) database.markDirty(name);
@@ -92,7 +92,7 @@ async function askForConsent(
   const alternative = "To keep a file out of the pool, first move it out of the local folder.";
   const answer = await questions.ask(
     { kind: "upload", text: `${text}. ${alternative}`, names, choices },
-    async () => await questions.confirms(context, `${text}. Upload them?`) ? "upload" : undefined,
+    async () => await questions.confirms(context, `${text}. Upload anyway?`) ? "upload" : undefined,
   );
   if (answer !== undefined) return undefined;
   const advice = "To decide, use the dashboard, or run sync again at a terminal. In a script, " +

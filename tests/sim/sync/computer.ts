@@ -42,7 +42,7 @@ export class Computer {
   /** Imitates nodes of 0.8.0, which replay no renames and report no operation IDs. */
   hasOldNodes = false;
   /** The questions that the user confirms. No simulated pool is rolled back. */
-  agreesTo = /may be the last copies|(was interrupted|other readers).*Upload them\?/;
+  agreesTo = /may be the last copies|(was interrupted|other readers).*Upload anyway\?/;
   /** Whether a running `sync --all`, which asks only in the dashboard, waits for an answer. */
   awaitsAnswer = false;
   /** The total length of the responses that have started to arrive. */

@@ -60,7 +60,7 @@ export const gapScenarios: Scenarios = {
     expectFiles(computer, "c/", ["c/anchor-2", "c/unconfirmed"]);
     const { code, text } = await computer.sync("--once");
     ledger.check("state", code !== 0 && text.includes("was interrupted"), text);
-    computer.agreesTo = /Upload them\?/;
+    computer.agreesTo = /Upload anyway\?/;
   },
   async "deleted-long-after-lost-response"({ office, ledger, computer, user, colleague }) {
     user.write("c/new", ledger.newText("secret"));
@@ -104,7 +104,7 @@ export const gapScenarios: Scenarios = {
     await colleague(({ rename }) => rename(["c/new", "b/moved"]));
     computer.agreesTo = /may be the last copies/;
     const { code, text } = await computer.sync("--once");
-    ledger.check("state", code !== 0 && text.includes("deleted or moved them"), text);
+    ledger.check("state", code !== 0 && text.includes("deleted or moved its"), text);
     ledger.check("deletion", !(await office.colleague.contents()).has("c/new"), "c/new is back");
     user.remove("c/new");
   },
