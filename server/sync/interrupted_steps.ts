@@ -173,8 +173,7 @@ export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promi
   const common = state.common = new Map(stored);
   const log = readTransferLog(root);
   const loggedFor = ({ name, operation }: PlannedStep) =>
-    log.get(name)?.findLast((one) => one.operation === operation);
-  const loggedRounds = new Set([...log.values()].flat().map(({ operation }) => operation));
+    log.byName.get(name)?.findLast((one) => one.operation === operation);
   const uploads = await findUploads(pass, steps.filter((step) => !loggedFor(step)?.uploaded));
   const unrecognized: PlannedStep[] = [];
   for (const step of steps) {
@@ -191,7 +190,7 @@ export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promi
       ? placed && commonOf(placed, remote)
       : await sentVersion(pass, step, { candidate: found, uploaded });
     if (!result) {
-      const mayHaveStarted = loggedFor(step) || !loggedRounds.has(step.operation ?? "");
+      const mayHaveStarted = loggedFor(step) || !log.wholeRounds.has(step.operation ?? "");
       if (mayHaveStarted) unrecognized.push(step);
       continue;
     }

@@ -3,6 +3,7 @@
 //
 // The log is never flushed, and any line may be missing. A line about an upload is always true. A
 // line about a download is trusted only until the next boot, since a power failure can undo it.
+// Likewise, a missing line shows that an upload has not started only until the next boot.
 
 import { join } from "node:path";
 import * as v from "valibot";
@@ -62,7 +63,7 @@ export function openTransferLog(
   };
   return {
     start({ deed, name }) {
-      if (deed === "push") append(name, {});
+      if (deed === "push") append(name, { bootAt: estimateBootTime() });
     },
     add({ deed, name }) {
       const synced = state.common.get(name);
@@ -78,16 +79,26 @@ export function openTransferLog(
   };
 }
 
-/** Reads the lines that can be trusted, by name. */
-export function readTransferLog(root: string): Map<string, LoggedTransfer[]> {
+/** The part of a log that can be trusted. */
+interface LoggedTransfers {
+  readonly byName: ReadonlyMap<string, LoggedTransfer[]>;
+  /** The IDs of the rounds whose lines cannot have been lost in a power failure. */
+  readonly wholeRounds: ReadonlySet<string>;
+}
+
+/** Reads the log of a synced folder. */
+export function readTransferLog(root: string): LoggedTransfers {
   const path = join(root, logName);
   const lines = infoAt(path)?.isFile ? Deno.readTextFileSync(path).split("\n") : [];
   const currentBootAt = estimateBootTime() ?? Infinity;
+  const isFromThisBoot = ({ bootAt = 0 }: LoggedTransfer) =>
+    Math.abs(bootAt - currentBootAt) < bootSlackMs;
   const trusted = lines.flatMap((line) => parseJsonAs(lineShape, line) ?? [])
-    .filter(({ downloaded, bootAt = 0 }) =>
-      !downloaded || Math.abs(bootAt - currentBootAt) < bootSlackMs
-    );
-  return Map.groupBy(trusted, ({ name }) => name);
+    .filter((line) => !line.downloaded || isFromThisBoot(line));
+  return {
+    byName: Map.groupBy(trusted, ({ name }) => name),
+    wholeRounds: new Set(trusted.filter(isFromThisBoot).map(({ operation }) => operation)),
+  };
 }
 
 /** Deletes the log. Call it after its transfers have been committed to the sync state. */
