@@ -12,6 +12,9 @@ import type { NameOptions } from "../../engine/files/pool.ts";
 import { renameFingerprinter } from "../../engine/jobs/folders/rename_records.ts";
 import type { Services } from "../app/services.ts";
 
+/** Asking the other nodes for every write would cost each small upload a round trip. */
+const renamesAgeMsMax = 1_000;
+
 /**
  * Returns a function that throws if a file's folder may have been renamed since the cursor in the
  * request's header. Returns undefined if the request has no such header.
@@ -27,6 +30,11 @@ export function renameCondition(
     if (!may(caller, "write", name)) return () => {};
     // Rename records are in NFC, but an existing file may be named in another Unicode form.
     const composed = name.normalize("NFC");
+    // A node that was suspended or cut off may not have heard of a rename yet.
+    if (!await own.refreshIfOlder(renamesAgeMsMax)) {
+      const text = `Cannot change ${name}: some nodes are not responding`;
+      throw new SkyringError("no_quorum", text, { retriable: true });
+    }
     const fingerprint = await renameFingerprinter(own, composed);
     const checked = fingerprint();
     const query = { cursor, signal: request.signal };

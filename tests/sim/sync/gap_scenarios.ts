@@ -3,7 +3,7 @@
 import { expectFiles, selectEverything } from "./choices.ts";
 import type { Computer } from "./computer.ts";
 import { expectHeld, type Scenarios, swap } from "./scene.ts";
-import { failNode, skipDays } from "./pool_faults.ts";
+import { failNode, skipDays, suspendNode } from "./pool_faults.ts";
 import { returnAfterMonths } from "./episodes.ts";
 import { ignoreFile } from "./user.ts";
 
@@ -89,6 +89,22 @@ export const gapScenarios: Scenarios = {
     await expectHeld(scene, names);
     ledger.check("state", (await office.colleague.contents()).has("c/unsent"), "c/unsent waits");
   },
+  async "purged-after-power-failure"(scene) {
+    const { office, ledger, computer, user, colleague } = scene;
+    const names = ["c/one", "c/two"];
+    for (const name of names) user.write(name, ledger.newText("secret"));
+    await killWhileStalled(computer, /^response to (PUT|POST .api.uploads)/);
+    // Only the first line of the transfer log reaches the disk.
+    const path = `${computer.setup.root}/.skyring-sync-transfers`;
+    computer.machine.spawn().run(() =>
+      Deno.writeTextFileSync(path, Deno.readTextFileSync(path).trim().split("\n")[0])
+    );
+    computer.machine.disk.flushAll();
+    computer.cutPower();
+    await colleague(({ remove }) => names.forEach(remove));
+    await office.colleague.client.files.trash.empty("home/");
+    await expectHeld(scene, names);
+  },
   async "purged-and-replaced-after-lost-response"(scene) {
     const { office, ledger, computer, user, colleague } = scene;
     user.write("c/new", ledger.newText("secret"));
@@ -165,6 +181,15 @@ export const gapScenarios: Scenarios = {
     await computer.sync("--once");
     expectFiles(computer, "a/", ["a/new"]);
     await selectEverything(office);
+  },
+  async "failover-swap-during-suspension"({ office, ledger, user, colleague, syncWith }) {
+    user.write("b/new", ledger.newText("secret"));
+    await syncWith(/^(PUT|POST .api.uploads)/, async () => {
+      const resume = suspendNode(office, office.pool.node(1));
+      await colleague(swap);
+      await ledger.world.root.sleep(15_000);
+      await resume();
+    });
   },
   async "long-absence"({ office, ledger, user, colleague }) {
     user.write("b/new", ledger.newText("secret"));

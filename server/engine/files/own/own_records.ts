@@ -75,6 +75,7 @@ export class OwnRecords {
 
   readonly #ports: OwnPorts;
   readonly #pool: Pool;
+  #refreshedAt = -Infinity;
   #indexes = new Map<object, RecordIndex<Fields>>();
   #parsed = new RecentMap<
     string,
@@ -179,7 +180,18 @@ export class OwnRecords {
    * become visible later. Returns false if some may be missing.
    */
   async refresh(): Promise<boolean> {
-    return !(await this.files.entries({ prefix: ownFolder, limit: 0, fresh: true })).stale;
+    const startedAt = this.clock.wall();
+    const { stale } = await this.files.entries({ prefix: ownFolder, limit: 0, fresh: true });
+    if (!stale) this.#refreshedAt = startedAt;
+    return !stale;
+  }
+
+  /**
+   * Refreshes the records unless that was done within `ageMsMax`. It uses the wall clock, which
+   * also counts the time of a suspension. Returns false if some changes may be missing.
+   */
+  async refreshIfOlder(ageMsMax: number): Promise<boolean> {
+    return Math.abs(this.clock.wall() - this.#refreshedAt) <= ageMsMax || await this.refresh();
   }
 
   /**
