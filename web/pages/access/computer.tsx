@@ -134,7 +134,7 @@ function Question({ computer, question: { id, folder, text, choices, suspicious 
               {choices.map(({ value, label }) => (
                 <button
                   type="submit"
-                  class={value === "delete" || value === "upload" ? "btn btn-risk" : "btn"}
+                  class={["delete", "discard", "upload"].includes(value) ? "btn btn-risk" : "btn"}
                   name="choice"
                   value={value}
                 >
