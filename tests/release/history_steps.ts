@@ -31,15 +31,20 @@ export async function addPeople(url: string): Promise<People> {
  * @returns a time before the files were overwritten
  */
 export async function renameDuringHold({ admin, bob }: People): Promise<number> {
+  const names = [...fileNames, ..."abcdefghij"];
   const writeAll = async (letter: string) => {
-    for (const name of [...fileNames, ..."abcdefghij"]) {
+    for (const name of names) {
       await put(bob, { [`held/old/${name}`]: name.padEnd(120_000, letter) });
     }
   };
   await writeAll("x");
   const at = await moment();
   await writeAll("y");
-  await until("a hold", async () => (await admin("GET /api/holds")).text.includes("held/"));
+  // A hold can begin before the last write. Its figures would then still change after the rename.
+  await until("a hold with all files", async () => {
+    const { items } = (await admin("GET /api/holds")).json;
+    return items.some(({ folder, files }) => folder === "held/" && files === names.length);
+  });
   await move(bob, "held/old/", "held/new/");
   await grantCarl(admin, { folder: "held/old/", access: "read" });
   return at;
