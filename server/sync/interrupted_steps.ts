@@ -154,7 +154,8 @@ export async function recoverSteps(pass: Pass, { isNested = false } = {}): Promi
   // The save lane removes nothing, since a step may have failed after it read the change feed.
   if (!isNested) database.settings.deleteWhere(...within(prefixes.all));
   if (steps.length === 0) return;
-  // The plan may describe other files, so none counts as synced. Its uploads may have arrived.
+  // The saved plan may belong to another folder or disk, so none of its steps counts as finished.
+  // Its uploads may still have reached the pool, and been deleted there.
   if (state.isUnbound || state.isUnproven || state.isCopy) {
     return await noteUnconfirmedUploads(pass, steps);
   }

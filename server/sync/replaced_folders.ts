@@ -54,7 +54,8 @@ export async function doubtRefilledFolders(
   for (const name of new Set([...emptied, ...selected])) {
     if (!database.remote.hasWithin(name) || isRecognized(state, name)) continue;
     if (unsentFilesIn(database, name).length === 0) {
-      // Its old files can outlive this pass, for example if their deletion needs confirmation.
+      // Files that the pool has deleted stay on this disk while their deletion needs confirmation.
+      // Remember the folder, so that a later edit of one does not reach new readers.
       const isCovered = foldersAbove(name).some((above) => refilled.has(above));
       if (!isCovered && !isInAny(name, state.deselected)) refilled.add(name);
       continue;
@@ -111,7 +112,7 @@ export function hasPrivateFiles(database: StateDatabase): boolean {
   return hasFormerFiles(database, "") || unsentFilesIn(database, "").length > 0;
 }
 
-/** Whether a local folder still has synced files that the pool has since deleted or replaced. */
+/** Whether the state lists synced files in a folder that the pool has deleted or replaced. */
 function hasFormerFiles({ synced }: StateDatabase, folder: string): boolean {
   return synced.names(
     `name >= ? AND name < ? AND NOT ${conditions.isFolder} AND wasIgnored IS NOT ${freedValue}

@@ -280,7 +280,8 @@ async function runRound(
   const survey = { ...checked, ...holdUnsent(checked) };
   const wanted = planRound(survey, { isPaused: rounds.restores.isHolding || state.isUnapproved });
   const permitted = withoutForbidden(rounds, wanted);
-  // The pause after a restore holds the same changes, and would end if it saw none.
+  // After an undo, sync pauses uploads until the plan has no local changes. Removing them from the
+  // plan here would end that pause, and let the files of ransomware through.
   const plan = rounds.restores.isHolding ? permitted : withoutUnapproved(rounds, permitted);
   for (const name of plan.settled) noteSettled(name, { survey, common: state.common });
   const noteFlushError = flushErrorHandler(rounds);

@@ -129,13 +129,13 @@ export const settingsShape = v.object({
   vanished: list(v.string()),
   /** The files that are held because they may have been uploaded and then deleted. */
   unconfirmed: list(v.string()),
-  /** The inode, size and mtime of those files, by which they stay held after a local rename. */
+  /** The inode, size and mtime of each held upload, which identify it after a local rename. */
   unconfirmedStamps: list(v.string()),
   /** Whether all local changes wait for the user, since the pool folder may have been replaced. */
   isUnapproved: flag,
-  /** The subfolder that is the reason for `isUnapproved`. Absent for the whole synced folder. */
+  /** The subfolder that may have been replaced. Absent if that is the whole synced folder. */
   unapprovedFolder: text,
-  /** The changes that have waited since `isUnapproved` was set. */
+  /** The local names that were held back because the pool's folder may have been replaced. */
   unapprovedNames: list(v.string()),
   /**
    * The ID of the `sync` process that last scanned the whole local folder. Any other process must

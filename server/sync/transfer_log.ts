@@ -79,10 +79,13 @@ export function openTransferLog(
   };
 }
 
-/** The part of a log that can be trusted. */
+/** The logged transfers, without the downloads that a power failure may have undone. */
 interface LoggedTransfers {
   readonly byName: ReadonlyMap<string, LoggedTransfer[]>;
-  /** The IDs of the rounds whose lines cannot have been lost in a power failure. */
+  /**
+   * The IDs of the sync rounds that ran since the last boot. No power failure has truncated their
+   * log, so an upload that it does not mention has not started.
+   */
   readonly wholeRounds: ReadonlySet<string>;
 }
 

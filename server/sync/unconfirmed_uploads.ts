@@ -108,7 +108,10 @@ function pathsOf({ folder, state }: Recovery, step: InterruptedStep): Set<string
   return new Set(roots.flatMap((root) => names.map((name) => `${root}/${name}`)));
 }
 
-/** Falls back on this computer's clock if the node runs 0.8.0, or the folder is inaccessible. */
+/**
+ * Reads the pool's current time. If the node runs 0.8.0, or the folder is inaccessible, it returns
+ * this computer's time instead.
+ */
 async function readPoolTime({ context: { client }, folder }: Recovery): Promise<number> {
   const page = await client.files.changes(`${folder}/`).catch((error) => {
     if (!isRefusal(error) || isFailureOfPool(error)) throw error;

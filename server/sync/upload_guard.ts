@@ -63,7 +63,8 @@ function matchesPoolFolders({ state }: Pass, { name, here, isFolderRename }: Out
   if (state.isUnapproved || awaitsMissedRenames(state)) return false;
   const renaming = state.renames.flatMap(({ from, to }) => [from ?? [], to ?? []].flat());
   if (isInAny(name, [...renaming, ...undecidedFolders(state)])) return false;
-  // The save lane does not check the readers of a refilled folder, so new files in it must wait.
+  // Small saves overtake a running pass, without checking who can read a folder that was emptied
+  // and refilled in the pool. New files in such a folder must wait for that check.
   const isNew = !isFolder(name) && !state.database.remote.has(name);
   if (isNew && isInAny(name, state.refilledFolders)) return false;
   return isFolderRename || foldersAbove(name).every((above) => {

@@ -137,7 +137,7 @@ Deno.test("a purged upload with a lost response stays away after renames on both
     let isOffline = false;
     const fetch = async (request) => {
       const response = isOffline ? undefined : await office.app.fetch(request);
-      isOffline ||= request.method === "PUT" && request.url.includes("/work/hr/payslip");
+      isOffline ||= request.method === "PUT" && request.url.includes("hr/payslip");
       return isOffline ? new Response(null, { status: 500 }) : response;
     };
     await order("PUT /api/files/dora/work/kept", "kept");

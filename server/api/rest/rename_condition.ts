@@ -12,7 +12,10 @@ import type { NameOptions } from "../../engine/files/pool.ts";
 import { renameFingerprinter } from "../../engine/jobs/folders/rename_records.ts";
 import type { Services } from "../app/services.ts";
 
-/** Asking the other nodes for every write would cost each small upload a round trip. */
+/**
+ * How long a node relies on its last query to the other nodes about folder renames. A query for
+ * every write would cost each small upload a round trip.
+ */
 const renamesAgeMsMax = 1_000;
 
 /**
@@ -33,7 +36,7 @@ export function renameCondition(
     // A node that was suspended or cut off may not have heard of a rename yet.
     if (!await own.refreshIfOlder(renamesAgeMsMax)) {
       const text = `Cannot change ${name}: some nodes are not responding`;
-      throw new SkyringError("no_quorum", text, { retriable: true });
+      throw new SkyringError("no_quorum", text, { data: { name }, retriable: true });
     }
     const fingerprint = await renameFingerprinter(own, composed);
     const checked = fingerprint();
