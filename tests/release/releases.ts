@@ -56,10 +56,17 @@ export const fifthRelease: Release = {
   cli: "server/apps/cli/main.ts",
 };
 
-/** The release before this one, with which nodes must work in one pool. */
-export const lastRelease: Release = {
+/** The last release without revocation or paused access. */
+export const sixthRelease: Release = {
   commit: "393670b4a2e3abe1ce8e25e3da7440161d6c63f1",
   version: "0.8.0",
+  cli: "server/apps/cli/main.ts",
+};
+
+/** The release before this one, with which nodes must work in one pool. */
+export const lastRelease: Release = {
+  commit: "b363468c3eca7464790cfe4853d781c85055be65",
+  version: "0.9.0",
   cli: "server/apps/cli/main.ts",
 };
 
@@ -70,6 +77,7 @@ export const releases: readonly Release[] = [
   thirdRelease,
   fourthRelease,
   fifthRelease,
+  sixthRelease,
   lastRelease,
 ];
 

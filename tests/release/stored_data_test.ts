@@ -18,6 +18,7 @@ import {
   programOf,
   type Release,
   secondRelease,
+  sixthRelease,
   thirdRelease,
 } from "./releases.ts";
 import * as features from "./stored_features.ts";
@@ -48,6 +49,14 @@ const sinceSecond = {
 const sinceThird = { ...sinceSecond, ...features };
 const { dashboardSetting, ...sinceFifth } = since070;
 const { poolAddress, ...sinceSixth } = since080;
+const storedBySixth = {
+  dashboardSetting,
+  ...sinceSixth,
+  ...sinceThird,
+  restrictedKey,
+  ...sinceFifth,
+  poolAddress,
+};
 
 const formats = [
   [firstFormat, sinceFirst],
@@ -57,14 +66,8 @@ const formats = [
   [fourthRelease, { ...sinceThird, restrictedKey }],
   // Object lock prevents later changes of settings.
   [fifthRelease, { dashboardSetting, ...sinceThird, restrictedKey, ...sinceFifth }],
-  [lastRelease, {
-    dashboardSetting,
-    ...sinceSixth,
-    ...sinceThird,
-    restrictedKey,
-    ...sinceFifth,
-    poolAddress,
-  }],
+  [sixthRelease, storedBySixth],
+  [lastRelease, storedBySixth],
 ] as const;
 
 for (const [release, stored] of formats) {
