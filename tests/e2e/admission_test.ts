@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { quickestOf } from "../../server/platform/program/program.ts";
 import { protocolVersion } from "../../shared/base/version.ts";
 import { rawSocket } from "../http/socket.ts";
+import { runSkyring } from "./built_command.ts";
 import { get, put, store } from "./content.ts";
 import { checkout, type NodeChild } from "./node_child.ts";
 import { NodePool } from "./node_pool.ts";
@@ -85,17 +86,10 @@ async function strangers(pool: NodePool): Promise<void> {
 }
 
 async function invited(pool: NodePool): Promise<void> {
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: [
-      ...["run", "--quiet", "--no-check", "-A", join(checkout, "server/apps/cli/main.ts")],
-      ...["invite", "--quiet", "--node", pool.node(1).data],
-    ],
-    cwd: checkout,
-    env: { SKYRING_CWD: pool.folder },
-    stdin: "null",
-  }).output();
-  assert.equal(code, 0, new TextDecoder().decode(stderr));
-  const token = new TextDecoder().decode(stdout).match(/sky1[a-z0-9]+/)?.[0];
+  const args = ["invite", "--quiet", "--node", pool.node(1).data];
+  const { code, out, err } = await runSkyring(args, { home: pool.folder });
+  assert.equal(code, 0, err);
+  const token = out.match(/sky1[a-z0-9]+/)?.[0];
   assert.ok(token);
   const guest = pool.add({ name: "guest" });
   await guest.start([`--join=${token}`]);

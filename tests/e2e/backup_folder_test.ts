@@ -7,8 +7,8 @@ import { allowedPath } from "../../server/backup/scheduled/target_probe.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { inFolder } from "../temp_folder.ts";
+import { skyringCommand } from "./built_command.ts";
 import { freePort } from "./free_port.ts";
-import { checkout } from "./node_child.ts";
 import { until } from "./until.ts";
 
 Deno.test("a node backs up to its backup folder, but not into a backup or a data folder", () =>
@@ -20,12 +20,11 @@ Deno.test("a node backs up to its backup folder, but not into a backup or a data
       ...[`--data=${folder}/node`, `--backup-folder=${usb}`, `--token=${testToken}`, "--no-mdns"],
       ...[`--port=${port}`, `--p2p-port=${freePort()}`, `--group=backup-${port}`],
     ];
-    await using node = new Deno.Command(Deno.execPath(), {
-      args: ["run", "-q", "--no-check", "-A", "server/skyring_main.ts", "node", ...flags],
-      cwd: checkout,
-      env: { SKYRING_HOME: join(folder, "home") },
-      stdin: "null",
+    await using node = skyringCommand(["node", ...flags], {
+      home: join(folder, "home"),
+      cwd: folder,
       stdout: "null",
+      stderr: "inherit",
     }).spawn();
     try {
       await backUpAndRestore(`http://127.0.0.1:${port}`);

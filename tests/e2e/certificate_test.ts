@@ -7,8 +7,8 @@ import { ServedCertificate } from "../../server/api/http/served_certificate.ts";
 import { needing } from "../gate/needs.ts";
 import { unreadLog } from "../http/test_logs.ts";
 import { tempFolder } from "../temp_folder.ts";
+import { skyringCommand } from "./built_command.ts";
 import { freePort } from "./free_port.ts";
-import { checkout } from "./node_child.ts";
 import { until } from "./until.ts";
 
 const dayMs = 86_400_000;
@@ -81,14 +81,7 @@ Deno.test({
       temp.path,
     );
     const skyring = (...args: string[]) =>
-      new Deno.Command(Deno.execPath(), {
-        args: ["run", "--quiet", "--no-check", "-A", "server/skyring_main.ts", ...args],
-        cwd: checkout,
-        env: { SKYRING_HOME: temp.path, SKYRING_CWD: temp.path },
-        stdin: "null",
-        stdout: args[0] === "node" ? "null" : "piped",
-        stderr: "piped",
-      });
+      skyringCommand(args, { home: temp.path, stdout: args[0] === "node" ? "null" : "piped" });
     const flags =
       `--port=${freePort()} --p2p-port=0 --no-mdns --tls-cert=cert.pem --tls-key=key.pem`;
     const node = skyring("node", ...flags.split(" ")).spawn();

@@ -2,8 +2,9 @@
 // over a pool in memory. What five real nodes do with it is in the cluster test.
 
 import assert from "node:assert/strict";
+import { tempFolder } from "../temp_folder.ts";
+import { type CommandResult, runSkyring, skyringCommand } from "./built_command.ts";
 import { assertSameBytes } from "./content.ts";
-import { fileURLToPath } from "node:url";
 import { join } from "node:path";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { partName } from "../../server/transfer/local/local_name.ts";
@@ -16,21 +17,19 @@ import { until } from "./until.ts";
 import { createFixturePool, type FixturePool } from "../http/fixture_pool.ts";
 import { unreadLog } from "../http/test_logs.ts";
 
-const root = fileURLToPath(new URL("../..", import.meta.url));
-const flags = ["run", "--quiet", "--no-prompt", "--no-check", "--allow-net"];
-const rights = ["--allow-env=SKYRING_*", "--ignore-env", "--allow-read", "--allow-write"];
-
-interface Result {
-  readonly code: number;
-  readonly out: string;
-  readonly err: string;
-}
+const permissions = [
+  "--allow-net",
+  "--allow-env=SKYRING_*",
+  "--ignore-env",
+  "--allow-read",
+  "--allow-write",
+];
 
 interface Bench {
   readonly folder: string;
   readonly pool: FixturePool;
   readonly base: string;
-  cli(...args: string[]): Promise<Result>;
+  cli(...args: string[]): Promise<CommandResult>;
   /** Starts without waiting. */
   spawn(...args: string[]): Deno.ChildProcess;
 }
@@ -40,6 +39,7 @@ async function withServer(
   options: { change?: (pool: FixturePool) => Partial<Pool>; hasToken?: boolean } = {},
 ): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "skyring-cli-" });
+  await using home = await tempFolder();
   const pool = createFixturePool();
   const port = freePort();
   const { app } = createFixture(
@@ -59,22 +59,10 @@ async function withServer(
   const token: Record<string, string> = options.hasToken === false
     ? {}
     : { SKYRING_TOKEN: testToken };
-  const command = (args: string[]) =>
-    new Deno.Command(Deno.execPath(), {
-      args: [...flags, ...rights, "server/apps/cli/main.ts", ...args],
-      cwd: root,
-      env: { SKYRING_CWD: folder, SKYRING_NODE: base, ...token },
-      stdin: "null",
-      stdout: "piped",
-      stderr: "piped",
-    });
-  const cli = async (...args: string[]) => {
-    const { code, stdout, stderr } = await command(args).output();
-    const decoder = new TextDecoder();
-    return { code, out: decoder.decode(stdout), err: decoder.decode(stderr) };
-  };
+  const user = { home: home.path, cwd: folder, permissions, env: { SKYRING_NODE: base, ...token } };
+  const cli = (...args: string[]) => runSkyring(args, user);
   try {
-    await use({ folder, pool, base, cli, spawn: (...args) => command(args).spawn() });
+    await use({ folder, pool, base, cli, spawn: (...args) => skyringCommand(args, user).spawn() });
   } finally {
     await server.stop();
     await Deno.remove(folder, { recursive: true });

@@ -1,11 +1,8 @@
 // A cluster of real nodes as one child process, on ports of its own.
 
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { testToken } from "../http/token_fetch.ts";
+import { builtArguments } from "./built_command.ts";
 import { freeBasePort, gatewayPortOf } from "./free_port.ts";
-
-const root = fileURLToPath(new URL("../..", import.meta.url));
 
 /** A running cluster. */
 export interface ClusterChild {
@@ -38,13 +35,13 @@ export async function withRealCluster(
   const basePort = freeBasePort(nodes + more);
   const child = new Deno.Command(Deno.execPath(), {
     args: [
-      ...["run", "--quiet", "--no-check", "-A", "tests/e2e/real_cluster.ts"],
+      ...builtArguments("server/apps/cluster/main.ts"),
       ...[...portFlags(basePort), "--nodes", String(nodes)],
       ...["--group", `test-${basePort}`, "--no-mdns", "--capacity", "1GiB"],
       ...(token === null ? [] : [`--token=${token}`]),
     ],
-    cwd: root,
-    env: { SKYRING_TEST_DATA: join(folder, "data"), SKYRING_CWD: folder },
+    cwd: folder,
+    env: { SKYRING_HOME: folder },
     stdin: "null",
     stdout: "null",
     stderr: "null",

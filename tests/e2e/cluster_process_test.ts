@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { testTls } from "../http/test_certificate.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
 import { tempFolder } from "../temp_folder.ts";
+import { runSkyring } from "./built_command.ts";
 import { portFlags } from "./cluster_child.ts";
 import { freeBasePort } from "./free_port.ts";
 import { until } from "./until.ts";
@@ -347,24 +348,9 @@ Deno.test("cluster is managed and found by the command line client, over HTTPS, 
     ];
     await until("all processes", () => lines.every((line) => line.test(cluster.output())));
     const node = join(cluster.folder, `gateway/${cluster.basePort + 60}`);
-    const cli = async (...args: string[]) => {
-      const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-        args: [
-          "run",
-          "--quiet",
-          "--no-check",
-          "-A",
-          "server/apps/cli/main.ts",
-          ...args,
-          "--node",
-          node,
-        ],
-        cwd: root,
-        stdin: "null",
-      }).output();
-      const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
-      return { code, out: text(stdout), err: text(stderr) };
-    };
+    // Without a subcommand, `skyring cluster` starts a cluster. Only the client lists one.
+    const client = { home: temp.path, permissions: ["--allow-all"] };
+    const cli = (...args: string[]) => runSkyring([...args, "--node", node], client);
     let table = { code: 1, out: "", err: "" };
     await until("the list of nodes", async () => (table = await cli("cluster")).code === 0, {
       detail: () => table.err,

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { testToken } from "../http/token_fetch.ts";
 import { commandsOf } from "../manual/pages.ts";
+import { runSkyring } from "./built_command.ts";
 import { assertSameBytes, bytesOf, store } from "./content.ts";
 import { checkout, filePath, type NodeChild } from "./node_child.ts";
 import { until } from "./until.ts";
@@ -60,19 +61,12 @@ export async function skyring(
   node: NodeChild,
   ...words: readonly string[]
 ): Promise<{ readonly code: number; readonly text: string }> {
-  const { folder } = node.options;
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "--quiet", ...cliRights, "--no-check", "server/apps/cli/main.ts", ...words],
-    cwd: checkout,
-    env: {
-      SKYRING_CWD: folder,
-      SKYRING_HOME: folder,
-      SKYRING_NODE: node.url,
-      SKYRING_TOKEN: testToken,
-    },
-    stdin: "null",
-  }).output();
-  return { code, text: new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr) };
+  const { code, out, err } = await runSkyring(words, {
+    home: node.options.folder,
+    permissions: cliRights,
+    env: { SKYRING_NODE: node.url, SKYRING_TOKEN: testToken },
+  });
+  return { code, text: out + err };
 }
 
 /** Starts a node that must refuse. @returns what it said */

@@ -3,26 +3,16 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { namesIn } from "../../server/platform/disk/durable_file.ts";
+import { skyringCommand } from "./built_command.ts";
 import { freeBasePort, freePort } from "./free_port.ts";
-import { checkout } from "./node_child.ts";
 import { until } from "./until.ts";
 import { holderOf, lockFolder } from "../../server/platform/disk/folder_lock.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
 
 /** A user whose `http_proxy` leads nowhere. */
 function userIn(home: string) {
-  const env = {
-    SKYRING_HOME: home,
-    SKYRING_CWD: home,
-    http_proxy: `http://127.0.0.1:${freePort()}`,
-  };
-  const command = (args: readonly string[]) =>
-    new Deno.Command(Deno.execPath(), {
-      args: ["run", "--quiet", "-A", join(checkout, "server/skyring_main.ts"), ...args],
-      env,
-      stdout: "piped",
-      stderr: "piped",
-    });
+  const env = { http_proxy: `http://127.0.0.1:${freePort()}` };
+  const command = (args: readonly string[]) => skyringCommand(args, { home, env });
   const children: { child: Deno.ChildProcess; ended: Promise<number> }[] = [];
   let output = "";
   const start = (...args: string[]) => {

@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { needing } from "../gate/needs.ts";
 import { commandsOf, readPages } from "../manual/pages.ts";
+import { installSkyring } from "./built_command.ts";
 import { checkout } from "./node_child.ts";
 
 const pageMsMax = 120_000;
@@ -84,9 +85,7 @@ async function runPages(script: string, msMax: number): Promise<void> {
     for (const name of ["bin", "Documents", "Pictures"]) await Deno.mkdir(join(home, name));
     await Deno.writeTextFile(join(home, "Documents/notes.txt"), "notes");
     await Deno.writeTextFile(join(home, "Pictures/a.jpg"), "a lake");
-    const program = `exec '${Deno.execPath()}' run --quiet -A --no-check ` +
-      `'${checkout}/server/skyring_main.ts' "$@"`;
-    await Deno.writeTextFile(join(home, "bin/skyring"), `#!/bin/sh\n${program}\n`, { mode: 0o755 });
+    installSkyring(join(home, "bin"));
     const { denoDir } = JSON.parse(
       new TextDecoder().decode(
         (await new Deno.Command(Deno.execPath(), { args: ["info", "--json"] }).output()).stdout,

@@ -1,11 +1,12 @@
 // An edge node of a pool as a process, under the permissions of its task.
 
 import { testToken } from "../http/token_fetch.ts";
+import { builtArguments } from "./built_command.ts";
 import { freePort } from "./free_port.ts";
 import { checkout } from "./node_child.ts";
 import { until } from "./until.ts";
 
-/** Another program than the task of the checkout. */
+/** Another program than the package of this checkout. */
 export interface EdgeProgram {
   readonly deno: string;
   readonly args: readonly string[];
@@ -15,7 +16,10 @@ export interface EdgeProgram {
 export async function withEdge(
   pool: { readonly nodes: readonly { readonly url: string }[] },
   use: (url: string, pid: number) => Promise<void>,
-  { deno, args }: EdgeProgram = { deno: Deno.execPath(), args: ["task", "--quiet", "edge"] },
+  { deno, args }: EdgeProgram = {
+    deno: Deno.execPath(),
+    args: builtArguments("server/apps/edge/main.ts", ["--allow-net", "--allow-env"]),
+  },
 ): Promise<void> {
   const port = freePort();
   const child = new Deno.Command(deno, {

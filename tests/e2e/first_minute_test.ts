@@ -3,25 +3,18 @@
 // another.
 
 import assert from "node:assert/strict";
+import { runSkyring } from "./built_command.ts";
 import { assertSameBytes } from "./content.ts";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { withRealCluster } from "./cluster_child.ts";
 import { until } from "./until.ts";
 
-const root = fileURLToPath(new URL("../..", import.meta.url));
 const nodes = 5;
 
 async function cli(folder: string, args: string[]): Promise<string> {
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "--quiet", "--no-check", "-A", "server/apps/cli/main.ts", ...args],
-    cwd: root,
-    env: { SKYRING_CWD: folder },
-    stdin: "null",
-  }).output();
-  const err = new TextDecoder().decode(stderr);
+  const { code, out, err } = await runSkyring(args, { home: folder });
   assert.equal(code, 0, `${args.join(" ")}: ${err}`);
-  return new TextDecoder().decode(stdout);
+  return out;
 }
 
 /** The token that a node has, once it has started. */

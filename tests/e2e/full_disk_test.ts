@@ -8,10 +8,11 @@ import { ifExists } from "../../server/platform/disk/disk_errors.ts";
 import { freeBytes } from "../../server/platform/disk/disk_space.ts";
 import { needing } from "../gate/needs.ts";
 import { inFolder } from "../temp_folder.ts";
+import { skyringCommand } from "./built_command.ts";
 import { bytesOf, digestOfBody, digestOfSeed, put } from "./content.ts";
 import { command, makeImage, takeAll, whileMounted } from "./loop_disk.ts";
 import { freePort } from "./free_port.ts";
-import { checkout, type NodeChild } from "./node_child.ts";
+import { type NodeChild } from "./node_child.ts";
 import { NodePool } from "./node_pool.ts";
 import { until } from "./until.ts";
 
@@ -193,15 +194,8 @@ const assertExplained = (signal: Deno.Signal, code: number, message: RegExp) =>
       "--no-mdns",
       "--group=sigbus",
     ];
-    const main = `${checkout}/server/skyring_main.ts`;
-    await using launcher = new Deno.Command(Deno.execPath(), {
-      args: ["run", "-q", "--no-check", "-A", main, "node", ...flags],
-      cwd: folder,
-      env: { SKYRING_HOME: folder },
-      stdin: "null",
-      stdout: "null",
-      stderr: "piped",
-    }).spawn();
+    await using launcher = skyringCommand(["node", ...flags], { home: folder, stdout: "null" })
+      .spawn();
     const errors = new Response(launcher.stderr).text();
     await until("the node's start", () => existsSync(`${folder}/node/node.json`));
     const { pid } = JSON.parse(Deno.readTextFileSync(`${folder}/node/node.json`));

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { testToken } from "../http/token_fetch.ts";
+import { builtArguments } from "./built_command.ts";
 import { freePort } from "./free_port.ts";
-import { checkout } from "./node_child.ts";
 import type { NodePool } from "./node_pool.ts";
 import { until } from "./until.ts";
 
@@ -22,15 +22,18 @@ export async function withGateway(
   flags: readonly string[] = [],
 ): Promise<void> {
   const [port, linePort] = [freePort(), freePort()];
+  const permissions = [
+    ...["--allow-net", "--allow-env=SKYRING_*", "--ignore-env"],
+    ...["--allow-read", `--allow-write=${pool.folder}`],
+  ];
   const child = new Deno.Command(Deno.execPath(), {
     args: [
-      ...["run", "--quiet", "--no-check", "--no-prompt", "--allow-net", "--allow-env=SKYRING_*"],
-      ...["--ignore-env", "--allow-read", `--allow-write=${pool.folder}`],
-      ...["tests/e2e/real_gateway.ts", `--port=${port}`, `--line-port=${linePort}`],
+      ...builtArguments("server/apps/gateway/main.ts", permissions),
+      ...[`--port=${port}`, `--line-port=${linePort}`],
       ...[`--nodes=${pool.node(0).url}`, `--token=${testToken}`, ...flags],
     ],
-    cwd: checkout,
-    env: { SKYRING_TEST_DATA: pool.folder, SKYRING_CWD: pool.folder },
+    cwd: pool.folder,
+    env: { SKYRING_HOME: pool.folder },
     stdin: "null",
     stdout: "piped",
     stderr: "piped",

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { learnedPath, readLearned, saveLearned } from "../../server/command/learned_addresses.ts";
 import { readLogin, writeLogin } from "../../server/command/login_file.ts";
 import { proveAddress } from "../../server/api/app/pool_addresses.ts";
@@ -11,17 +11,16 @@ import { addressProofHeader } from "../../shared/api/pool_addresses.ts";
 import { untilWhole } from "../lab/lab_pool.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { tempFolder } from "../temp_folder.ts";
+import { skyringCommand } from "./built_command.ts";
 import { freePort } from "./free_port.ts";
-import { checkout, NodeChild } from "./node_child.ts";
+import { NodeChild } from "./node_child.ts";
 import { until } from "./until.ts";
 
 async function skyring(home: string, args: readonly string[], input = "") {
-  const child = new Deno.Command(Deno.execPath(), {
-    args: ["run", "--quiet", "-A", join(checkout, "server/skyring_main.ts"), ...args],
-    env: { SKYRING_HOME: home, SKYRING_NODE: "", SKYRING_TOKEN: "" },
+  const child = skyringCommand(args, {
+    home,
+    cwd: dirname(home),
     stdin: input === "" ? "null" : "piped",
-    stdout: "piped",
-    stderr: "piped",
   }).spawn();
   if (input !== "") await new Blob([input]).stream().pipeTo(child.stdin);
   const { code, stdout, stderr } = await child.output();

@@ -2,7 +2,6 @@
 // told: what they print, and their exit codes.
 
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
 import type { NodeActions } from "../../server/engine/upkeep/admin/node_actions.ts";
 import { createHttpServer } from "../../server/api/http/server.ts";
 import type { Services } from "../../server/api/app/services.ts";
@@ -11,21 +10,21 @@ import { createFixture } from "../http/app_fixture.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { createFakeActions, healReport, job } from "../http/fake_actions.ts";
 import { unreadLog } from "../http/test_logs.ts";
+import { tempFolder } from "../temp_folder.ts";
+import { type CommandResult, runSkyring } from "./built_command.ts";
 import { freePort } from "./free_port.ts";
 import { healthOf } from "../../shared/upkeep/health/health.ts";
 import { type Changes, poolOf } from "../unit/shared/upkeep/health/sample_pool.ts";
 
-const root = fileURLToPath(new URL("../..", import.meta.url));
-const flags = ["run", "--quiet", "--no-prompt", "--no-check", "--allow-net"];
-const rights = ["--allow-env=SKYRING_*", "--ignore-env", "--allow-read", "--allow-write"];
+const permissions = [
+  "--allow-net",
+  "--allow-env=SKYRING_*",
+  "--ignore-env",
+  "--allow-read",
+  "--allow-write",
+];
 
-interface Result {
-  readonly code: number;
-  readonly out: string;
-  readonly err: string;
-}
-
-type Cli = (...args: string[]) => Promise<Result>;
+type Cli = (...args: string[]) => Promise<CommandResult>;
 
 async function withServer(
   use: (cli: Cli, orders: readonly string[]) => Promise<void>,
@@ -49,20 +48,9 @@ async function withServer(
     { host: "127.0.0.1", port, log: unreadLog },
   );
   await server.start();
-  const cli: Cli = async (...args) => {
-    const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-      args: [...flags, ...rights, "server/apps/cli/main.ts", ...args],
-      cwd: root,
-      env: {
-        SKYRING_CWD: root,
-        SKYRING_NODE: `http://127.0.0.1:${port}`,
-        SKYRING_TOKEN: testToken,
-      },
-      stdin: "null",
-    }).output();
-    const decoder = new TextDecoder();
-    return { code, out: decoder.decode(stdout), err: decoder.decode(stderr) };
-  };
+  await using home = await tempFolder();
+  const env = { SKYRING_NODE: `http://127.0.0.1:${port}`, SKYRING_TOKEN: testToken };
+  const cli: Cli = (...args) => runSkyring(args, { home: home.path, permissions, env });
   try {
     await use(cli, fake.orders);
   } finally {

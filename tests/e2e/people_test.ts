@@ -13,9 +13,9 @@ import { type Ask, asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { decodeTicket } from "../../shared/peer/ticket_text.ts";
 import { connectTab } from "../unit/server/engine/blocks/tabs/raw_tab.ts";
+import { skyringProgram } from "./built_command.ts";
 import { withEdge } from "./edge_child.ts";
 import { withGateway } from "./gateway_child.ts";
-import { checkout } from "./node_child.ts";
 import { NodePool } from "./node_pool.ts";
 import { makeSource, run, type S3Place } from "./s3_programs.ts";
 import { until } from "./until.ts";
@@ -56,8 +56,7 @@ async function teamOn(pool: NodePool, others: readonly string[]): Promise<Team> 
 
 function skyring(place: S3Place, ...args: string[]): Promise<string> {
   const own = [`SKYRING_HOME=${place.folder}`, `DENO_DIR=${denoFolder()}`];
-  const program = [Deno.execPath(), "run", "-qA", join(checkout, "server/skyring_main.ts")];
-  return run(place, "env", ...own, ...program, ...args);
+  return run(place, "env", ...own, ...skyringProgram(), ...args);
 }
 
 function denoFolder(): string {

@@ -11,7 +11,7 @@ import { testToken } from "../http/token_fetch.ts";
 import { inProcess, LocalPool } from "../pool/local_pool.ts";
 import { lastRelease, programOf } from "../release/releases.ts";
 import { tempFolder } from "../temp_folder.ts";
-import { checkout } from "./node_child.ts";
+import { skyringCommand } from "./built_command.ts";
 import { NodePool } from "./node_pool.ts";
 import { until } from "./until.ts";
 
@@ -31,20 +31,9 @@ async function syncThrough(url: string, check: () => Promise<unknown>): Promise<
   };
   const firstKey = await logIn("dora");
   const syncCommand = (...flags: string[]) =>
-    new Deno.Command(Deno.execPath(), {
-      args: [
-        "run",
-        "-qA",
-        join(checkout, "server/skyring_main.ts"),
-        "sync",
-        "--all",
-        join(temp.path, "Skyring"),
-        ...flags,
-      ],
-      env: { SKYRING_HOME: home, SKYRING_NODE: "", SKYRING_TOKEN: "" },
-      stdin: "null",
+    skyringCommand(["sync", "--all", join(temp.path, "Skyring"), ...flags], {
+      home,
       stdout: "null",
-      stderr: "piped",
     });
   const child = syncCommand().spawn();
   let log = "";

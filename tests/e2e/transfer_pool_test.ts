@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fetchWithToken as fetch, testToken, tokenLine } from "../http/token_fetch.ts";
+import { runSkyring } from "./built_command.ts";
 import {
   assertSameBytes,
   bytesOf,
@@ -200,20 +201,9 @@ async function digestOfFile(path: string): Promise<string> {
 }
 
 async function cli(pool: NodePool, args: readonly string[]): Promise<void> {
-  const { code, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: [
-      "run",
-      "--quiet",
-      "--no-check",
-      "-A",
-      join(checkout, "server/apps/cli/main.ts"),
-      ...args,
-    ],
-    cwd: checkout,
-    env: { SKYRING_CWD: pool.folder, SKYRING_TOKEN: testToken },
-    stdin: "null",
-  }).output();
-  assert.equal(code, 0, `${args.join(" ")}: ${new TextDecoder().decode(stderr)}`);
+  const env = { SKYRING_TOKEN: testToken };
+  const { code, err } = await runSkyring(args, { home: pool.folder, env });
+  assert.equal(code, 0, `${args.join(" ")}: ${err}`);
 }
 
 async function killHolder(pool: NodePool): Promise<void> {

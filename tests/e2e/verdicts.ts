@@ -6,8 +6,9 @@ import { type HealthReport, healthStatuses, isFault } from "../../shared/upkeep/
 import { testToken } from "../http/token_fetch.ts";
 import type { LocalNode } from "../pool/local_pool.ts";
 import { runVerb } from "../pool/local_verbs.ts";
+import { runSkyring } from "./built_command.ts";
 import { get, store } from "./content.ts";
-import { checkout, NodeChild } from "./node_child.ts";
+import { NodeChild } from "./node_child.ts";
 import { until } from "./until.ts";
 
 type AnyNode = NodeChild | LocalNode;
@@ -33,20 +34,11 @@ export async function cli(node: AnyNode, ...args: string[]) {
     });
     return { code, out: text, err: "" };
   }
-  const { folder } = node.options;
-  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["run", "--quiet", "--no-check", "-A", "server/apps/cli/main.ts", ...args],
-    cwd: checkout,
-    env: {
-      SKYRING_CWD: folder,
-      SKYRING_HOME: folder,
-      SKYRING_NODE: node.url,
-      SKYRING_TOKEN: testToken,
-    },
-    stdin: "null",
+  return await runSkyring(args, {
+    home: node.options.folder,
+    env: { SKYRING_NODE: node.url, SKYRING_TOKEN: testToken },
     signal: AbortSignal.timeout(120_000),
-  }).output();
-  return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
+  });
 }
 
 /** Waits until a node reports these problems and no others. */

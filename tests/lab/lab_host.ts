@@ -2,7 +2,8 @@
 // the command `skyring`.
 
 import { join } from "node:path";
-import { checkout, NodeChild } from "../e2e/node_child.ts";
+import { NodeChild } from "../e2e/node_child.ts";
+import { installSkyring } from "../e2e/built_command.ts";
 import { Machine, type Place } from "./machine.ts";
 
 const commandMsMax = 120_000;
@@ -39,9 +40,7 @@ export class LabHost extends Machine {
     Deno.writeTextFileSync(join(home, ".machine-id"), crypto.randomUUID().replaceAll("-", ""));
     // The lab has no DNS, so a name fails at once.
     Deno.writeTextFileSync(join(home, ".resolv.conf"), "nameserver 127.0.0.1\n");
-    const main = `'${Deno.execPath()}' run -qA --no-check '${checkout}/server/skyring_main.ts'`;
-    const script = `#!/bin/sh\nexec ${main} "$@"\n`;
-    Deno.writeTextFileSync(join(home, "bin", "skyring"), script, { mode: 0o755 });
+    installSkyring(join(home, "bin"));
     const cache = Deno.env.get("DENO_DIR") ?? `${Deno.env.get("HOME")}/.cache/deno`;
     const enter = [
       `hostname '${place.name}'`,
