@@ -93,6 +93,9 @@ export const statusAnswer = answer(
     group: text,
     startedAt: time,
     bootId: text,
+    catalogDigest: v.exactOptional(
+      v.pipe(text, v.description("Equal on nodes whose catalogs have the same entries")),
+    ),
     writable: v.boolean(),
     undecided: v.object({ share: v.number(), waitsFor: texts }),
     roster: v.object({

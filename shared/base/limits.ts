@@ -199,6 +199,8 @@ export const requestMarkCharactersMax = 16;
 /** Tombstones and empty registers that a node tries to remove in one batch. */
 export const tombstonesAtOnceMax = 64;
 
+/** A handover without progress for this long is stuck: even a busy node reads some slot in it. */
+export const handoverStuckMs = 60_000;
 /** Deadline of one register operation (CONSENSUS.md). */
 export const operationDeadlineMs = 5_000;
 /** Deadline of a change that a client waits for. It is longer, since owners may be moving. */

@@ -52,7 +52,7 @@ function reportOf(world: World, node: SimNode): HealthReport | undefined {
     self: { id: node.id, name: node.id },
     settled: true,
     refusal: refusalOf({ ...status, paused: false, fault: undefined }, {
-      reading: arriving,
+      voting: arriving > 0 ? { code: "handover", reason: "this node is reading" } : undefined,
       synced: true,
     }),
     roster,

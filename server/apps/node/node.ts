@@ -172,7 +172,7 @@ export async function startNode(
   });
   const running = { id, bootId, http: local, dashboard, invite, p2p, line, look, stop };
   const { features, scheduler, http: { certificate } } = network;
-  return { ...running, features, scheduler, certificate, exited: exit.promise };
+  return { ...running, view, features, scheduler, certificate, exited: exit.promise };
 }
 
 function withSavedSettings(given: NodeOptions): StartOptions {

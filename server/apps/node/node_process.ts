@@ -25,6 +25,7 @@ import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
 import { RecentLog } from "../../platform/work/recent_log.ts";
 import { diagnoseFailedOpen } from "../../platform/disk/failed_open.ts";
 import { exitAbruptly, stayDown, waitOutDrill } from "./downtime.ts";
+import type { NodeView } from "./node_view.ts";
 
 /**
  * An exit code, or a request to the process. "again": stop the node and start it once more.
@@ -35,6 +36,7 @@ export type NodeExit = number | "again" | "killed" | { readonly downtimeMs: numb
 /** A node that runs. */
 export interface RunningNode extends NodeFace {
   readonly bootId: string;
+  readonly view: Pick<NodeView, "ready" | "status" | "nodes">;
   readonly certificate?: ServedCertificate | undefined;
   /** Resolves once the node has ended by itself; with 0 if it left or was told to stop. */
   readonly exited: Promise<NodeExit>;

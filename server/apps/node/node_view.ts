@@ -22,8 +22,8 @@ import {
   writeRefusalOf,
 } from "../../../shared/upkeep/health/readiness.ts";
 import type { CommonParts } from "./engine_parts.ts";
-import type { ConsensusStatus } from "../../../shared/cluster/consensus/consensus_port.ts";
-import { handoverStuckMs } from "../../engine/cluster/consensus/handover_report.ts";
+import { VoteWait } from "../../../shared/upkeep/health/vote_wait.ts";
+import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import type { NodeEngines } from "./node_engines.ts";
 
 export interface NodeViewOptions extends CommonParts {
@@ -46,7 +46,7 @@ export interface NodeView {
   profile(): Profile;
   status(): StatusSnapshot;
   nodes(): readonly NodeSnapshot[];
-  /** Whether the node has joined, can write, and has read the registers of its slots. */
+  /** Whether the node has joined, can write, and can vote. */
   ready(): Ready;
   /** Why it is not ready; undefined when it is. */
   refusal(): Refusal | undefined;
@@ -64,7 +64,7 @@ export function createNodeView(options: NodeViewOptions): NodeView {
   const { seat, disk, engines, network: { host, netmap, consensus } } = options;
   const startedAt = options.now();
   const holder = createPhaseHolder(startedAt);
-  const arrival = createArrivalWatch();
+  const votingRefusal = followVoting(options);
   const traffic = createTrafficLog();
 
   const profile = (): Profile => {
@@ -102,9 +102,11 @@ export function createNodeView(options: NodeViewOptions): NodeView {
   };
 
   const refusal = ({ reads = true } = {}): Refusal | undefined => {
-    const status = consensus.status();
-    const reading = arrival.waits(status, options.now()) || !reads ? 0 : status.arriving;
-    return refusalOf(ownFacts(), { reading, synced: engines.sync.synced });
+    const voting = votingRefusal();
+    return refusalOf(ownFacts(), {
+      voting: reads ? voting : undefined,
+      synced: engines.sync.synced,
+    });
   };
 
   const writable = (): Ready => asReady(writeRefusalOf(ownFacts()));
@@ -143,24 +145,25 @@ function asReady(refusal: Refusal | undefined): Ready {
   return refusal === undefined ? { ready: true } : { ready: false, reason: refusal.reason };
 }
 
-/** How long a handover that needs offline nodes delays readiness without making progress. */
-const offlineVotersMs = 10_000;
-
-/**
- * Detects a handover that cannot finish, so that the node serves all other names meanwhile. One
- * that is only slow delays readiness until health reports it as stuck, because the pool cannot
- * tolerate a failure yet.
- */
-function createArrivalWatch(): { waits(status: ConsensusStatus, now: number): boolean } {
-  let last = -1;
-  let changedAt = 0;
-  return {
-    waits({ arriving, awaited }, now) {
-      if (arriving !== last) changedAt = now;
-      last = arriving;
-      const limitMs = awaited.size > 0 ? offlineVotersMs : handoverStuckMs;
-      return arriving > 0 && now - changedAt >= limitMs;
-    },
+/** @returns a function that says why the node cannot vote yet, unless waiting would not help */
+function followVoting({ disk, network }: NodeViewOptions): () => Refusal | undefined {
+  const { self, netmap, consensus } = network;
+  const wait = new VoteWait();
+  const countServedSlots = (): number => {
+    let count = 0;
+    for (let slot = 0; slot < slotCount; slot++) if (consensus.answers(asSlot(slot))) count++;
+    return count;
+  };
+  return () => {
+    const { roster, arriving, awaited } = consensus.status();
+    return wait.refusal({
+      self,
+      council: roster?.council ?? [],
+      livingMembers: netmap.alive().length,
+      arriving,
+      needsOfflineNodes: awaited.size > 0,
+      countServedSlots,
+    }, disk.awake.now());
   };
 }
 
@@ -221,11 +224,20 @@ function statusOf(
       council: agreed.roster?.council ?? [],
       features: agreed.roster?.features?.map(({ name }) => name) ?? [],
     },
+    catalogDigest: digestOf(options.engines.catalog),
     writable: parts.writable.ready,
     undecided: { share, waitsFor: waitsFor.map(netmap.nameOf) },
     rates: { bytesIn: taken.at(-1) ?? 0, bytesOut: given.at(-1) ?? 0 },
     workers: options.workers.snapshot(),
   };
+}
+
+/**
+ * Hashes the catalog's fingerprint. Every user may read the status, and the difference between two
+ * plain fingerprints would confirm a guess at the name of another user's file.
+ */
+function digestOf(catalog: NodeEngines["catalog"]): string {
+  return toHex(sha256Text(toHex(catalog.fingerprint({ depth: 0, index: 0 }).sum)));
 }
 
 /** Members in ring order with their neighbours, and runs of slots with the same owners. */

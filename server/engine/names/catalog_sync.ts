@@ -5,6 +5,7 @@
 //   local change -> news, by notice or gossip -> others: merge
 //   worker       -> compare with one peer -> fetch, copy pages, or tell the peer what it lacks
 
+import { backoffMs } from "../../../shared/base/backoff.ts";
 import { counted } from "../../../shared/base/words.ts";
 import type { Lineage, NodeId } from "../../../shared/base/ids.ts";
 import {
@@ -70,6 +71,8 @@ export interface CatalogSyncOptions extends CatalogComparisonOptions {
 }
 
 const everyMs = 5_000;
+/** A node is not ready before its first comparison, so it repeats that one sooner. */
+const firstComparison = { firstMs: 50, maxMs: everyMs };
 /**
  * How many key ranges of the catalog's hash tree each sync step checks against the database. At
  * this rate, the check ends about 5 minutes after startup, and an idle disk can then spin down.
@@ -109,6 +112,9 @@ export class CatalogSync {
   #copied: Lineage | undefined;
   #renewal: Renewal | undefined;
   #wake: () => void = () => undefined;
+  /** How often the first comparison was repeated since a peer or a roster arrived. */
+  #earlyRetries = 0;
+  #earlyTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(options: CatalogSyncOptions) {
     const { catalog, channel } = options;
@@ -129,9 +135,21 @@ export class CatalogSync {
     channel.handle((from, bytes) => this.#answer(from, bytes));
     // Catalog.failures counts a failed merge, and a comparison brings its entries.
     gossip.handle((bytes) => void this.#hearNews(bytes).catch(() => undefined));
-    // A node that missed a change seems idle, so it must not compare less often.
-    const step = async (signal: AbortSignal) => ({ ...await this.#step(signal), restMs: everyMs });
+    const step = async (signal: AbortSignal): Promise<StepReport> => {
+      try {
+        // A node that missed a change seems idle, so it must not compare less often.
+        return { ...await this.#step(signal), restMs: everyMs };
+      } finally {
+        if (!this.isCompared && !signal.aborted) this.#retryEarly();
+      }
+    };
     this.#wake = workers.start({ name: "catalog sync", everyMs, step }).wake;
+  }
+
+  #retryEarly(): void {
+    clearTimeout(this.#earlyTimer);
+    const delayMs = backoffMs(this.#earlyRetries++, firstComparison);
+    if (delayMs < everyMs) this.#earlyTimer = setTimeout(this.#wake, delayMs);
   }
 
   /**
@@ -198,6 +216,7 @@ export class CatalogSync {
   /** Compares soon, since peers came or the lineage changed. */
   wake(): void {
     this.#equalAt.clear();
+    this.#earlyRetries = 0;
     this.#wake();
   }
 
@@ -208,13 +227,17 @@ export class CatalogSync {
   async follow(roster: Pick<Roster, "lineage">): Promise<void> {
     const { database } = this.#options;
     const before = this.#copied;
-    if (before === roster.lineage) return;
+    if (before === roster.lineage) {
+      // A pool's first node needs a comparison as soon as it has other members.
+      if (!this.isCompared) this.wake();
+      return;
+    }
     this.#following = roster;
     if (before !== undefined && !this.#options.isOurs(before)) await this.#emptyCatalog();
     await database.write([putCatalogLineage(roster.lineage)]);
     this.#copied = roster.lineage;
     if (this.#following === roster) this.#following = undefined;
-    this.#wake();
+    this.wake();
   }
 
   async #emptyCatalog(): Promise<void> {
@@ -232,8 +255,9 @@ export class CatalogSync {
     this.#news.add(entries);
   }
 
-  /** Ends the timer: news leave at once from now on. The worker table ends the loop. */
+  /** Ends the timers: news leave at once from now on. The worker table ends the loop. */
   stop(): void {
+    clearTimeout(this.#earlyTimer);
     this.#news.stop();
   }
 

@@ -80,6 +80,8 @@ export interface StatusSnapshot extends NodeSnapshot {
     /** The features that the pool has enabled. Nodes of 0.5.0 omit this. */
     readonly features?: readonly string[];
   };
+  /** Equal on nodes whose catalogs have the same entries. Nodes of 0.9.0 omit this. */
+  readonly catalogDigest?: string;
   /** Whether a council majority and the deciders can be reached. */
   readonly writable: boolean;
   /**

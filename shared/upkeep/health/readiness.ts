@@ -1,7 +1,6 @@
 // Whether one node can serve, and why not. This is the part of its health that /ready and every
 // write ask for, so it costs nothing and names no other node: strangers may read it.
 
-import { counted } from "../../base/words.ts";
 import type { ProblemCode } from "./problem.ts";
 
 /** Why a node does not serve. The health report has a problem for it. */
@@ -39,23 +38,12 @@ export function writeRefusalOf(own: OwnFacts): Refusal | undefined {
   return own.fault;
 }
 
-/**
- * Why the node is not ready; undefined when it is. `reading` leaves out slots that wait for lost
- * deciders: all other names work, and no other node could do better.
- */
+/** Why the node is not ready; undefined when it is. `voting` comes from VoteWait. */
 export function refusalOf(
   own: OwnFacts,
-  { reading, synced }: { readonly reading: number; readonly synced: boolean },
+  { voting, synced }: { readonly voting: Refusal | undefined; readonly synced: boolean },
 ): Refusal | undefined {
-  const refusal = writeRefusalOf(own);
-  if (refusal !== undefined) return refusal;
-  if (reading > 0) {
-    return {
-      code: "handover",
-      reason: `this node is fetching the metadata of ${counted(reading, "ring slot")}`,
-    };
-  }
-  return synced
-    ? undefined
-    : { code: "starting", reason: "this node is fetching the list of files" };
+  const refusal = writeRefusalOf(own) ?? voting;
+  if (refusal !== undefined || synced) return refusal;
+  return { code: "starting", reason: "this node is fetching the list of files" };
 }

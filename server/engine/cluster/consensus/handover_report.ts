@@ -2,14 +2,12 @@
 // every node refuses changes of the waiting names at once (shared/cluster/consensus/awaited.ts).
 
 import { idEnding, type NodeId } from "../../../../shared/base/ids.ts";
+import { handoverStuckMs } from "../../../../shared/base/limits.ts";
 import type { ConsensusStatus } from "../../../../shared/cluster/consensus/consensus_port.ts";
 import {
   type NodeReport,
   reportedNodesMax,
 } from "../../../../shared/cluster/membership/node_report.ts";
-
-/** A busy node reads some slot in this time. */
-export const handoverStuckMs = 60_000;
 
 /** A source for the node's report. `now`: ms since the epoch; `awake`: of an AwakeClock. */
 export function handoverReport(

@@ -1,0 +1,60 @@
+// When a node reports that it is ready: as soon as it can vote, and no sooner.
+
+import assert from "node:assert/strict";
+import { ReaderThreads } from "../../server/platform/disk/reader_threads.ts";
+import { handoverStuckMs } from "../../shared/base/limits.ts";
+import { waitFor } from "../../shared/peer/wait.ts";
+import { until } from "../e2e/until.ts";
+import { Overrides } from "../sim/world/overrides.ts";
+import { simulatedTest } from "../sim/world/simulate.ts";
+import { detectionMs, reactionMs, within } from "./deadlines.ts";
+import { type LocalNode, LocalPool } from "./local_pool.ts";
+
+const untilReady = (nodes: readonly LocalNode[]) =>
+  until("readiness", () => nodes.every((node) => node.look().isReady), { everyMs: 1 });
+
+simulatedTest("new and restarted nodes are ready without waiting for a timer", async () => {
+  await using pool = new LocalPool(await Deno.makeTempDir(), []);
+  await untilReady([await pool.add()]);
+  await Promise.all([pool.add(), pool.add()]);
+  await within(reactionMs, untilReady(pool.nodes));
+  await pool.settled();
+  for (const nodes of [pool.nodes, pool.nodes.slice(0, 1)]) {
+    await Promise.all(nodes.map((node) => node.stop()));
+    await Promise.all(nodes.map((node) => node.start()));
+    await within(reactionMs, untilReady(pool.nodes));
+  }
+});
+
+simulatedTest("a new pool survives its first node from the moment that it is ready", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  await pool.node(0).json("/api/files/a", { method: "PUT", body: "before" });
+  const added = await Promise.all([pool.add(), pool.add()]);
+  await untilReady(added);
+  pool.node(0).kill();
+  await waitFor(detectionMs);
+  for (const node of added) {
+    assert.equal((await node.json("/api/status")).roster.council.length, 3);
+    await node.json("/api/files/a", { method: "PUT", body: node.name });
+  }
+});
+
+simulatedTest("a node whose voters are alive but stalled never reports ready", async () => {
+  await using pool = await LocalPool.start({ nodes: 2 });
+  using overrides = new Overrides();
+  const { promise: resumed, resolve: resume } = Promise.withResolvers<void>();
+  const { run } = ReaderThreads.prototype;
+  overrides.methods(ReaderThreads.prototype, {
+    async run(_, query) {
+      if (query.sql.includes("register_row")) await resumed;
+      return await run.call(this, query);
+    },
+  });
+  const added = await pool.add();
+  await waitFor(1.5 * handoverStuckMs);
+  const stalled = await added.fetch("/ready");
+  resume();
+  assert.equal(stalled.status, 503);
+  assert.match(await stalled.text(), /fetching the metadata/);
+  await pool.settled();
+});
