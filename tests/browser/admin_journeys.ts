@@ -93,7 +93,7 @@ export async function restorePurgedFolder(page: Page, pool: NodePool): Promise<v
   const node = pool.node(0);
   await pool.node(1).kill();
   await pool.node(1).start();
-  await pool.formed();
+  await pool.settled();
   for (const path of ["files/Photos/2025/beach.jpg", "trash"]) {
     const answer = await node.request(`/api/${path}`, { method: "DELETE" });
     assert.ok(answer.ok, await answer.text());
@@ -147,7 +147,7 @@ export async function addMachine(page: Page, pool: NodePool): Promise<void> {
   assert.equal(archive.status, 200);
   pool.add().spawn([`--join=${/--join (\S+)/.exec(steps)?.[1]}`]);
   await expectPage(page, "machine", /n2 has joined the pool/);
-  await pool.formed();
+  await pool.settled();
 }
 
 /** Saves a setting, restarts all three nodes while a client writes, and reads the log. */

@@ -341,7 +341,7 @@ async function grows(browser: Browser): Promise<void> {
       await seen(page, "#tab-added", /stored in the pool/);
       const peer = await peerOf(page);
       await pool.add().start();
-      await pool.formed();
+      await pool.settled();
       await seen(page, "#tab-rates", /connected\s*2 nodes of 2/);
       assert.equal(await peerOf(page), peer);
       await seen(page, "#tab-files", /mine\.bin.*(?<!\d)(\d+) of \1(?!\d)/s);
@@ -353,7 +353,7 @@ async function grows(browser: Browser): Promise<void> {
 async function outlives(browser: Browser, pool: NodePool, digest: string): Promise<void> {
   const fresh = pool.add();
   await fresh.start();
-  await pool.formed();
+  await pool.settled();
   await withPage(browser, {}, async ({ page }) => {
     const path = keptName.split("/").map(encodeURIComponent).join("/");
     await page.goto(`${fresh.url}/ui/tab?keep=${encodeURIComponent(keptName)}`);

@@ -18,7 +18,7 @@ Deno.test("node processes restart and reconnect when their clocks are set back",
       await until("both nodes to restart", () => {
         return pool.nodes.every((node) => /clock_set_back[^]*node_started/.test(node.output()));
       });
-      await pool.formed();
+      await pool.settled();
       const { answer } = await put(pool.node(1), "today", { body: "today" });
       assert.ok(Math.abs(answer.modifiedAt - Date.now()) < 60_000, JSON.stringify(answer));
       assert.equal((await get(pool.node(1), "early")).text, "next year");

@@ -137,7 +137,7 @@ Deno.test("the files of a single node come out, whatever breaks", (test) =>
       assert.match(await refusal(node), /is missing, but a node has used it before.*--new-pool/s);
       assert.throws(() => Deno.statSync(node.data), Deno.errors.NotFound);
       await type(node, commandsFor("A disk is not mounted")[0]);
-      await pool.formed();
+      await pool.settled();
       assert.match((await skyring(node, "backup", "backup")).text, /the pool is empty.*--restore/);
       assert.match(await type(node, [...backup, "--restore"]), /^restored 43 files, 1 deleted/m);
       assert.deepEqual(await shown(node), before);
@@ -166,7 +166,7 @@ Deno.test("a pool of three outlives the loss of all databases, and then of two m
     await Promise.all(pool.nodes.map((node) => node.stop()));
     pool.nodes.forEach(removeDatabase);
     for (const node of pool.nodes) await type(node, commandsFor("All databases are lost")[0]);
-    await pool.formed();
+    await pool.settled();
     for (const node of pool.nodes) await assertFilled(node);
     await heal();
     assertSameBytes(await (await desk.request("/api/files/coded")).bytes(), coded);

@@ -1,10 +1,9 @@
 // A pool of real node processes on loopback, in one temporary folder, all ended by its end.
 
 import { messageOf } from "../../shared/base/errors.ts";
-import { councilMax } from "../../shared/base/limits.ts";
+import { lookAt, type SettleOptions, untilSettled } from "../settled.ts";
 import { freePort } from "./free_port.ts";
 import { NodeChild, type NodeChildOptions, type Program } from "./node_child.ts";
-import { until } from "./until.ts";
 
 export interface PoolOptions {
   readonly nodes: number;
@@ -31,7 +30,7 @@ export class NodePool {
     this.folder = folder;
   }
 
-  /** Makes a pool and waits until it is formed. */
+  /** Makes a pool and waits until it has settled. */
   static async start(options: PoolOptions): Promise<NodePool> {
     const folder = options.folder ?? await Deno.makeTempDir({ prefix: "skyring-pool-" });
     const pool = new NodePool(options, folder);
@@ -41,7 +40,7 @@ export class NodePool {
         node.spawn();
         if (index === 0) await node.listening();
       }
-      await pool.formed();
+      await pool.settled();
       return pool;
     } catch (error) {
       await pool.end();
@@ -90,27 +89,10 @@ export class NodePool {
     return node;
   }
 
-  /**
-   * Waits until every running node sees all running ones alive in one roster, and is ready. The
-   * council has grown, too: before, one node alone may decide, and no test may kill it by chance.
-   * @throws with what each node sees
-   */
-  async formed(): Promise<void> {
+  /** Waits until the running nodes are a settled pool. @throws with what each node sees */
+  async settled(options: SettleOptions = {}): Promise<void> {
     const running = this.nodes.filter((node) => node.running);
-    let last = "";
-    await until(`a pool of ${running.length}`, async () => {
-      for (const node of running) {
-        const { items } = await node.json("/api/nodes");
-        const alive = items.filter((item: { state: string }) => item.state === "alive").length;
-        const ready = await node.request("/ready");
-        last = `${node.name}: ${alive} alive, ${ready.status} ${await ready.text()}`;
-        if (alive < running.length || ready.status !== 200) return false;
-        const { council } = (await node.json("/api/status")).roster;
-        last = `${node.name}: a council of ${council.length}`;
-        if (council.length < councilOf(running.length)) return false;
-      }
-      return true;
-    }, { detail: () => last }).catch(async (cause) => {
+    await untilSettled(() => Promise.all(running.map(lookAt)), options).catch(async (cause) => {
       throw new Error(`${messageOf(cause)}\n${await this.#views()}`, { cause });
     });
   }
@@ -135,9 +117,4 @@ export class NodePool {
     await Promise.all(this.nodes.map((node) => node.end()));
     if (this.#options.folder === undefined) await Deno.remove(this.folder, { recursive: true });
   }
-}
-
-/** Seats in the council of a settled pool. */
-export function councilOf(nodes: number): number {
-  return Math.min(councilMax, nodes - 1 + nodes % 2);
 }

@@ -26,12 +26,12 @@ Deno.test({
           await useDrive(test, { pool, url });
           await test.step("settings of buckets hold through gateway and edge while a node is killed", () =>
             withEdge(pool, (edge) => keepSettings(pool, { gateway: url, edge })));
-          await pool.formed();
+          await pool.settled();
           await test.step(
             "Amazon's SDK stores, one of twenty writers wins, and an upload outlives a node",
             () => useSdk(pool, url),
           );
-          await pool.formed();
+          await pool.settled();
           const play = (program: keyof typeof rounds, strike = () => Promise.resolve()) =>
             test.step(`${program} stores, lists and fetches a folder`, async () => {
               const place = await placeAt(url, pool.folder);
@@ -63,7 +63,7 @@ async function useSdk(pool: NodePool, gateway: string): Promise<void> {
   await upload.add(other.url);
   await one.start();
   // Until it has caught up, a node cannot know whether a key was revoked.
-  await pool.formed();
+  await pool.settled();
   await upload.add(one.url, 3);
   await upload.end(one.url, gateway);
 }

@@ -64,7 +64,7 @@ Deno.test({
       await test.step("the node stays alive with a cold database", async () => {
         const peer = pool.add();
         await Promise.all([peer, pool.add()].map((other) => other.start()));
-        await pool.formed();
+        await pool.settled();
         await settled();
         // Wait until the node has handed records over to the new nodes. The handover reads the disk
         // on the main thread, so it would block the node once the test stalls the disk.

@@ -12,7 +12,7 @@ function pauseAfter(waitedMs: number): number {
 }
 
 /**
- * Polls until `probe` gives something other than undefined or false. A refused connection or a
+ * Polls until `probe` gives something other than undefined or false. A failed connection or a
  * request that took too long is a no; any other error ends the wait.
  * @returns what the probe gave
  */
@@ -35,9 +35,7 @@ export async function until<T>(
       if (seen !== undefined && seen !== false) return seen as Exclude<T, undefined | false>;
       last = seen;
     } catch (error) {
-      const unreachable = error instanceof TypeError ||
-        (error instanceof DOMException && error.name === "TimeoutError");
-      if (!unreachable) throw error;
+      if (!isConnectionFailure(error)) throw error;
       last = error;
     }
     const waitedMs = performance.now() - began;
@@ -46,6 +44,17 @@ export async function until<T>(
     }
     await waitFor(everyMs ?? pauseAfter(waitedMs));
   }
+}
+
+/**
+ * Whether fetch() could not connect, lost its connection or timed out. It reports the first two as
+ * a TypeError, like a mistake in a test, so only the message tells them apart.
+ */
+export function isConnectionFailure(error: unknown): boolean {
+  if (error instanceof DOMException) return error.name === "TimeoutError";
+  if (!(error instanceof TypeError)) return false;
+  return /^(fetch failed|error reading a body from connection)/.test(error.message) ||
+    isConnectionFailure(error.cause);
 }
 
 /**

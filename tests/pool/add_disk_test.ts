@@ -12,7 +12,7 @@ simulatedTest("the pool warns of two copies on one machine, and offers a safe si
   const node = pool.node(0);
   const kitchen = await pool.add(["--zone=kitchen"]);
   await pool.add(["--zone=cellar", "--capacity=10GiB"]);
-  await pool.formed();
+  await pool.settled();
   const run = async (line: string) =>
     (await runVerb(line.split(" "), { url: node.url, token: testToken, folder: pool.folder })).text;
   const page = async (path: string) => await (await node.fetch(path)).text();
@@ -30,7 +30,7 @@ simulatedTest("the pool warns of two copies on one machine, and offers a safe si
   assert.match(await page(`${guide}&size=much`), /Cannot use size/);
 
   await pool.add(["--zone=kitchen"]);
-  await pool.formed();
+  await pool.settled();
   await until("the advice", async () => /advice +35 % of all blocks/.test(await run("health")));
   await until("the new name", () => node.look().nodes.some(({ name }) => name === "n3"));
   assert.match(await run("resize --dry-run n3 60GB"), /53 % of all.*limit n3 to 3.00 GB/s);

@@ -25,7 +25,7 @@ simulatedTest("the pool's address survives a merge and the loss of the quorum", 
   await run(newer, "address https://newer.example.org");
   await newer.stop();
   await newer.start([`--join=${older.url}`]);
-  await pool.formed();
+  await pool.settled();
   await until("the address", async () => /older\.example/.test(await run(newer, "address")));
 
   const lineage = async () => (await newer.json("/api/status")).roster.lineage;

@@ -6,7 +6,6 @@ import { get, store } from "../e2e/content.ts";
 import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
-import { untilSettled } from "./deadlines.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
@@ -36,7 +35,7 @@ simulatedTest(
   "kill warns of an outage, and repair starts after the pool's grace period",
   async () => {
     await using pool = await LocalPool.start({ nodes: 4 });
-    await untilSettled(pool);
+    await pool.settled();
     const [first, last] = [pool.node(0), pool.node(3)];
     await first.json("/api/files/a?replicas=1", { method: "PUT", body: "a" });
     const plans = await Promise.all(
@@ -48,7 +47,7 @@ simulatedTest(
     );
     await run(first, "copies a 3");
     await run(first, "settings set grace 2s");
-    await untilSettled(pool);
+    await pool.settled();
     const { exited } = last.running;
     await run(first, "kill n3 --for 2d", /between 1 second and 1 day/);
     await run(first, "kill n3 --for 1m", /nothing would restart it/);
@@ -70,19 +69,19 @@ simulatedTest("a longer retention revives nothing, and binds a node that missed 
     nodes: 3,
     flags: ["--keep=1s", "--keep-versions=20s"],
   });
-  await untilSettled(pool);
+  await pool.settled();
   const [first, absent] = [pool.node(0), pool.node(2)];
   await run(first, "settings set keep-versions 20s");
   for (const text of ["expired", "kept"]) await store(first, "a", text);
   await waitFor(21_000);
   await store(first, "b", "old");
   await store(first, "b", "new");
-  await untilSettled(pool);
+  await pool.settled();
   await absent.stop();
   await run(first, "settings set keep-versions 90d");
   await waitFor(21_000);
   await absent.start();
-  await pool.formed();
+  await pool.settled();
   await store(absent, "b", "newest");
   const held = async () => (await absent.json("/api/status")).blocks.held;
   await waitFor(70_000);
@@ -111,8 +110,8 @@ for (const age of ["older", "newer"]) {
     }
     await guest.stop();
     await guest.start([`--join=${host.url}`]);
-    await pool.formed();
-    await untilSettled(pool);
+    await pool.settled();
+    await pool.settled();
     for (const node of pool.nodes) {
       assert.equal(await copiesOfNewFile(node, node.name), 3);
       assert.deepEqual(await readVersions(node, "a"), ["old"]);
@@ -135,8 +134,8 @@ simulatedTest("a node that brings its own files revives no collected version", a
   for (const text of ["old", "new"]) await store(guest, "b", text);
   await guest.stop();
   await guest.start([`--join=${host.url}`]);
-  await pool.formed();
-  await untilSettled(pool);
+  await pool.settled();
+  await pool.settled();
   await run(host, "collect");
   assert.deepEqual(await readVersions(host, "a"), []);
   assert.deepEqual(await readVersions(host, "b"), ["old"]);
@@ -167,7 +166,7 @@ simulatedTest("settings are validated and audited, and defeat no hold or lock", 
   const names = Array.from({ length: 101 }, (_, index) => `docs/${index}.txt`);
   for (const name of names) await store(node, name, name);
   node.machine.world.epochMs += 86_400_000;
-  await untilSettled(pool);
+  await pool.settled();
   for (const name of names) await node.json(`/api/files/${name}`, { method: "DELETE" });
   await run(node, "settings set keep-versions 1s --force", /during a hold: versions in docs/);
   await run(node, "settings set keep-versions 10d");
@@ -196,7 +195,7 @@ simulatedTest(
     await store(node, "deleted", "four");
     await run(node, "rm deleted");
     node.machine.world.epochMs += 3_600_000;
-    await untilSettled(pool);
+    await pool.settled();
     await store(node, "edited", "five");
     const loss = /from 30 days to 6 minutes.* 2 earlier versions and 1 file in the trash \(10 B\)/;
     assert.match(await run(node, "settings set keep-versions 6m", loss), /for months, write 6mo/);

@@ -14,7 +14,7 @@ simulatedTest(
   async (test) => {
     await using pool = await LocalPool.start({ nodes: 1 });
     await pool.add(["--capacity=2GiB", `--read-token=${readToken}`]);
-    await pool.formed();
+    await pool.settled();
     for (const step of [settings, notifications, savedSettings, maintenance, newToken]) {
       await test.step(step.name, () => step(pool));
     }
@@ -48,7 +48,7 @@ async function savedSettings(pool: LocalPool): Promise<void> {
   const restart = async (flags: readonly string[]) => {
     await other.stop();
     await other.start(flags);
-    await pool.formed();
+    await pool.settled();
   };
   for (const flag of ["host", "token", "data", "backup-folder", "notify", "lock-max", "control"]) {
     assert.match(await save(flag, "1"), /Cannot change .* here/);
@@ -125,7 +125,7 @@ async function notifications(pool: LocalPool): Promise<void> {
   await pool.node(0).stop();
   await until("a problem", () => posts.some(({ event }) => event === "problem"));
   await pool.node(0).start();
-  await pool.formed();
+  await pool.settled();
   await post(second, "/ui/settings/notify/remove");
   assert.match((await second("GET /ui/settings")).text, /Notifications are off/);
 }

@@ -7,7 +7,7 @@ import { bytesOf, digestOfBody, digestOfSeed, get, put, store } from "../e2e/con
 import { until } from "../e2e/until.ts";
 import { cli } from "../e2e/verdicts.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
-import { joinMs, reactionMs, untilSettled, within } from "./deadlines.ts";
+import { joinMs, reactionMs, within } from "./deadlines.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 
 const fileBytes = 600_000;
@@ -15,7 +15,7 @@ const hourMs = 3_600_000;
 
 simulatedTest("a pool lives through bad days", async (test) => {
   await using pool = await LocalPool.start({ nodes: 3 });
-  await untilSettled(pool);
+  await pool.settled();
   await test.step("writing goes on after clocks that were a year ahead", () => correct(pool));
   await test.step("a WebDAV property that is too large is refused", () => patch(pool));
   for (const seed of [1, 2, 3]) {
@@ -37,7 +37,7 @@ async function correct(pool: LocalPool): Promise<void> {
   pool.node(0).machine.world.epochMs -= 365 * 24 * hourMs;
   await within(reactionMs, Promise.all(pool.nodes.map((node) => node.restartOnRequest())));
   for (const { log } of pool.nodes) assert.match(log.join("\n"), /clock_set_back[^]*node_started/);
-  await within(joinMs, pool.formed());
+  await within(joinMs, pool.settled());
   for (const node of pool.nodes) {
     const { answer } = await put(node, `today/${node.name}`, { body: "today" });
     assert.ok(Math.abs(answer.modifiedAt - Date.now()) < 1_000, JSON.stringify(answer));
@@ -86,7 +86,7 @@ async function loseSegments(pool: LocalPool): Promise<void> {
   await node.start();
   for (const seed of [1, 2, 3]) await untilIntact([node], seed);
   assert.match(node.log.join("\n"), /blocks_missing/);
-  await pool.formed();
+  await pool.settled();
   assert.match((await cli(node, "heal")).out, /last full check +finished .* ago/);
 }
 

@@ -13,14 +13,7 @@ import { filePath } from "../e2e/node_child.ts";
 import { sdkClient } from "./fetch_sdk.ts";
 import { until } from "../e2e/until.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
-import {
-  detectionMs,
-  joinMs,
-  reactionMs,
-  untilMembers,
-  untilSettled,
-  within,
-} from "./deadlines.ts";
+import { detectionMs, joinMs, reactionMs, untilMembers, within } from "./deadlines.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 
 const graceMs = 15_000;
@@ -31,7 +24,7 @@ simulatedTest(
   async () => {
     const flags = ["--secret=cut-secret-0123456789", `--grace=${graceMs / 1_000}s`];
     await using pool = await LocalPool.start({ nodes: 5, flags });
-    await untilSettled(pool);
+    await pool.settled();
     const before = new Map(names.map((name) => [name, `before the cut ${name}`]));
     for (const [name, text] of before) await store(pool.node(0), name, text);
     for (const node of pool.nodes) {
@@ -68,7 +61,7 @@ simulatedTest(
     for (const { log } of three) log.length = 0;
     partition[Symbol.dispose]();
     await within(joinMs, Promise.all(pool.nodes.map((node) => untilMembers(node, 5))));
-    await within(joinMs, untilSettled(pool));
+    await within(joinMs, pool.settled());
     for (const node of three) {
       const since = node.log.join("\n");
       assert.doesNotMatch(since, /phase=joining/, `${node.name} was expelled by the two: ${since}`);

@@ -28,7 +28,7 @@ Deno.test({
     await using pool = await LocalPool.start({ nodes: 1 });
     await Deno.mkdir(join(pool.folder, "usb"));
     await pool.add([`--backup-folder=${join(pool.folder, "usb")}`]);
-    await pool.formed();
+    await pool.settled();
     const scene = sceneOf(pool);
     await using receiver = Deno.serve(
       { hostname: "127.0.0.1", port: 0, onListen() {} },
@@ -103,7 +103,7 @@ async function restartAfter({ pool }: Scene, elapsedMs: number): Promise<void> {
     ["lastRunAt", "from"].includes(name) ? value - elapsedMs : value;
   await Deno.writeTextFile(path, JSON.stringify(JSON.parse(await Deno.readTextFile(path), shift)));
   await pool.node(1).start();
-  await pool.formed();
+  await pool.settled();
 }
 
 async function reminder(scene: Scene): Promise<void> {

@@ -3,9 +3,8 @@
 
 import assert from "node:assert/strict";
 import { swimPeriodMs, swimSuspicionMinMs } from "../../shared/base/limits.ts";
-import { councilOf } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
-import type { LocalNode, LocalPool } from "./local_pool.ts";
+import type { LocalNode } from "./local_pool.ts";
 
 /** Until a crashed node counts as dead: the wait for a probe, the probe, and a suspicion. */
 export const detectionMs = 3 * swimPeriodMs + swimSuspicionMinMs;
@@ -29,15 +28,4 @@ export async function untilMembers(node: LocalNode, count: number): Promise<void
     `a roster of ${count} at ${node.name}`,
     async () => (await node.json("/api/status")).roster.members === count,
   );
-}
-
-/** Waits until the pool has formed and has its full council, so that any node may fail. */
-export async function untilSettled(pool: LocalPool): Promise<void> {
-  await pool.formed();
-  for (const node of pool.running) {
-    await until(`a full council at ${node.name}`, async () => {
-      const { council } = (await node.json("/api/status")).roster;
-      return council.length >= councilOf(pool.running.length);
-    });
-  }
 }

@@ -31,7 +31,7 @@ Deno.test({
     await using pool = new LocalPool(await Deno.makeTempDir(), ["--zone=here"]);
     // A public node announces files of any size. This one is so small that it will own few.
     const holder = await pool.add(["--public", "--capacity=256MiB"]);
-    await pool.formed();
+    await pool.settled();
     for (let number = 0; number < 20; number++) {
       await holder.json(`/api/files/${number}`, { method: "PUT", body: `file ${number}` });
     }
@@ -39,7 +39,7 @@ Deno.test({
     const [withDht, withoutDht] = [pool.node(1), pool.node(2)];
     withDht.overrides = { largePoolNodes: 4 };
     await Promise.all(owners.map((node) => node.start([`--join=${holder.url}`])));
-    await pool.formed();
+    await pool.settled();
     const file = await until("a block that all three owners lack", async () => {
       const lists = await Promise.all(owners.map(wantedFiles));
       return lists[0]?.find((name) => lists.every((list) => list.includes(name)));

@@ -69,7 +69,7 @@ simulatedTest("leave --erase hands over, erases, and prevents rejoining", async 
   }
   await Deno.remove(join(erased.folder, "left"));
   await erased.start([`--join=${node.url}`]);
-  await pool.formed();
+  await pool.settled();
 });
 
 simulatedTest("a power failure at any write erases all or nothing", async (_, world) => {

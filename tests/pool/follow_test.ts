@@ -9,7 +9,6 @@ import { type FollowState, SkyringClient } from "../../web/client/skyring_client
 import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
-import { untilSettled } from "./deadlines.ts";
 import { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
@@ -43,7 +42,7 @@ function serveAt(url: string, handler: Deno.ServeHandler): AsyncDisposable {
 
 simulatedTest("a client leaves a silent node, but not a slow one", async (t, world) => {
   await using pool = await LocalPool.start({ nodes: 3 });
-  await untilSettled(pool);
+  await pool.settled();
   const [first, second] = [pool.node(0), pool.node(1)];
   const laptop = new Laptop(first.url);
   const [machine, content] = [world.addMachine("laptop"), new Uint8Array(4 * MiB).fill(7)];
@@ -99,7 +98,7 @@ simulatedTest("a client leaves a silent node, but not a slow one", async (t, wor
   });
 
   await t.step("it returns to the given address", async () => {
-    await pool.formed();
+    await pool.settled();
     world.epochMs += 600_000;
     assert.equal(await laptop.ask(), first.name);
     assert.equal(laptop.saved?.fallback, undefined);
@@ -115,12 +114,12 @@ simulatedTest("a client still connects after every node was replaced", async (_t
   for (const old of pool.nodes.toReversed()) {
     await laptop.ask();
     const { url } = await pool.add();
-    await pool.formed();
-    await untilSettled(pool);
+    await pool.settled();
+    await pool.settled();
     await old.stop();
     const command = { url, token: testToken, folder: pool.folder };
     await until("forget", async () => (await runVerb(["forget", old.name], command)).code === 0);
-    await untilSettled(pool);
+    await pool.settled();
   }
   assert.equal(await laptop.ask(), "n3");
   assert.deepEqual(laptop.saved?.urls, pool.running.map(({ url }) => url));
@@ -145,8 +144,8 @@ simulatedTest("a client sends its key only to addresses of its pool", async (t, 
   const third = pool.define();
   third.overrides = { token: ownToken };
   await third.start([`--join=${first.url}`]);
-  await pool.formed();
-  await untilSettled(pool);
+  await pool.settled();
+  await pool.settled();
   const laptop = new Laptop(first.url);
   await laptop.ask();
   const { saved } = laptop;
@@ -210,8 +209,8 @@ simulatedTest("a client follows a new pool secret and forget --force", async () 
   const [first, second] = [pool.define(), pool.define()];
   await first.start([`--secret=${old}`]);
   await second.start([`--secret=${old}`, `--join=${first.url}`]);
-  await pool.formed();
-  await untilSettled(pool);
+  await pool.settled();
+  await pool.settled();
   const laptop = new Laptop(first.url);
   await laptop.ask();
   first.kill();
@@ -222,7 +221,7 @@ simulatedTest("a client follows a new pool secret and forget --force", async () 
     const { text } = await runVerb(["forget", "--force", first.name], command);
     return text.includes("forgotten by force");
   });
-  await pool.formed();
+  await pool.settled();
   await until("the new list", async () => await laptop.ask() && laptop.saved?.urls.length === 1);
   await second.stop();
   await second.start([`--secret=${next}`]);

@@ -6,7 +6,7 @@ import { swimLonelyMs } from "../../shared/base/limits.ts";
 import { until } from "../e2e/until.ts";
 import { assertAgreement, cli, type Expected, keepsPromise, reported } from "../e2e/verdicts.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
-import { detectionMs, reactionMs, untilSettled, within } from "./deadlines.ts";
+import { detectionMs, reactionMs, within } from "./deadlines.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 
 const graceMs = 6_000;
@@ -33,7 +33,7 @@ simulatedTest(
     ];
     await using pool = new LocalPool(await Deno.makeTempDir(), flags);
     for (const zone of ["z0", "z1", "z2"]) await pool.add([`--zone=${zone}`]);
-    await untilSettled(pool);
+    await pool.settled();
     await throughFaults(pool, posts);
   },
 );

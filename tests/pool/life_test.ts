@@ -11,7 +11,7 @@ import { sdkClient } from "./fetch_sdk.ts";
 import { until } from "../e2e/until.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { reactionMs, untilSettled, within } from "./deadlines.ts";
+import { reactionMs, within } from "./deadlines.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { runVerb } from "./local_verbs.ts";
@@ -41,7 +41,7 @@ interface Story {
 
 simulatedTest("locked versions in 2+1 outlive a lost node, a leave and a restore", async (test) => {
   await using pool = await LocalPool.start({ nodes: 5, flags });
-  await untilSettled(pool);
+  await pool.settled();
   const first = pool.node(0);
   const people = await furnish(pool);
   const story = { ...people, versions: await storeVersions(pool.node(1), people.anna) };
@@ -65,7 +65,7 @@ simulatedTest("locked versions in 2+1 outlive a lost node, a leave and a restore
       await away.stop();
       await assertBytes(first, story);
       await away.start();
-      await pool.formed();
+      await pool.settled();
     }
   });
   await test.step("a backup fills a new pool", async () => {

@@ -17,8 +17,8 @@ import type { RunningNode } from "../../server/apps/node/node_process.ts";
 import { type Seat, takeSeat } from "../../server/apps/node/seat.ts";
 import { createLog } from "../../server/platform/work/log.ts";
 import { freePort } from "../e2e/free_port.ts";
-import { until } from "../e2e/until.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
+import { type NodeLook, type SettleOptions, untilSettled } from "../settled.ts";
 import { SimulatedHost } from "../sim/world/host.ts";
 import { SimulatedServer } from "../sim/world/http.ts";
 import { currentProcess, type Machine, type Process } from "../sim/world/world.ts";
@@ -84,6 +84,17 @@ export class LocalNode {
   /** Its view of the pool, by its own clock. */
   look(): ReturnType<RunningNode["look"]> {
     return this.#process?.run(this.running.look) ?? this.running.look();
+  }
+
+  /** What the barrier needs. A request would keep an idle node awake, and count as its work. */
+  report(): NodeLook {
+    const { view } = this.running;
+    const read = () => ({
+      refusal: view.ready().reason,
+      status: view.status(),
+      nodes: view.nodes(),
+    });
+    return this.#process?.run(read) ?? read();
   }
 
   /** Starts it, and returns when it listens. `flags` count for this start alone. */
@@ -194,7 +205,7 @@ export class LocalPool {
       await pool.add();
       const added = await Promise.allSettled(Array.from({ length: nodes - 1 }, () => pool.add()));
       for (const result of added) if (result.status === "rejected") throw result.reason;
-      await pool.formed();
+      await pool.settled();
       return pool;
     } catch (error) {
       await pool[Symbol.asyncDispose]();
@@ -213,7 +224,7 @@ export class LocalPool {
     return this.nodes.filter((node) => node.isRunning);
   }
 
-  /** Starts a new node that joins the first running one. It does not wait for `formed()`. */
+  /** Starts a new node that joins the first running one. It does not wait for `settled()`. */
   async add(flags: readonly string[] = []): Promise<LocalNode> {
     const joins = this.running.slice(0, 1).map(({ url }) => `--join=${url}`);
     const node = this.define(flags);
@@ -230,15 +241,10 @@ export class LocalPool {
     return node;
   }
 
-  /** Waits until each running node is ready, and has all running ones as members that are alive. */
-  async formed(): Promise<void> {
-    const knowsAll = (node: LocalNode) => {
-      const { isReady, nodes: members } = node.look();
-      const alive = members.filter(({ state }) => state === "alive").map(({ id }) => id);
-      return isReady && this.running.every(({ running: { id } }) => alive.includes(id));
-    };
-    const isFormed = () => this.running.every(knowsAll);
-    await until("the nodes to form a pool", isFormed, { detail: () => this.logs() });
+  /** Waits until the running nodes are a settled pool. */
+  async settled(options: SettleOptions = {}): Promise<void> {
+    const look = () => this.running.map((node) => node.report());
+    await untilSettled(look, { ...options, detail: () => this.logs() });
   }
 
   /** The last lines of each node's log, for the message of a failure. */

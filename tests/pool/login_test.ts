@@ -188,7 +188,7 @@ async function refuseUrls({ pool }: Site): Promise<void> {
   const [other, node] = [pool.node(0), pool.node(2)];
   await node.stop();
   await node.start(["--control=self"]);
-  await pool.formed();
+  await pool.settled();
   assert.equal(await visit(node.url, await createLoginPath(other.url)), 401);
   assert.equal(await visit(node.url, await createLoginPath(node.url)), 303);
 }
@@ -206,7 +206,7 @@ async function loseQuorum({ pool, gateway, codes }: Site): Promise<void> {
   const page = await logIn(gateway, anna, { accept: "text/html" });
   assert.match(`${page.status} ${page.text}`, /^503 .*cannot check this login right now/s);
   await Promise.all(others.map((node) => node.start()));
-  await pool.formed();
+  await pool.settled();
   assert.equal((await logIn(url, anna)).status, 303, "the refused attempt used up no code");
 }
 

@@ -4,7 +4,6 @@ import assert from "node:assert/strict";
 import { cpSync, existsSync } from "node:fs";
 import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
-import { untilSettled } from "./deadlines.ts";
 import { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
@@ -29,7 +28,7 @@ simulatedTest("sync repeats an expired deletion, and asks after a rollback", asy
   cpSync(node.folder, snapshot, { recursive: true });
   world.epochMs += 45 * 86_400_000;
   await node.start();
-  await pool.formed();
+  await pool.settled();
   assert.equal((await run("collect")).code, 0);
   assert.equal((await sync()).code, 0);
   assert.ok(!existsSync(`${laptop}/deleted`));
@@ -41,7 +40,7 @@ simulatedTest("sync repeats an expired deletion, and asks after a rollback", asy
     Deno.removeSync(node.folder, { recursive: true });
     cpSync(snapshot, node.folder, { recursive: true });
     await node.start();
-    await pool.formed();
+    await pool.settled();
   };
   // The file could also have been deleted and purged.
   await rollBack();
@@ -55,7 +54,7 @@ simulatedTest("sync repeats an expired deletion, and asks after a rollback", asy
 
 simulatedTest("a suspended node does not announce a file that was deleted", async (_, world) => {
   await using pool = await LocalPool.start({ nodes: 3 });
-  await untilSettled(pool);
+  await pool.settled();
   const [first, , sleeper] = pool.nodes;
   await sleeper.json("/api/files/deleted", { method: "PUT", body: "text" });
   {
@@ -84,7 +83,7 @@ simulatedTest("a suspended node does not announce a file that was deleted", asyn
 
 simulatedTest("a pool that is off for months keeps its last deletions", async (_, world) => {
   await using pool = await LocalPool.start({ nodes: 3 });
-  await untilSettled(pool);
+  await pool.settled();
   const onEach = (init) =>
     Promise.all(pool.nodes.map((node) => node.json(`/api/files/${node.name}`, init)));
   for (const stop of ["suspended", "switched off"]) {

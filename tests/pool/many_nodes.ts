@@ -1,27 +1,12 @@
 // Forms simulated pools of any size, and measures the traffic between their nodes.
 
 import { waitFor } from "../../shared/peer/wait.ts";
-import { until } from "../e2e/until.ts";
 import type { World } from "../sim/world/world.ts";
 import type { LocalPool } from "./local_pool.ts";
 
 const putEveryMs = 500;
 /** Longer than the interval between two profiles with new counters. */
 const windowMs = 30_000;
-
-/** Waits until every node sees all nodes as alive, with no handover or repair left. */
-export async function settled(pool: LocalPool): Promise<void> {
-  const isSettled = () =>
-    pool.running.every((node) => {
-      const { isReady, nodes } = node.look();
-      return isReady && nodes.length === pool.running.length &&
-        nodes.every(({ state, phase, arriving, epoch }) =>
-          state === "alive" && phase.phase === "seeding" && arriving === 0 &&
-          epoch === nodes[0]?.epoch
-        );
-    });
-  await until("a settled pool", isSettled, { everyMs: 1_000, detail: () => pool.logs(3) });
-}
 
 /** Measures an idle node's bytes per minute, and the pool's additional bytes per PUT of 4 kB. */
 export async function trafficOf(
@@ -36,7 +21,7 @@ export async function trafficOf(
 
 /** Measures the bytes that a node of a settled pool sends per minute. */
 export async function idleTrafficOf(pool: LocalPool, world: World): Promise<number> {
-  await settled(pool);
+  await pool.settled({ withRepair: true });
   await world.root.sleep(windowMs / 3);
   const bytes = await bytesDuring(pool, world, () => world.root.sleep(windowMs));
   return bytes / pool.nodes.length * 60_000 / windowMs;

@@ -4,12 +4,12 @@ import assert from "node:assert/strict";
 import { counterIntervalMs } from "../../shared/cluster/membership/profile.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { LocalPool } from "./local_pool.ts";
-import { bytesDuring, putSmallFiles, settled } from "./many_nodes.ts";
+import { bytesDuring, putSmallFiles } from "./many_nodes.ts";
 
 simulatedTest("seven nodes start at once, and share their counters cheaply", async (_, world) => {
   await using pool = await LocalPool.start({ nodes: 1 });
   await Promise.all(Array.from({ length: 6 }, () => pool.add()));
-  await settled(pool);
+  await pool.settled({ withRepair: true });
   await world.root.sleep(2_000);
   const puts = 12;
   const bytes = await bytesDuring(pool, world, () => putSmallFiles(pool, puts));

@@ -48,5 +48,5 @@ simulatedTest("a joining node dials a busy one once at a time, and backs off", a
   const pauses = times.slice(1).map((at, index) => at - (times[index] ?? 0) - dialMs);
   assert.ok(Math.min(...pauses) > 0 && Math.max(...pauses) >= 8_000, `${pauses}`);
   overrides[Symbol.dispose]();
-  await pool.formed();
+  await pool.settled();
 });

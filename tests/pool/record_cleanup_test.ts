@@ -39,7 +39,7 @@ async function createRecords(pool, world) {
 simulatedTest("an idle pool deletes expired links, renames and audit entries", async (_, world) => {
   await using pool = await LocalPool.start({ nodes: 1 });
   await pool.add(["--zone=elsewhere"]);
-  await pool.formed();
+  await pool.settled();
   const { countsAfter } = await createRecords(pool, world);
   assert.deepEqual(await countsAfter(2), { links: 1, renames: 1, hasAudit: true });
   // Earlier versions need the rename for as long as they are kept.
@@ -57,6 +57,6 @@ simulatedTest("one machine believes a jump of its clock only after a week", asyn
   }
   await pool.node(0).stop();
   await pool.node(0).start();
-  await pool.formed();
+  await pool.settled();
   assert.partialDeepStrictEqual(await countsAfter(1), { links: 1, renames: 0 });
 });

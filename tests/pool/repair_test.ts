@@ -6,14 +6,7 @@ import { KiB, operationDeadlineMs } from "../../shared/base/limits.ts";
 import { assertSameBytes, bytesOf } from "../e2e/content.ts";
 import { until } from "../e2e/until.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
-import {
-  detectionMs,
-  joinMs,
-  reactionMs,
-  untilMembers,
-  untilSettled,
-  within,
-} from "./deadlines.ts";
+import { detectionMs, joinMs, reactionMs, untilMembers, within } from "./deadlines.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 
 const graceMs = 8_000;
@@ -75,7 +68,7 @@ async function untilFilled(node: LocalNode): Promise<void> {
 
 simulatedTest("a pool of five heals the death of two, and of a disk", async () => {
   await using pool = await LocalPool.start({ nodes: 5, flags: [`--grace=${graceMs / 1_000}s`] });
-  await untilSettled(pool);
+  await pool.settled();
   const [a, b, c, d, e] = pool.nodes as [LocalNode, LocalNode, LocalNode, LocalNode, LocalNode];
   const stored = await Promise.all(
     Array.from({ length: files }, (_, at) => push(pool.node(at % 5), at)),

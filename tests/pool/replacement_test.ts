@@ -9,7 +9,7 @@ import { quantile } from "../bench/report.ts";
 import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
-import { reactionMs, untilSettled, within } from "./deadlines.ts";
+import { reactionMs, within } from "./deadlines.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
@@ -40,7 +40,7 @@ async function copyWarning(node: LocalNode): Promise<Problem | undefined> {
 
 simulatedTest("a replacement repairs small files in batches, beside users", async (_, world) => {
   await using pool = await LocalPool.start({ nodes: 3 });
-  await untilSettled(pool);
+  await pool.settled();
   const [survivor, old] = [pool.node(0), pool.running];
   await timePut(survivor, "note");
   for (const node of old) await node.stop();
@@ -53,7 +53,7 @@ simulatedTest("a replacement repairs small files in batches, beside users", asyn
     world.network.uplinks.set(machine, { delayMs: roundTripMs / 4, megabits: 15, isRemote: true });
   }
   await Promise.all(old.map((node) => node.start()));
-  await untilSettled(pool);
+  await pool.settled();
   const medianPutMs = async (work: Promise<unknown>): Promise<number> =>
     quantile(await repeatDuring(work, () => timePut(survivor)), 0.5);
   const calmMs = await medianPutMs(waitFor(2_000));
@@ -63,7 +63,7 @@ simulatedTest("a replacement repairs small files in batches, beside users", asyn
   await until("forget", async () => (await runVerb(["forget", "n2"], client)).code === 0);
   await fresh.start([`--join=${survivor.url}`]);
   await fresh.json("/api/workers/repair/pause", { method: "POST" });
-  const namesMs = await medianPutMs(pool.formed());
+  const namesMs = await medianPutMs(pool.settled());
   await until("the whole amount in health", async () => {
     return /n3 is fetching 1,2\d\d copies/.test((await copyWarning(survivor))?.action ?? "");
   });

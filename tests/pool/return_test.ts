@@ -6,14 +6,7 @@ import { swimSuspicionMinMs } from "../../shared/base/limits.ts";
 import { get, store } from "../e2e/content.ts";
 import { until } from "../e2e/until.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
-import {
-  detectionMs,
-  joinMs,
-  reactionMs,
-  untilMembers,
-  untilSettled,
-  within,
-} from "./deadlines.ts";
+import { detectionMs, joinMs, reactionMs, untilMembers, within } from "./deadlines.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 
 const graceMs = 3_000;
@@ -29,7 +22,7 @@ async function expel(pool: LocalPool, node: LocalNode): Promise<void> {
 
 /** Waits until a node holds blocks again, and checks everything through it. */
 async function requireAll(pool: LocalPool, node: LocalNode, what: string): Promise<void> {
-  await within(joinMs, untilSettled(pool));
+  await within(joinMs, pool.settled());
   assert.equal((await node.json("/api/status")).roster.members, 3, what);
   const isFilled = async () => (await node.json("/api/status")).blocks.held >= names.length;
   await within(reactionMs, until(`${what} to hold blocks`, isFilled));
@@ -45,7 +38,7 @@ simulatedTest(
   "a node returns with everything after it was expelled, forgotten or emptied",
   async () => {
     await using pool = await LocalPool.start({ nodes: 3, flags: [`--grace=${graceMs / 1_000}s`] });
-    await untilSettled(pool);
+    await pool.settled();
     const [first, third] = [pool.node(0), pool.node(2)];
     const join = [`--join=${first.url}`];
     for (const word of ["old", "new"]) {

@@ -99,7 +99,7 @@ simulatedTest(
       const { text: invite } = await verb(first, "invite", "--folder", first.folder);
       await Deno.remove(last.folder, { recursive: true });
       await last.start([`--join=${invite.trim()}`]);
-      await pool.formed();
+      await pool.settled();
     });
   },
 );
@@ -114,7 +114,7 @@ Deno.test({
     await command("mount", ["-t", "tmpfs", "-o", "size=64m", "tmpfs", disk]);
     try {
       await pool.add();
-      await pool.formed();
+      await pool.settled();
       await servesWhileFull(pool);
     } finally {
       await pool.nodes[2]?.stop();
@@ -154,6 +154,6 @@ async function servesWhileFull(pool: LocalPool): Promise<void> {
   await until("that it has room", () => problemAt(full, "disk_full") === undefined);
   await full.stop();
   await full.start();
-  await pool.formed();
+  await pool.settled();
   await expect(full, ["new/a", "new/bb"]);
 }

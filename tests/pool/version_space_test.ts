@@ -6,7 +6,6 @@ import { parseSize } from "../../shared/base/units.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { bytesOf, store } from "../e2e/content.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
-import { untilSettled } from "./deadlines.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 
 const minuteMs = 60_000;
@@ -47,12 +46,12 @@ function warningOf(node: LocalNode): string | undefined {
 for (const [nodes, form] of [[1, ""], [2, ""], [3, "?need=2&replicas=2"]] as const) {
   simulatedTest(`trash counts with its stored bytes on ${nodes} nodes${form}`, async () => {
     await using pool = await LocalPool.start({ nodes, flags: ["--capacity=32MiB"] });
-    await untilSettled(pool);
+    await pool.settled();
     const node = pool.node(0);
     await put(node, "/api/settings/keep-versions?force=1", { value: "1d" });
     for (const seed of [1, 2, 3]) await store(node, "old/edited", bytesOf(seed, MiB));
     node.machine.world.epochMs += 25 * 60 * minuteMs;
-    await untilSettled(pool);
+    await pool.settled();
     const before = await storedBytes(pool);
     await trash(node, "a/copy-of-current", bytesOf(3, MiB));
     await trash(node, "a/twin", bytesOf(4, MiB), form);
@@ -99,7 +98,7 @@ simulatedTest("a quota ignores copies of a current file, and reports what it pur
 
 simulatedTest("every node reports an early purge, even after a restart", async () => {
   await using pool = await LocalPool.start({ nodes: 2, flags: ["--capacity=32MiB"] });
-  await untilSettled(pool);
+  await pool.settled();
   await trash(pool.node(0), "older", bytesOf(1, MiB));
   await waitFor(10_000);
   await trash(pool.node(0), "newer", bytesOf(2, MiB));

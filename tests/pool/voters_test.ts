@@ -61,7 +61,7 @@ simulatedTest(
     });
 
     await Promise.all(["b", "c", "d", "e"].map((zone) => pool.add([`--zone=${zone}`])));
-    await pool.formed();
+    await pool.settled();
     await writeAll(first, "three");
 
     await test.step("the plan of a code offers five voters, and a dry run sets none", async () => {
@@ -96,7 +96,7 @@ simulatedTest(
 
     await test.step("with four members it has three, also those that missed writes", async () => {
       await Promise.all([pool.node(3).start(), pool.node(4).start()]);
-      await pool.formed();
+      await pool.settled();
       const left = await verb(first, "leave", "n1");
       assert.equal(left.code, 0, left.text);
       const { count, whyNotFive } = await votersAt(pool.node(4), 3);
@@ -108,7 +108,7 @@ simulatedTest(
 
     await test.step("a fifth member brings five back, and an order three", async () => {
       await pool.add(["--zone=f"]);
-      await pool.formed();
+      await pool.settled();
       await votersAt(first, 5);
       await healthSays(first, /Any two nodes can be offline/);
       const form = { method: "POST", body: new URLSearchParams({ count: "3" }) };
@@ -126,7 +126,7 @@ simulatedTest(
   async () => {
     await using pool = await LocalPool.start({ nodes: 3 });
     const [b, c] = [await pool.add(["--zone=b"]), await pool.add(["--zone=c"])];
-    await pool.formed();
+    await pool.settled();
     await until("each machine to be dispensable", async () => {
       const { writing, pending } = await b.json("/api/voters");
       return writing.zonesMayFail.length === 3 && pending.length === 0;
@@ -136,7 +136,7 @@ simulatedTest(
     await c.stop();
     for (const { replicas } of await writeAll(b, "without c")) assert.equal(replicas.zones, 2);
     await c.start();
-    await pool.formed();
+    await pool.settled();
 
     await Promise.all([0, 1, 2].map((index) => pool.node(index).stop()));
     await writeAll(b, "without three disks");

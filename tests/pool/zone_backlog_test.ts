@@ -12,7 +12,7 @@ simulatedTest(
   async () => {
     await using pool = await LocalPool.start({ nodes: 2 });
     const [office, home] = [pool.node(0), await pool.add(["--zone=home"])];
-    await pool.formed();
+    await pool.settled();
     const text = async (path: string, init?: RequestInit) =>
       (await office.fetch(path, init)).text();
     const submit = (rate: string) =>

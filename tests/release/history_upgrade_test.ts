@@ -30,7 +30,7 @@ Deno.test({
         await node.stop();
         node.program = program;
         await node.start();
-        await pool.formed();
+        await pool.settled();
         assert.deepEqual(await viewsOf(people, times), before);
       }
       const idOf = async (name: string) =>

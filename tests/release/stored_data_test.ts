@@ -104,7 +104,7 @@ async function storeAndOpen(
       node.program = presentProgram;
       node.spawn();
     }
-    await pool.formed();
+    await pool.settled();
     const now = { ...user, pool, cli: cliOf(presentProgram, user) };
     for (const [name, check] of checks) await test.step(name, () => check(now));
     // upgrade_test.ts runs the clients of the last release.

@@ -43,7 +43,7 @@ Deno.test({
       const restart = async (node: NodeChild, program: Program) => {
         await clients.spare(node);
         await restartAs(node, program);
-        await pool.formed();
+        await pool.settled();
         clients.use(node);
         await clients.goOn();
       };
@@ -145,7 +145,7 @@ async function showsRefused(pool: NodePool, cli: (...args: string[]) => Promise<
   await graceOver;
   assert.equal((await row())?.state, "left", "it is not expelled");
   await restartAs(last, withFeature);
-  await pool.formed();
+  await pool.settled();
 }
 
 async function keepsOut(pool: NodePool, old: Program): Promise<void> {
@@ -163,7 +163,7 @@ async function keepsOut(pool: NodePool, old: Program): Promise<void> {
     assert.match(last.output(), refusal);
   }
   await restartAs(last, withFeature);
-  await pool.formed();
+  await pool.settled();
 
   const newcomer = pool.add();
   await restartAs(newcomer, old);

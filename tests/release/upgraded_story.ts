@@ -58,7 +58,7 @@ export function checkUpgradedStory(story: Story): Promise<void> {
   return withOldPool((people) => fillPool(people, story), async (pool, check) => {
     pool.node(0).program = presentProgram;
     await pool.node(0).start();
-    await pool.formed();
+    await pool.settled();
     await check();
   }, story.patch);
 }

@@ -42,7 +42,7 @@ Deno.test({
         const changing = changeVoters(pool.nodes, AbortSignal.timeout(seconds * 1_000));
         await runCampaign(
           { nodes: pool.nodes, network: lan, isGentle: false },
-          () => pool.formed(),
+          () => pool.settled({ whileBusy: true }),
         );
         console.log(`  ${await changing} changes of the voters`);
       },

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { LocalPool } from "../pool/local_pool.ts";
-import { idleTrafficOf, settled, trafficOf } from "../pool/many_nodes.ts";
+import { idleTrafficOf, trafficOf } from "../pool/many_nodes.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 
 simulatedTest("traffic grows more slowly than the pool", async (_, world) => {
@@ -23,7 +23,7 @@ simulatedTest("traffic grows more slowly than the pool", async (_, world) => {
 simulatedTest("fifty nodes settle after all start at once", async (_, world) => {
   await using pool = await LocalPool.start({ nodes: 1 });
   await Promise.all(Array.from({ length: 49 }, () => pool.add()));
-  await settled(pool);
+  await pool.settled({ withRepair: true });
   console.log(`settled after ${Math.round(world.now)} ms`);
   await pool.node(17).json("/api/files/a", { method: "PUT", body: "text" });
   assert.equal(await (await pool.node(49).fetch("/api/files/a")).text(), "text");

@@ -5,7 +5,7 @@
 import { createPrng, type Prng } from "../../shared/base/prng.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import type { NodeChild } from "../e2e/node_child.ts";
-import { councilOf } from "../e2e/node_pool.ts";
+import { councilOf } from "../settled.ts";
 import { until } from "../e2e/until.ts";
 import type { Lan } from "../lab/lan.ts";
 

@@ -34,7 +34,7 @@ async function furnish(pool: LocalPool) {
 async function restartWith(pool: LocalPool, secret: string): Promise<void> {
   await pool.node(0).stop();
   await pool.node(0).start([`--secret=${secret}`]);
-  await pool.formed();
+  await pool.settled();
   await new Promise((resolve) => setTimeout(resolve, 15_000));
 }
 

@@ -24,7 +24,7 @@ Deno.test({
     await revoke(testToken, { token: earlier });
     await offline.start();
     await until("the offline node to catch up", () => accepts(offline, earlier));
-    await pool.formed();
+    await pool.settled();
 
     const token = "the-token-of-the-second-revocation";
     const plan = await runVerb(["revoke", lost.name, "--dry-run"], {

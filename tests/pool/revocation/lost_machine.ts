@@ -80,7 +80,7 @@ export async function loseMachine({ nodes, folder, cutOff, sync }: Scene): Promi
 export async function loseSimulatedMachine(world, { meetsFirst }): Promise<void> {
   await using pool = await LocalPool.start({ nodes: 1, flags: [secretFlag] });
   for (const zone of ["b", "c", "d", "e"]) await pool.add([`--zone=${zone}`]);
-  await pool.formed();
+  await pool.settled();
   const machines = pool.nodes.map(({ machine }) => machine);
   const cutOff = () =>
     Promise.resolve(

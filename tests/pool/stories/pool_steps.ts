@@ -40,7 +40,7 @@ const stopNode: Step = {
         // A client that was given only this node must continue on another one.
         const node = stage.pool.node(index);
         const follower = new SkyringClient(node.url, { token: testToken, follow: true });
-        await stage.pool.formed();
+        await stage.pool.settled();
         const knowsAll = () =>
           node.look().nodes.every(({ state, http }) => state !== "alive" || http);
         await until("the addresses of all nodes", knowsAll);

@@ -71,7 +71,7 @@ async function missRename({ stage, admin, carl }: PoolVenue): Promise<void> {
   {
     using _lag = withholdRenames();
     await stage.pool.node(0).start();
-    await stage.pool.formed();
+    await stage.pool.settled();
     await put(slow, { "team/draft/new": "new" });
     assert.ok((await slow("DELETE /api/files/team/draft/new")).status < 300);
   }

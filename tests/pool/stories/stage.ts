@@ -165,7 +165,7 @@ export class Stage {
 
   /** Waits until each running node takes changes and has all names, as after a jump of time. */
   async settled(): Promise<void> {
-    await this.pool.formed();
+    await this.pool.settled();
     for (const node of this.pool.running) {
       const accepts = async (path: string, init?: RequestInit) => {
         const answer = await node.fetch(path, init);

@@ -6,7 +6,6 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import { until } from "../../e2e/until.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import type { World } from "../../sim/world/world.ts";
-import { untilSettled } from "../deadlines.ts";
 import { type LocalNode, LocalPool } from "../local_pool.ts";
 import { runVerb } from "../local_verbs.ts";
 
@@ -37,7 +36,7 @@ export class Office {
     for (let at = 0; at < nodes; at++) {
       office.nodes.push(await pool.add([`--zone=z${at}`, `--backup-folder=${pool.folder}`]));
     }
-    await untilSettled(pool);
+    await pool.settled();
     await office.run("settings set grace 4d");
     for (let at = 0; at < 8; at++) office.archive.push(await office.put(`archive/${at}`, nodes));
     await office.put("project-0/plan");
@@ -139,7 +138,7 @@ export class Office {
   async switchAllOn(): Promise<void> {
     const stopped = this.nodes.filter(({ isRunning }) => !isRunning);
     for (const node of this.world.prng.shuffle(stopped)) await node.start();
-    await this.pool.formed();
+    await this.pool.settled();
   }
 
   /** Follows the manual's steps for a dead disk. */
@@ -152,7 +151,7 @@ export class Office {
     );
     await this.run(`forget ${name}`);
     this.nodes[1] = await this.pool.add(["--zone=z1"]);
-    await untilSettled(this.pool);
+    await this.pool.settled();
     await waitFor(10_000);
   }
 

@@ -5,7 +5,7 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import { until } from "../../e2e/until.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { simulatedTest } from "../../sim/world/simulate.ts";
-import { untilMembers, untilSettled } from "../deadlines.ts";
+import { untilMembers } from "../deadlines.ts";
 import { LocalPool } from "../local_pool.ts";
 import { runVerb } from "../local_verbs.ts";
 import { storedOn } from "./data_folder.ts";
@@ -16,7 +16,7 @@ simulatedTest(
   "a pool learns to wait for a sleeping machine, but not forever",
   async (test, world) => {
     await using pool = await LocalPool.start({ nodes: 4 });
-    await untilSettled(pool);
+    await pool.settled();
     const [first, , , desktop] = pool.nodes;
     const run = async (line: string) =>
       (await runVerb(line.split(" "), { url: first.url, token: testToken, folder: pool.folder }))
@@ -31,7 +31,7 @@ simulatedTest(
         await untilMembers(first, 3);
         world.epochMs += 13.5 * hour;
         await desktop.start();
-        await untilSettled(pool);
+        await pool.settled();
         await waitFor(3_000);
       }
       const health = await run("health");
@@ -70,7 +70,7 @@ simulatedTest(
 
     await test.step("a stopped node's absence adds up across restarts", async () => {
       await desktop.start();
-      await untilSettled(pool);
+      await pool.settled();
       await run("settings set grace 5s");
       await run("settings set away 40s");
       await desktop.stop();

@@ -28,7 +28,6 @@ import { syncAndCheckStates } from "./file_states.ts";
 import { type Ledger, poolFolder, textOf } from "./ledger.ts";
 import { PoolUser } from "./pool_user.ts";
 import { ignoreFile, isIgnored, pattern, type Place, sharedAnchor } from "./user.ts";
-import { untilSettled } from "../../pool/deadlines.ts";
 
 export interface Office {
   readonly ledger: Ledger;
@@ -58,7 +57,7 @@ export async function openOffice(
   { hasBirthTimes = true, lastSyncsAll = false, nodes = 1 } = {},
 ): Promise<Office> {
   const pool = await LocalPool.start({ nodes });
-  if (nodes > 1) await untilSettled(pool);
+  if (nodes > 1) await pool.settled();
   const { url } = pool.node(0);
   const headers = { "content-type": "application/json" };
   const post = (path: string, body: object) =>
