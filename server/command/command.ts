@@ -1,6 +1,5 @@
 // What every verb gets, how many transfers run at once, and how failed ones are reported.
 
-import { withScheme } from "../../shared/access/address/origins.ts";
 import { reachOf } from "../../shared/access/address/reach.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { isLoopback } from "../platform/net/loopback.ts";
@@ -50,10 +49,8 @@ export function sharedLinkIn(
   { client, terminal }: Pick<Command, "client" | "terminal">,
 ): string {
   if (terminal.json || !terminal.outputIsTerminal) return linkIn(answer, client);
-  const { url, address, poolAddress } = readShape(loginAnswer, answer);
-  // With --https-lan, a node of 0.8.0 returns the HTTP link for guests only as `address`.
-  const isGuestLink = address === withScheme(client.url, "http") + url;
-  const direct = isGuestLink ? address : linkIn(answer, client);
+  const { address, poolAddress } = readShape(loginAnswer, answer);
+  const direct = linkIn(answer, client);
   const link = poolAddress ?? direct;
   if (link !== address && link !== direct) {
     const fallback = reachOf(direct) === "machine" ? "a node's IP address" : new URL(direct).host;

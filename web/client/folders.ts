@@ -14,7 +14,7 @@ import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Copied, copyAtNode, type CopyOptions } from "./copy.ts";
 import { type JobProgress, runAtNode, type Stayed } from "./operations.ts";
-import { isMissingRoute } from "./old_node.ts";
+import { requireRoute } from "./old_node.ts";
 
 /** Something that is attached to a folder, and holds for all names below it. */
 export interface FolderAttachment {
@@ -180,11 +180,7 @@ export class Folders {
       query: { folder },
       call,
     });
-    const value = await request.catch((error) => {
-      if (!isMissingRoute(error)) throw error;
-      const text = `Cannot ${verb} access to ${folder}: upgrade all nodes to 0.9.0 or later`;
-      throw new SkyringError("conflict", text);
-    });
+    const value = await requireRoute(`${verb} access to ${folder}`, request);
     return readShape(allFieldsOf(changedAccessAnswer), value).changed;
   }
 

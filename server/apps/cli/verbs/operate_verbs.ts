@@ -21,7 +21,7 @@ import type { Command, Verb } from "../../../command/command.ts";
 import { followErasure } from "./erasure_wait.ts";
 import { followJob, showJobDuring } from "./job_verbs.ts";
 import { forgottenAccessWarning } from "../../../../shared/words/removal_words.ts";
-import { isMissingRoute } from "../../../../web/client/old_node.ts";
+import { requireRoute } from "../../../../web/client/old_node.ts";
 import { adviceList } from "../../../../shared/api/health_answers.ts";
 import { colocatedCode } from "../../../../shared/upkeep/health/disk_advice.ts";
 import { downtimeShape } from "../../../../shared/upkeep/admin/drill.ts";
@@ -58,16 +58,7 @@ async function leave(command: Command): Promise<void> {
   if (!command.args.flags.has("erase")) return order(command, { method: "POST", verb: "leave" });
   const { id: servedBy } = await command.client.json("GET", "/api/status");
   const follow = (leaveId: string): Promise<void> => followErasure(command, { leaveId, servedBy });
-  return order(command, { method: "POST", verb: "erase", follow }).catch((error) => {
-    throw withUpgradeAdvice(error, "--erase");
-  });
-}
-
-function withUpgradeAdvice(error: unknown, flag: string): unknown {
-  if (!isMissingRoute(error)) return error;
-  const text = `Cannot use ${flag}: the node that received the command is older than 0.9.0. ` +
-    "Nothing was changed; upgrade that node, or choose another with --node";
-  return new CliFailure(exitCodes.failed, text);
+  return requireRoute("use --erase", order(command, { method: "POST", verb: "erase", follow }));
 }
 
 /** The verb `stop`. */
@@ -201,9 +192,8 @@ async function killFor(command: Command, time: string): Promise<void> {
   if (downtimeMs === undefined) throw misuse(`Cannot use --for: ${durationAdvice(time)}`);
   const [issue] = v.safeParse(downtimeShape, downtimeMs).issues ?? [];
   if (issue !== undefined) throw misuse(`Cannot use --for: it ${issue.message}`);
-  await order(command, { method: "POST", verb: "drill", json: { downtimeMs } }).catch((error) => {
-    throw withUpgradeAdvice(error, "--for");
-  });
+  const killed = order(command, { method: "POST", verb: "drill", json: { downtimeMs } });
+  await requireRoute("use --for", killed);
   if (command.args.flags.has("dry-run")) return;
   command.terminal.remark(
     `It starts again in ${formatDuration(downtimeMs)}. Watch the pool with \`skyring health\`.`,

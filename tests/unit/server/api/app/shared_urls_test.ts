@@ -40,8 +40,6 @@ Deno.test("links and invitations use HTTP if HTTPS would need the pool CA", asyn
     assert.ok((await submit("/ui/person/invite", "name=anna")).includes(`http://${host}/invit`));
     const [invitation, client] = [await post("/api/users/anna/invitation"), { url: word.origin }];
     assert.equal(sharedLinkIn(invitation, atTerminal), `http://${host}${invitation.url}`);
-    const fromOldNode = { url: invitation.url, address: invitation.address };
-    assert.equal(sharedLinkIn(fromOldNode, atTerminal), `http://${host}${invitation.url}`);
     for (const terminal of [{ outputIsTerminal: false }, { outputIsTerminal: true, json: true }]) {
       assert.equal(sharedLinkIn(invitation, { client, terminal }), client.url + invitation.url);
     }
