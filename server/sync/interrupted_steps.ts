@@ -253,8 +253,8 @@ async function sentVersion(
   // A power failure may have undone the rename with which an editor replaced the synced file.
   if (found?.inner !== name && base && isSameIdentity(base, scanned.get(name))) return undefined;
   if (uploaded && isFlushed) return commonOf(local, uploaded);
-  // A node of 0.8.0 records no operation ID, so only size and mtime identify the upload. If a
-  // program preserves the mtime, another user's version can match both, and must be kept.
+  // Without an operation ID, which 0.8.0 did not record, only size and mtime identify the upload.
+  // If a program preserves the mtime, another user's version can match both, and must be kept.
   if (found === undefined) return hasWriteTime ? commonOf(local, file) : undefined;
   const isEdited = hasWriteTime && found.mtime > local.mtime && found.size > 0;
   return isEdited || await matches(pass, found, file) ? commonOf(local, file) : undefined;

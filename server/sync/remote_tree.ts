@@ -110,7 +110,7 @@ export class RemoteTree {
 
   /**
    * The pool's clock when the feed was last read. Unlike this computer's clock, it can be compared
-   * with the times of the pool's files. With a node of 0.8.0, only the computer's is available.
+   * with the times of the pool's files. Until a page has supplied it, the computer's is used.
    */
   get poolTime(): number {
     return this.#poolTime ?? Date.now();

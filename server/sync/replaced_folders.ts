@@ -156,7 +156,10 @@ async function readAccess({ context, folder }: Pass, name: string): Promise<stri
   return hasHidden ? [...access, hiddenAccess ?? unknownAccess(whole)] : access;
 }
 
-/** Stands for the access that a limited key may not see, since a node of 0.8.0 has no digest. */
+/**
+ * Stands for hidden access that has no digest. Saved states may contain it, and a pass may fail
+ * over to a node of 0.8.0 after it has checked the version.
+ */
 function unknownAccess(folder: string): string {
   return `hidden ${folder}`;
 }

@@ -109,8 +109,8 @@ function pathsOf({ folder, state }: Recovery, step: InterruptedStep): Set<string
 }
 
 /**
- * Reads the pool's current time. If the node runs 0.8.0, or the folder is inaccessible, it returns
- * this computer's time instead.
+ * Reads the pool's current time. If the folder is inaccessible, or the response has no time, it
+ * returns this computer's time instead.
  */
 async function readPoolTime({ context: { client }, folder }: Recovery): Promise<number> {
   const page = await client.files.changes(`${folder}/`).catch((error) => {

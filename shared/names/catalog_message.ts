@@ -154,7 +154,7 @@ const replyParts = {
     changes: v.optional(entries),
     /** Whether there are changes after the mark. */
     more: v.optional(v.boolean()),
-    /** See CatalogAge. It can be encoded only after `changes`, and 0.8.0 ignores it. */
+    /** See CatalogAge. It can be encoded only after `changes`. */
     stoppedAt: v.optional(count),
   },
   entries: { entries },

@@ -103,7 +103,7 @@ export function setupIdIn(headers: Headers): string | undefined {
 /** The name depends on the port, so nodes with different tokens keep separate cookies. */
 function sessionName({ headers, port, secure }: CookieOptions): string {
   // After --https-lan is removed, the browser may still have a Secure cookie, which HTTP cannot
-  // overwrite. The other name is a number too, because 0.8.0 accepts only those.
+  // overwrite. The other name is a number too, because `cookieName` accepts only those.
   const mayBeTaken = !secure && headers?.get("cookie")?.includes(trustCookie);
   return `skyring-${mayBeTaken ? cookieNumberMax - port : port}`;
 }

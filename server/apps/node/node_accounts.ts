@@ -6,7 +6,6 @@ import type { EngineParts } from "./engine_parts.ts";
 import type { NodeCatalog } from "./node_catalog.ts";
 import { audit } from "../../engine/access/people/audit.ts";
 import type { Roster } from "../../../shared/cluster/ring/roster.ts";
-import { revocationFeature } from "../../../shared/base/version.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { revocationProgress } from "../../engine/access/revocation/revocation_records.ts";
 
@@ -31,8 +30,6 @@ export function makeAccounts(
       const id = network.consensus.roster()?.revocation?.publicKey;
       return id !== undefined && revocationProgress(own, id) === undefined;
     },
-    hasOldNodes: () =>
-      !network.features.isOn(revocationFeature) && !network.features.isUpgradedTo("0.9.0"),
     switchOn: () => network.features.use("accounts", new AbortController().signal),
     nodeName: seat.name,
     // Most pools have the default name, so the label includes the start of the pool's ID.

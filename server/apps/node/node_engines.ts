@@ -69,7 +69,6 @@ import { Presence, presenceChannelLimits } from "../../engine/team/computers/pre
 import { isSplit } from "../../engine/jobs/folders/split_folders.ts";
 import type { PoolPorts } from "../../engine/files/pool_ports.ts";
 import { type EarlyPurge, earlyPurgeRecords } from "../../../shared/upkeep/health/early_purge.ts";
-import { isOlderRelease } from "../../../shared/base/version.ts";
 
 export interface NodeEngines extends NodeCatalog {
   readonly store: VerifiableStore;
@@ -280,7 +279,7 @@ async function makeActivity({ config: { keepMs }, seat }: EngineParts): Promise<
 }
 
 async function makeRepair(
-  { config, network: { host, netmap, healthFile, features }, workers, ...options }: EngineParts,
+  { config, network: { host, netmap, healthFile }, workers, ...options }: EngineParts,
   { named: { catalog, records, sync }, blocks: { watched, ports }, activity }: {
     readonly named: NodeCatalog;
     readonly blocks: Pick<NodeBlocks, "watched" | "ports">;
@@ -304,7 +303,6 @@ async function makeRepair(
     channel: host.channel("repair", repairChannelLimits),
     checkMark,
     referenceFile: referenceFileAt(`${options.seat.lock.folder}/${referenceFileName}`),
-    mayMigrate: () => features.isUpgradedTo("0.9.0"),
     identity: options.disk.identity,
     log: options.log,
     missingAtStart: watched.missingAtStart,
@@ -319,7 +317,6 @@ async function makeRepair(
     nameOf: netmap.nameOf,
     roster: netmap.roster,
     stateOf: netmap.stateOf,
-    isOldRelease: (id) => isOlderRelease(netmap.profileOf(id)?.version ?? "0.8", { than: "0.9.0" }),
     lacksNothing: netmap.lacksNothing,
     compareWith: (peer, signal) => sync.compareWith(peer, signal),
     fetchRecord: (key) => records.read(key),
@@ -349,15 +346,10 @@ function makeMesh(options: EngineParts): Mesh {
 }
 
 function startStoreUpkeep(
-  { disk, network, workers }: EngineParts,
+  { disk, workers }: EngineParts,
   { blocks, activity }: Pick<CompactorOptions, "blocks" | "activity">,
 ): void {
   const loop = { workers: afterCheck(workers, disk.check), clock: systemClock };
   startCompactor({ ...loop, blocks, activity });
-  startDroppingOldSums({
-    ...loop,
-    database: disk.database,
-    isUpgraded: () => network.features.isUpgradedTo("0.9.0"),
-    isDiskFull: blocks.isDiskFull,
-  });
+  startDroppingOldSums({ ...loop, database: disk.database, isDiskFull: blocks.isDiskFull });
 }

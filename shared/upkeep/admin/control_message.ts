@@ -85,14 +85,13 @@ const setting = v.strictObject({
 export type NodeSetting = v.InferOutput<typeof setting>;
 
 const flag = v.boolean();
-/** `mayEstimate` says that the sender can read an estimated plan. Nodes of 0.8.0 reject it. */
+/** Without `mayEstimate`, a node of 0.9.0 never estimates the plan of a dry run. */
 const preview = { dryRun: flag, mayEstimate: v.exactOptional(v.literal(true)) };
 const request = v.variant("kind", [
   v.strictObject({
     kind: v.literal("leave"),
     ...preview,
     force: flag,
-    /** Nodes of 0.8.0 reject this field, so they never leave without the requested erasure. */
     erase: v.exactOptional(v.literal(true)),
   }),
   /** With `kill`, the node exits without shutting down. It restarts after `downtimeMs`. */
@@ -115,9 +114,9 @@ const request = v.variant("kind", [
   v.strictObject({ kind: v.literal("look") }),
   /** How the asked node was started. */
   v.strictObject({ kind: v.literal("settings") }),
-  /** Delete unreferenced blocks now. */
+  /** Delete unreferenced blocks now. Nodes of 0.9.0 send it only if `pollCollect` is rejected. */
   v.strictObject({ kind: v.literal("collect") }),
-  /** The same without a deadline: starts the collection `id`, or polls it. 0.8.0 rejects it. */
+  /** The same without a deadline: starts the collection `id`, or polls it. */
   v.strictObject({ kind: v.literal("pollCollect"), id: jobId }),
   /** Give up blocks that have lost their names. */
   v.strictObject({ kind: v.literal("release") }),

@@ -45,14 +45,14 @@ export type RepairRequest =
   /** `begin` starts a walk and repair now. Without it, the node only reports its progress. */
   | { readonly kind: "heal"; readonly begin: boolean }
   | { readonly kind: "pushes" }
-  /** Nodes of 0.8.0 do not answer this. */
+  /** Asks in which slots the node may lack blocks. */
   | { readonly kind: "gaps"; readonly lineage: Lineage; readonly epoch: number }
-  /** Protects a whole content from the collector. Nodes of 0.8.0 do not answer this. */
+  /** Protects a whole content from the collector. */
   | { readonly kind: "lease"; readonly content: Content }
   | { readonly kind: "locate"; readonly cids: readonly Cid[] }
   /** Reads blocks back for about a second, in the order of their CIDs. null: from the first. */
   | { readonly kind: "read"; readonly after: Cid | null }
-  /** The same in the order of the disk. Nodes of 0.8.0 do not answer this. */
+  /** The same in the order of the disk. */
   | { readonly kind: "scan"; readonly after: string | null }
   /** Compares the answerer's shard with the others of its leaf, and replaces a wrong one. */
   | { readonly kind: "remake"; readonly cid: Cid };

@@ -24,9 +24,5 @@ export function unconfirmedSetting(
   { fields, error }: { readonly fields: URLSearchParams; readonly error: Asked["error"] },
 ): UnconfirmedSetting | undefined {
   if (error?.data["needs"] !== "confirmation") return undefined;
-  // Nodes of 0.8.0 send no warning.
-  return {
-    ...readSettingForm({ fields }),
-    warning: String(error.data["warning"] ?? error.message),
-  };
+  return { ...readSettingForm({ fields }), warning: String(error.data["warning"]) };
 }

@@ -86,8 +86,6 @@ export interface AccountsOptions extends ChallengeContext {
   readonly waitUntilInStep?: () => Promise<void>;
   /** Whether a revocation has yet to invalidate the sessions and keys that it exposes. */
   readonly isRevoking?: () => boolean;
-  /** Whether a member may still run 0.8.0. */
-  readonly hasOldNodes?: () => boolean;
   /** Resolves once every node checks rights. @throws as Features.use() */
   readonly switchOn: () => Promise<void>;
   readonly nodeName: string;
@@ -328,11 +326,6 @@ export class Accounts implements Visitors {
     if (!this.options.isRevoking?.()) return this.#synchronized();
     const text = "Cannot check permissions yet: the pool is revoking sessions and keys; try again";
     return Promise.reject(new SkyringError("not_ready", text, { retriable: true }));
-  }
-
-  /** Whether every node can check the S3 signatures of a key without having its secret. */
-  mayHashKeys(): boolean {
-    return !this.options.hasOldNodes?.();
   }
 
   #synchronized(): Promise<Directory> {

@@ -15,7 +15,6 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import { deviceLoginFolder } from "../../../../shared/names/own_names.ts";
 import { checkedLabel, derivedKeySecret, hashOf, randomId } from "../auth/credentials.ts";
 import { isSame, sign } from "../auth/signing.ts";
-import { openSecret } from "../auth/stored_keys.ts";
 import { type StoredKey, withKeyChanged } from "./account_records.ts";
 import { accountNameOf, editUser, type PeoplePorts } from "./user_changes.ts";
 import { makeUserKey, revokeUserKey, storedSecretOf } from "./user_keys.ts";
@@ -90,17 +89,16 @@ export async function pollDeviceLogin(
 }
 
 /**
- * A key's first secret is on every disk, because a node of 0.8.0 responds with it. Without such
- * nodes, it is replaced by one that follows from the device code, which no node stores.
+ * Returns the secret derived from the device code, which no node stores. The approving node does
+ * not know that code, so the first poll replaces the key's initial secret, which is on every disk.
  */
 async function secretFor(
   ports: DevicePorts,
   { key, name, deviceCode }: { key: StoredKey; name: string; deviceCode: string },
-): Promise<string | undefined> {
+): Promise<string> {
   const { id } = key;
   const secret = derivedKeySecret(id, deviceCode);
   if (key.isHashed) return secret;
-  if (!ports.accounts.mayHashKeys()) return openSecret(key, ports.accessKeys());
   const fields = storedSecretOf(ports, { id, secret, isHashed: true });
   await editUser(ports.own, { name, edit: (user) => withKeyChanged(user, id, () => fields) });
   return secret;

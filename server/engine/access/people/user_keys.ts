@@ -58,7 +58,7 @@ export async function makeUserKey(
   ports: PeoplePorts,
   { name, isForDevice = false, ...wish }: NewKey & {
     readonly name: string;
-    /** Stores only hashes where possible, so that the key survives a revocation. */
+    /** Stores only hashes, so that the key survives a revocation. */
     readonly isForDevice?: boolean;
   },
 ): Promise<KeyRow & { readonly secret: string }> {
@@ -73,7 +73,7 @@ export async function makeUserKey(
     maker: isOwnLogin ? undefined : makerOf(caller, caller.name === name ? undefined : now()),
     expiresAt: expiryWithin(caller, wish.expires ?? undefined),
     madeAt: now(),
-    ...storedSecretOf(ports, { id, secret, isHashed: isForDevice && accounts.mayHashKeys() }),
+    ...storedSecretOf(ports, { id, secret, isHashed: isForDevice }),
   };
   if ((key.expiresAt ?? Infinity) <= now()) {
     throw new SkyringError("bad_setting", "Cannot use expires: expected a time in the future");

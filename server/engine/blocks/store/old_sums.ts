@@ -13,8 +13,6 @@ import type { StepReport, Workers } from "../../../platform/work/workers.ts";
 
 export interface OldSumsOptions {
   readonly database: Database;
-  /** Whether the pool's last node has been upgraded, which ends the support for downgrades. */
-  readonly isUpgraded: () => boolean;
   readonly isDiskFull: () => boolean;
   readonly workers: Pick<Workers, "start">;
   readonly clock: Clock;
@@ -28,11 +26,10 @@ const sortedDigits = "234567abcdefghijklmnopqrstuvwxyz";
 
 /** Starts the loop, if there are such checksums. @throws as Database.read() */
 export function startDroppingOldSums(options: OldSumsOptions): void {
-  const { database, isUpgraded, isDiskFull, workers, clock } = options;
+  const { database, isDiskFull, workers, clock } = options;
   if (database.readOne("SELECT 1 FROM block_sums LIMIT 1") === undefined) return;
   const meter = new ProgressMeter(() => clock.now());
   const step = async (signal: AbortSignal): Promise<StepReport> => {
-    if (!isUpgraded()) return { more: false, progress: "waiting until every node is upgraded" };
     const beganAt = clock.now();
     const last = isDiskFull() ? undefined : await undefinedIf("metadata_full", dropSome(database));
     if (last === undefined) return { more: false, progress: "waiting for free disk space" };

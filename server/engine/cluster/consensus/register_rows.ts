@@ -86,7 +86,7 @@ const keysPerRead = 500;
 
 /**
  * The `tomb_ms` of a row without a value. It puts the row into the index of tombstones, because
- * building another index would read the whole table at startup. For 0.8.0, it never expires.
+ * building another index would read the whole table at startup. As a time, it never expires.
  */
 export const emptyRowMark = Number.MAX_SAFE_INTEGER;
 

@@ -5,7 +5,6 @@
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { operationDeadlineMs } from "../../../../shared/base/limits.ts";
-import { isOlderRelease } from "../../../../shared/base/version.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
@@ -40,18 +39,6 @@ export class Features {
   /** Whether the pool has switched a feature on. */
   isOn(name: string): boolean {
     return hasFeature(this.#ports.consensus.roster(), name);
-  }
-
-  /**
-   * Whether every member, even a stopped one, is known to run this release or a later one. Unlike a
-   * feature, this locks no older node out, so use it only to change data that one can rebuild.
-   */
-  isUpgradedTo(release: string): boolean {
-    const versions = new Map(this.#ports.members().map(({ id, version }) => [id, version]));
-    return this.#ports.consensus.roster()?.members.every(({ id }) => {
-      const version = versions.get(id) ?? "";
-      return version !== "" && !isOlderRelease(version, { than: release });
-    }) ?? false;
   }
 
   /**

@@ -12,7 +12,7 @@
 //   renamed    how many names reference the content of a renamed file, which a quota counts once
 //   *_text     trigrams of names and folders, for search
 //
-// rollups.ts adds further tables. Only 0.8.0 queries `recent_visitors`, after a downgrade.
+// rollups.ts adds further tables. `recent_visitors` is unused, but part of the stored schema.
 
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { foldName, lastSegment } from "../../../../shared/base/name.ts";
@@ -58,7 +58,7 @@ export interface StoredFolder {
   readonly author: string;
   /**
    * When a file below this folder was last uploaded or deleted. Unlike `changed`, it ignores the
-   * modification times that clients supply. Only 0.8.0 reads it, after a downgrade.
+   * modification times that clients supply. No query needs it, but 0.9.0 still writes it.
    */
   readonly stored: number;
 }

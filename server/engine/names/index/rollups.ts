@@ -6,8 +6,8 @@
 //   activity      how many files each author stored or deleted below a folder, by hour
 //   rollup_state  the position of the backfill, and the seal
 //
-// 0.8.0 opens the same file, but does not update these tables. Each commit therefore saves a seal
-// that describes the other tables. If it no longer matches, the rollups are emptied and backfilled.
+// 0.8.0 may have changed the file without updating these tables. So each commit saves a seal that
+// describes the other tables. If it no longer matches, the rollups are emptied and backfilled.
 //
 // Invariant: a row of `names` is counted if and only if its ID is above `backfillId`.
 

@@ -316,6 +316,6 @@ function visibleRenames(
       from: shown(from),
       to: shown(to),
       movedAt,
-      ...previousAt !== undefined && { id: renameIdOf({ from, to, previousAt }, signer) },
+      id: renameIdOf({ from, to, previousAt }, signer),
     }));
 }

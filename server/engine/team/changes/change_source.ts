@@ -32,8 +32,8 @@ export const sourcePage = v.nullable(v.object({
     from: text,
     to: text,
     movedAt: v.nullable(count),
-    /** See RenameEvent. A node of 0.8.0 omits it. */
-    previousAt: v.optional(v.number()),
+    /** See RenameEvent. */
+    previousAt: v.number(),
   })),
   position,
   more: v.boolean(),

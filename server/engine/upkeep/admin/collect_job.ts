@@ -5,7 +5,7 @@
 // A node refuses for some seconds after each start and each join, until all members have checked
 // their metadata (settlement.ts), and for a minute after a restart. Such a refusal is waited out.
 
-import { hasCode, messageOf, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { hasCode, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { counted, whole } from "../../../../shared/base/words.ts";
@@ -50,8 +50,6 @@ interface NodeCollection {
 }
 
 const pollMsMax = 30_000;
-/** A node of 0.8.0 cannot be polled, and responds only after it has walked all its files. */
-const unpolledMsMax = 600_000;
 /** Enough for the check of a million names after a start (record_sweep.ts). */
 const patienceMs = 150_000;
 const pauseMs = 2_000;
@@ -154,11 +152,10 @@ async function collectOn(
     if (isForced) ports.release();
     return await ports.collect(signal, onProgress);
   }
-  const ask = (request: ControlRequest, timeoutMs = pollMsMax): Promise<ControlReply> =>
-    ports.control.ask(node, request, { timeoutMs, signal });
+  const ask = (request: ControlRequest): Promise<ControlReply> =>
+    ports.control.ask(node, request, { timeoutMs: pollMsMax, signal });
   if (isForced) await ask({ kind: "release" });
-  let reply = await undefinedIf("bad_message", ask({ kind: "pollCollect", id })) ??
-    await ask({ kind: "collect" }, unpolledMsMax);
+  let reply = await ask({ kind: "pollCollect", id });
   while (reply.kind === "collecting") {
     onProgress(reply);
     reply = await ask({ kind: "pollCollect", id });

@@ -1,5 +1,5 @@
 // Keeps the checkpoints of one job, and limits how often they are written. They are stored among
-// the job's parameters, where 0.8.0 ignores them.
+// the job's parameters.
 
 import * as v from "valibot";
 import type { Checkpoints } from "../replication/checkpoints.ts";

@@ -64,10 +64,8 @@ export function createLocalActions(options: LocalActionsOptions): LocalActions {
 
   async function obey(order: Order): Promise<ControlReply> {
     const signal = AbortSignal.timeout(planMsMax);
-    // A node of 0.8.0 cannot read an estimate, and must not base a kill on one.
-    const mayEstimate = order.kind !== "cancel" && (!order.dryRun || order.mayEstimate === true);
     try {
-      return await carryOut(order, { signal, mayEstimate });
+      return await carryOut(order, { signal, mayEstimate: true });
     } catch (cause) {
       if (cause !== signal.reason) throw cause;
       const text = `Cannot plan the change in time: send the command to ${name} itself`;

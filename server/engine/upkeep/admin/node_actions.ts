@@ -1,7 +1,7 @@
 // Carries out an operator's orders about any node of the group. It finds the node, and runs the
 // order here or over the control channel.
 
-import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { SkyringError } from "../../../../shared/base/errors.ts";
 import { asNodeId, endsAs, idEnding, type NodeId } from "../../../../shared/base/ids.ts";
 import {
   type JobSnapshot,
@@ -159,12 +159,8 @@ async function kill(
 ): Promise<Ordered> {
   const { consensus, voting, isOnlyRelay, nameOf } = options;
   const cannot = `Cannot kill ${nameOf(id)}`;
-  const order = async (given: Extract<Order, { kind: "stop" }>): Promise<Ordered> => {
-    if (downtimeMs === undefined) return await options.order(id, given);
-    const result = await undefinedIf("bad_message", options.order(id, { ...given, downtimeMs }));
-    if (result !== undefined) return result;
-    throw new SkyringError("conflict", `${cannot} for a limited time: its version is too old`);
-  };
+  const order = (given: Extract<Order, { kind: "stop" }>): Promise<Ordered> =>
+    options.order(id, downtimeMs === undefined ? given : { ...given, downtimeMs });
   if (isGone(options.nodes().find((row) => row.id === id)?.state)) {
     throw new SkyringError("conflict", `${cannot}: it is already offline`);
   }
@@ -209,11 +205,9 @@ async function deliver(
   to: NodeId,
   given: Order,
 ): Promise<ControlReply> {
-  const ask = (order: Order): Promise<ControlReply> =>
-    to === options.self ? options.obey(order) : send(options, to, order);
-  if (given.kind === "cancel" || !given.dryRun) return await ask(given);
-  // A node of 0.8.0 rejects the field.
-  return await undefinedIf("bad_message", ask({ ...given, mayEstimate: true })) ?? await ask(given);
+  if (to === options.self) return await options.obey(given);
+  const isDryRun = given.kind !== "cancel" && given.dryRun;
+  return await send(options, to, isDryRun ? { ...given, mayEstimate: true } : given);
 }
 
 /** Gives an order to another member. @throws {SkyringError} conflict; as Control.ask() */
@@ -224,13 +218,7 @@ async function send(options: NodeActionsOptions, to: NodeId, given: Order): Prom
     const text = `Cannot tell ${row.name} to ${given.kind}: ${state}`;
     throw new SkyringError("conflict", text, { data: { node: to } });
   }
-  const reply = options.control.ask(to, given, { timeoutMs: orderMsMax });
-  if (given.kind !== "leave" || !given.erase) return await reply;
-  const understood = await undefinedIf("bad_message", reply);
-  if (understood !== undefined) return understood;
-  const text = `Cannot erase ${options.nameOf(to)}: its version is too old, so it has not left. ` +
-    "Upgrade it, or let it leave without erasing and wipe its disk";
-  throw new SkyringError("conflict", text, { data: { node: to } });
+  return await options.control.ask(to, given, { timeoutMs: orderMsMax });
 }
 
 /** A script may ask after each delete. Jobs that wait must not keep out a leave or heal. */

@@ -8,7 +8,6 @@
 // is kept in memory: a restarted node deletes nothing until the rename's deadline has passed.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import type { NodeId } from "../../../../shared/base/ids.ts";
 import type { Content } from "../../../../shared/upkeep/replication/contents.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
 import { type RingView, usableRemotes } from "../../blocks/place.ts";
@@ -19,7 +18,6 @@ interface LeasePorts {
   readonly ring: RingView;
   readonly clock: Pick<Clock, "now">;
   readonly talk: Pick<RepairTalk, "ask">;
-  readonly isOldRelease?: (id: NodeId) => boolean;
 }
 
 const leasesMax = 10_000;
@@ -42,7 +40,7 @@ export class ContentLeases {
    * @returns false if the caller must renew the lease of each block instead
    */
   async acquire(content: Content, signal?: AbortSignal): Promise<boolean> {
-    const { ring, talk, isOldRelease } = this.#ports;
+    const { ring, talk } = this.#ports;
     const peers = usableRemotes(ring);
     const offline = ring.placement().members.filter(({ id }) => !ring.isUsable(id)).length;
     const copies = copiesWanted(
@@ -50,7 +48,6 @@ export class ContentLeases {
       ring.placement().members.length,
     );
     if (offline > 0 && copies - offline < protectedCopies) return false;
-    if (peers.some((id) => isOldRelease?.(id))) return false;
     this.grant(content);
     const replies = await Promise.all(
       peers.map((id) => talk.ask(id, { kind: "lease", content }, signal)),

@@ -40,8 +40,6 @@ export interface CopyCounterOptions extends HoldersPorts {
   /** Whether a member says that it holds all blocks that it owns under the present roster. */
   readonly lacksNothing: (id: NodeId) => boolean;
   readonly talk: Pick<RepairTalk, "ask">;
-  /** Whether a member may run 0.8.0, which leaves newer requests unanswered. */
-  readonly isOldRelease?: (id: NodeId) => boolean;
   readonly workers: Pick<Workers, "start">;
 }
 
@@ -318,20 +316,18 @@ export class CopyCounter {
    * if a missing report is still worth waiting for.
    */
   async #findGaps(signal: AbortSignal): Promise<((id: NodeId, slot: Slot) => boolean) | undefined> {
-    const { ring, store, talk, clock, isOldRelease } = this.#options;
+    const { ring, store, talk, clock } = this.#options;
     const roster = this.#options.roster();
     const gaps = new Map(this.#whole().map((id) => [id, new Set<number>()]));
     // With few blocks, a direct lookup is as fast as asking members for their gaps, and fresher.
     if (roster !== undefined && store.use().blocks > haveCidsMax) {
       const request = { kind: "gaps", lineage: roster.lineage, epoch: roster.epoch } as const;
       await Promise.all(roster.members.map(async ({ id }) => {
-        if (gaps.has(id) || !ring.isUsable(id) || isOldRelease?.(id)) return;
+        if (gaps.has(id) || !ring.isUsable(id)) return;
         const reply = id === ring.self ? this.gaps(request) : await talk.ask(id, request, signal);
         if (reply?.kind === "gaps" && reply.slots !== null) gaps.set(id, new Set(reply.slots));
       }));
-      const isKnown = roster.members.every(({ id }) =>
-        gaps.has(id) || !this.#answers(id) || isOldRelease?.(id)
-      );
+      const isKnown = roster.members.every(({ id }) => gaps.has(id) || !this.#answers(id));
       this.#gapsUnknownSince = isKnown ? undefined : this.#gapsUnknownSince ?? clock.now();
       const waitedMs = Math.abs(clock.now() - (this.#gapsUnknownSince ?? -Infinity));
       if (waitedMs < gapsWaitMs) return undefined;

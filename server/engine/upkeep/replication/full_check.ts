@@ -5,8 +5,8 @@
 // leaves nothing running, and a member that restarts goes on where it was. The job's mark has the
 // position of every member, so the job also survives a restart of this node.
 //
-// The first step is in hash order, which 0.8.0 understands too. A member with many blocks then
-// starts over in disk order.
+// The first step is in hash order, and reports how many blocks the member has. A member with many
+// blocks then starts over in disk order.
 
 import * as v from "valibot";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";

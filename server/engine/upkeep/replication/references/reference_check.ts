@@ -42,7 +42,7 @@ export const checkPositionSchema = v.variant("phase", [
     hasSums: v.optional(v.boolean()),
   }),
   v.object({ phase: v.picklist(["checksums", "ranges", "slots"]), from: v.number() }),
-  // Only 0.8.0 uses `after`, a place on the disk.
+  // Only 0.8.0 used `after`, a place on the disk. The schema of 0.9.0 still requires it.
   v.object({
     phase: v.literal("held"),
     after: v.nullable(v.string()),

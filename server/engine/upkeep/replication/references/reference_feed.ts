@@ -312,7 +312,7 @@ export class ReferenceFeed {
   async #walkHuge(target: Target): Promise<boolean> {
     const { root, needed, file, work } = target;
     const { references, references: { rows } } = this.#ports;
-    // 0.8.0 could drop the root's uses and leave the saved position behind.
+    // In an unmigrated table, 0.8.0 may have dropped the uses behind a saved position.
     const isResumable = !root.isWhole && rows.isMigrated;
     const pass = `walk ${root.root}` as const;
     return await walkSorted(needed, {

@@ -58,8 +58,6 @@ export interface ReferenceSweepOptions extends Omit<FeedPorts, "catalog" | "stor
   readonly keepMs: number;
   /** Whether the node has a roster and has compared its catalog. */
   readonly ready: () => boolean;
-  /** Whether the tables may leave the format of 0.8.0. By default, they may. */
-  readonly mayMigrate?: () => boolean;
 }
 
 const stateSchema = v.object({
@@ -448,10 +446,10 @@ export class ReferenceSweep implements WantedView {
     return this.known && await this.#check(signal, { isBusy }) || isMigrating;
   }
 
-  /** Runs one step of the migration, if it is allowed. @returns whether more steps are due */
+  /** Runs one step of the migration. @returns whether more steps are due */
   async #migrate(signal: AbortSignal): Promise<boolean> {
-    const { references: { rows }, mayMigrate, clock } = this.#options;
-    if (rows.isMigrated || mayMigrate?.() === false) return false;
+    const { references: { rows }, clock } = this.#options;
+    if (rows.isMigrated) return false;
     const began = clock.now();
     const share = await rows.migrate();
     this.#migration = share === undefined

@@ -138,7 +138,7 @@ export class References {
     await store.preload?.(cids, (cid) => store.has(cid));
   }
 
-  /** Whether a pass over so many blocks should go by slot. 0.8.0 could not resume such a pass. */
+  /** Whether a pass over so many blocks should go by slot, which needs the migrated tables. */
   shouldSort(blocks: number): boolean {
     return this.rows.isMigrated && blocks >= (this.#ports.sortedBlocksMin ?? sortedBlocksMin);
   }

@@ -1,10 +1,9 @@
 // Finds the blocks of a root by the first bytes of their IDs. `uses` has the full IDs, so the table
-// `root_prefixes` needs only a third of the space of the index `uses_by_root`, which 0.8.0 reads.
+// `root_prefixes` needs only a third of the space of the index `uses_by_root` of 0.8.0.
 //
 // The migration creates the table, copies the index in pages, and then drops it. Each step is one
-// transaction, and triggers add the uses that are written meanwhile, even by 0.8.0. SQLite reuses
-// the freed pages, so the file does not shrink. If 0.8.0 still gets the finished file, it treats it
-// as damaged at its first deletion, and rebuilds it.
+// transaction, and triggers add the uses that are written meanwhile. SQLite reuses the freed pages,
+// so the file does not shrink.
 //
 // Invariant: once the index is gone, every use has a prefix. A prefix may match no use, or several.
 

@@ -54,7 +54,7 @@ export function hasStagingTables(tables: Tables): boolean {
   return exists(tables, "staged_uses");
 }
 
-/** Call it only after the migration to prefixes, since 0.8.0 would not merge staged uses. */
+/** Call it only after the migration to prefixes, because staging a use adds its prefix. */
 export function createStagingTables(tables: Tables): Promise<void> {
   return tables.write(creation.map((sql) => statement(sql)), { synced: false });
 }

@@ -169,7 +169,7 @@ Deno.test("a large leaf has a sum for every two pieces, and each range is still 
     })
   ));
 
-Deno.test("the sums of 0.8.0 are deleted after the last upgrade, and a scrub adds new ones", () =>
+Deno.test("the sums of 0.8.0 are deleted in steps, and a scrub adds new ones", () =>
   inFolder(async (folder) => {
     await during(folder, async (store) => void await store.put(cid, bytes, "leaf"));
     await during(folder, (_, database) =>
@@ -182,18 +182,16 @@ Deno.test("the sums of 0.8.0 are deleted after the last upgrade, and a scrub add
         })),
       ]));
     const runs = [
-      { isUpgraded: false, left: 1_000, says: /every node is upgraded/ },
       { isDiskFull: true, left: 1_000, says: /free disk space/ },
       { left: 500, says: /^(4[5-9]|5[0-5]) % done/ },
       { left: 0, says: /^99 % done/ },
       { left: 0, says: /^not started$/ },
     ];
-    for (const { isUpgraded = true, isDiskFull = false, left, says } of runs) {
+    for (const { isDiskFull = false, left, says } of runs) {
       await during(folder, async (_, database) => {
         let report = Promise.resolve({ progress: "not started" });
         startDroppingOldSums({
           database,
-          isUpgraded: () => isUpgraded,
           isDiskFull: () => isDiskFull,
           workers: { start: ({ step }) => report = step(new AbortController().signal) },
           clock: systemClock,

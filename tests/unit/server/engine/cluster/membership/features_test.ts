@@ -42,18 +42,3 @@ Deno.test("use() waits for the profile of a live member, but not for an offline 
 Deno.test("use() returns only when blocks are placed by the roster with the feature", async () => {
   assert.equal(await useWith("alive"), 9);
 });
-
-Deno.test("isUpgradedTo() is false while a member is older, or its version is unknown", () => {
-  const ids = ["a", "b"].map(asNodeId);
-  const isUpgraded = (...versions: string[]) =>
-    new Features({
-      consensus: { roster: () => ({ members: ids.map((id) => ({ id })) }), propose() {} },
-      placing: () => undefined,
-      members: () =>
-        versions.map((version, at) => ({ id: ids[at], name: "", state: "dead", version })),
-      marked: () => [],
-      clock: systemClock,
-    }).isUpgradedTo("0.9.0");
-  assert.ok(isUpgraded("0.9.0", "0.10.1"));
-  for (const others of [["0.8.0"], [""], []]) assert.ok(!isUpgraded("0.9.0", ...others));
-});

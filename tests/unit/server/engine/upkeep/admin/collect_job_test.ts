@@ -122,17 +122,6 @@ Deno.test("collectAll() follows a long collection through a lost connection", ()
     assert.equal(seen.starts, 1);
   }));
 
-Deno.test("collectAll() sends a single request to a node that cannot be polled", () =>
-  inVirtualTime((clock) =>
-    notesOfCollection(
-      clock,
-      ({ kind }) =>
-        kind === "collect"
-          ? Promise.resolve({ kind: "collected", blocks: 1, freedBytes: 5 })
-          : Promise.reject(new SkyringError("bad_message", "Cannot read the request")),
-    )
-  ));
-
 Deno.test("a collection stops when nobody polls it", () =>
   inVirtualTime(async (clock) => {
     const { seen, poll } = slowNode(clock);

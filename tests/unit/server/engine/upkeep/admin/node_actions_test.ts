@@ -6,7 +6,7 @@ import {
   createNodeActions,
   type NodeActionsOptions,
 } from "../../../../../../server/engine/upkeep/admin/node_actions.ts";
-import { hasCode, SkyringError } from "../../../../../../shared/base/errors.ts";
+import { hasCode } from "../../../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../../../shared/base/ids.ts";
 
 const ids = ["12D3KooWaaaaaaaaFirst1", "12D3KooWaaaaaaaaOther2", "12D3KooWaaaaaaaaThird3"];
@@ -94,37 +94,14 @@ Deno.test("collect() joins a waiting job before such jobs fill all places", asyn
   strictEqual((await collect()).id, "5");
 });
 
-Deno.test("a dry run asks again for an exact plan if the node cannot estimate", async () => {
+Deno.test("a dry run lets another node estimate its plan", async () => {
   const asked = [];
   const ask = (_to, { mayEstimate }) => {
     asked.push(mayEstimate);
-    return mayEstimate
-      ? Promise.reject(new SkyringError("bad_message", "Cannot read the request"))
-      : Promise.resolve({ kind: "plan", plan: {} });
+    return Promise.resolve({ kind: "plan", plan: {} });
   };
-  const nodes = () => [{ id: ids[0], name: "old", state: "alive" }];
+  const nodes = () => [{ id: ids[0], name: "desk", state: "alive" }];
   const { stop } = createNodeActions({ nodes, jobs: { register() {} }, control: { ask } });
-  strictEqual((await stop("old", { dryRun: true })).kind, "plan");
-  deepStrictEqual(asked, [true, undefined]);
-});
-
-Deno.test("leave() with erase fails on a node of 0.8.0, and sends no plain leave", async () => {
-  const { leave } = createNodeActions({
-    nodes: () => [{ id: ids[0], name: "old", state: "alive" }],
-    nameOf: () => "old",
-    isOnlyRelay: () => false,
-    jobs: { register() {} },
-    control: {
-      ask(_to, order) {
-        ok(order.erase);
-        return Promise.reject(new SkyringError("bad_message", "Invalid key"));
-      },
-    },
-  });
-  for (const dryRun of [true, false]) {
-    await rejects(
-      leave("old", { dryRun, force: false, erase: true }),
-      /old: its version is too old/,
-    );
-  }
+  strictEqual((await stop("desk", { dryRun: true })).kind, "plan");
+  deepStrictEqual(asked, [true]);
 });

@@ -51,7 +51,7 @@ Deno.test("the collector keeps a leased content, whenever its old name is purged
   }
 });
 
-Deno.test("acquire() fails with an old or silent member, or too many offline ones", async () => {
+Deno.test("acquire() fails with a silent member, or too many offline ones", async () => {
   const acquire = (others: string[], replicas = 3) =>
     new ContentLeases({
       ring: {
@@ -61,11 +61,10 @@ Deno.test("acquire() fails with an old or silent member, or too many offline one
       },
       clock: { now: () => 0 },
       talk: { ask: (id) => id === "silent" ? undefined : { kind: "leased" } },
-      isOldRelease: (id) => id === "old",
     }).acquire({ replicas });
-  assert.ok(await acquire(["new", "new"], 1) && await acquire(["new", "offline"]));
-  for (const other of ["old", "silent"]) assert.ok(!await acquire(["new", other]), other);
-  assert.ok(!await acquire(["new", "offline"], 2));
+  assert.ok(await acquire(["online", "online"], 1) && await acquire(["online", "offline"]));
+  assert.ok(!await acquire(["online", "silent"]));
+  assert.ok(!await acquire(["online", "offline"], 2));
 });
 
 Deno.test("since() refuses a time for which leases were dropped", () => {

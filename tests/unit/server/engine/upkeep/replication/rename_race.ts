@@ -9,7 +9,7 @@ import { createTestPool, inVirtualTime } from "../../blocks/test_pool.ts";
 import type { ReferenceWorld } from "./references/reference_world.ts";
 
 /** Prepares the rename, and purges the old name in `world`, which is the second node. */
-export async function beginRename(world: ReferenceWorld, { isOldRelease = false } = {}) {
+export async function beginRename(world: ReferenceWorld) {
   world.start();
   const content = world.content([...Array(largeRenameBlocksMin).keys()], { replicas: 2 });
   await world.hold(world.blocksOf(content));
@@ -29,16 +29,16 @@ export async function beginRename(world: ReferenceWorld, { isOldRelease = false 
       await ports.store.put(id, await world.store.get(id), "leaf");
     }
     const ask = (_peer, { content }) => {
-      world.leases?.grant(content);
+      world.leases.grant(content);
       return { kind: "leased" };
     };
-    const leases = new ContentLeases({ ...ports, talk: { ask }, isOldRelease: () => isOldRelease });
+    const leases = new ContentLeases({ ...ports, talk: { ask } });
     const leaseContent = (content) => leases.acquire(content);
     linked = await linkOrLease({ ...ports, leaseContent }, { ...content, rename });
   });
   world.write("old", undefined);
   return {
-    assertLeased: () => linked.assertLeased?.(),
+    assertLeased: () => linked.assertLeased(),
     /** Collects now, undoing the minute that collect() skips. @returns the deleted blocks */
     collect(): Promise<number> {
       world.now -= 60_000;

@@ -114,7 +114,7 @@ Deno.test("References match the truth through changes, crashes and restarts", as
     });
     world.start();
     for (let round = 0; round < 8; round++) {
-      world.mayMigrate = round >= 3;
+      world.hasRoom = round >= 3; // The first rounds run before the migration.
       const names = range(0, 6).map(() => prng.pick(["upload", "upload", ...Object.keys(events)]));
       for (const name of names) await events[name ?? ""]?.(world, prng);
       const when = `seed ${seed}, round ${round}: ${names.join(" ")}`;

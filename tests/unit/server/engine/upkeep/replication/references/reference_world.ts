@@ -64,7 +64,6 @@ export class ReferenceWorld {
   /** After so many writes, the table's file takes no more, as if the process had died. */
   writesLeft = Infinity;
   hasInner = true;
-  mayMigrate = true;
   hasRoom = true;
   /** The size that files claim for their leaves. */
   leafBytes = 8;
@@ -227,7 +226,6 @@ export class ReferenceWorld {
           ? Promise.resolve(this.inner.get(cid) as Uint8Array)
           : Promise.reject(new SkyringError("unavailable", `Cannot get ${cid}: nobody has it`)),
       ready: () => true,
-      mayMigrate: () => this.mayMigrate,
       writable: () => true,
       rebuilding: () => this.catalog.rebuilding,
       records: () => this.catalog.count(),

@@ -15,7 +15,7 @@ const range = (from: number, length: number) => Array.from({ length }, (_, at) =
 
 async function unmigratedWorld(files: number) {
   const world = new ReferenceWorld();
-  world.mayMigrate = false;
+  world.hasRoom = false;
   world.start();
   for (const at of range(0, files)) {
     world.write(`f${at}`, world.content(range(10 * at, 900), { replicas: 3 }));
@@ -49,14 +49,12 @@ Deno.test("blocksOfRoot() pages through blocks that share a prefix, of one root 
   }
 });
 
-Deno.test("the migration waits for the last upgrade and for space, and frees pages", async () => {
+Deno.test("the migration waits for free space, and frees pages", async () => {
   const world = await unmigratedWorld(5);
   const { rows } = world.node.references;
   const sql = "SELECT page_count - freelist_count AS pages FROM pragma_page_count, " +
     "pragma_freelist_count";
   const before = world.tables.readOne(sql).pages;
-  world.mayMigrate = true;
-  world.hasRoom = false;
   await world.run();
   assert.ok(!rows.isMigrated);
   world.hasRoom = true;
@@ -74,7 +72,7 @@ Deno.test("the migration waits for the last upgrade and for space, and frees pag
 Deno.test("the migration survives a crash at each write, and files that change", async () => {
   for (let writes = 0;; writes++) {
     const world = await unmigratedWorld(5);
-    world.mayMigrate = true;
+    world.hasRoom = true;
     world.writesLeft = writes;
     await world.run().catch(() => undefined);
     const hadFinished = world.node.references.rows.isMigrated;
