@@ -17,6 +17,7 @@ import {
 } from "./interruptions.ts";
 import { type Office, rename, statusFor, withOffice } from "./office.ts";
 import { moment } from "./past_steps.ts";
+import { notApplicable } from "../crash_points.ts";
 
 /** Each prepares a revocation. It returns the command, and a test of whether the access is gone. */
 const abandoned: Record<
@@ -152,7 +153,7 @@ Deno.test("an heir inherits once, and a repeated removal cannot add another heir
   forEachWrite(async (office, interrupt) => {
     const { admin, carl, order } = office;
     await interrupt(() => admin("DELETE /api/users/anna?folder=keep&heir=carl"));
-    if ((await carl("GET /api/files?prefix=anna/")).status === 403) return;
+    if ((await carl("GET /api/files?prefix=anna/")).status === 403) return notApplicable;
     assert.ok((await admin("DELETE /api/users/anna?folder=keep&heir=bob")).status >= 400);
     await order("PATCH /api/users/carl", { grants: [{ folder: "anna/", access: "none" }] });
     await sweep(office);
@@ -179,7 +180,7 @@ Deno.test("a grant that is rejected does not cancel an interrupted revocation", 
     await shareTrip(office);
     await interrupt(() => share(office.anna, { access: "none" }));
     const records = await office.ports.own.files.entries({ prefix: commandFolder, limit: 1 });
-    if (records.items.length === 0) return;
+    if (records.items.length === 0) return notApplicable;
     const body = { grants: [{ folder: trip, access: "read" }], password: "x" };
     assert.ok((await office.admin("PATCH /api/users/carl", { body })).status >= 400);
     await sweep(office);
@@ -214,7 +215,7 @@ Deno.test("an interrupted removal spares a later user of that name, and their fi
   forEachWrite(async (office, interrupt) => {
     await shareTrip(office);
     await interrupt(() => office.admin("DELETE /api/users/anna?folder=trash"));
-    if ((await office.admin("GET /api/users/anna")).status === 200) return;
+    if ((await office.admin("GET /api/users/anna")).status === 200) return notApplicable;
     const anna = await office.add("anna", { takesFolder: true, formerAccess: "keep" });
     await anna("PUT /api/files/anna/new.txt", { body: "new" });
     await sweep(office);
@@ -226,7 +227,7 @@ Deno.test("an interrupted removal keeps access that an admin granted after the u
     const { admin, order, attached } = office;
     await shareTrip(office);
     await interrupt(() => admin("DELETE /api/users/anna?folder=trash"));
-    if ((await admin("GET /api/users/anna")).status === 200) return;
+    if ((await admin("GET /api/users/anna")).status === 200) return notApplicable;
     await order("PATCH /api/users/bob", { grants: [{ folder: "anna/", access: "read" }] });
     await sweep(office);
     assert.deepEqual(await attached("anna/"), ["anna/ user bob may read"]);
@@ -239,9 +240,9 @@ Deno.test("an interrupted removal keeps public access that was enabled afterward
     await shareTrip(office);
     await order("PATCH /api/users/anna", { quota: 5_000 });
     await interrupt(() => admin("DELETE /api/users/anna?folder=trash"));
-    if ((await admin("GET /api/users/anna")).status === 200) return;
+    if ((await admin("GET /api/users/anna")).status === 200) return notApplicable;
     if ((await admin("PATCH /api/buckets/anna", { body: { public: "download" } })).status === 404) {
-      return;
+      return notApplicable;
     }
     await sweep(office);
     assert.match((await office.attached("anna/")).join(), /anybody|anyone|public/);
@@ -254,7 +255,7 @@ Deno.test("an interrupted revocation spares a later access key with the same id"
     await order("POST /api/access", key);
     await interrupt(() => admin(`DELETE /api/access/${key.id}`));
     const isListed = async () => (await admin("GET /api/access")).text.includes(key.id);
-    if (await isListed()) return;
+    if (await isListed()) return notApplicable;
     await moment();
     await order("POST /api/access", key);
     await sweep(office);
@@ -267,7 +268,7 @@ Deno.test("a removal that the pool cannot finish is tried once, and its record e
     await shareTrip(office);
     const remove = () => admin("DELETE /api/users/anna?folder=trash");
     await interrupt(remove);
-    if (!(await audited(office, "user.remove")).join().includes("not yet")) return;
+    if (!(await audited(office, "user.remove")).join().includes("not yet")) return notApplicable;
     await order("PUT /api/files/anna/later.txt", "later");
     assert.equal(await sweep(office), 0);
     assert.equal(await statusFor(admin, "anna/later.txt"), 200);

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { policyRecords } from "../../shared/upkeep/policies/policy.ts";
 import { rename, setPolicy, statusFor, withOffice } from "./office.ts";
+import { forEachCrashPoint } from "../crash_points.ts";
 
 const offers = { from: "team/offers/", to: "team/2026/" };
 
@@ -92,27 +93,23 @@ for (const stage of ["rename", "remove"] as const) {
 }
 
 Deno.test("a rename that breaks off after any write opens nothing, and the same order ends it", async () => {
-  for (let writes = 0, hasBroken = true; hasBroken; writes++) {
-    await withOffice(async (office) => {
+  await forEachCrashPoint((crash) =>
+    withOffice(async (office) => {
       const { admin, anna, carl, order, attached, ports: { pool, own } } = office;
       await order("PATCH /api/buckets/team", { versioning: "Enabled", quota: 999, expireDays: 9 });
       await setPolicy(office, "team/");
       const before = await attached("team/");
-      let left = writes;
-      hasBroken = false;
       const restore = [pool, pool.kept, own.files].map((target) =>
         beforeEachWrite(target, () => {
-          if (left-- > 0) return;
-          hasBroken = true;
-          throw new Error("killed");
+          if (!crash.allowsWrite()) throw new Error("killed");
         })
       );
       const pair = { from: "team/", to: "crew/" };
       const { status } = await rename(admin, pair);
-      assert.ok(status === 200 || status === 500 && hasBroken);
+      assert.ok(status === 200 || status === 500 && crash.hasHappened);
       restore.forEach((undo) => undo());
 
-      const at = `after ${writes} writes`;
+      const at = `after ${crash.afterWrites} writes`;
       const hasAll = async (top: string) =>
         await statusFor(anna, `${top}/offers/a.txt`) === 200 &&
         await statusFor(anna, `${top}/offers/sub/b.txt`) === 200;
@@ -151,8 +148,7 @@ Deno.test("a rename that breaks off after any write opens nothing, and the same 
         at,
       );
       assert.equal((await admin("GET /api/folders?name=team")).status, 404, at);
-    });
-  }
+    }), { gatePoints: 7 });
 });
 
 /** Calls `hook` before each change through a pool. @returns what undoes that */

@@ -5,6 +5,7 @@ import { finishInterruptedCommands } from "../../server/engine/team/shares/inter
 import type { FixturePool } from "./fixture_pool.ts";
 import { type Office, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
+import { forEachCrashPoint, type Scenario } from "../crash_points.ts";
 
 export const trip = "anna/trip/";
 export const rome = "anna/rome/";
@@ -12,31 +13,26 @@ export const rome = "anna/rome/";
 /** Runs a command on a node that crashes at one write. @returns whether the crash happened */
 type Interrupt = (command: () => Promise<unknown>) => Promise<boolean>;
 
-/** Runs a test once for each write of the command that it interrupts, and once without a crash. */
+/** Runs a test without a crash, and at the crash points of the command that it interrupts. */
 export async function forEachWrite(
-  test: (office: Office, interrupt: Interrupt) => Promise<void>,
+  test: (office: Office, interrupt: Interrupt) => ReturnType<Scenario>,
 ): Promise<void> {
-  for (let writes = 0, hasCrashed = true; hasCrashed; writes++) {
-    hasCrashed = false;
-    await withOffice((office) =>
-      test(office, async (command) => {
+  const writes = await forEachCrashPoint(async (crash) => {
+    let result: Awaited<ReturnType<Scenario>> = undefined;
+    await withOffice(async (office) => {
+      result = await test(office, async (command) => {
         const { records } = (office.ports.pool as FixturePool).ports;
         const { change } = records;
-        let left = writes;
-        records.change = (...given) => {
-          if (left-- > 0) return change.apply(records, given);
-          hasCrashed = true;
-          return Promise.reject(new Error("killed"));
-        };
+        records.change = (...given) =>
+          crash.allowsWrite() ? change.apply(records, given) : Promise.reject(new Error("killed"));
         await command();
         records.change = change;
-        return hasCrashed;
-      })
-    ).catch((cause) => {
-      throw new Error(`Failed after ${writes} writes`, { cause });
+        return crash.hasHappened;
+      });
     });
-    assert.ok(hasCrashed || writes > 1, "the command has several writes");
-  }
+    return result;
+  });
+  assert.ok(writes > 1, "the command has several writes");
 }
 
 export function share(ask: Ask, right: object): ReturnType<Ask> {

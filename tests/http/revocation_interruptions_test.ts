@@ -8,6 +8,7 @@ import { withProvider } from "./fake_provider.ts";
 import { audited, forEachWrite, removals, rome, share, shareTrip, trip } from "./interruptions.ts";
 import { type Office, rename, statusFor, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
+import { notApplicable } from "../crash_points.ts";
 
 for (const holder of [{ user: "carl" }, { user: undefined, group: "hr" }]) {
   const name = holder.user === undefined ? "group hr" : "user carl";
@@ -38,7 +39,7 @@ Deno.test("a new share after an interrupted unshare revives no link", () =>
     await shareTrip(office);
     const { url } = await link(carl, { kind: "folder", names: [trip] });
     await interrupt(() => share(anna, { access: "none" }));
-    if (await statusFor(carl, `${trip}a.txt`) === 200) return;
+    if (await statusFor(carl, `${trip}a.txt`) === 200) return notApplicable;
     await share(anna, {});
     assert.ok((await stranger(`GET ${url}a.txt`)).status >= 400);
     assert.deepEqual(await audited(office, "folder.unshare"), ["user carl"]);
@@ -159,7 +160,7 @@ for (const [who, revoke] of Object.entries(revocations)) {
         const move = () => rename(anna, { from: trip, to: rome });
         await interrupt(move);
         // The share is revoked on a name that has the file.
-        if (await statusFor(admin, `${folder}a.txt`) !== 200) return;
+        if (await statusFor(admin, `${folder}a.txt`) !== 200) return notApplicable;
         assert.ok((await revoke(office, folder)).status < 300);
         const folders = async () =>
           (await order("GET /api/users/carl")).grants.map((one: { folder: string }) => one.folder);
@@ -179,7 +180,7 @@ Deno.test("a permission that is reduced during a rename is reduced on both names
     const move = () => rename(anna, { from: trip, to: rome });
     const put = async () => (await carl(`PUT /api/files/${rome}b.txt`, { body: "b" })).status;
     await interrupt(move);
-    if (await statusFor(admin, `${trip}a.txt`) !== 200) return;
+    if (await statusFor(admin, `${trip}a.txt`) !== 200) return notApplicable;
     assert.equal((await share(anna, { access: "read" })).status, 204);
     assert.equal(await put(), 403);
     await move();

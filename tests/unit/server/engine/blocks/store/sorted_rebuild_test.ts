@@ -12,6 +12,7 @@ import { joined } from "../../../../../../shared/base/bytes.ts";
 import { MiB } from "../../../../../../shared/base/limits.ts";
 import { testBlock } from "../../../../../contract/block_fixture.ts";
 import { inFolder } from "../../../../../temp_folder.ts";
+import { forEachCrashPoint } from "../../../../../crash_points.ts";
 
 const segments = 70;
 /** The last block of each segment is also the first of the next, as after a crashed compaction. */
@@ -76,13 +77,14 @@ Deno.test("a sorted rebuild equals one without space to sort, even if it stops a
     const unsorted = await start(folder, "full", (database) => ({
       writeLarge: (statements) => database.writeLarge(statements, { bytes: Infinity }),
     }));
-    let stopsAt = 1;
-    for (let hasStopped = true; hasStopped; stopsAt++) {
-      let writes = 0;
-      let rows = 0;
+    const writes = await forEachCrashPoint(async (crash) => {
+      const name = `${crash.afterWrites}`;
+      let [rows, isFirstStart] = [0, true];
       const replace = (database: Database): Partial<Database> => {
         const attempt = (write: () => Promise<void>) =>
-          ++writes === stopsAt ? Promise.reject(new Error("crash")) : write();
+          !isFirstStart || crash.hasHappened || crash.allowsWrite()
+            ? write()
+            : Promise.reject(new Error("crash"));
         return {
           writeLarge: (...call) => attempt(() => database.writeLarge(...call)),
           write: (statements, how) =>
@@ -92,12 +94,10 @@ Deno.test("a sorted rebuild equals one without space to sort, even if it stops a
             }),
         };
       };
-      await start(folder, `${stopsAt}`, replace).catch(({ message }) =>
-        assert.equal(message, "crash")
-      );
-      hasStopped = writes >= stopsAt;
-      assert.deepEqual(await start(folder, `${stopsAt}`, replace), unsorted);
+      await start(folder, name, replace).catch(({ message }) => assert.equal(message, "crash"));
+      isFirstStart = false;
+      assert.deepEqual(await start(folder, name, replace), unsorted);
       assert.ok(rows < 32 * (segments + 2), "the second start repeats at most one segment");
-    }
-    assert.ok(stopsAt > 6 && stopsAt < 14, "only the last segments are entered one by one");
+    });
+    assert.ok(writes > 4 && writes < 12, "only the last segments are entered one by one");
   }));

@@ -13,6 +13,7 @@ import { until } from "../../../../../e2e/until.ts";
 import { fixtureNode } from "../../../../../http/fixture_node.ts";
 import { createPoolPorts } from "../../files/real_pool.ts";
 import { fixedRetention } from "../../../../../fixed_retention.ts";
+import type { Crash } from "../../../../../crash_points.ts";
 
 /** How far a clock is ahead, in ms: while the first files are written, and on node A. */
 export interface Skew {
@@ -57,20 +58,22 @@ export async function poolWith(names: readonly string[], { filesMs = 0, jobMs = 
         return `${info.name.slice(4)}=${new TextDecoder().decode(bytes)}`;
       }));
     },
-    /** Runs an operation on node A, which makes no more than `writes`. @returns if it crashed */
-    async crash(operation: Operation, writes: number) {
+    /** Runs an operation on node A, until it ends or that node crashes. */
+    async crash(operation: Operation, crash: Crash) {
       const change: typeof ports.records.change = (key, edit, options) =>
         ports.records.change(key, (...values) => {
           const written = edit(...values);
-          if (writes < 0 || written !== undefined && --writes < 0) throw new Error("killed");
+          const isDead = crash.hasHappened || written !== undefined && !crash.allowsWrite();
+          if (isDead) throw new Error("killed");
           return written;
         }, options);
       const dying = { ...ports, records: { ...ports.records, change } };
       const { operations } = fixtureNode(dying, { pool: createPool(dying), node: "A" });
       time += jobMs;
-      await operations.run(tokenHolder, operation).catch((error) => assert.ok(writes < 0, error));
+      await operations.run(tokenHolder, operation).catch((error) =>
+        assert.ok(crash.hasHappened, error)
+      );
       time -= jobMs;
-      return writes < 0;
     },
     /** Lets node B finish the job without any client. @returns the job, if it took one over */
     async takeOver() {

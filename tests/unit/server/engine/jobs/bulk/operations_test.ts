@@ -9,6 +9,7 @@ import type { Operation } from "../../../../../../server/engine/jobs/folders/ope
 import { until } from "../../../../../e2e/until.ts";
 import { fixtureNode } from "../../../../../http/fixture_node.ts";
 import { poolWith, type Skew } from "./job_bench.ts";
+import { Crash, forEachCrashPoint } from "../../../../../crash_points.ts";
 
 const pairs = [{ from: "top/a/", to: "top/b/" }];
 const move = { kind: "move", pairs, onTaken: "refuse" } as const;
@@ -27,14 +28,16 @@ async function afterEachWrite(
   },
   check: (bench: Bench, at: string) => Promise<void>,
 ) {
-  for (const skew of skews) {
-    for (let writes = 1, hasCrashed = true; hasCrashed; writes++) {
+  for (const [index, skew] of skews.entries()) {
+    // Samples of different sizes give each skew other crash points in the gate.
+    const gatePoints = skews.length === 1 ? 7 : 5 - index;
+    const writes = await forEachCrashPoint(async (crash) => {
       const bench = await poolWith(names, skew);
       await prepare?.(bench);
-      hasCrashed = await bench.crash(operation, writes);
-      await check(bench, `after ${writes} writes, with skew ${JSON.stringify(skew)}`);
-      assert.ok(hasCrashed || writes > 5, "the operation was never interrupted");
-    }
+      await bench.crash(operation, crash);
+      await check(bench, `after ${crash.afterWrites} writes, with skew ${JSON.stringify(skew)}`);
+    }, { gatePoints, writesMin: 1 });
+    assert.ok(writes > 5, "the operation was never interrupted");
   }
 }
 
@@ -186,7 +189,7 @@ for (const kind of ["restore", "purge"] as const) {
 
 Deno.test("a job that is cancelled while its node is down never resumes", async () => {
   const { all, crash, other, takeOver } = await poolWith(names);
-  await crash({ kind: "delete", names: ["top/a/"] }, 1);
+  await crash({ kind: "delete", names: ["top/a/"] }, new Crash(1));
   const [first] = (await other.own.files.entries({ prefix: jobFolder, limit: 1 })).items;
   const id = first?.kind === "file" ? first.info.name.slice(-16) : "";
   assert.equal((await other.bulkJobs.cancel(id))?.state, "cancelled");
@@ -197,7 +200,7 @@ Deno.test("a job that is cancelled while its node is down never resumes", async 
 Deno.test("a selection that is too large for the record is finished, too", async () => {
   const many = Array.from({ length: 40 }, (_, at) => `${"x".repeat(500)}${at}`);
   const { all, crash, takeOver } = await poolWith(many);
-  await crash({ kind: "delete", names: many.map((name) => `top/a/${name}`) }, 9);
+  await crash({ kind: "delete", names: many.map((name) => `top/a/${name}`) }, new Crash(9));
   assert.notDeepEqual(await all(), []);
   assert.equal((await takeOver())?.state, "done");
   assert.deepEqual(await all(), []);
@@ -231,7 +234,7 @@ Deno.test("a purge includes trash that a node with a fast clock has just moved",
   const { pool, other, crash, put } = await poolWith(["1", "2", "3"], { jobMs: 25_000 });
   await put("c");
   for (const name of ["a/1", "a/2", "c"]) await pool.remove(`top/${name}`);
-  await crash(move, Infinity);
+  await crash(move, new Crash(Infinity));
   await other.operations.run(tokenHolder, { kind: "purge", prefix: "top/" });
   assert.deepEqual((await pool.deleted({ limit: 9 })).items, []);
 });

@@ -10,6 +10,7 @@ import { until } from "../../../../../e2e/until.ts";
 import { fixtureNode } from "../../../../../http/fixture_node.ts";
 import { poolWith } from "./job_bench.ts";
 import { fileKey } from "../../../../../../shared/files/file_record.ts";
+import { Crash } from "../../../../../crash_points.ts";
 
 type Bench = Awaited<ReturnType<typeof poolWith>>;
 
@@ -187,7 +188,9 @@ Deno.test("a job that waited for a quorum purges nothing after it was cancelled"
 Deno.test("a resumed move clears the old names of renames that committed before the crash", async () => {
   for (let writes = 0, hasCrashed = true; hasCrashed; writes++) {
     const { ports, crash, takeOver, has } = await poolWith(["1"]);
-    hasCrashed = await crash(move, writes);
+    const point = new Crash(writes);
+    await crash(move, point);
+    hasCrashed = point.hasHappened;
     await takeOver();
     const isLive = ports.catalog.get(fileKey("top/a/1")) !== undefined;
     assert.notEqual(isLive, await has("b/1"), `after ${writes} writes`);
