@@ -1,5 +1,6 @@
 // The composition root: makes the parts of a node, starts them in order, and stops them in reverse.
-// It holds no other logic.
+// It also connects the parts' events, and holds the rules for them: what counts as activity, which
+// file changes appear in the activity history, and when the node restarts itself.
 //
 //   node_disk (database, blocks, identity) -> node_network (HTTP port, libp2p, liveness,
 //   consensus) -> node_engines (catalog, records, pool) -> node_faces (HTTP app)
