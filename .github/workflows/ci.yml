@@ -44,9 +44,27 @@ jobs:
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/run --without-vectors
 
+  exhaustive:
+    name: Every repetition of the gate's scenarios
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-latest
+    container:
+      image: node:20-bookworm
+      options: --privileged --init
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: .ci/run --exhaustive --without-vectors
+
   long:
     name: The long tests on Linux
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    # They run after the exhaustive tests, even if those have failed.
+    needs: exhaustive
+    if: ${{ !cancelled() && needs.exhaustive.result != 'skipped' }}
     runs-on: ubuntu-latest
     container:
       image: node:20-bookworm

@@ -1,7 +1,14 @@
-// The last lines and the exit code of `deno task ok`, `test` and `soak`.
+// The last lines and the exit code of the commands that run tests.
 
 import { remedyOf } from "./needs.ts";
 import { summaryLine, type TestReport } from "./test_report.ts";
+import {
+  costTable,
+  recordedTimes,
+  saveMeasurements,
+  type TestTime,
+  type Tier,
+} from "./test_times.ts";
 
 /** `--no-skipped` fails a run with ignored tests; `--without-vectors` excuses those of vectors. */
 export const strictFlags: readonly string[] = ["--no-skipped", "--without-vectors"];
@@ -11,6 +18,13 @@ const errorsCharsMax = 8_000;
 
 /** One of the commands whose results a report adds up. */
 type Run = TestReport & { readonly command: string };
+
+/** Saves a run's times, and prints its most expensive files. */
+export function reportCosts(tier: Tier, times: readonly TestTime[]): void {
+  if (times.length === 0) return;
+  saveMeasurements(tier, times);
+  console.log(costTable(times, recordedTimes()[tier]));
+}
 
 /** Prints ignored tests, failed tests with their errors, and the counts. @returns the exit code */
 export function conclude(
@@ -22,7 +36,8 @@ export function conclude(
     console.log(`ignored: ${name}\n  needs ${remedyOf(name) ?? "no reason"}`);
   }
   for (const name of report.failed) {
-    console.log(`failed: ${name}`);
+    const file = report.times?.find((time) => time.name === name)?.file;
+    console.log(`failed: ${name}${file === undefined ? "" : ` (${file})`}`);
     const error = report.errors[name]?.slice(0, errorsCharsMax / report.failed.length);
     if (error) console.log(error.replace(/^/gm, "  "));
   }

@@ -10,7 +10,7 @@ import { knownV8Flags } from "../../server/apps/launch/deno_program.ts";
 import { nodeV8Flags } from "../../server/apps/launch/permissions.ts";
 import { lanesMax, laneVariable } from "../e2e/free_port.ts";
 import { tempFolder } from "../temp_folder.ts";
-import { denoOnlyVariable, needsMark } from "./needs.ts";
+import type { JobPlan } from "./job_process.ts";
 import {
   emptyReport,
   joinReports,
@@ -18,6 +18,7 @@ import {
   shortenError,
   type TestReport,
 } from "./test_report.ts";
+import type { TestTime } from "./test_times.ts";
 
 /** The checkout. */
 export const root: string = fileURLToPath(new URL("../..", import.meta.url));
@@ -26,24 +27,20 @@ export const root: string = fileURLToPath(new URL("../..", import.meta.url));
  * One run of `deno`: a check, which counts as one test, or some files of tests. All files of a job
  * share one instance of each module, since loading takes longer than most unit tests.
  */
-export interface Job {
+export interface Job extends Partial<Omit<JobPlan, "timesPath">> {
   readonly name: string;
   readonly check?: readonly string[];
   readonly tests?: readonly string[];
-  /** Selects the tests by whether they declare needs (needs.ts). By default, all of them run. */
-  readonly needs?: "only" | "without" | undefined;
+  readonly env?: Readonly<Record<string, string>>;
 }
 
 /** Jobs that need a processor all the time, and jobs that often wait for others or for a clock. */
 export interface Jobs {
   readonly computing: readonly Job[];
   readonly waiting: readonly Job[];
-  /** These run last, one at a time. */
-  readonly alone?: readonly Job[];
+  /** How many jobs run at a time, unless DENO_JOBS says otherwise. */
+  readonly lanes?: number;
 }
-
-/** Hears how many seconds a job took. */
-export type OnDone = (job: Job, seconds: number) => void;
 
 /**
  * For jobs that start many processes. Deno keeps its compiled modules for one set of V8's flags, so
@@ -67,10 +64,10 @@ const outputTailChars = 300;
  * Runs all jobs, and says how long each took. Each processor has a lane that begins with the jobs
  * that wait, and one lane more begins with those that compute.
  */
-export async function runJobs(jobs: Jobs, onDone?: OnDone): Promise<TestReport> {
-  const [computing, waiting, alone] = [[...jobs.computing], [...jobs.waiting], jobs.alone ?? []];
-  const total = computing.length + waiting.length + alone.length;
-  const lanes = Math.min(lanesMax, wantedLanes());
+export async function runJobs(jobs: Jobs): Promise<TestReport> {
+  const [computing, waiting] = [[...jobs.computing], [...jobs.waiting]];
+  const total = computing.length + waiting.length;
+  const lanes = Math.min(lanesMax, wantedLanes(jobs.lanes));
   const running = new Set<string>();
   let finished = 0;
   let report = emptyReport;
@@ -88,27 +85,32 @@ export async function runJobs(jobs: Jobs, onDone?: OnDone): Promise<TestReport> 
       const [wall, cpu] = [seconds, done.cpuSeconds ?? 0].map((s) => s.toFixed(1).padStart(6));
       const count = `${++finished}/${total}`.padStart(7);
       console.log(`${count} ${verdict} ${wall} s ${cpu} CPU s  ${job.name}`);
-      onDone?.(job, seconds);
-      report = joinReports(report, done);
+      report = joinReports(report, { ...done, times: withOverhead(job, done, seconds) });
     }
   };
   const showProgress = () => console.log(`        running ${[...running].join("; ")}`);
   const timer = setInterval(showProgress, progressEveryMs);
   await Promise.all(Array.from({ length: lanes }, (_, index) => lane(index)))
-    .then(() => {
-      waiting.push(...alone);
-      return lane(0);
-    })
     .finally(() => clearInterval(timer));
   return report;
 }
 
+/** Divides the time that a job spent outside its tests, mostly on loading, among its files. */
+function withOverhead(job: Job, report: TestReport, seconds: number): TestTime[] {
+  const { times = [], cpuSeconds = 0 } = report;
+  const files = job.tests ?? [job.name];
+  const shareOf = (total: number, key: "cpu" | "wall") =>
+    Math.max(0, times.reduce((left, time) => left - time[key], total)) / files.length;
+  const [cpu, wall] = [shareOf(cpuSeconds, "cpu"), shareOf(seconds, "wall")];
+  return [...times, ...files.map((file) => ({ file, cpu, wall }))];
+}
+
 /** `DENO_JOBS`, as in `deno test --parallel`, or as many as the cores and the memory allow. */
-function wantedLanes(): number {
+function wantedLanes(usual = navigator.hardwareConcurrency + 1): number {
   const wanted = Deno.env.get("DENO_JOBS") ?? "";
   if (/^[1-9]\d*$/.test(wanted)) return Number(wanted);
   if (wanted !== "") throw new Error(`DENO_JOBS must be a positive integer, not "${wanted}"`);
-  return Math.min(navigator.hardwareConcurrency + 1, Math.ceil(totalmem() / laneBytes));
+  return Math.min(usual, Math.ceil(totalmem() / laneBytes));
 }
 
 /** Where a job runs. */
@@ -118,70 +120,71 @@ interface Place {
   readonly isComputing: boolean;
 }
 
-async function runJob({ name, check = [], tests, needs }: Job, place: Place): Promise<TestReport> {
-  if (tests !== undefined) return await runTests(tests, { ...place, needs });
-  const { success, error, cpuSeconds } = await runDeno(check, { isQuiet: true });
+async function runJob(job: Job, place: Place): Promise<TestReport> {
+  if (job.tests !== undefined) return await runTestJob(job, place);
+  const { name, check = [], env } = job;
+  const { success, error, cpuSeconds } = await runDeno(check, { isQuiet: true, env });
   const result = success ? { passed: 1 } : { failed: [name], errors: { [name]: error } };
   return { ...emptyReport, ...result, cpuSeconds };
 }
 
-/**
- * Runs the tests of some files or folders, one after another. In a lane, the paths are files, and
- * their output is shown only when a test fails.
- */
+/** Runs the files of a job in one process. Their output is shown only when a test fails. */
+async function runTestJob(job: Job, { lane, isComputing }: Place): Promise<TestReport> {
+  await using folder = await tempFolder();
+  const { tests = [], half, slow = {}, filter } = job;
+  const [entry, timesPath] = [join(folder.path, "all_test.ts"), join(folder.path, "times.jsonl")];
+  await Deno.writeTextFile(entry, entryModuleOf(tests, { half, slow, filter, timesPath }));
+  await Deno.writeTextFile(timesPath, "");
+  const flags = [
+    ...isComputing && testV8Flags.length > 0 ? [`--v8-flags=${testV8Flags}`] : [],
+    // Of hundreds of tests, only the failed ones are of interest.
+    ...tests.length > 1 ? ["--reporter=dot"] : [],
+    `--config=${join(root, "deno.json")}`,
+  ];
+  const env = { ...job.env, [laneVariable]: lane, ...!isComputing && sameFlags };
+  const report = await runTests([...flags, entry], { name: tests.join(" "), isQuiet: true, env });
+  // A crash can leave the last line incomplete.
+  const lines = (await Deno.readTextFile(timesPath)).split("\n").slice(0, -1);
+  return { ...report, times: lines.map((line): TestTime => JSON.parse(line)) };
+}
+
+/** A module that loads all the files. Deno finds their dependencies only from literal imports. */
+function entryModuleOf(files: readonly string[], plan: JobPlan): string {
+  const quoted = JSON.stringify;
+  const loaders = files.map((file) =>
+    `${quoted(file)}: () => import(${quoted(pathToFileURL(resolve(root, file)).href)}),`
+  );
+  return [
+    `import { loadTests } from ${quoted(import.meta.resolve("./job_process.ts"))};`,
+    `await loadTests(${quoted(plan)}, {\n${loaders.join("\n")}\n});`,
+  ].join("\n");
+}
+
+/** Runs `deno test` with these paths and flags. `name` stands for a run that has no results. */
 export async function runTests(
-  paths: readonly string[],
-  place?: Place & Pick<Job, "needs">,
+  args: readonly string[],
+  { name = args.join(" "), isQuiet = false, env }: {
+    readonly name?: string;
+    readonly isQuiet?: boolean;
+    readonly env?: Job["env"];
+  } = {},
 ): Promise<TestReport> {
   await using folder = await tempFolder();
   const path = join(folder.path, "report.xml");
-  const flags = ["--no-prompt", "-A", "--no-check", `--junit-path=${path}`];
-  if (place?.isComputing && testV8Flags.length > 0) {
-    flags.push(`--v8-flags=${testV8Flags}`);
-  }
-  if (place?.needs === "only") flags.push(`--filter=${needsMark}`);
-  const isDenoOnly = place?.needs === "without";
-  const files = place === undefined ? paths : await joinFiles(folder.path, paths);
-  const { success, error, cpuSeconds } = await runDeno(["test", ...flags, ...files], {
-    isQuiet: place !== undefined,
-    env: {
-      [denoOnlyVariable]: isDenoOnly ? "1" : "",
-      ...place && { [laneVariable]: place.lane },
-      ...place?.isComputing === false && sameFlags,
-    },
-  });
+  const command = ["test", "--no-prompt", "-A", "--no-check", `--junit-path=${path}`, ...args];
+  const { success, error, cpuSeconds } = await runDeno(command, { isQuiet, env });
   const xml = existsSync(path) ? await Deno.readTextFile(path) : "";
-  const { passed, failed, errors, skipped } = xml === "" ? emptyReport : parseJunit(xml);
-  // The report lists the tests of the other half as skipped.
-  const isSelected = (name: string) =>
-    place?.needs === undefined || name.includes(needsMark) !== isDenoOnly;
+  const report = { ...xml === "" ? emptyReport : parseJunit(xml), cpuSeconds };
   // A module that cannot load has no test case of its own, and a crashed run leaves no report.
-  const isSilent = (!success || xml === "") && failed.length === 0;
-  const runName = `run of ${paths.join(" ")}`;
-  return {
-    passed,
-    failed: isSilent ? [runName] : failed,
-    errors: isSilent ? { [runName]: error } : errors,
-    skipped: skipped.filter(isSelected),
-    cpuSeconds,
-  };
-}
-
-/** A module that imports all the files. @returns what `deno test` needs to run it */
-async function joinFiles(folder: string, files: readonly string[]): Promise<string[]> {
-  const all = join(folder, "all_test.ts");
-  const urls = files.map((file) => pathToFileURL(resolve(root, file)).href);
-  await Deno.writeTextFile(all, urls.map((url) => `import ${JSON.stringify(url)};\n`).join(""));
-  // Of hundreds of tests, only the failed ones are of interest.
-  const reporter = files.length > 1 ? ["--reporter=dot"] : [];
-  return [...reporter, "--config", join(root, "deno.json"), all];
+  if (success && xml !== "" || report.failed.length > 0) return report;
+  return { ...report, failed: [`run of ${name}`], errors: { [`run of ${name}`]: error } };
 }
 
 async function runDeno(
   args: readonly string[],
   { isQuiet, env = {} }: {
     readonly isQuiet: boolean;
-    readonly env?: Record<string, string>;
+    readonly env?: Job["env"];
   },
 ): Promise<{ readonly success: boolean; readonly error: string; readonly cpuSeconds: number }> {
   await using folder = await tempFolder();

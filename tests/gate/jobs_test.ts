@@ -37,27 +37,53 @@ Deno.test("runJobs() loads a module once for all files of a job", async () => {
   }
 });
 
-Deno.test("runJobs() divides the tests of a file by their needs, and skips none", () =>
+Deno.test("runJobs() divides the tests of a file between the halves, and skips none", () =>
   inFolder(async (folder) => {
     const file = `${folder}/mixed_test.ts`;
     await Deno.writeTextFile(
       file,
       `import { needing } from "${import.meta.resolve("./needs.ts")}";
        Deno.env.set("SKYRING_VECTORS", "here");
-       for (const test of ["a", needing(["vectors"], "b")]) Deno.test(test, () => { throw 1; });`,
+       const fn = () => { throw 1; };
+       Deno.test("a", fn);
+       Deno.test(needing(["vectors"], "b"), fn);
+       Deno.test({ name: "c", fn });
+       Deno.test("d", { ignore: true }, fn);`,
     );
-    for (const [needs, name] of [["without", "a"], ["only", "b [needs vectors]"]] as const) {
-      const report = await runJobs({ computing: [{ name, tests: [file], needs }], waiting: [] });
-      assert.deepEqual([report.failed, report.skipped], [[name], []]);
-      assert.ok(Number(report.cpuSeconds) > 0);
+    const cases = [
+      [{ half: "ok" }, ["a"], ["d"]],
+      [{ half: "rest" }, ["b [needs vectors]", "c"], []],
+      [{ filter: "a" }, ["a"], []],
+    ];
+    for (const [selection, failed, skipped] of cases) {
+      const job = { name: "mixed", tests: [file], slow: { [file]: ["c"] }, ...selection };
+      const report = await runJobs({ computing: [job], waiting: [] });
+      assert.deepEqual([report.failed, report.skipped], [failed, skipped]);
     }
+  }));
+
+Deno.test("runJobs() accounts for all of a job's CPU time, by file and test", () =>
+  inFolder(async (folder) => {
+    const tests = ["a", "b"].map((name) => `${folder}/${name}_test.ts`);
+    for (const [index, file] of tests.entries()) {
+      await Deno.writeTextFile(file, `Deno.test("test ${index}", () => {});`);
+    }
+    const { times, cpuSeconds } = await runJobs({ computing: [{ name: "a", tests }], waiting: [] });
+    assert.deepEqual(times.map(({ file, name }) => [tests.indexOf(file), name]), [
+      [0, "test 0"],
+      [1, "test 1"],
+      [0, undefined],
+      [1, undefined],
+    ]);
+    assert.ok(cpuSeconds > 0);
+    assert.equal(times.reduce((sum, { cpu }) => sum + cpu, 0).toFixed(4), cpuSeconds.toFixed(4));
   }));
 
 Deno.test("runJobs() counts a file that cannot load as failed, and continues", async () => {
   const computing = [{ name: "missing", tests: ["missing_test.ts"] }, check("next", "0")];
   const report = await runJobs({ computing, waiting: [] });
   assert.deepEqual([report.passed, report.failed.length], [1, 1]);
-  assert.match(report.errors["run of missing_test.ts"], /^exit code 1: error: .*missing_test/);
+  assert.match(Object.values(report.errors).join(), /Module not found .*missing_test/);
 });
 
 Deno.test("runJobs() reports the error and cause of a failed test or step", () =>

@@ -4,8 +4,6 @@
 
 /** Part of the name of every test with needs. */
 export const needsMark = "[needs ";
-/** Set while `deno task ok` runs. */
-export const denoOnlyVariable = "SKYRING_TEST_DENO_ONLY";
 const chromiumNames = [
   "chromium",
   "chromium-browser",
@@ -157,7 +155,7 @@ export function needing(
   needs: readonly Need[],
   name: string,
 ): { readonly name: string; readonly ignore: boolean } {
-  const ignore = Boolean(Deno.env.get(denoOnlyVariable)) || !needs.every(isPresent);
+  const ignore = !needs.every(isPresent);
   return { name: `${name} ${needsMark}${needs.join(", ")}]`, ignore };
 }
 

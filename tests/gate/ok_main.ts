@@ -1,19 +1,19 @@
-// Entry of `deno task ok`: format, lint, types, and all tests that need only Deno. Each check
+// Entry of `deno task ok`: format, lint, types, and the fast tests that need only Deno. Each check
 // counts as one test in the last line. Every job runs even if another one has failed.
 
 import { messageOf } from "../../shared/base/errors.ts";
-import { conclude, strictFlags } from "./conclusion.ts";
-import { recordSeconds } from "./job_seconds.ts";
+import { conclude, reportCosts, strictFlags } from "./conclusion.ts";
 import { type Job, root } from "./jobs.ts";
 import { changedFiles } from "./references.ts";
-import { gateFiles, okJobs, quickJobs, restJobs, runGate } from "./run_suites.ts";
+import { gateFiles, okJobs, quickJobs, restJobs, runGate, runsRealNodes } from "./run_suites.ts";
 import { emptyReport, joinReports } from "./test_report.ts";
+import { recordTimes } from "./test_times.ts";
 
 const usage = `Usage: deno task ok [FLAGS]
   --changed[=REF]     only what uncommitted changes, or those since REF, can affect
-  --quick [PATH ...]  the checks, and the fast tests or all tests under these paths
-  --rest              the other half of .ci/run: tests that need real nodes or other programs
-  --record            save the jobs' times in tests/gate/seconds.json
+  --quick [PATH ...]  the checks, and the fast unit tests or all tests under these paths
+  --rest              the other half of .ci/run: slow tests, real nodes and other programs
+  --record            run nothing; copy the latest runs' times to tests/gate/times.json
   --report=FILE       add the results to those in this file, and print the sum
   --no-skipped        fail if a test is skipped; --without-vectors excuses those of test vectors`;
 
@@ -32,13 +32,23 @@ function chooseJobs(): Job[] {
     }
   }
   const base = has("--changed") ? "HEAD" : valueOf("--changed");
-  if ([has("--quick"), base !== undefined, has("--record")].filter(Boolean).length > 1) {
-    throw new Error("Cannot combine --quick, --changed and --record: choose one");
+  if (has("--record") && Deno.args.length > 1) {
+    throw new Error("Cannot combine --record with other flags: run it after the tests");
   }
+  if (has("--quick") && base !== undefined) throw new Error("Cannot combine --quick and --changed");
   if (has("--quick") && has("--rest")) throw new Error("Cannot combine --quick and --rest");
   if (has("--quick")) return quickJobs(paths);
   const changed = base === undefined ? undefined : changedFiles(base, root);
   return has("--rest") ? restJobs(changed) : okJobs(changed);
+}
+
+/** @returns the exit code */
+function record(): number {
+  const names = [...okJobs(), ...restJobs()].flatMap(({ name, tests }) => tests ?? name);
+  const count = recordTimes({ names: new Set(names), isInOk: (file) => !runsRealNodes(file) });
+  if (count === 0) console.error("Cannot record times: run .ci/run in this checkout first");
+  else console.log(`Recorded the times of ${count} files and checks in tests/gate/times.json`);
+  return count === 0 ? 1 : 0;
 }
 
 let jobs: Job[];
@@ -48,9 +58,11 @@ try {
   console.error(messageOf(error));
   Deno.exit(2);
 }
-const seconds: Record<string, number> = {};
-const report = await runGate(jobs, (job, took) => seconds[job.name] = took);
-if (has("--record")) recordSeconds(seconds, [...okJobs(), ...restJobs()]);
+if (has("--record")) Deno.exit(record());
+const tier = has("--rest") ? "rest" : "ok";
+const report = await runGate(jobs, tier);
+// With paths, --quick mixes the two halves.
+if (!has("--quick")) reportCosts(tier, report.times ?? []);
 const runs = [{ ...report, command: has("--rest") ? "ok --rest" : "ok" }];
 const reportPath = valueOf("--report");
 if (reportPath !== undefined) {

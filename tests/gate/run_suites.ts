@@ -1,13 +1,15 @@
-// Runs the gate. It finds all tests by their file names, except those of long_tests.ts, and
-// puts each in exactly one half: the rest if it needs real nodes or other programs, or else
-// `deno task ok`.
+// Finds the tests by their file names, except those of long_tests.ts, and sorts them into jobs.
+// CONTRIBUTING.md states the rule. Each test is in exactly one half of the gate: the rest if it
+// needs real nodes or other programs, or times.json lists it as slow, or else `deno task ok`.
 
 import { dirname, join, relative, resolve } from "node:path";
-import { longestFirst } from "./job_seconds.ts";
-import { type Job, type OnDone, root, runJobs, runTests } from "./jobs.ts";
+import { builtPackage } from "../e2e/built_command.ts";
+import { exhaustiveVariable } from "../repetitions.ts";
+import { type Job, root, runJobs, runTests } from "./jobs.ts";
 import { longTests } from "./long_tests.ts";
 import { affectedFiles, filesReaching } from "./references.ts";
 import type { TestReport } from "./test_report.ts";
+import { type Half, type RecordedTimes, recordedTimes, type Tier } from "./test_times.ts";
 
 const checks: readonly Job[] = [
   {
@@ -18,11 +20,11 @@ const checks: readonly Job[] = [
   { name: "format", check: ["fmt", "--check", "--quiet"] },
 ];
 const simulatorMain = "tests/sim/main.ts";
-/** Four seeds of each profile and story: 100 runs. */
-const simulator: Job = {
-  name: "100 runs of the simulator",
-  check: ["run", "--no-prompt", "--no-check", "-A", simulatorMain, "--runs", "4"],
-};
+/** The consensus simulator, with a number of seeds for each of its profiles and stories. */
+const simulatorJob = (seeds: number): Job => ({
+  name: "the consensus simulator",
+  check: ["run", "--no-prompt", "--no-check", "-A", simulatorMain, "--runs", `${seeds}`],
+});
 /**
  * Folders whose tests share a process. A file belongs to the first one that holds it, and runs by
  * itself if there is none.
@@ -52,12 +54,7 @@ const simulatedGroup = "tests/pool/*, simulated";
 const simulatedFilesMax = 12;
 /** These read the whole tree, so every change affects them. */
 const treeTests = ["tests/tidy_test.ts", "tests/manual"];
-/**
- * These kill a node as soon as a cluster is ready. Beside other pools, a starved node's handover
- * can stall, and the node then reports ready before it can vote.
- */
-const wholeMachineTests = ["tests/e2e/terminal_test.ts", "tests/e2e/documents_test.ts"];
-/** What `--quick` runs without paths, chosen from seconds.json to take about three minutes. */
+/** What `--quick` runs without paths, chosen from times.json. */
 const quickPaths = ["tests/unit", "tests/gate", "tests/manual", "tests/http/rights_table_test.ts"];
 const tooSlowForQuick = [
   "tests/unit/server/apps",
@@ -72,18 +69,33 @@ export function okJobs(changed?: readonly string[]): Job[] {
   const tests = files.filter((file) => file !== simulatorMain && !runsRealNodes(file));
   return [
     ...checks,
-    ...files.includes(simulatorMain) ? [simulator] : [],
-    ...jobsOf(tests, "without"),
+    ...files.includes(simulatorMain) ? [simulatorJob(1)] : [],
+    ...jobsOf(tests, "ok"),
   ];
 }
 
 /** The jobs for every test that okJobs() leaves out. */
 export function restJobs(changed?: readonly string[]): Job[] {
   const files = affected(gateFiles(["tests"]), changed);
-  // The tidy rules name tests that have needs, but run none of them.
-  const others = files.filter((file) => !runsRealNodes(file) && file !== "tests/tidy_test.ts");
-  const withNeeds = filesReaching(others, { targets: ["tests/gate/needs.ts"], root });
-  return [...jobsOf(files.filter(runsRealNodes)), ...jobsOf(withNeeds, "only")];
+  const others = files.filter((file) => !runsRealNodes(file));
+  const { slow } = recordedTimes();
+  const withNeeds = filesImporting(others, "tests/gate/needs.ts");
+  const divided = others.filter((file) => file in slow || withNeeds.includes(file));
+  return [...jobsOf(files.filter(runsRealNodes)), ...jobsOf(divided, "rest")];
+}
+
+/** The jobs of `deno task exhaustive`: every repetition, in the files under these paths. */
+export function exhaustiveJobs(paths: readonly string[]): Job[] {
+  const files = filesImporting(gateFiles(paths), "tests/repetitions.ts");
+  const hasSimulator = paths.some((path) => isUnder(simulatorMain, path));
+  return [...hasSimulator ? [simulatorJob(4)] : [], ...jobsOf(files)]
+    .map((job) => ({ ...job, env: { [exhaustiveVariable]: "1" } }));
+}
+
+/** The files that use a module. The tidy rules name many test files, but run none of them. */
+export function filesImporting(files: readonly string[], module: string): string[] {
+  const others = files.filter((file) => file !== "tests/tidy_test.ts");
+  return filesReaching(others, { targets: [module], root });
 }
 
 /** The checks, and all tests under `paths`, or else the quick ones. */
@@ -91,20 +103,28 @@ export function quickJobs(paths: readonly string[]): Job[] {
   if (paths.length > 0) return [...checks, ...jobsOf(gateFiles([...paths, "tests/tidy_test.ts"]))];
   const slow = gateFiles(tooSlowForQuick);
   const files = gateFiles([...quickPaths, "tests/tidy_test.ts"]);
-  return [...checks, ...jobsOf(files.filter((file) => !slow.includes(file)), "without")];
+  return [...checks, ...jobsOf(files.filter((file) => !slow.includes(file)), "ok")];
 }
 
-/** Builds the scripts, and runs the jobs. */
-export async function runGate(jobs: readonly Job[], onDone?: OnDone): Promise<TestReport> {
+/** Builds the scripts, and runs the jobs, with the longest of that tier first. */
+export async function runGate(jobs: readonly Job[], tier: Tier = "rest"): Promise<TestReport> {
   console.log(`Building the scripts, then running ${jobs.length} jobs`);
   await makeBundle();
+  // Otherwise the first job that runs a command would pay for the build, and others would wait.
+  if (tier !== "ok") builtPackage();
   const waits = ({ name }: Job) => /^tests\/(browser|e2e|pool|release)\//.test(name);
-  const isAlone = ({ name }: Job) => wholeMachineTests.includes(name);
+  const ordered = longestFirst(jobs, recordedTimes()[tier]);
   return await runJobs({
-    computing: longestFirst(jobs.filter((job) => !waits(job))),
-    waiting: longestFirst(jobs.filter((job) => waits(job) && !isAlone(job))),
-    alone: jobs.filter(isAlone),
-  }, onDone);
+    computing: ordered.filter((job) => !waits(job)),
+    waiting: ordered.filter(waits),
+  });
+}
+
+/** Orders jobs so that no lane ends long after the others. A new job may be long, so it leads. */
+export function longestFirst(jobs: readonly Job[], recorded: RecordedTimes[Tier]): Job[] {
+  const secondsOf = ({ name, tests = [name] }: Job) =>
+    tests.reduce((sum, file) => sum + (recorded[file]?.[1] ?? 0), 0) || Number.MAX_SAFE_INTEGER;
+  return jobs.toSorted((one, other) => secondsOf(other) - secondsOf(one));
 }
 
 /** The tests under `paths` one after another, or all. */
@@ -116,8 +136,6 @@ export async function runSuites(paths: readonly string[]): Promise<TestReport> {
 
 /** The gate's files of tests that are at or below these paths, from the root of the checkout. */
 export function gateFiles(paths: readonly string[]): string[] {
-  const isUnder = (file: string, path: string) =>
-    !relative(resolve(root, path), join(root, file)).startsWith("..");
   return testFiles("tests").filter((file) =>
     paths.some((path) => isUnder(file, path)) && !longTests.some((path) => isUnder(file, path))
   );
@@ -127,9 +145,13 @@ export function gateFiles(paths: readonly string[]): string[] {
  * Whether a file runs nodes in real time, other than the smoke test. Nodes that share a thread
  * starve on a busy machine unless root raises their priority.
  */
-function runsRealNodes(file: string): boolean {
+export function runsRealNodes(file: string): boolean {
   if (dirname(file) === "tests/pool") return groupOf(file) !== simulatedGroup;
   return /^tests\/(browser|e2e|release)\//.test(file) && file !== "tests/e2e/smoke_test.ts";
+}
+
+function isUnder(file: string, path: string): boolean {
+  return !relative(resolve(root, path), join(root, file)).startsWith("..");
 }
 
 function affected(files: readonly string[], changed?: readonly string[]): readonly string[] {
@@ -146,15 +168,16 @@ function affected(files: readonly string[], changed?: readonly string[]): readon
 }
 
 /** Jobs for each group that has some of the files, and one for each file of no group. */
-function jobsOf(files: readonly string[], needs?: Job["needs"]): Job[] {
+function jobsOf(files: readonly string[], half?: Half): Job[] {
+  const { slow } = recordedTimes();
   return [...Map.groupBy(files, groupOf)].flatMap(([group, tests]): Job[] => {
-    if (needs === "only") return [{ name: `${group}, with other programs`, tests, needs }];
     const filesMax = group === simulatedGroup ? simulatedFilesMax : groupFilesMax;
     const parts = Math.ceil(tests.length / filesMax);
     return Array.from({ length: parts }, (_, part) => ({
       name: part === 0 ? group : `${group}, part ${part + 1}`,
       tests: tests.filter((_, index) => index % parts === part),
-      needs,
+      half,
+      slow,
     }));
   });
 }
@@ -177,7 +200,7 @@ function testFiles(folder: string): string[] {
 }
 
 /** The tab's scripts, which nodes under test serve. */
-async function makeBundle(): Promise<void> {
+export async function makeBundle(): Promise<void> {
   const args = ["run", "--quiet", "--no-prompt", "-A", "server/apps/package/bundle_main.ts"];
   await new Deno.Command(Deno.execPath(), { args, cwd: root, stdin: "null" }).spawn().status;
 }

@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
-import { longestFirst } from "./job_seconds.ts";
 import { longTests, soakArguments } from "./long_tests.ts";
-import { gateFiles, okJobs, restJobs } from "./run_suites.ts";
+import { exhaustiveJobs, gateFiles, longestFirst, okJobs, restJobs } from "./run_suites.ts";
+import { stressJobs } from "./stress.ts";
+import { recordedTimes } from "./test_times.ts";
 
 Deno.test("gateFiles() gives the tests under files and folders, but no long ones", () => {
   const own = "tests/gate/run_suites_test.ts";
@@ -14,12 +15,14 @@ Deno.test("gateFiles() gives the tests under files and folders, but no long ones
 
 Deno.test("every test runs in exactly one half of the gate", () => {
   const [ok, rest] = [okJobs(), restJobs()];
+  const { slow } = recordedTimes();
   for (const file of gateFiles(["tests"])) {
     const runs = [ok, rest].map((jobs) =>
-      jobs.filter(({ tests }) => tests?.includes(file)).map(({ needs = "all" }) => needs)
+      jobs.filter(({ tests }) => tests?.includes(file)).map(({ half = "all" }) => half)
     ).join("|");
     const text = Deno.readTextFileSync(new URL(`../../${file}`, import.meta.url));
-    const allowed = ["|all", "without|only", .../needing\(\s*\[/.test(text) ? [] : ["without|"]];
+    const isDivided = file in slow || /needing\(\s*\[/.test(text);
+    const allowed = ["|all", "ok|rest", ...isDivided ? [] : ["ok|"]];
     assert.ok(allowed.includes(runs), `${file}: ${runs}`);
   }
 });
@@ -39,9 +42,32 @@ Deno.test("simulated pool tests share a process, but never with nodes in real ti
 });
 
 Deno.test("longestFirst() starts with new jobs, and then with the slowest", () => {
-  const jobs = ["short", "new", "long"].map((name) => ({ name }));
-  const order = longestFirst(jobs, { short: 1, long: 90 }).map(({ name }) => name);
+  const jobs = [{ name: "short" }, { name: "new" }, { name: "long", tests: ["a", "b", "c"] }];
+  const order = longestFirst(jobs, { short: [9, 3], a: [1, 2], b: [1, 2] }).map(({ name }) => name);
   assert.deepEqual(order, ["new", "long", "short"]);
+});
+
+Deno.test("exhaustiveJobs() runs all tests of each file that takes a sample", () => {
+  const jobs = exhaustiveJobs(["tests"]);
+  assert.ok(jobs.every(({ half, env }) => half === undefined && env.SKYRING_EXHAUSTIVE === "1"));
+  const files = jobs.flatMap(({ tests = [] }) => tests);
+  const sampling = gateFiles(["tests"]).filter((file) =>
+    /\/repetitions\.ts"/.test(Deno.readTextFileSync(new URL(`../../${file}`, import.meta.url)))
+  );
+  assert.ok(sampling.length > 0);
+  assert.deepEqual(sampling.filter((file) => !files.includes(file)), []);
+  assert.deepEqual(exhaustiveJobs(["tests/manual"]), []);
+});
+
+Deno.test("stressJobs() repeats real time under load, and simulations with other seeds", () => {
+  const countsOf = (name: string) => {
+    const { loaded, seeded } = stressJobs(gateFiles([`tests/${name}_test.ts`]));
+    const seeds = [...loaded, ...seeded].map(({ env }) => env.SKYRING_SIM_SEED);
+    return [loaded.length, seeded.length, new Set(seeds).size];
+  };
+  assert.deepEqual(countsOf("e2e/smoke"), [5, 0, 5]);
+  assert.deepEqual(countsOf("pool/readiness"), [0, 20, 20]);
+  assert.deepEqual(countsOf("sim/sync/simulator"), [5, 15, 20]);
 });
 
 Deno.test("soakArguments() passes on what follows --, with paths and without", () => {

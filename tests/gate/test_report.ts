@@ -2,6 +2,7 @@
 // is made of it. Steps inside a test are not counted: the test that holds them is.
 
 import { stripVTControlCharacters } from "node:util";
+import type { TestTime } from "./test_times.ts";
 
 const errorCharsMax = 400;
 
@@ -14,6 +15,8 @@ export interface TestReport {
   readonly skipped: readonly string[];
   /** User and system time, including child processes. */
   readonly cpuSeconds?: number;
+  /** The same by file and test, for jobs of the gate. */
+  readonly times?: readonly TestTime[];
 }
 
 /** A report of nothing yet. */
@@ -24,23 +27,19 @@ export function parseJunit(xml: string): TestReport {
   if (!/<testsuites\b/.test(xml)) throw new Error("Cannot read test report: no <testsuites>");
   const report = { passed: 0, failed: [] as string[], skipped: [] as string[] };
   const errors: Record<string, string> = {};
-  for (const suite of xml.matchAll(/<testsuite\b[\s\S]*?<\/testsuite>/g)) {
-    const cases = [...suite[0].matchAll(
-      /<testcase name="([^"]*)"[^>]*?(?:\/>|>([\s\S]*?)<\/testcase>)/g,
-    )].map((match) => ({ name: unescapeXml(match[1] ?? ""), body: match[2] ?? "" }));
-    const names = new Set(cases.map(({ name }) => name));
-    for (const { name, body } of cases) {
-      if (isStep(name, names)) continue;
-      if (/<skipped\b/.test(body)) report.skipped.push(name);
-      else if (/<(?:failure|error)\b/.test(body)) {
-        report.failed.push(name);
-        const steps = cases.filter((step) =>
-          step.name.startsWith(`${name} > `) && errorIn(step.body)
-        )
-          .map((step) => `${step.name.slice(name.length + 1)}: ${errorIn(step.body)}`);
-        errors[name] = [errorIn(body), ...steps].join("\n");
-      } else report.passed++;
-    }
+  // Deno files each test and step under the module that declared it, and those two can differ.
+  const cases = [...xml.matchAll(/<testcase name="([^"]*)"[^>]*?(?:\/>|>([\s\S]*?)<\/testcase>)/g)]
+    .map((match) => ({ name: unescapeXml(match[1] ?? ""), body: match[2] ?? "" }));
+  const names = new Set(cases.map(({ name }) => name));
+  for (const { name, body } of cases) {
+    if (isStep(name, names)) continue;
+    if (/<skipped\b/.test(body)) report.skipped.push(name);
+    else if (/<(?:failure|error)\b/.test(body)) {
+      report.failed.push(name);
+      const steps = cases.filter((step) => step.name.startsWith(`${name} > `) && errorIn(step.body))
+        .map((step) => `${step.name.slice(name.length + 1)}: ${errorIn(step.body)}`);
+      errors[name] = [errorIn(body), ...steps].join("\n");
+    } else report.passed++;
   }
   return { ...report, errors };
 }
@@ -80,6 +79,7 @@ export function joinReports(first: TestReport, second: TestReport): TestReport {
     errors: { ...first.errors, ...second.errors },
     skipped: [...first.skipped, ...second.skipped],
     cpuSeconds: (first.cpuSeconds ?? 0) + (second.cpuSeconds ?? 0),
+    times: [...first.times ?? [], ...second.times ?? []],
   };
 }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { inFolder } from "../temp_folder.ts";
 import { emptyReport, joinReports, parseJunit, summaryLine } from "./test_report.ts";
-import { denoOnlyVariable, isPresent, needing, programPath, remedyOf } from "./needs.ts";
+import { isPresent, needing, programPath, remedyOf } from "./needs.ts";
 
 const xml = `<?xml version="1.0" encoding="UTF-8"?>
 <testsuites name="deno test" tests="5" failures="1" errors="0" time="0.010">
@@ -15,6 +15,8 @@ const xml = `<?xml version="1.0" encoding="UTF-8"?>
             <failure message="Uncaught Error: boo">Error: boo</failure>
         </testcase>
         <testcase name="one &gt; two is two" classname="./a_test.ts" time="0.003"/>
+    </testsuite>
+    <testsuite name="./steps.ts" tests="1" disabled="0" errors="0" failures="0">
         <testcase name="b &gt; inner" classname="./a_test.ts" time="0.000" line="2" col="37">
         </testcase>
     </testsuite>
@@ -58,7 +60,7 @@ Deno.test("programPath() takes Chrome for Chromium", () =>
   }));
 
 Deno.test("needing() ignores a test when what it needs is missing, and says the remedy", () => {
-  withVariables({ PATH: "/nowhere", SKYRING_VECTORS: "", [denoOnlyVariable]: "" }, () => {
+  withVariables({ PATH: "/nowhere", SKYRING_VECTORS: "" }, () => {
     const test = needing(["strace", "vectors"], "kill() kills");
     assert.deepEqual(test, { name: "kill() kills [needs strace, vectors]", ignore: true });
     assert.match(remedyOf(test.name) ?? "", /package strace, and the public test vectors/);

@@ -1,0 +1,159 @@
+// What the tests cost. Every run saves its measurements in built/, and `--record` copies them to
+// times.json. That record sorts the tests into the gate's halves, orders the jobs, and shows which
+// files have grown. A measurement never changes a run by itself, and never fails a test.
+
+import { existsSync } from "node:fs";
+import { needsMark } from "./needs.ts";
+
+/** `deno task ok`, or the remainder of `.ci/run`. */
+export type Half = "ok" | "rest";
+export type Tier = Half | "exhaustive";
+
+/** The seconds that one test took. A time without a name is that of a check, or of loading. */
+export interface TestTime {
+  readonly file: string;
+  readonly name?: string;
+  readonly cpu: number;
+  readonly wall: number;
+}
+
+/** The latest measurements of each tier. */
+export type Measurements = Readonly<Partial<Record<Tier, readonly TestTime[]>>>;
+
+/** CPU seconds and elapsed seconds. */
+type Seconds = readonly [cpu: number, wall: number];
+
+/** The content of times.json. */
+export interface RecordedTimes extends Record<Tier, Record<string, Seconds>> {
+  /** The names of the tests that are too slow for `deno task ok`, by file. */
+  slow: Record<string, string[]>;
+}
+
+/** A test that takes more CPU seconds than this runs in the gate's second half. */
+const slowSeconds = 1;
+/** It returns to the first half only below this, so that noise does not move it back and forth. */
+const fastAgainSeconds = 0.6;
+const rowsShown = 10;
+/** Smaller growth is within the noise of a busy machine. */
+const notableGrowth = { seconds: 5, factor: 1.5 };
+
+const recordUrl = new URL("times.json", import.meta.url);
+const measurementsUrl = new URL("../../built/test_times.json", import.meta.url);
+
+export function recordedTimes(): RecordedTimes {
+  return JSON.parse(Deno.readTextFileSync(recordUrl));
+}
+
+/** Replaces the saved measurements of the files that a run of a tier has measured. */
+export function saveMeasurements(tier: Tier, times: readonly TestTime[]): void {
+  const saved = savedMeasurements();
+  const files = new Set(times.map(({ file }) => file));
+  const kept = saved[tier]?.filter(({ file }) => !files.has(file)) ?? [];
+  Deno.mkdirSync(new URL(".", measurementsUrl), { recursive: true });
+  Deno.writeTextFileSync(
+    measurementsUrl,
+    JSON.stringify({ ...saved, [tier]: [...kept, ...times] }),
+  );
+}
+
+function savedMeasurements(): Measurements {
+  try {
+    return existsSync(measurementsUrl) ? JSON.parse(Deno.readTextFileSync(measurementsUrl)) : {};
+  } catch (error) {
+    if (error instanceof SyntaxError) return {}; // A run was interrupted while it saved them.
+    throw error;
+  }
+}
+
+/** Writes the saved measurements to times.json. @returns how many files and checks they cover */
+export function recordTimes(rules: RecordRules): number {
+  const measurements = savedMeasurements();
+  const record = updatedRecord(recordedTimes(), { ...rules, measurements });
+  // One line for each file keeps the changes readable.
+  const text = JSON.stringify(record, null, 2).replace(
+    /\[\s+([\d.]+),\s+([\d.]+)\s+\]/g,
+    "[$1, $2]",
+  );
+  Deno.writeTextFileSync(recordUrl, `${text}\n`);
+  return new Set(Object.values(measurements).flat().map(({ file }) => file)).size;
+}
+
+export interface RecordRules {
+  /** The files and checks that exist. */
+  readonly names: ReadonlySet<string>;
+  /** Whether `deno task ok` runs any tests of this file. */
+  readonly isInOk: (file: string) => boolean;
+}
+
+/** Sorts the measured files' tests into the halves again, and keeps the rows of other files. */
+export function updatedRecord(
+  old: RecordedTimes,
+  { measurements, names, isInOk }: RecordRules & { readonly measurements: Measurements },
+): RecordedTimes {
+  const record = structuredClone(old);
+  const gate = (["ok", "rest"] as const)
+    .flatMap((half) => measurements[half]?.map((time) => ({ ...time, half })) ?? []);
+  for (const [file, all] of Map.groupBy(gate, ({ file }) => file)) {
+    const wasSlow = old.slow[file] ?? [];
+    // Without both halves, the slow tests have no times and cannot be sorted.
+    if (wasSlow.length > 0 && new Set(all.map(({ half }) => half)).size < 2) continue;
+    // A test that has just changed halves has a measurement in each.
+    const times = [...new Map(all.map((time) => [time.name ?? time.half, time])).values()];
+    const slow = isInOk(file) ? slowTestsOf(times, wasSlow) : [];
+    const halfOf = ({ name, half }: TestTime & { half: Half }): Half => {
+      if (name === undefined || name.includes(needsMark) || !isInOk(file)) return half;
+      return slow.includes(name) ? "rest" : "ok";
+    };
+    record.slow[file] = slow;
+    for (const half of ["ok", "rest"] as const) {
+      record[half][file] = secondsOf(times.filter((time) => halfOf(time) === half));
+    }
+  }
+  for (const [file, times] of Map.groupBy(measurements.exhaustive ?? [], ({ file }) => file)) {
+    record.exhaustive[file] = secondsOf(times);
+  }
+  const tidied = <Row extends readonly unknown[]>(rows: Record<string, Row>) =>
+    Object.fromEntries(
+      Object.entries(rows).filter(([file, row]) => names.has(file) && row.some(Boolean))
+        .sort(([one], [other]) => one < other ? -1 : 1),
+    );
+  const { slow, ok, rest, exhaustive } = record;
+  return { slow: tidied(slow), ok: tidied(ok), rest: tidied(rest), exhaustive: tidied(exhaustive) };
+}
+
+/** A file's cheapest test is never slow, so that `deno task ok` covers every subject. */
+function slowTestsOf(times: readonly TestTime[], wasSlow: readonly string[]): string[] {
+  const [, ...others] = times
+    .flatMap(({ name, cpu }) => name === undefined || name.includes(needsMark) ? [] : { name, cpu })
+    .sort((one, other) => one.cpu - other.cpu);
+  return others
+    .filter(({ name, cpu }) => cpu > (wasSlow.includes(name) ? fastAgainSeconds : slowSeconds))
+    .map(({ name }) => name).sort();
+}
+
+function secondsOf(times: readonly TestTime[]): Seconds {
+  const sum = (key: "cpu" | "wall") => Math.round(times.reduce((sum, time) => sum + time[key], 0));
+  return [sum("cpu"), sum("wall")];
+}
+
+/** A table of a run's most expensive files, and of any others that have grown notably. */
+export function costTable(
+  times: readonly TestTime[],
+  recorded: Readonly<Record<string, Seconds>>,
+): string {
+  const rows = [...Map.groupBy(times, ({ file }) => file)]
+    .map(([file, own]) => ({ file, cpu: secondsOf(own)[0], before: recorded[file]?.[0] ?? 0 }))
+    .sort((one, other) => other.cpu - one.cpu)
+    .filter(({ cpu, before }, place) =>
+      place < rowsShown ||
+      cpu >= before + notableGrowth.seconds && cpu >= before * notableGrowth.factor
+    )
+    .map(({ file, cpu, before }) => {
+      const percent = Math.round(100 * (cpu - before) / before);
+      const growth = before === 0 ? "new" : `${percent > 0 ? "+" : ""}${percent}%`;
+      return [`${cpu}`, before === 0 ? "" : `${before}`, growth, file];
+    });
+  return [["CPU s", "recorded", "growth", "most expensive files"], ...rows]
+    .map((cells) => `${cells.slice(0, 3).map((cell) => cell.padStart(9)).join("")}  ${cells[3]}`)
+    .join("\n");
+}
