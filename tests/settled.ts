@@ -1,5 +1,5 @@
-// The one barrier that tests wait for before they rely on a pool: after forming it, and after a node
-// has started, returned or left. LocalPool and NodePool both offer it as settled().
+// The one barrier that tests wait for before they rely on a pool: after forming it, and after a
+// node has started, returned or left. LocalPool and NodePool both offer it as settled().
 
 import { councilMax } from "../shared/base/limits.ts";
 import type { NodeSnapshot, StatusSnapshot } from "../shared/cluster/membership/status.ts";
