@@ -26,6 +26,16 @@ simulatedTest("new and restarted nodes are ready without waiting for a timer", a
   }
 });
 
+simulatedTest("a pool that stops as soon as it has settled reconnects without --join", async () => {
+  await using pool = await LocalPool.start({ nodes: 2 });
+  for (const node of pool.nodes) {
+    assert.deepEqual(node.look().nodes.map(({ name }) => name).sort(), ["n0", "n1"]);
+  }
+  await Promise.all(pool.nodes.map((node) => node.stop()));
+  await Promise.all(pool.nodes.map((node) => node.start()));
+  await within(reactionMs, pool.settled());
+});
+
 simulatedTest("a new pool survives its first node from the moment that it is ready", async () => {
   await using pool = await LocalPool.start({ nodes: 1 });
   await pool.node(0).json("/api/files/a", { method: "PUT", body: "before" });

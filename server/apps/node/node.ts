@@ -343,6 +343,8 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   stopping.push(() => parts.backups.stop());
   await parts.backups.start();
   disk.check.start(() => consensus.wake());
+  // The node may be ready before the first tick, and its name and addresses must be known by then.
+  refresh(parts);
   stopping.push(scheduler.every(viewDelay, () => refresh(parts)), () => parts.events.stop());
   stopping.push(() => engines.changes.stop(), () => engines.presence.stop());
   parts.log.info("node_started", {
