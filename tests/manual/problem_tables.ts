@@ -41,7 +41,7 @@ const problemMeanings: Readonly<Record<ProblemCode, string>> = {
   space_low: "only the 10 % repair reserve is left, or a disk is nearly full",
   metadata_low: "a node's database is at 80 % of its limit",
   retention_shortened:
-    "versions or trash were [purged early](operating.md#reclaim-space) in the last three days",
+    "versions or trash were [purged early](operating.md#a-full-pool) in the last three days",
   database_slow:
     "a node's database [needs an SSD](data-folder.md#move-the-databases-to-an-ssd) or more memory",
   disk_slow: "a node's disk is slow to flush writes",
