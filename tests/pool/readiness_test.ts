@@ -1,7 +1,9 @@
 // When a node reports that it is ready: as soon as it can vote, and no sooner.
 
 import assert from "node:assert/strict";
+import { CatalogSync } from "../../server/engine/names/catalog_sync.ts";
 import { ReaderThreads } from "../../server/platform/disk/reader_threads.ts";
+import { SkyringError } from "../../shared/base/errors.ts";
 import { handoverStuckMs } from "../../shared/base/limits.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { until } from "../e2e/until.ts";
@@ -11,7 +13,7 @@ import { detectionMs, reactionMs, within } from "./deadlines.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 
 const untilReady = (nodes: readonly LocalNode[]) =>
-  until("readiness", () => nodes.every((node) => node.look().isReady), { everyMs: 1 });
+  until("readiness", () => nodes.every((node) => node.look().isReady), { everyMs: 5 });
 
 simulatedTest("new and restarted nodes are ready without waiting for a timer", async () => {
   await using pool = new LocalPool(await Deno.makeTempDir(), []);
@@ -35,6 +37,25 @@ simulatedTest("a pool that stops as soon as it has settled reconnects without --
   await Promise.all(pool.nodes.map((node) => node.start()));
   await within(reactionMs, pool.settled());
 });
+
+simulatedTest(
+  "a restarted node is ready soon after its first comparisons have failed",
+  async () => {
+    await using pool = await LocalPool.start({ nodes: 3 });
+    for (const code of ["unavailable", "internal"]) {
+      await pool.node(0).stop();
+      using overrides = new Overrides();
+      overrides.methods(CatalogSync.prototype, {
+        compareWith: () => Promise.reject(new SkyringError(code, "Cannot compare: injected")),
+      });
+      await pool.node(0).start();
+      await waitFor(8_000);
+      assert.ok(!pool.node(0).look().isReady);
+      overrides[Symbol.dispose]();
+      await within(2 * reactionMs, untilReady([pool.node(0)]));
+    }
+  },
+);
 
 simulatedTest("a new pool survives its first node from the moment that it is ready", async () => {
   await using pool = await LocalPool.start({ nodes: 1 });

@@ -2,6 +2,8 @@
 // gateway ends when the pipe between them ends.
 
 import { type ErrorCode, hasCode, messageOf } from "../../../shared/base/errors.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
+import type { Gateway } from "../gateway/gateway.ts";
 import { startSeated } from "../gateway/gateway_process.ts";
 import { createProcessLog } from "../launch/process_output.ts";
 import { logUncaught } from "../../platform/work/uncaught.ts";
@@ -29,15 +31,15 @@ async function serve({ gateway }: Extract<ToGateway, { kind: "begin" }>): Promis
   const running = await startSeated({ ...gateway, routes: clusterRoutes(cluster.orders) });
   const { dashboard, line } = running.gateway;
   send({ kind: "ready", dashboard: dashboard(), line });
-  // A push before that would get fewer copies at first.
-  const watch = setInterval(() => {
-    if (!running.gateway.allAreReady()) return;
-    clearInterval(watch);
-    send({ kind: "nodes_ready" });
-  }, readyPollMs);
+  // An upload before that would get fewer copies at first.
+  await Promise.race([stopped.promise, reportReadiness(running.gateway)]);
   await stopped.promise;
-  clearInterval(watch);
   await running.stop();
+}
+
+async function reportReadiness(gateway: Pick<Gateway, "allAreReady">): Promise<void> {
+  while (!await gateway.allAreReady()) await waitFor(readyPollMs);
+  send({ kind: "nodes_ready" });
 }
 
 /** Reads messages from the cluster until the pipe ends. */

@@ -78,8 +78,11 @@ export interface Gateway {
   readonly line: string;
   /** A new address that opens the dashboard once. */
   dashboard(): string;
-  /** Whether all nodes of its settings were ready at the last poll. */
-  allAreReady(): boolean;
+  /**
+   * Whether all nodes of its settings are ready. It confirms the last poll with a new one, because a
+   * node that was ready must fetch more slots when the next one joins.
+   */
+  allAreReady(): Promise<boolean>;
   stop(): Promise<void>;
 }
 
@@ -161,7 +164,8 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     http: base,
     certificate: http.certificate,
     dashboard: () => `${base}/?token=${ownCodes.make(nodes.token)}`,
-    allAreReady: () => nodes.all().every(({ given, answers, ready }) => !given || answers && ready),
+    allAreReady: async () =>
+      nodes.areGivenReady && await nodes.poll().then(() => nodes.areGivenReady),
     line: lineAddress(options.lineHost, options.linePort, []),
     stop,
   };

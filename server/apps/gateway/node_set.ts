@@ -254,6 +254,11 @@ export class NodeSet {
     return this.all().some(({ answers, ready, state }) => answers && ready && state !== "dead");
   }
 
+  /** Whether all nodes of the settings were ready when they were last polled. */
+  get areGivenReady(): boolean {
+    return this.all().every(({ given, answers, ready }) => !given || answers && ready);
+  }
+
   get #lanTimeoutMs(): number {
     return this.#options.waits?.timeoutMs ?? gatewayPollTimeoutMs;
   }

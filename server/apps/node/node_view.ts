@@ -5,7 +5,11 @@ import { replicasDefault, slotCount } from "../../../shared/base/limits.ts";
 import { balanceOf } from "../../../shared/cluster/ring/balance.ts";
 import { inRingOrder } from "../../../shared/cluster/ring/token.ts";
 import type { Profile } from "../../../shared/cluster/membership/profile.ts";
-import type { NodeSnapshot, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
+import {
+  isGone,
+  type NodeSnapshot,
+  type StatusSnapshot,
+} from "../../../shared/cluster/membership/status.ts";
 import { voterCount } from "../../../shared/cluster/ring/voters.ts";
 import type { ConsensusDriver } from "../../engine/cluster/consensus/consensus_driver.ts";
 import { knownFeatures, version } from "../../../shared/base/version.ts";
@@ -159,7 +163,7 @@ function followVoting({ disk, network }: NodeViewOptions): () => Refusal | undef
     return wait.refusal({
       self,
       council: roster?.council ?? [],
-      livingMembers: netmap.alive().length,
+      livingMembers: roster?.members.filter(({ id }) => !isGone(netmap.stateOf(id))).length ?? 0,
       arriving,
       needsOfflineNodes: awaited.size > 0,
       countServedSlots,

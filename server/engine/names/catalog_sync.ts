@@ -14,7 +14,7 @@ import {
   freshCatalogMs,
   tombstoneRestMs,
 } from "../../../shared/base/limits.ts";
-import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { hasCode, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { Prng } from "../../../shared/base/prng.ts";
 import { comparedNoteMs, planRenewal } from "../../../shared/names/catalog_age.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
@@ -73,6 +73,7 @@ export interface CatalogSyncOptions extends CatalogComparisonOptions {
 const everyMs = 5_000;
 /** A node is not ready before its first comparison, so it repeats that one sooner. */
 const firstComparison = { firstMs: 50, maxMs: everyMs };
+const silentPeerCodes = ["busy", "timeout", "unavailable", "unreachable"] as const;
 /**
  * How many key ranges of the catalog's hash tree each sync step checks against the database. At
  * this rate, the check ends about 5 minutes after startup, and an idle disk can then spin down.
@@ -149,7 +150,8 @@ export class CatalogSync {
   #retryEarly(): void {
     clearTimeout(this.#earlyTimer);
     const delayMs = backoffMs(this.#earlyRetries++, firstComparison);
-    if (delayMs < everyMs) this.#earlyTimer = setTimeout(this.#wake, delayMs);
+    // The timer also cuts short the worker's own delay after errors, which grows to a minute.
+    this.#earlyTimer = setTimeout(this.#wake, delayMs);
   }
 
   /**
@@ -442,11 +444,14 @@ export class CatalogSync {
 
   /**
    * Compares with a peer. One that does not know our lineage yet, since it is joining, is no
-   * failure.
+   * failure. Neither is a busy or unreachable one during the quick retries at startup.
    * @returns the number of entries taken, undefined when the peer is not ready
    */
   #compareIfReady(peer: NodeId, signal: AbortSignal): Promise<number | undefined> {
-    return undefinedIf("not_ready", this.compareWith(peer, signal));
+    const isEarly = !this.#synced && backoffMs(this.#earlyRetries, firstComparison) < everyMs;
+    const isExpected = (error: unknown): boolean =>
+      hasCode(error, "not_ready") || isEarly && hasCode(error, ...silentPeerCodes);
+    return undefinedIf(isExpected, this.compareWith(peer, signal));
   }
 
   /** Asks a peer to look for changes of members that do not answer. @throws as compareWith() */

@@ -2,8 +2,8 @@
 // added has to read the registers of its slots, and the pool's second and third nodes also need
 // their council seats. Until then, the pool does not survive the failure of an older node.
 //
-// A wait that cannot end must not take a node out of service, since most names still work and no
-// other node could do better. Health reports such a handover.
+// A wait that cannot end must not take a node that votes on other slots out of service, since
+// those names work and no other node could do better. Health reports such a handover.
 
 import type { NodeId } from "../../base/ids.ts";
 import { handoverStuckMs } from "../../base/limits.ts";
@@ -19,7 +19,7 @@ const safeCouncilMin = 3;
 export interface VoteFacts {
   readonly self: NodeId;
   readonly council: readonly NodeId[];
-  /** The number of members that are alive, including this node. */
+  /** The number of members that are alive or only suspected, including this node. */
   readonly livingMembers: number;
   /** The number of slots whose registers it is still reading. */
   readonly arriving: number;
@@ -34,6 +34,7 @@ export class VoteWait {
   #progress = "";
   #progressAt = 0;
   #needsOfflineSince: number | undefined;
+  #servedSlots: number | undefined;
 
   /**
    * Why the node is not ready; undefined if it can vote, or further waiting would not help.
@@ -45,7 +46,9 @@ export class VoteWait {
     const lacksSeat = council.length < safeCouncilMin && livingMembers >= safeCouncilMin &&
       !council.includes(self);
     const progress = `${arriving} ${lacksSeat}`;
-    if (progress !== this.#progress) [this.#progress, this.#progressAt] = [progress, awakeMs];
+    if (progress !== this.#progress) {
+      [this.#progress, this.#progressAt, this.#servedSlots] = [progress, awakeMs, undefined];
+    }
     if (facts.needsOfflineNodes) this.#needsOfflineSince ??= awakeMs;
     else this.#needsOfflineSince = undefined;
 
@@ -58,10 +61,11 @@ export class VoteWait {
   }
 
   #isFutile({ arriving, countServedSlots }: VoteFacts, awakeMs: number): boolean {
+    const served = (): number => this.#servedSlots ??= countServedSlots();
     const offlineSince = Math.max(this.#progressAt, this.#needsOfflineSince ?? Infinity);
-    if (awakeMs - offlineSince >= offlineVotersMs) return true;
+    if (awakeMs - offlineSince >= offlineVotersMs) return served() > 0;
     // The other voters are alive, and may only be overloaded.
     if (awakeMs - this.#progressAt < handoverStuckMs) return false;
-    return arriving === 0 || countServedSlots() > arriving;
+    return arriving === 0 || served() > arriving;
   }
 }

@@ -8,7 +8,7 @@ const voter = {
   livingMembers: 3,
   arriving: 0,
   needsOfflineNodes: false,
-  countServedSlots: () => 0,
+  countServedSlots: () => 1,
 };
 
 /** The codes of a new VoteWait's refusals, for facts at several times. */
@@ -42,6 +42,11 @@ Deno.test("VoteWait gives up on offline voters after ten seconds without them or
     codesOf([0, slow], [30_000, offline], [39_999, offline], [40_000, offline], [40_001, slow]),
     ["handover", "handover", "handover", undefined, "handover"],
   );
+  const voteless = { ...offline, countServedSlots: () => 0 };
+  assert.deepEqual(codesOf([0, voteless], [10 * handoverStuckMs, voteless]), [
+    "handover",
+    "handover",
+  ]);
   const advanced = { ...offline, arriving: 50 };
   assert.deepEqual(
     codesOf([0, offline], [9_000, advanced], [18_000, advanced], [19_000, advanced]),
