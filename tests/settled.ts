@@ -14,7 +14,10 @@ export interface NodeLook {
 }
 
 export interface SettleOptions {
-  /** Waits only for membership. Catalogs and workers never rest while clients keep writing. */
+  /**
+   * Waits only for membership. Catalogs and workers never rest while clients keep writing. Catalogs
+   * also differ for 20 minutes after a restart, if tombstones have just expired on the other nodes.
+   */
   readonly whileBusy?: boolean;
   /** Also waits until every node has fetched the blocks that it owns. */
   readonly withRepair?: boolean;
@@ -50,7 +53,9 @@ export async function lookAt(node: Reachable): Promise<NodeLook> {
   const refusal = `${ready.status} ${await ready.text()}`;
   const status = await (await get("/api/status")).json();
   const { items: nodes } = await (await get("/api/nodes")).json();
-  const isReady = ready.ok && status.roster !== undefined && nodes !== undefined;
+  // A new roster can arrive between the requests.
+  const isReady = ready.ok && status.ready !== false && status.roster !== undefined &&
+    nodes !== undefined;
   return { refusal: isReady ? undefined : refusal, status, nodes };
 }
 

@@ -147,7 +147,15 @@ export function gateFiles(paths: readonly string[]): string[] {
  */
 export function runsRealNodes(file: string): boolean {
   if (dirname(file) === "tests/pool") return groupOf(file) !== simulatedGroup;
+  if (file.startsWith("tests/pool/")) {
+    return Deno.readTextFileSync(join(root, file)).includes("...inProcess");
+  }
   return /^tests\/(browser|e2e|release)\//.test(file) && file !== "tests/e2e/smoke_test.ts";
+}
+
+/** Whether a file checks the whole tree, like the linter. Such tests never count as slow. */
+export function isTreeTest(file: string): boolean {
+  return treeTests.some((path) => isUnder(file, path));
 }
 
 function isUnder(file: string, path: string): boolean {

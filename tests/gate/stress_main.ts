@@ -2,10 +2,11 @@
 
 import { parseArgs } from "node:util";
 import { messageOf } from "../../shared/base/errors.ts";
+import { builtPackage } from "../e2e/built_command.ts";
 import { conclude } from "./conclusion.ts";
 import { root } from "./jobs.ts";
 import { changedFiles } from "./references.ts";
-import { gateFiles, makeBundle } from "./run_suites.ts";
+import { gateFiles, makeBundle, runsRealNodes } from "./run_suites.ts";
 import { runStress, type StressJobs, stressJobs } from "./stress.ts";
 
 const usage = `Usage: deno task stress [--changed=REF] [--filter=TEXT] [PATH ...]
@@ -19,7 +20,14 @@ function chooseJobs(): StressJobs {
   const empty = paths.find((path) => gateFiles([path]).length === 0);
   if (empty !== undefined) throw new Error(`Cannot stress ${empty}: the gate has no test there`);
   const base = changed ?? (paths.length === 0 ? "HEAD" : undefined);
-  const files = gateFiles([...paths, ...base === undefined ? [] : changedFiles(base, root)]);
+  const changes = base === undefined ? [] : changedFiles(base, root);
+  const files = gateFiles([...paths, ...changes]);
+  const others = changes.filter((path) => /^tests\/.*\.tsx?$/.test(path) && !files.includes(path));
+  if (others.length > 0) {
+    console.log(
+      `These are not tests of the gate, so name those that use them: ${others.join(" ")}`,
+    );
+  }
   if (files.length === 0) {
     throw new Error(`Cannot stress: no test file has changed since ${base}. Name one, or a REF.`);
   }
@@ -28,8 +36,9 @@ function chooseJobs(): StressJobs {
 
 function parseArguments() {
   const options = { changed: { type: "string" }, filter: { type: "string" } } as const;
+  const args = Deno.args.map((arg) => arg === "--changed" ? "--changed=HEAD" : arg);
   try {
-    return parseArgs({ args: Deno.args, options, allowPositionals: true });
+    return parseArgs({ args, options, allowPositionals: true });
   } catch (cause) {
     throw new Error(usage, { cause });
   }
@@ -44,6 +53,7 @@ try {
 }
 console.log(`${jobs.loaded.length} runs under load, then ${jobs.seeded.length} with other seeds`);
 await makeBundle();
+if (jobs.loaded.some(({ tests = [] }) => tests.some(runsRealNodes))) builtPackage();
 const report = await runStress(jobs);
 if (report.passed + report.failed.length === 0) console.error("Cannot stress: no test has run");
 Deno.exit(conclude(report, ["--no-skipped"]));

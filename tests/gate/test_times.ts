@@ -46,14 +46,23 @@ export function recordedTimes(): RecordedTimes {
 
 /** Replaces the saved measurements of the files that a run of a tier has measured. */
 export function saveMeasurements(tier: Tier, times: readonly TestTime[]): void {
-  const saved = savedMeasurements();
-  const files = new Set(times.map(({ file }) => file));
-  const kept = saved[tier]?.filter(({ file }) => !files.has(file)) ?? [];
+  const saved = withMeasurements(savedMeasurements(), { tier, times });
   Deno.mkdirSync(new URL(".", measurementsUrl), { recursive: true });
-  Deno.writeTextFileSync(
-    measurementsUrl,
-    JSON.stringify({ ...saved, [tier]: [...kept, ...times] }),
-  );
+  Deno.writeTextFileSync(measurementsUrl, JSON.stringify(saved));
+}
+
+/** Adds a run's times. A test that has changed halves loses its older time in the other one. */
+export function withMeasurements(
+  saved: Measurements,
+  { tier, times }: { readonly tier: Tier; readonly times: readonly TestTime[] },
+): Measurements {
+  const keyOf = ({ file, name }: TestTime): string => `${file} ${name}`;
+  const files = new Set(times.map(({ file }) => file));
+  const tests = new Set(times.filter(({ name }) => name !== undefined).map(keyOf));
+  const own = [...saved[tier]?.filter(({ file }) => !files.has(file)) ?? [], ...times];
+  if (tier === "exhaustive") return { ...saved, exhaustive: own };
+  const other = tier === "ok" ? "rest" : "ok";
+  return { ...saved, [tier]: own, [other]: saved[other]?.filter((one) => !tests.has(keyOf(one))) };
 }
 
 function savedMeasurements(): Measurements {
@@ -75,33 +84,33 @@ export function recordTimes(rules: RecordRules): number {
     "[$1, $2]",
   );
   Deno.writeTextFileSync(recordUrl, `${text}\n`);
-  return new Set(Object.values(measurements).flat().map(({ file }) => file)).size;
+  return new Set(
+    Object.values(measurements).flatMap((times) => times ?? []).map(({ file }) => file),
+  ).size;
 }
 
 export interface RecordRules {
   /** The files and checks that exist. */
   readonly names: ReadonlySet<string>;
-  /** Whether `deno task ok` runs any tests of this file. */
-  readonly isInOk: (file: string) => boolean;
+  /** Whether the times of this file's tests decide their halves. */
+  readonly isSorted: (file: string) => boolean;
 }
 
 /** Sorts the measured files' tests into the halves again, and keeps the rows of other files. */
 export function updatedRecord(
   old: RecordedTimes,
-  { measurements, names, isInOk }: RecordRules & { readonly measurements: Measurements },
+  { measurements, names, isSorted }: RecordRules & { readonly measurements: Measurements },
 ): RecordedTimes {
   const record = structuredClone(old);
   const gate = (["ok", "rest"] as const)
     .flatMap((half) => measurements[half]?.map((time) => ({ ...time, half })) ?? []);
-  for (const [file, all] of Map.groupBy(gate, ({ file }) => file)) {
+  for (const [file, times] of Map.groupBy(gate, ({ file }) => file)) {
     const wasSlow = old.slow[file] ?? [];
     // Without both halves, the slow tests have no times and cannot be sorted.
-    if (wasSlow.length > 0 && new Set(all.map(({ half }) => half)).size < 2) continue;
-    // A test that has just changed halves has a measurement in each.
-    const times = [...new Map(all.map((time) => [time.name ?? time.half, time])).values()];
-    const slow = isInOk(file) ? slowTestsOf(times, wasSlow) : [];
+    if (wasSlow.length > 0 && new Set(times.map(({ half }) => half)).size < 2) continue;
+    const slow = isSorted(file) ? slowTestsOf(times, wasSlow) : [];
     const halfOf = ({ name, half }: TestTime & { half: Half }): Half => {
-      if (name === undefined || name.includes(needsMark) || !isInOk(file)) return half;
+      if (name === undefined || name.includes(needsMark) || !isSorted(file)) return half;
       return slow.includes(name) ? "rest" : "ok";
     };
     record.slow[file] = slow;

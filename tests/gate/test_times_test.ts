@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { exhaustiveVariable, repetitions, sampleOf } from "../repetitions.ts";
-import { costTable, updatedRecord } from "./test_times.ts";
+import { costTable, updatedRecord, withMeasurements } from "./test_times.ts";
 
 const empty = { slow: {}, ok: {}, rest: {}, exhaustive: {} };
-const rules = { names: new Set(["a", "b", "real"]), isInOk: (file) => file !== "real" };
+const rules = { names: new Set(["a", "b", "real"]), isSorted: (file) => file !== "real" };
 const timesOf = (file, tests) =>
   Object.entries(tests).map(([name, cpu]) => ({ file, name, cpu, wall: 2 * cpu }));
 
@@ -34,6 +34,15 @@ Deno.test("updatedRecord() keeps files that did not run, and drops deleted ones"
   assert.deepEqual(updatedRecord(old, { ...rules, measurements: {} }), {
     ...empty,
     ok: { a: [4, 5] },
+  });
+});
+
+Deno.test("withMeasurements() keeps only the latest time of a test that changed halves", () => {
+  const saved = { ok: timesOf("a", { deleted: 1 }), rest: timesOf("a", { moved: 0.5, slow: 9 }) };
+  const times = timesOf("a", { moved: 30 });
+  assert.deepEqual(withMeasurements(saved, { tier: "ok", times }), {
+    ok: times,
+    rest: timesOf("a", { slow: 9 }),
   });
 });
 

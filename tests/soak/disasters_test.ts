@@ -99,7 +99,10 @@ disaster("A snapshot was rolled back", async (nodes, { pool, lines: [remove, sta
   const [attic, desk, garage] = nodes;
   await takeSnapshot(attic);
   await store(garage, "later", "after the first snapshot");
-  await until("all to list it", async () => (await desk.json("/api/files?prefix=later")).items[0]);
+  await until(
+    "all to list it",
+    async () => (await desk.json("/api/files?prefix=later")).items?.[0],
+  );
   for (const node of [desk, garage]) await takeSnapshot(node);
   await Promise.all(nodes.map(rollBack));
   for (const node of nodes) {

@@ -43,7 +43,7 @@ Deno.test("the second of two machines has every file after the first one's disk 
     }
     await until("the second to know all names", async () => {
       const { items } = await second.json("/api/files?limit=100");
-      return items.length === names.length;
+      return items?.length === names.length;
     });
     await first.kill();
     await Deno.remove(first.data, { recursive: true });

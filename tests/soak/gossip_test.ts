@@ -32,7 +32,7 @@ Deno.test({
         assert.equal(answer.status, 201, await answer.text());
       };
       const listed = async (at: number, query: string) =>
-        (await pool.node(at).json(`/api/files?copies=0&${query}`)).items.length;
+        (await pool.node(at).json(`/api/files?copies=0&${query}`)).items?.length;
 
       // Long names are gossiped, and short ones are sent directly.
       for (const at of pool.nodes.keys()) await put(at, `news/${at}`.padEnd(at % 2 * 1_000, "x"));

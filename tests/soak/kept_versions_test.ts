@@ -59,7 +59,7 @@ async function collect(node: NodeChild): Promise<void> {
   await send(node, "DELETE /api/files/spare?moved=1");
   await until("the collector", async () => {
     await (await node.request("/api/collect", { method: "POST" })).text();
-    return (await node.json(`/api/ring/lookup?key=${cid}`)).content.holders.length === 0;
+    return (await node.json(`/api/ring/lookup?key=${cid}`)).content?.holders.length === 0;
   }, { everyMs: 5_000, withinMs: 900_000 });
 }
 

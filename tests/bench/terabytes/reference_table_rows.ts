@@ -54,7 +54,7 @@ async function startAndFinish(node: ModelNode): Promise<void> {
   await node.start();
   await until("finished references", async () => {
     const { items } = JSON.parse(await node.request("/api/workers"));
-    return items.find(({ name }) => name === "references").progress === "up to date";
+    return items.find(({ name }) => name === "references")?.progress === "up to date";
   }, { everyMs: 500, withinMs: 3_600_000 });
   await node.settle();
 }

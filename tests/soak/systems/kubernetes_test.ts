@@ -69,7 +69,7 @@ Deno.test({
       const waiting = { withinMs: 180_000, detail: () => running.map((p) => p.output()).join("") };
       for (const url of urls) {
         await until("three nodes that are online", async () => {
-          const { items } = await (await fetch(`${url}/api/nodes`, { headers })).json();
+          const { items = [] } = await (await fetch(`${url}/api/nodes`, { headers })).json();
           const online = items.filter(({ state }: { state: string }) => state === "alive");
           return online.length === pods.length && (await fetch(`${url}/ready`)).ok;
         }, waiting);
