@@ -6,6 +6,8 @@ import type { Browser } from "playwright-core";
 import { withRealCluster } from "../e2e/cluster_child.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
+import { fetchWithToken } from "../http/token_fetch.ts";
+import { lookAt, type Reachable, untilSettled } from "../settled.ts";
 import { shoot, withBrowser, withPage } from "./chromium.ts";
 import { faults, follow, put, seen } from "./journey.ts";
 
@@ -14,7 +16,11 @@ Deno.test({
   fn: () =>
     withRealCluster({ nodes: 2, more: 1 }, async (cluster) => {
       const base = cluster.gateway;
-      await until("the cluster", async () => (await fetch(`${base}/ready`)).status === 200);
+      const nodes = [0, 1].map((index): Reachable => ({
+        request: (path, init) => fetchWithToken(cluster.node(index) + path, init),
+      }));
+      await untilSettled(() => Promise.all(nodes.map(lookAt)));
+      await until("the gateway", async () => (await fetch(`${base}/ready`)).status === 200);
       await withBrowser((browser) => journey(browser, { base, node: cluster.node(0) }));
     }),
 });

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { namesIn } from "../../server/platform/disk/durable_file.ts";
-import { skyringCommand } from "./built_command.ts";
+import { runSkyring, skyringCommand } from "./built_command.ts";
 import { freeBasePort, freePort } from "./free_port.ts";
 import { until } from "./until.ts";
 import { holderOf, lockFolder } from "../../server/platform/disk/folder_lock.ts";
@@ -12,11 +12,10 @@ import { fetchWithToken, testToken } from "../http/token_fetch.ts";
 /** A user whose `http_proxy` leads nowhere. */
 function userIn(home: string) {
   const env = { http_proxy: `http://127.0.0.1:${freePort()}` };
-  const command = (args: readonly string[]) => skyringCommand(args, { home, env });
   const children: { child: Deno.ChildProcess; ended: Promise<number> }[] = [];
   let output = "";
   const start = (...args: string[]) => {
-    const child = command(args).spawn();
+    const child = skyringCommand(args, { home, env }).spawn();
     const reading = [child.stdout, child.stderr].map(async (stream) => {
       for await (const part of stream.pipeThrough(new TextDecoderStream())) output += part;
     });
@@ -27,25 +26,33 @@ function userIn(home: string) {
     return child;
   };
   const run = async (...args: string[]) => {
-    const { success, stdout, stderr } = await command(args).output();
-    // until() takes this kind of error for "not yet".
-    if (!success) throw new TypeError(new TextDecoder().decode(stderr));
-    return new TextDecoder().decode(stdout);
+    const { code, out, err } = await runSkyring(args, { home, env });
+    assert.equal(code, 0, err);
+    return out;
+  };
+  /** Repeats a command until it succeeds, and `isExpected` accepts its output. */
+  const untilPrints = (args: readonly string[], isExpected: (out: string) => boolean) => {
+    let last = "";
+    return until(`the expected output of ${args[0]}`, async () => {
+      const { code, out, err } = await runSkyring(args, { home, env });
+      last = out + err;
+      return code === 0 && isExpected(out);
+    }, { everyMs: 2_000, detail: () => last + output });
   };
   const stopAll = () =>
     Promise.all(children.splice(0).map(({ child, ended }) => (child.kill("SIGTERM"), ended)));
   const seen = (text: string) => until(text, () => output.includes(text), { detail: () => output });
   const members = (count: number) =>
-    until(`${count} members`, async () => {
-      const { items } = JSON.parse(await run("nodes", "--json"));
-      return items.filter(({ state }: { state: string }) => state === "alive").length === count;
-    }, { everyMs: 2_000, detail: () => output });
-  return { start, run, stopAll, seen, members };
+    untilPrints(
+      ["nodes", "--json"],
+      (out) => JSON.parse(out).items.filter(({ state }) => state === "alive").length === count,
+    );
+  return { start, run, untilPrints, stopAll, seen, members };
 }
 
 Deno.test("one command runs a node for each disk, also for a new one and a late one", async () => {
   const home = await Deno.makeTempDir();
-  const { start, run, stopAll, seen, members } = userIn(home);
+  const { start, run, untilPrints, stopAll, seen, members } = userIn(home);
   const base = freeBasePort(3);
   const ports = [`--port=${base}`, `--p2p-port=${base + 3}`];
   const flags = ["node", "--no-mdns", "--host=0.0.0.0", "--stay-down", ...ports];
@@ -83,15 +90,10 @@ Deno.test("one command runs a node for each disk, also for a new one and a late 
       `--nodes=127.0.0.1:${base}`,
       "--token-file=c/token",
     );
-    await until(
-      "the gateway",
-      async () => /file/.test(await run("ls", `--node=127.0.0.1:${port}`)),
-    );
+    const list = ["ls", `--node=127.0.0.1:${port}`];
+    await untilPrints(list, (out) => out.includes("file"));
     const token = (await run("token", "--new", `--node=${join(home, "c")}`)).trim();
-    await until(
-      "the gateway to read the new token",
-      async () => /file/.test(await run("ls", `--node=127.0.0.1:${port}`, `--token=${token}`)),
-    );
+    await untilPrints([...list, `--token=${token}`], (out) => out.includes("file"));
     await run("kill", "--force", "attic-3");
     await seen("failure drill: restart this container");
     await run("stop", "attic");

@@ -8,7 +8,7 @@ import { parse } from "yaml";
 import { needing } from "../gate/needs.ts";
 import { Lab } from "../lab/lab.ts";
 import type { Lan } from "../lab/lan.ts";
-import { until } from "./until.ts";
+import { lookAt, type Reachable, untilSettled } from "../settled.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const shellCommands = ["sh", "chown", "mkdir"];
@@ -124,12 +124,10 @@ Deno.test({
         nodes.push(new Deno.Command("ip", { args: main, ...streams }).spawn());
       }
       const headers = { authorization: `Bearer ${token}` };
-      for (const { url } of backend) {
-        await until("all nodes", async () => {
-          const { items } = await (await fetch(`${url}/api/nodes`, { headers })).json();
-          return items.length === backend.length && (await fetch(`${url}/ready`)).ok;
-        });
-      }
+      const reachable = backend.map(({ url }): Reachable => ({
+        request: (path, init) => fetch(url + path, { ...init, headers }),
+      }));
+      await untilSettled(() => Promise.all(reachable.map(lookAt)));
       const [client] = machines.filter(({ profiles }) => profiles.includes("client"));
       assert.match(await run("ip", client?.main ?? []), /stored 1000 files through 3 nodes/);
       for (const { name, config, inside } of backend) {

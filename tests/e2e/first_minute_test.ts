@@ -3,11 +3,11 @@
 // another.
 
 import assert from "node:assert/strict";
+import { lookAt, type Reachable, untilSettled } from "../settled.ts";
 import { runSkyring } from "./built_command.ts";
 import { assertSameBytes } from "./content.ts";
 import { join } from "node:path";
 import { withRealCluster } from "./cluster_child.ts";
-import { until } from "./until.ts";
 
 const nodes = 5;
 
@@ -46,12 +46,16 @@ Deno.test("five nodes give a folder back through another node while one is kille
     const { basePort, folder, node: url } = cluster;
     const data = (index: number) => `data/${basePort + 2 * index}`;
     const files = await writeTree(folder);
-    await until("five members", async () => {
-      const token = await tokenIn(join(folder, data(1)));
-      const headers = { authorization: `Bearer ${token}` };
-      const { roster } = await (await fetch(`${url(1)}/api/status`, { headers })).json();
-      return roster?.members === nodes;
-    });
+    const members = Array.from({ length: nodes }, (_, index): Reachable => ({
+      async request(path, init) {
+        const token = await tokenIn(join(folder, data(index)));
+        return await fetch(url(index) + path, {
+          ...init,
+          headers: { authorization: `Bearer ${token}` },
+        });
+      },
+    }));
+    await untilSettled(() => Promise.all(members.map(lookAt)));
     // Each node is named by its data folder, which holds the token that the cluster made.
     await cli(folder, ["push", "-r", "tree", "--quiet", "--node", data(1)]);
     const listed = JSON.parse(await cli(folder, ["ls", "tree/", "--json", "--node", data(4)]));

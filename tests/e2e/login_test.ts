@@ -14,7 +14,6 @@ import { tempFolder } from "../temp_folder.ts";
 import { skyringCommand } from "./built_command.ts";
 import { freePort } from "./free_port.ts";
 import { NodeChild } from "./node_child.ts";
-import { until } from "./until.ts";
 
 async function skyring(home: string, args: readonly string[], input = "") {
   const child = skyringCommand(args, {
@@ -53,10 +52,7 @@ Deno.test("login stores what works, later verbs fail over, and logout forgets", 
       stranger.start(["--group=other"]),
       second.start([`--join=127.0.0.1:${node.options.port}`, `--token=${ownToken}`]),
     ]);
-    for (const one of [node, stranger]) {
-      await until("a pool", async () => (await one.json("/api/status")).writable === true);
-    }
-    await until("the join", async () => (await node.json("/api/status")).roster.members === 2);
+    await Promise.all([untilWhole([node, second]), untilWhole([stranger])]);
     await expect(5, /requires a token/, ["login", node.url]);
     await expect(1, /Cannot log in to/, ["login", off, `--token=${testToken}`]);
     await expect(2, /different pools/, ["login", node.url, stranger.url, `--token=${testToken}`]);

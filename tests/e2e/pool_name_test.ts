@@ -41,7 +41,7 @@ Deno.test(
     await send(nodes[active], "PUT /api/address", { address: "https://files.example.org/" });
     await until(
       "the URL",
-      async () => (await invite()).address.startsWith("https://files.example"),
+      async () => (await invite()).address?.startsWith("https://files.example"),
     );
 
     const overHttps = `curl -fsS ${nodes[spare].url}/skyring-ca.crt | base64 | ` +
@@ -92,7 +92,7 @@ async function untilResolved(name: string, { address }: LabHost): Promise<void> 
   try {
     await until(`${name} at ${address}`, () => {
       mdns.query({ id: 77, questions: [{ name: name.toUpperCase(), type: "A" }] });
-      return response?.answers[0].data === address;
+      return response?.answers[0]?.data === address;
     });
     assert.deepEqual([response.id, response.answers[0].flush], [77, false]);
     assert.ok(response.additionals.some(({ type }) => type === "NSEC"));

@@ -113,7 +113,7 @@ async function outlived(pool: NodePool): Promise<void> {
   assert.equal(pushed.status, 201, await pushed.text());
   const holdersAt = async (node: NodeChild) => {
     const { items } = await node.json("/api/files/outlived?view=blocks", 20_000);
-    return items.map((item: { holders: string[] }) => item.holders) as string[][];
+    return items?.map((item: { holders: string[] }) => item.holders) as string[][];
   };
   const held = new Set((await holdersAt(pool.node(0))).flat());
   const ids = await Promise.all(pool.nodes.map(async (node) => {
@@ -132,7 +132,8 @@ async function outlived(pool: NodePool): Promise<void> {
     await victim.kill();
     await assertReads(reader, "outlived", 3);
     await until("the lost blocks to be repaired", async () => {
-      return (await holdersAt(reader)).every((ids) => ids.length >= 1 && !ids.includes(id));
+      // While the node is unsure of its peers, it may respond with an error instead of a list.
+      return (await holdersAt(reader))?.every((ids) => ids.length >= 1 && !ids.includes(id));
     }, { detail: () => reader.output().slice(-2_000) });
   } finally {
     await tab.stop();
