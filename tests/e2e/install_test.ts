@@ -3,14 +3,12 @@
 
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { needing } from "../gate/needs.ts";
+import { builtPackage } from "./built_command.ts";
 import { portFlags } from "./cluster_child.ts";
 import { freeBasePort, freePort } from "./free_port.ts";
 import { until } from "./until.ts";
 import { looksOf, mediaSample } from "../http/pictures.ts";
-
-const root = fileURLToPath(new URL("../..", import.meta.url));
 
 interface Place {
   /** Runs a program there. @returns its output @throws when it fails */
@@ -48,15 +46,9 @@ async function withInstalled(use: (place: Place) => Promise<void>): Promise<void
     },
   };
   try {
-    const made = await new Deno.Command(Deno.execPath(), {
-      args: ["task", "--quiet", "package", join(folder, "package")],
-      cwd: root,
-    }).output();
-    assert.ok(made.success, new TextDecoder().decode(made.stderr));
-    const packed = await place.run("npm", ["pack", "./package", "--silent"]);
+    const packed = await place.run("npm", ["pack", builtPackage(), "--silent"]);
     await Deno.mkdir(join(folder, "node_modules/.bin"), { recursive: true });
     await place.run("tar", ["xzf", packed.trim(), "--directory", "node_modules"]);
-    await Deno.remove(join(folder, "package"), { recursive: true });
     await Deno.rename(join(folder, "node_modules/package"), join(folder, "node_modules/skyring"));
     await Deno.symlink("../skyring/skyring.js", join(folder, "node_modules/.bin/skyring"));
     await use(place);

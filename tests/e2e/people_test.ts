@@ -56,6 +56,8 @@ async function teamOn(pool: NodePool, others: readonly string[]): Promise<Team> 
 
 function skyring(place: S3Place, ...args: string[]): Promise<string> {
   const own = [`SKYRING_HOME=${place.folder}`, `DENO_DIR=${denoFolder()}`];
+  // With other flags of V8, Deno would replace the compiled code that all tests share.
+  own.push(`DENO_V8_FLAGS=${Deno.env.get("DENO_V8_FLAGS") ?? ""}`);
   return run(place, "env", ...own, ...skyringProgram(), ...args);
 }
 
