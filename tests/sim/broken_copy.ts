@@ -48,6 +48,13 @@ export async function loadBroken(options: {
   }
 }
 
+/** Checks a mutant without the cost of loading it. @throws {Error} when a patch does not fit */
+export function assertPatchesFit(patches: readonly Patch[], patched: string): void {
+  for (const [file, ofFile] of Map.groupBy(patches, ({ file }) => file)) {
+    ofFile.reduce(patchedText, readSource(join(patched, file)));
+  }
+}
+
 function readSource(path: string): string {
   return Deno.readTextFileSync(join(root, path));
 }
@@ -67,12 +74,15 @@ function readSources(files: readonly string[], folders: readonly string[]): Map<
   return sources;
 }
 
-async function apply({ file, from, to }: Patch, folder: string): Promise<void> {
-  const path = join(folder, file);
-  const text = await Deno.readTextFile(path);
+async function apply(patch: Patch, folder: string): Promise<void> {
+  const path = join(folder, patch.file);
+  await Deno.writeTextFile(path, patchedText(await Deno.readTextFile(path), patch));
+}
+
+function patchedText(text: string, { file, from, to }: Patch): string {
   const count = text.split(from).length - 1;
   if (count !== 1) {
     throw new Error(`Cannot break ${file}: found ${count} times: ${from}`);
   }
-  await Deno.writeTextFile(path, text.replace(from, () => to));
+  return text.replace(from, () => to);
 }

@@ -3,11 +3,13 @@
 import assert from "node:assert/strict";
 import { chordVariants, chordWith } from "./chord_mutants.ts";
 import { runChord } from "./chord_run.ts";
+import { repetitions } from "../repetitions.ts";
 
 const runs = Array.from({ length: 1_000 }, (_, index) => index + 1);
+const runsOfCorrectRing = runs.slice(0, repetitions({ gate: 200, exhaustive: 1_000 }));
 
-Deno.test("the invariant of Chord holds after each event of 1,000 random runs", () => {
-  for (const seed of runs) {
+Deno.test("the invariant of Chord holds after each event of random runs", () => {
+  for (const seed of runsOfCorrectRing) {
     const { violation, rounds } = runChord({ seed, events: 300 });
     assert.equal(violation, undefined, `seed ${seed}`);
     assert.ok(rounds <= 30, `seed ${seed}: right after ${rounds} rounds`);
@@ -27,7 +29,7 @@ for (const variant of chordVariants) {
 
 for (const help of ["memory", "members"] as const) {
   Deno.test(`a Chord ring heals after 20 % false suspicions, with help of its ${help}`, () => {
-    for (const seed of runs.slice(0, 500)) {
+    for (const seed of runsOfCorrectRing.slice(0, runsOfCorrectRing.length / 2)) {
       const { rounds } = runChord({ seed, events: 300, suspicions: 0.2, help });
       assert.ok(rounds <= 30, `seed ${seed}: right after ${rounds} rounds`);
     }

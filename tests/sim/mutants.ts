@@ -1,8 +1,9 @@
 // The rules of consensus, each broken on purpose. The simulator must catch all of them. A mutant is
 // a change of source text in a copy of shared/ and of the simulator (broken_copy.ts).
 
-import { loadBroken, type Patch } from "./broken_copy.ts";
+import { assertPatchesFit, loadBroken, type Patch } from "./broken_copy.ts";
 
+const patched = "shared/cluster/consensus";
 const acceptor = "acceptor.ts";
 const proposer = "proposer.ts";
 const council = "council_proposer.ts";
@@ -449,12 +450,17 @@ export type Simulator =
   & Pick<typeof import("./meeting.ts"), "tell">
   & Pick<typeof import("./stage.ts"), "createStage">;
 
+/** @throws {Error} when a patch of any mutant does not fit the sources */
+export function assertMutantsFit(): void {
+  for (const mutant of mutants) assertPatchesFit(patches[mutant], patched);
+}
+
 /** Loads the simulator with one rule broken. @throws {Error} when a patch does not fit */
 export async function simulatorWith(mutant: Mutant): Promise<Simulator> {
   const [run, meeting, stage] = await loadBroken({
     name: mutant,
     folders: ["shared", "tests/sim", "server/engine/cluster/consensus", "server/platform/disk"],
-    patched: "shared/cluster/consensus",
+    patched,
     patches: patches[mutant],
     files: ["tests/sim/run.ts", "tests/sim/meeting.ts", "tests/sim/stage.ts"],
   });

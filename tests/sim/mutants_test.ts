@@ -3,15 +3,18 @@
 
 import assert from "node:assert/strict";
 import { hunt, hunts } from "./hunts.ts";
-import { mutants } from "./mutants.ts";
+import { assertMutantsFit, mutants } from "./mutants.ts";
 import { schedules } from "./schedules.ts";
+import { sampleOf } from "../repetitions.ts";
 
 Deno.test("hunts and schedules cover every mutant", () => {
   const covered = [...hunts, ...schedules].map(({ mutant }) => mutant);
   assert.deepEqual(covered.sort(), [...mutants].sort());
 });
 
-for (const one of hunts) {
+Deno.test("every mutant of consensus fits the sources", assertMutantsFit);
+
+for (const one of sampleOf(hunts, 8)) {
   Deno.test(`random runs of ${one.profile} kill ${one.mutant}`, async () => {
     const seed = await hunt(one);
     assert.ok(seed !== undefined, `${one.mutant} lived through ${one.runs} runs of ${one.profile}`);

@@ -6,8 +6,10 @@ import type { Request } from "./clients.ts";
 import { pauseNode } from "./sim_node.ts";
 import { createStage, type Stage } from "./stage.ts";
 import { calmNetwork } from "./sim_network.ts";
+import { repetitions } from "../repetitions.ts";
 
-const seeds = [1, 2, 3, 4, 5];
+// Some tests vary their case with the parity of the seed.
+const seeds = repetitions({ gate: [1, 2], exhaustive: [1, 2, 3, 4, 5] });
 const voters = [1, 2, 3];
 
 function stageOf(seed: number): Stage {

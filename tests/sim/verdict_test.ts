@@ -11,8 +11,10 @@ import { calmNetwork } from "./sim_network.ts";
 import type { SimNode } from "./sim_node.ts";
 import { isGreen } from "./verdict.ts";
 import { createWorld, upNodes, type World } from "./world.ts";
+import { repetitions } from "../repetitions.ts";
 
-const seeds = 3;
+/** A higher seed also lets the faults act for longer. */
+const seeds = [1, 2, 3];
 
 /** The outcomes of a put and a get of every key; undefined if the node was not green throughout. */
 function outcomesAt(world: World, node: SimNode): string[] | undefined {
@@ -36,12 +38,12 @@ function outcomesAt(world: World, node: SimNode): string[] | undefined {
 
 Deno.test("a node that says that all is well writes and reads every key", () => {
   const seen = { green: 0, troubled: 0 };
-  for (const profile of profiles) {
-    for (let seed = 1; seed <= seeds; seed++) {
+  for (const [index, profile] of profiles.entries()) {
+    for (const seed of repetitions({ gate: [seeds[index % seeds.length]], exhaustive: seeds })) {
       const world = createWorld({ seed, profile });
       populate(world, profile.nodesMax);
       settleWithin(world, 6_000);
-      const until = world.queue.now + profile.lengthMs * seed / seeds / 2;
+      const until = world.queue.now + profile.lengthMs * seed / seeds.length / 2;
       startNemesis(world, until);
       while (world.queue.runNext(until));
       // Lost messages and clocks fail single operations, which is no state of the pool.
@@ -55,5 +57,6 @@ Deno.test("a node that says that all is well writes and reads every key", () => 
       }
     }
   }
-  assert.ok(seen.green > 20 && seen.troubled > 20, JSON.stringify(seen));
+  const least = repetitions({ gate: 7, exhaustive: 20 });
+  assert.ok(seen.green > least && seen.troubled > least, JSON.stringify(seen));
 });

@@ -1,7 +1,7 @@
 // Bugs that are injected into a copy of the sync engine. The simulator must catch each of them.
 
 import type { Verb } from "../../../server/command/command.ts";
-import { loadBroken, type Patch } from "../broken_copy.ts";
+import { assertPatchesFit, loadBroken, type Patch } from "../broken_copy.ts";
 import type { Invariant } from "./ledger.ts";
 
 interface Mutant extends Patch {
@@ -12,6 +12,7 @@ interface Mutant extends Patch {
   readonly also?: readonly Patch[];
 }
 
+const patched = "server/sync";
 const smallBatches = { file: "sync_pass.ts", from: "batchSize: 1_500", to: "batchSize: 6" };
 const noGuard = { file: "upload_guard.ts", from: "!isSendable", to: "false" };
 const noCommitCheck = { file: "sync_steps.ts", from: "isExcluded(round, outgoing)", to: "false" };
@@ -234,6 +235,13 @@ export const syncMutants: Readonly<Record<string, Mutant>> = {
   },
 };
 
+/** @throws {Error} if a patch of any mutant no longer fits */
+export function assertSyncMutantsFit(): void {
+  for (const mutant of Object.values(syncMutants)) {
+    assertPatchesFit([mutant, ...mutant.also ?? []], patched);
+  }
+}
+
 /** Loads the `sync` command with one bug. @throws {Error} if its patch no longer fits */
 export function syncMutant(name: string): Promise<Verb> {
   const patch = syncMutants[name];
@@ -251,7 +259,7 @@ async function syncWith(patch: Patch & Partial<Mutant>): Promise<Verb> {
     const [module] = await loadBroken({
       name: "sync",
       folders: ["server/sync"],
-      patched: "server/sync",
+      patched,
       patches: [patch, ...patch.also ?? []],
       files: ["server/apps/cli/verbs/sync_verb.ts"],
     });

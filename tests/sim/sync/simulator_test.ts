@@ -4,9 +4,10 @@ import assert from "node:assert/strict";
 import { Judgments } from "../../judgments.ts";
 import { historyLeaks } from "./history_leaks.ts";
 import { allFaults, bytesOf, invariants, textOf } from "./ledger.ts";
-import { syncMutants } from "./mutants.ts";
+import { assertSyncMutantsFit, syncMutants } from "./mutants.ts";
 import { simulateSync } from "./run.ts";
 import { scenarios } from "./scenarios.ts";
+import { repetitions, sampleOf } from "../../repetitions.ts";
 
 const seed = 1 + Number(Deno.env.get("SKYRING_SIM_SEED") ?? 0);
 /** The event that shows that each episode has done its work. */
@@ -31,9 +32,11 @@ const randomEvents = [
   "nested ignore file",
   "local ignore edit",
 ];
+/** Only the exhaustive run continues until it has reached these, which can take several seeds. */
+const rareEvents = ["full quota", "link check", "part of share", "lost response"];
+const ordinarySeeds = repetitions({ gate: [seed], exhaustive: [seed, seed + 1, seed + 2] });
 /** Further runs are harsh, because an ordinary one has only a few kinds of faults. */
-const ordinaryRuns = 3;
-const randomRunsMax = 30;
+const harshSeeds = Array.from({ length: 27 }, (_, at) => seed + 3 + at);
 const outcomes = new Map<string, ReturnType<typeof simulateSync>>();
 
 /** Plays a scenario once, however many tests need its outcome. */
@@ -43,25 +46,35 @@ function outcomeOf(scenario: string): ReturnType<typeof simulateSync> {
   return outcome;
 }
 
-Deno.test("sync keeps its invariants in random runs, and one seed gives one trace", async () => {
+Deno.test("sync keeps its invariants in random runs", async () => {
   const missing = new Set(randomEvents);
-  const runs = [];
+  for (const event of repetitions({ gate: rareEvents, exhaustive: [] })) missing.delete(event);
+  const traces = [];
   // Any change to the product changes what a seed does, so the number of seeds is not fixed.
-  while (missing.size > 0 && runs.length < randomRunsMax) {
-    const harsh = runs.length >= ordinaryRuns;
+  for (const runSeed of [...ordinarySeeds, ...harshSeeds]) {
+    if (missing.size === 0) break;
+    const harsh = harshSeeds.includes(runSeed);
     // Three nodes are much slower, so they get short runs, and only for the events that need them.
     const nodes = harsh && nodeEvents.some((event) => missing.has(event)) ? 3 : 1;
     const episodes = Object.keys(episodeEvents).filter((name) => missing.has(episodeEvents[name]));
     const options = { harsh, nodes, episodes, phases: nodes > 1 ? 1 : undefined };
-    const { violation, trace, counts } = await simulateSync(seed + runs.length, options);
+    const { violation, trace, counts } = await simulateSync(runSeed, options);
     assert.ifError(violation);
-    runs.push({ trace, options });
+    traces.push(trace);
     for (const event of Object.keys(counts)) missing.delete(event);
   }
   assert.deepEqual([...missing], [], "no run has reached these");
-  assert.equal(new Set(runs.map(({ trace }) => trace)).size, runs.length);
-  // The first run is the longest, since it plays most episodes.
-  assert.equal((await simulateSync(seed + 1, runs[1].options)).trace, runs[1].trace);
+  assert.equal(new Set(traces).size, traces.length);
+});
+
+Deno.test("one seed of the sync simulator gives one trace", async () => {
+  const options = repetitions({
+    gate: { nodes: 1, phases: 1, episodes: [] },
+    exhaustive: { nodes: 1, episodes: Object.keys(episodeEvents) },
+  });
+  const { violation, trace } = await simulateSync(seed + 1, options);
+  assert.ifError(violation);
+  assert.equal((await simulateSync(seed + 1, options)).trace, trace);
 });
 
 Deno.test("a simulated user's copy of a torn file has the same bytes", () => {
@@ -91,13 +104,15 @@ Deno.test("every invariant of sync has a mutant or a leak that violates it", () 
   assert.deepEqual(new Set([...targeted, "history"]), new Set(invariants));
 });
 
+Deno.test("every mutant of sync fits the sources", assertSyncMutantsFit);
+
 for (const scenario of Object.keys(historyLeaks)) {
   Deno.test(`the sync simulator catches the leak ${scenario}`, async () => {
     assert.match((await outcomeOf(scenario)).violation ?? "no violation", /^history: secret/);
   });
 }
 
-for (const [mutant, { invariant, scenario }] of Object.entries(syncMutants)) {
+for (const [mutant, { invariant, scenario }] of sampleOf(Object.entries(syncMutants), 4)) {
   Deno.test(`the sync simulator catches the bug ${mutant}`, async () => {
     const { violation = "no violation" } = await simulateSync(seed, { scenario, mutant });
     assert.ok(violation.startsWith(invariant), violation);
