@@ -6,10 +6,13 @@ import { createPrng } from "../../shared/base/prng.ts";
 import { testSeed } from "../seed.ts";
 import { checkFolder, lastWords } from "./crash_check.ts";
 import { isRemoved } from "./crash_child.ts";
+import { sampleOf } from "../repetitions.ts";
 
 const child = new URL("./crash_child.ts", import.meta.url).pathname;
-const kills = 50;
 const seriesAtOnce = 2;
+/** Each number is one child of a series, and decides how much that child stores. */
+const children = sampleOf(Array.from({ length: 25 }, (_, at) => at), 5);
+const kills = seriesAtOnce * children.length;
 /** Kills in one folder before a fresh one: so restarts meet the leftovers of restarts. */
 const killsInFolder = 5;
 /** Successive children store 0, 1, 2, ... lasting blocks before the kill, on any machine. */
@@ -35,8 +38,8 @@ async function runSeries(seed: number): Promise<number> {
   let folder = "";
   const said = new Map<number, string>();
   try {
-    for (let kill = 0; kill < kills / seriesAtOnce; kill++) {
-      if (kill % killsInFolder === 0) {
+    for (const [index, kill] of children.entries()) {
+      if (index % killsInFolder === 0) {
         if (folder !== "") await Deno.remove(folder, { recursive: true });
         folder = await Deno.makeTempDir();
         said.clear();

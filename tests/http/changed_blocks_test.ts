@@ -17,6 +17,7 @@ import type { FixturePool } from "./fixture_pool.ts";
 import { type Ask, withTeam } from "./team.ts";
 import { testToken as token } from "./token_fetch.ts";
 import { testSeed } from "../seed.ts";
+import { repetitions } from "../repetitions.ts";
 
 const partBytes = 2 * MiB;
 /** Requests, answers and inner blocks. */
@@ -75,7 +76,7 @@ Deno.test("random edits give the right bytes, and the CID of a plain upload", ()
     const { files } = new SkyringClient(url, { token });
     let bytes = bytesOf(0, 5 * MiB);
     await files.put("file", bytes);
-    for (let round = 1; round <= Number(Deno.env.get("SKYRING_ROUNDS") ?? 16); round++) {
+    for (let round = 1; round <= repetitions({ gate: 6, exhaustive: 16 }); round++) {
       const [old, story] = [bytes, `seed ${seed}, round ${round}`];
       // Most places are at the end of a leaf or a part, or next to one.
       const place = (most: number) => {

@@ -9,10 +9,10 @@ export async function pictureOf(
   { width = 96, height = 64, type = "image/jpeg" } = {},
 ): Promise<Uint8Array<ArrayBuffer>> {
   const pixels = new ImageData(width, height);
-  const all = Object.values(colours);
-  for (let at = 0; at < width * height; at++) {
-    const quarter = (at % width >= width / 2 ? 1 : 0) + (at >= width * height / 2 ? 2 : 0);
-    pixels.data.set([...all[quarter] ?? [], 255], at * 4);
+  const opaque = Uint8Array.from(Object.values(colours).flatMap((colour) => [...colour, 255]));
+  const [quarters, words] = [new Uint32Array(opaque.buffer), new Uint32Array(pixels.data.buffer)];
+  for (let at = 0; at < words.length; at++) {
+    words[at] = quarters[(at % width >= width / 2 ? 1 : 0) + (at >= words.length / 2 ? 2 : 0)];
   }
   const canvas = new OffscreenCanvas(width, height);
   const context = canvas.getContext("bitmaprenderer") as ImageBitmapRenderingContext;

@@ -11,6 +11,7 @@ import { thumbnailWidth, versionMarkOf } from "../../shared/files/thumbnails/thu
 import { needing } from "../gate/needs.ts";
 import { looksOf, oriented, pictureOf } from "./pictures.ts";
 import { withRealFixture } from "./real_fixture.ts";
+import { sampleOf } from "../repetitions.ts";
 
 // Source: CIPA DC-008 (Exif), the tag Orientation
 const upright = ["rgbw", "grwb", "wbgr", "bwrg", "rbgw", "brwg", "wgbr", "gwrb"];
@@ -69,7 +70,7 @@ Deno.test("a small machine makes the thumbnails of large photos, but of no large
       });
     try {
       const jpeg = await pictureOf(size);
-      for (const [index, quarters] of upright.entries()) {
+      for (const [index, quarters] of sampleOf([...upright.entries()], 3)) {
         const made = await thumbnailOf(`j${index}`, oriented(jpeg, index + 1));
         const looks = await looksOf(Uint8Array.from(made ?? []));
         assert.equal(looks, `${index < 4 ? "480x320" : "320x480"} ${quarters}`);

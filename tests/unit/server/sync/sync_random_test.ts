@@ -19,6 +19,7 @@ import {
 } from "./synced_folders.ts";
 import { type VerbBench, withVerbs } from "../apps/cli/verb_bench.ts";
 import { testSeed } from "../../../seed.ts";
+import { repetitions } from "../../../repetitions.ts";
 
 type Contents = Map<string, string>;
 
@@ -29,7 +30,7 @@ interface Machine {
   readonly fresh: () => string;
 }
 
-const rounds = Number(Deno.env.get("SKYRING_ROUNDS") ?? 30);
+const rounds = repetitions({ gate: 10, exhaustive: 30 });
 const segments = ["a.txt", "b", "d", "constructor", "B\u00fcro"];
 
 const isLitter = (name: string) => name.endsWith(".DS_Store");

@@ -9,8 +9,11 @@ import { balanceOf } from "../../../../../shared/cluster/ring/balance.ts";
 import { allSlots, decidersOf, placement } from "../../../../../shared/cluster/ring/placement.ts";
 import type { Member } from "../../../../../shared/cluster/ring/roster.ts";
 import { fairCopies } from "../../../../../shared/cluster/ring/spread.ts";
+import { sampleOf } from "../../../../repetitions.ts";
 
-const seeds = Array.from({ length: 20 }, (_, index) => index + 1);
+const allSeeds = Array.from({ length: 20 }, (_, index) => index + 1);
+const seeds = sampleOf(allSeeds, 4);
+const fewSeeds = sampleOf(allSeeds.slice(0, 5), 2);
 const replicas = 3;
 
 interface Shape {
@@ -104,7 +107,7 @@ Deno.test("placement() fills a small zone to its share, and balanceOf() says so"
 });
 
 Deno.test("placement() never puts all copies in one zone when another holds its part", () => {
-  for (const seed of seeds.slice(0, 5)) {
+  for (const seed of fewSeeds) {
     const members = membersOf({
       count: 8,
       seed,
@@ -120,7 +123,7 @@ Deno.test("placement() never puts all copies in one zone when another holds its 
 
 Deno.test("placement() moves at most 1.25 times the minimum when one node joins or leaves", () => {
   let worst = 0;
-  for (const seed of seeds.slice(0, 5)) {
+  for (const seed of fewSeeds) {
     for (const count of [4, 6, 13, 31, 51]) {
       worst = Math.max(worst, movement(membersOf({ count, seed })));
       if (count < 20) {

@@ -9,8 +9,9 @@ import { createPrng, type Prng } from "../../../../../../../shared/base/prng.ts"
 import { referenceFileAt } from "../../../../../../../server/engine/upkeep/replication/references/reference_file.ts";
 import { assertKnowsAll, hour, ReferenceWorld } from "./reference_world.ts";
 import { contentsOf } from "../../../../../../../shared/upkeep/replication/contents.ts";
+import { repetitions } from "../../../../../../repetitions.ts";
 
-const seeds = Number(Deno.env.get("SKYRING_SEEDS") ?? 3);
+const seeds = repetitions({ gate: 3, exhaustive: 9 });
 const copied = { replicas: 3 };
 const range = (from: number, length: number) => Array.from({ length }, (_, at) => from + at);
 
