@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { checkFolder, lastWords } from "./crash_check.ts";
 import { diskFailedExit, largeSeed } from "./crash_child.ts";
 import { needing } from "../gate/needs.ts";
+import { repetitions, sampleOf } from "../repetitions.ts";
 
 const child = new URL("./crash_child.ts", import.meta.url).pathname;
 const blocks = 24;
@@ -63,13 +64,13 @@ async function runWith(fault: Fault, judge: (run: Run, folder: string) => void):
 const count = (text: string, word: string) => text.split(word).length - 1;
 
 const syncs = "fsync,fdatasync";
-const killPoints: readonly Omit<Fault, "lanes" | "what">[] = [
-  { calls: syncs, paths: ["skyring.db-wal"] },
+const killPoints: readonly (Omit<Fault, "lanes" | "what"> & { isFrequent?: true })[] = [
+  { calls: syncs, paths: ["skyring.db-wal"], isFrequent: true },
   { calls: syncs, paths: ["skyring.db"] },
   { calls: syncs, paths: ["blocks/segments"] },
   { calls: syncs, paths: ["blocks/segments/1"] },
   { calls: syncs, paths: ["blocks/segments/2", "blocks/segments/3"] },
-  { calls: "pwrite64", paths: ["skyring.db-wal"] },
+  { calls: "pwrite64", paths: ["skyring.db-wal"], isFrequent: true },
   { calls: "write", paths: ["blocks/segments/1", "blocks/segments/2"] },
   { calls: "unlink,unlinkat" },
 ];
@@ -77,15 +78,17 @@ const killPoints: readonly Omit<Fault, "lanes" | "what">[] = [
 Deno.test({
   ...needing(["strace"], "block store keeps its word when killed at a sync, write or unlink"),
   fn: async () => {
-    let killed = 0;
-    for (const point of killPoints) {
-      for (const nth of [1, 5]) {
+    let [runs, killed] = [0, 0];
+    for (const { isFrequent, ...point } of killPoints) {
+      // Not every kind of call is made five times.
+      for (const nth of repetitions({ gate: [isFrequent ? 5 : 1], exhaustive: [1, 5] })) {
         await runWith({ ...point, what: `signal=KILL:when=${nth}`, lanes: 4 }, ({ output }) => {
+          runs++;
           if (!output.includes("done")) killed++;
         });
       }
     }
-    assert.ok(killed >= killPoints.length, `only ${killed} points were reached`);
+    assert.ok(killed >= runs / 2, `only ${killed} of ${runs} points were reached`);
   },
 });
 
@@ -160,7 +163,9 @@ Deno.test({
     await runWith({ ...wal, what: "delay_exit=1", seeds: [0, 0] }, ({ log }) => {
       atStart = count(log, "pwrite64(");
     });
-    const walWrites = [1, 9, 17, 25].map((nth) => ["pwrite64", "skyring.db-wal", atStart + nth]);
+    const walWrites = sampleOf([1, 9, 17, 25], 2).map((
+      nth,
+    ) => ["pwrite64", "skyring.db-wal", atStart + nth]);
     const points = [
       ["write", "blocks/segments/1", 1],
       ["write", "blocks/segments/3", 1],

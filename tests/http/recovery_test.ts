@@ -17,6 +17,7 @@ import { submit } from "./html_forms.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
 import { moment, put, share, textOf } from "./past_steps.ts";
 import { type Ask, asking, withTeam } from "./team.ts";
+import { sampleOf } from "../repetitions.ts";
 
 const folders = ["anna", "team/offers", "carl/project"];
 /** The file count of each test folder. No folder alone reaches the mass change threshold of 100. */
@@ -69,7 +70,8 @@ async function contents({ order }: Office): Promise<Record<string, string>> {
   );
 }
 
-for (const [family, layout] of Object.entries(layouts)) {
+// file_evidence_test.ts checks the detection of every family.
+for (const [family, layout] of sampleOf(Object.entries(layouts), 3)) {
   Deno.test(`an attack through sync on a home and two shares is fully undone: ${family}`, () =>
     withOffice(async (office) => {
       const { admin, bob, carl, keyOf, order } = office;

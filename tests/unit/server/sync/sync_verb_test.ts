@@ -231,7 +231,8 @@ Deno.test("sync lists the pool again if a node did not answer in time", async ()
 
 Deno.test("sync says how much of a large file it transferred, also as JSON", async () => {
   await withVerbs(async ({ folder, run, given, output }) => {
-    const bytes = Uint8Array.from({ length: 17 << 20 }, (_, at) => at >> 20);
+    const bytes = new Uint8Array(17 << 20);
+    for (let leaf = 0; leaf < 17; leaf++) bytes.fill(leaf, leaf << 20, (leaf + 1) << 20);
     const sync = async (side: string) => (await run("sync", "--once", side, "shared")).said;
     Deno.mkdirSync(join(folder, "one"));
     Deno.writeFileSync(join(folder, "one/big"), bytes);

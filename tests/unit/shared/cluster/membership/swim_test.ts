@@ -4,8 +4,13 @@ import { deepStrictEqual, ok, strictEqual } from "node:assert/strict";
 import type { NodeId } from "../../../../../shared/base/ids.ts";
 import { swimPiggybackBytesMax } from "../../../../../shared/base/limits.ts";
 import { World, type WorldOptions } from "./swim_world.ts";
+import { repetitions } from "../../../../repetitions.ts";
 
-const seeds = (count: number) => Array.from({ length: count }, (_, index) => index + 1);
+/** The first `count` seeds, of which the gate runs a quarter. */
+function seeds(count: number): number[] {
+  const length = repetitions({ gate: Math.ceil(count / 4), exhaustive: count });
+  return Array.from({ length }, (_, index) => index + 1);
+}
 
 function at(world: World, index: number): NodeId {
   return world.ids[index] as NodeId;

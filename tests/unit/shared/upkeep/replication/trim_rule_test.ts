@@ -6,6 +6,7 @@ import { asSlot } from "../../../../../shared/base/ids.ts";
 import { trimApartMs, trimFreshMs, trimHoldMs } from "../../../../../shared/base/limits.ts";
 import { SlotHolds, TrimCase } from "../../../../../shared/upkeep/replication/trim_rule.ts";
 import { simulateTrim } from "./trim_simulator.ts";
+import { repetitions } from "../../../../repetitions.ts";
 
 Deno.test("TrimCase drops after two words of every owner, apart, the last fresh", () => {
   const trim = new TrimCase("e1", ["a", "b"]);
@@ -46,14 +47,15 @@ Deno.test("SlotHolds keeps a slot for the time of a promise, and all slots after
   assert.equal(holds.isHeld(slot, 100_000 + trimHoldMs), false);
 });
 
-Deno.test("Trim and repair never take a block below the copies it had, over 150 seeds", () => {
+Deno.test("Trim and repair never take a block below the copies it had, in random runs", () => {
+  const seeds = repetitions({ gate: 40, exhaustive: 150 });
   let drops = 0;
-  for (let seed = 1; seed <= 150; seed++) {
+  for (let seed = 1; seed <= seeds; seed++) {
     const outcome = simulateTrim({ seed, steps: 20_000 });
     assert.equal(outcome.broken, undefined, `seed ${seed}`);
     drops += outcome.drops;
   }
-  assert.ok(drops > 150, `only ${drops} copies were dropped: nothing was tried`);
+  assert.ok(drops > seeds, `only ${drops} copies were dropped: nothing was tried`);
 });
 
 Deno.test("Trim's simulator finds out when words of another epoch are taken", () => {

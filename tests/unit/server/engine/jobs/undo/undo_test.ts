@@ -6,6 +6,7 @@ import { tokenHolder } from "../../../../../../shared/access/people/rights.ts";
 import { changeSettings } from "../../../../../../server/engine/files/buckets/settings.ts";
 import { keepFolder } from "../../../../../../server/engine/files/folder_marks.ts";
 import { dayMs, times, undoPool } from "./undo_pool.ts";
+import { repetitions } from "../../../../../repetitions.ts";
 
 Deno.test("an undo brings back replaced, deleted and renamed files, and can be undone", async () => {
   const { pool, undo, signal, put, move, pass, files, restore } = undoPool();
@@ -50,7 +51,7 @@ Deno.test("an undo brings back replaced, deleted and renamed files, and can be u
 });
 
 Deno.test("after random changes, each time is shown and restored as it was", async () => {
-  for (let seed = 1; seed <= 12; seed++) {
+  for (let seed = 1; seed <= repetitions({ gate: 4, exhaustive: 12 }); seed++) {
     const { pool, own, ports, put, move, pass, files, restore } = undoPool();
     if (seed % 3 === 0) {
       await changeSettings({ own, now: ports.now }, {
