@@ -230,8 +230,9 @@ export class CatalogSync {
     const { database } = this.#options;
     const before = this.#copied;
     if (before === roster.lineage) {
-      // A pool's first node needs a comparison as soon as it has other members.
-      if (!this.isCompared) this.wake();
+      // A pool's first node needs a comparison as soon as it has other members. The worker's own
+      // call must not wake it: it would spin, and starve the write that ends the change of lineage.
+      if (!this.isCompared && roster !== this.#following) this.wake();
       return;
     }
     this.#following = roster;
