@@ -6,11 +6,10 @@ import { swimPiggybackBytesMax } from "../../../../../shared/base/limits.ts";
 import { World, type WorldOptions } from "./swim_world.ts";
 import { repetitions } from "../../../../repetitions.ts";
 
+const allSeeds = (count: number) => Array.from({ length: count }, (_, index) => index + 1);
 /** The first `count` seeds, of which the gate runs a quarter. */
-function seeds(count: number): number[] {
-  const length = repetitions({ gate: Math.ceil(count / 4), exhaustive: count });
-  return Array.from({ length }, (_, index) => index + 1);
-}
+const seeds = (count: number) =>
+  allSeeds(repetitions({ gate: Math.ceil(count / 4), exhaustive: count }));
 
 function at(world: World, index: number): NodeId {
   return world.ids[index] as NodeId;
@@ -39,8 +38,8 @@ function median(values: number[]): number {
 }
 
 /** Milliseconds until all see that a node was killed, one kill for each seed. */
-function detectionTimes(options: Omit<WorldOptions, "seed"> & { kills: number }): number[] {
-  return seeds(options.kills).map((seed) => {
+function detectionTimes(options: Omit<WorldOptions, "seed"> & { kills: number[] }): number[] {
+  return options.kills.map((seed) => {
     const world = new World({ ...options, seed });
     world.run(5_000 + world.prng.int(2_000));
     world.kill(at(world, 0));
@@ -52,7 +51,7 @@ function detectionTimes(options: Omit<WorldOptions, "seed"> & { kills: number })
 }
 
 Deno.test("step() sees a kill among twelve within 8 s, half of them within 6.5 s", () => {
-  const times = detectionTimes({ nodes: 12, kills: 80 });
+  const times = detectionTimes({ nodes: 12, kills: seeds(80) });
   console.log(`12 nodes, ms: median ${median(times)}, max ${Math.max(...times)}`);
   ok(median(times) <= 6_500);
   ok(Math.max(...times) <= 8_000);
@@ -66,7 +65,11 @@ Deno.test("step() sees a kill in groups of 2 to 50, and under loss", () => {
       11,
     ]]
   ) {
-    const times = detectionTimes({ nodes: nodes as number, kills: 20, loss: loss as number });
+    const times = detectionTimes({
+      nodes: nodes as number,
+      kills: seeds(20),
+      loss: loss as number,
+    });
     console.log(`${nodes} nodes, loss ${loss}: median ${median(times)}, max ${Math.max(...times)}`);
     ok(Math.max(...times) <= (most as number) * 1_000);
   }
@@ -430,9 +433,10 @@ Deno.test("rest() leaves one tick per period in a calm pool of any size", () => 
 });
 
 Deno.test("rest() does not delay the detection of a kill", () => {
+  // A comparison of two distributions needs all of its seeds.
   for (const nodes of [2, 3, 12]) {
     const [active, idle] = [false, true].map((isIdle) =>
-      detectionTimes({ nodes, kills: 30, isIdle })
+      detectionTimes({ nodes, kills: allSeeds(30), isIdle })
     );
     console.log(`${nodes} nodes, median ms: active ${median(active)}, idle ${median(idle)}`);
     ok(median(idle) <= 1.05 * median(active));
