@@ -92,6 +92,17 @@ export async function inTurns(
   };
 }
 
+/** Uploads new objects to one store without a pause, for as long as all rounds together. */
+export async function steadyUploads(
+  store: Way,
+  { objectBytes, roundMs }: { readonly objectBytes: number; readonly roundMs: number },
+): Promise<Tally> {
+  const read: Read = { ...small, name: "PUT", method: "PUT", objectBytes };
+  // V8 compiles the code during the warm-up.
+  await roundOf(store, { read, ms: 2 * roundMs });
+  return tallyOf(store.name, [await roundOf(store, { read, ms: rounds * roundMs })]);
+}
+
 /** Writes new objects to each store in turn, and reads each of them once right afterwards. */
 export async function firstReads(stores: readonly Way[], read: Read): Promise<Tally[]> {
   const done = stores.map((store) => ({ store, rounds: [] as Round[] }));

@@ -4,14 +4,23 @@
 
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { MiB } from "../../shared/base/limits.ts";
+import { KiB, MiB } from "../../shared/base/limits.ts";
 import { formatSize } from "../../shared/base/units.ts";
 import { succeed } from "../release/releases.ts";
 import { folderPushes } from "./folder_push.ts";
 import { type Figure, quantile, rangeOf, type Report } from "./report.ts";
 import { areInstalled } from "./rival_process.ts";
 import { region } from "./s3_client.ts";
-import { fill, firstReads, inTurns, orderOf, type Read, readsOf, type Tally } from "./s3_reads.ts";
+import {
+  fill,
+  firstReads,
+  inTurns,
+  orderOf,
+  type Read,
+  readsOf,
+  steadyUploads,
+  type Tally,
+} from "./s3_reads.ts";
 import { isInstalled, type S3Store, startStore, type StoreName } from "./s3_stores.ts";
 import type { Bench } from "./scenarios.ts";
 
@@ -21,6 +30,7 @@ const rivalsOf = {
   head: ["Garage"],
   get4k: ["MinIO"],
   put4k: ["MinIO"],
+  steady: ["MinIO"],
   get1m: ["Garage"],
   fresh: ["Garage"],
   fresh4k: ["MinIO"],
@@ -59,7 +69,10 @@ export async function versus(bench: Bench, options: VersusOptions): Promise<void
   names.push(...earlierReleases.slice(0, options.releases));
   report.heading("Skyring (three nodes) and rivals; x: times the figure of Skyring");
   if (rows.includes("start")) await starts(bench, names.filter((name) => isIn("start", name)));
-  const overS3 = rows.filter((row) => !["start", "push", "six", "fair"].includes(row));
+  if (rows.includes("steady")) {
+    await uploadsAlone(bench, { ...options, names: names.filter((name) => isIn("steady", name)) });
+  }
+  const overS3 = rows.filter((row) => !["start", "steady", "push", "six", "fair"].includes(row));
   const needed = names.filter((name) => overS3.some((row) => isIn(row, name)));
   await withStores(bench, needed, async (stores) => {
     await reads(bench, { ...options, rows, stores });
@@ -139,6 +152,28 @@ async function starts({ report, folder }: Bench, names: readonly StoreName[]): P
   const name = "start to the first write";
   report.compare(name, "s", medians(runs));
   tellGoal(report, name, { figures: medians(runs), atMost: 1 });
+}
+
+/** Each store runs alone, so that work which it defers counts against its own rate. */
+async function uploadsAlone(
+  { report, folder }: Bench,
+  { names, roundMs }: VersusOptions & { names: readonly StoreName[] },
+): Promise<void> {
+  const sizes = [4 * KiB, 64 * KiB, MiB].map((bytes) => ({ bytes, tallies: [] as Tally[] }));
+  for (const name of names) {
+    const store = await startStore(name, folder);
+    try {
+      for (const { bytes, tallies } of sizes) {
+        tallies.push(await steadyUploads(store, { objectBytes: bytes, roundMs }));
+      }
+    } finally {
+      await store.stop();
+    }
+  }
+  for (const { bytes, tallies } of sizes) {
+    const name = `steady PUT of ${formatSize(bytes)}`;
+    tellGoal(report, name, { figures: tell(report, name, tallies), atLeast: 1 });
+  }
 }
 
 async function reads(
