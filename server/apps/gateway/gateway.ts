@@ -79,8 +79,8 @@ export interface Gateway {
   /** A new address that opens the dashboard once. */
   dashboard(): string;
   /**
-   * Whether all nodes of its settings are ready. It confirms the last poll with a new one, because a
-   * node that was ready must fetch more slots when the next one joins.
+   * Whether all nodes of its settings are ready. It confirms the last poll with a new one, because
+   * a node that was ready must fetch more slots when the next one joins.
    */
   allAreReady(): Promise<boolean>;
   stop(): Promise<void>;
