@@ -140,6 +140,14 @@ Deno.test("erasure keeps other files in folders that have the names of the node'
     assert.deepEqual([...others, ...own].filter((name) => existsSync(join(root, name))), others);
   }));
 
+simulatedTest("leave succeeds through the leaving node itself", async () => {
+  await using pool = await LocalPool.start({ nodes: 2 });
+  const login = { url: pool.node(1).url, token: testToken, folder: pool.folder };
+  const { code, text } = await runVerb(["leave", "n1"], login);
+  assert.equal(code, 0, text);
+  assert.equal(await pool.node(1).running.exited, 0);
+});
+
 simulatedTest("leave --erase fails if the leaving node itself cannot confirm it", async () => {
   await using pool = await LocalPool.start({ nodes: 2 });
   const login = { url: pool.node(1).url, token: testToken, folder: pool.folder };

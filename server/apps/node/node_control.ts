@@ -91,6 +91,8 @@ type Collect = (signal: AbortSignal) => Promise<string>;
 const unsaved = { mayBeLost: true };
 const askMs = 2_000;
 const answerFirstMs = 150;
+/** The command line polls a job every 300 ms, and may know no other node than the leaving one. */
+const lastPollMs = 750;
 /** A mass change is noticed so soon. */
 const holdsMs = 2_000;
 const bulkSweepMs = 5_000;
@@ -358,7 +360,7 @@ function limitVersions(
   });
 }
 
-/** The node tells all others that its leave has ended, then it stops. */
+/** The node tells all others that its leave has ended, lets clients see that, and stops. */
 async function farewell(
   options: NodeControlOptions,
   control: Control,
@@ -370,6 +372,7 @@ async function farewell(
   options.log.info("node_left", {
     told: told.filter(({ status }) => status === "fulfilled").length,
   });
+  await systemClock.sleep(lastPollMs);
   options.end();
 }
 
