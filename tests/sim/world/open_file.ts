@@ -1,10 +1,15 @@
 // An open file on a simulated disk, with the interface of Deno.FsFile.
 
 import { basename } from "node:path";
+import { blocksFolder, reservePath } from "../../../server/platform/disk/disk_space.ts";
 import { type Inode, type Inodes, real, touch } from "./inodes.ts";
 import type { Process } from "./world.ts";
 
 const sectorBytes = 512;
+/** Waiting for a real lock would block the simulator's only thread. */
+const lockPollMs = 10;
+/** Each node fills a reserve of 16 MiB, but reads only its first bytes, so the rest is a hole. */
+const reserveSuffix = reservePath(blocksFolder(""));
 
 /** Performs a disk call now, and returns its result or error after the disk's delay. */
 export function delayed<Result>(process: Process, call: () => Result): Promise<Result> {
@@ -77,7 +82,9 @@ export class OpenFile {
       const { Current, End } = Deno.SeekMode;
       const start = this.#file.seekSync(0, this.opened.options.append ? End : Current);
       this.#record(start, start + bytes.length);
-      return this.#file.writeSync(bytes);
+      if (!this.opened.path.endsWith(reserveSuffix)) return this.#file.writeSync(bytes);
+      this.#writeSparse(start, bytes);
+      return bytes.length;
     });
   }
 
@@ -97,6 +104,10 @@ export class OpenFile {
     const finish = disk.startFlush(this.#inode);
     await this.process.sleep(disk.delayMs("fsync"));
     await delayed(this.process, () => this.#write("fsync", finish));
+  }
+
+  async lock(isExclusive?: boolean): Promise<void> {
+    while (!await this.tryLock(isExclusive)) await this.process.sleep(lockPollMs);
   }
 
   readonly syncData = this.sync;
@@ -129,6 +140,14 @@ export class OpenFile {
   #write<Result>(verb: string, perform: () => Result): Result {
     const what = `${verb} ${basename(this.opened.path)}`;
     return this.process.machine.disk.write(this.process, what, perform);
+  }
+
+  /** Stores only what falls into the file's first sector, and extends the file over the rest. */
+  #writeSparse(start: number, bytes: Uint8Array): void {
+    const [file, end] = [this.#file, start + bytes.length];
+    file.writeSync(bytes.subarray(0, Math.max(0, sectorBytes - start)));
+    if (file.statSync().size < end) file.truncateSync(end);
+    file.seekSync(end, Deno.SeekMode.Start);
   }
 
   /** Saves a range before it changes. A lost append may leave some of its sectors behind. */
