@@ -10,22 +10,43 @@
 import assert from "node:assert/strict";
 import { getPriority, setPriority, tmpdir } from "node:os";
 import { join } from "node:path";
+import { crc32 } from "node:zlib";
 import type { Config } from "../../server/apps/launch/config.ts";
 import { readProcessConfig } from "../../server/apps/launch/process_config.ts";
 import { startNode } from "../../server/apps/node/node.ts";
 import type { RunningNode } from "../../server/apps/node/node_process.ts";
 import { type Seat, takeSeat } from "../../server/apps/node/seat.ts";
 import { createLog } from "../../server/platform/work/log.ts";
+import { waitFor } from "../../shared/peer/wait.ts";
 import { freePort } from "../e2e/free_port.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
 import { type NodeLook, type SettleOptions, untilSettled } from "../settled.ts";
 import { SimulatedHost } from "../sim/world/host.ts";
 import { SimulatedServer } from "../sim/world/http.ts";
-import { currentProcess, type Machine, type Process } from "../sim/world/world.ts";
+import { readFolder, type SavedFolder, writeFolder } from "../sim/world/saved_folder.ts";
+import { currentProcess, type Machine, type Process, type World } from "../sim/world/world.ts";
 
 /** Options for `Deno.test`: timers of libp2p may end later than their node. */
 export const inProcess = { sanitizeOps: false, sanitizeResources: false } as const;
 
+/** The data folders of a simulated pool whose nodes have stopped cleanly. */
+export interface SavedPool {
+  readonly folders: readonly SavedFolder[];
+  readonly flags: readonly string[];
+  /** When they stopped, in milliseconds since the epoch. */
+  readonly at: number;
+}
+
+interface PoolOptions {
+  readonly nodes: number;
+  readonly flags?: readonly string[];
+  readonly dir?: string | undefined;
+}
+
+/** The pools that this process has formed for start(), by their size and seed. */
+export const savedPools = new Map<string, SavedPool>();
+/** A single node has nothing to hand over, and few tests in one process use a larger pool. */
+const savedPoolSizes = [2, 3];
 const logLinesMax = 500;
 const simulatedTransports = {
   createHost: (options: never) => SimulatedHost.create(options),
@@ -192,14 +213,27 @@ export class LocalPool {
     this.#flags = flags;
   }
 
-  /** Starts `nodes` nodes, each with `flags`, and waits until they are one pool. */
-  static async start(
-    { nodes, flags = [], dir = tmpdir() }: {
-      readonly nodes: number;
-      readonly flags?: readonly string[];
-      readonly dir?: string | undefined;
-    },
-  ): Promise<LocalPool> {
+  /**
+   * Starts `nodes` nodes, each with `flags`, and waits until they are one pool. If a simulatedTest()
+   * begins with this call and gives no flags, the nodes restart from a saved pool, at half the cost.
+   * Patch the product only afterwards, or use form(): a patch must not reach the saved pool.
+   */
+  static async start(options: PoolOptions): Promise<LocalPool> {
+    const { nodes, flags = [], dir } = options;
+    const world = currentProcess()?.world;
+    const isCommon = savedPoolSizes.includes(nodes) && flags.length === 0 && dir === undefined;
+    if (!isCommon || world?.savedPoolSeed === undefined || !world.isUnused) {
+      return await LocalPool.form(options);
+    }
+    const { seed } = world;
+    const pool = LocalPool.restore(await findOrSavePool(world, nodes), seed);
+    await Promise.all(pool.nodes.map((node) => node.start()));
+    await pool.settled();
+    return pool;
+  }
+
+  /** Like start(), but always with new nodes. */
+  static async form({ nodes, flags = [], dir = tmpdir() }: PoolOptions): Promise<LocalPool> {
     const pool = new LocalPool(await Deno.makeTempDir({ dir, prefix: "skyring-pool-" }), flags);
     try {
       await pool.add();
@@ -211,6 +245,27 @@ export class LocalPool {
       await pool[Symbol.asyncDispose]();
       throw error;
     }
+  }
+
+  /**
+   * Resets the world, so that what follows depends only on the arguments.
+   * @returns a copy of the saved pool, whose nodes have not started
+   */
+  static restore({ folders, flags, at }: SavedPool, seed: number): LocalPool {
+    currentProcess()?.world.reset(seed, at + 1_000);
+    const prefix = `skyring-restored-${folders.length}-`;
+    const pool = new LocalPool(Deno.makeTempDirSync({ prefix }), flags);
+    for (const saved of folders) writeFolder(pool.define().folder, saved);
+    return pool;
+  }
+
+  /** Stops all nodes of a simulated pool, and copies their folders. */
+  async save(): Promise<SavedPool> {
+    await Promise.all(this.nodes.map((node) => node.stop()));
+    // The stopped nodes' last promise callbacks must not draw from the next seed.
+    await waitFor(1);
+    const folders = this.nodes.map(({ folder }) => readFolder(folder));
+    return { folders, flags: this.#flags, at: Date.now() };
   }
 
   node(index: number): LocalNode {
@@ -257,4 +312,14 @@ export class LocalPool {
     await Promise.all(this.nodes.map((node) => node.stop()));
     await Deno.remove(this.folder, { recursive: true });
   }
+}
+
+/** A saved pool has its own seed, so it is the same whichever test needs it first. */
+async function findOrSavePool(world: World, nodes: number): Promise<SavedPool> {
+  const key = `${nodes} nodes, seed ${world.savedPoolSeed}`;
+  if (!savedPools.has(key)) {
+    world.reset(crc32(key));
+    savedPools.set(key, await (await LocalPool.form({ nodes })).save());
+  }
+  return savedPools.get(key);
 }

@@ -29,7 +29,7 @@ simulatedTest("new and restarted nodes are ready without waiting for a timer", a
 });
 
 simulatedTest("a pool that stops as soon as it has settled reconnects without --join", async () => {
-  await using pool = await LocalPool.start({ nodes: 2 });
+  await using pool = await LocalPool.form({ nodes: 2 });
   for (const node of pool.nodes) {
     assert.deepEqual(node.look().nodes.map(({ name }) => name).sort(), ["n0", "n1"]);
   }

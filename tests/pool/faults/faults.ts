@@ -1,6 +1,7 @@
 // The faults that a simulated pool must survive. Each ends by itself, and several may overlap.
 
 import { waitFor } from "../../../shared/peer/wait.ts";
+import { stall, stallRepeatedly } from "../../sim/world/stalls.ts";
 import { Killed } from "../../sim/world/world.ts";
 import type { LocalNode, LocalPool } from "../local_pool.ts";
 
@@ -8,6 +9,8 @@ type Fault = (node: LocalNode, pool: LocalPool) => Promise<void>;
 
 /** A start passes about this many crash points, so a crash can hit any part of a recovery. */
 const pointsPerStart = 120;
+/** Long enough for requests to time out, and for other nodes to suspect the stalled one. */
+const stallMsMax = 15_000;
 
 export const faults: Record<string, Fault> = {
   "kill at a write": (node) => crashAtWrite(node, () => node.kill()),
@@ -38,6 +41,16 @@ export const faults: Record<string, Fault> = {
     node.machine.disk.isFull = true;
     await pause(node);
     node.machine.disk.isFull = false;
+  },
+  async "long stalls"({ machine }) {
+    for (let count = 0; count < 3; count++) await stall(machine, stallMsMax);
+  },
+  async "overload of all nodes"(node, { nodes }) {
+    using stalls = new DisposableStack();
+    for (const { machine } of nodes) {
+      stalls.use(stallRepeatedly(machine, { msMax: 1_500, gapMsMax: 100 }));
+    }
+    await pause(node);
   },
   async "clock step"(node) {
     node.machine.skewMs = node.machine.world.prng.int(25_000);

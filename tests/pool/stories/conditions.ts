@@ -1,9 +1,12 @@
-// The clocks, disks and connections of one story. None of them may change a step's result.
+// The clocks, disks, connections and stalls of one story. None of them may change a step's result.
 
+import { stallRepeatedly } from "../../sim/world/stalls.ts";
 import type { LocalPool } from "../local_pool.ts";
 
 /** How far the fastest clock is ahead of the clients'. The pool allows 30 seconds. */
 const skewMsMax = 25_000;
+/** The share of machines that are overloaded, and how their threads stall. */
+const overload = { share: 0.3, msMax: 2_000, gapMsMax: 1_000 };
 
 /**
  * Draws the conditions from the world's seed. With `delayMs`, the first node is that far away and
@@ -20,7 +23,11 @@ export function applyConditions(pool: LocalPool, { delayMs }: { delayMs: number 
     const drawnMs = pool.nodes.length > 1 && prng.chance(0.15) ? 12 : 0;
     const distanceMs = index === 0 && delayMs > 0 ? delayMs : drawnMs;
     if (distanceMs > 0) network.uplinks.set(machine, { delayMs: distanceMs, megabits: 10 });
+    const isOverloaded = prng.chance(overload.share);
+    if (isOverloaded) stallRepeatedly(machine, overload);
     return `# Node ${index + 1}: clock ${machine.skewMs} ms ahead, ` +
-      `fsync ${machine.disk.fsyncMs} ms, ${distanceMs} ms away.`;
+      `fsync ${machine.disk.fsyncMs} ms, ${distanceMs} ms away${
+        isOverloaded ? ", with stalls" : ""
+      }.`;
   });
 }

@@ -7,8 +7,7 @@ import { join } from "node:path";
 import { until } from "../../e2e/until.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { Judgments } from "../../judgments.ts";
-import { LocalPool } from "../local_pool.ts";
-import { readFolder, type SavedFolder, writeFolder } from "../../sim/world/saved_folder.ts";
+import { LocalPool, type SavedPool } from "../local_pool.ts";
 import { currentProcess, type World } from "../../sim/world/world.ts";
 import { applyConditions } from "./conditions.ts";
 import { checkNames } from "./judged.ts";
@@ -36,7 +35,7 @@ export class Stage {
   /** The time after each step. A story overwrites those of the story before it. */
   readonly #times = new Map<number, number>();
   readonly #home = Deno.env.get("SKYRING_HOME");
-  #saved = { script: this.script, values: this.#values, at: 0, folders: [] as SavedFolder[] };
+  #saved: { script: string[]; values: Map<string, string>; pool: SavedPool } | undefined;
 
   private constructor(pool: LocalPool) {
     this.pool = pool;
@@ -54,7 +53,7 @@ export class Stage {
    */
   static async open(nodes: number): Promise<Stage> {
     currentProcess()?.world.reset(-nodes);
-    return new Stage(await LocalPool.start({ nodes, flags }));
+    return new Stage(await LocalPool.form({ nodes, flags }));
   }
 
   /** Where the command line finds its files. */
@@ -138,21 +137,15 @@ export class Stage {
 
   /** Makes the present state the one that `reset()` goes back to. */
   async save(): Promise<void> {
-    await Promise.all(this.pool.nodes.map((node) => node.stop()));
-    const folders = this.pool.nodes.map(({ folder }) => readFolder(folder));
-    this.#saved = { script: this.script, values: this.#values, at: Date.now(), folders };
+    this.#saved = { script: this.script, values: this.#values, pool: await this.pool.save() };
   }
 
   /** Restarts the world from the saved state, under the conditions that `seed` chooses. */
   async reset(seed: number): Promise<void> {
-    const { script, values, at, folders } = this.#saved;
-    this.world.reset(seed, at + 1_000);
-    const prefix = `skyring-story-${folders.length}-`;
-    this.pool = new LocalPool(Deno.makeTempDirSync({ prefix }), flags);
+    const { script, values, pool } = this.#saved;
+    this.pool = LocalPool.restore(pool, seed);
     this.#createUserFolder();
-    for (const saved of folders) {
-      const node = this.pool.define();
-      writeFolder(node.folder, saved);
+    for (const node of this.pool.nodes) {
       // Stories have few files, and a job must still need several pages.
       node.overrides = { bulkPageSize: 2, backupFolder: this.folder };
     }

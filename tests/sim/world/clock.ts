@@ -22,10 +22,10 @@ export function simulateClock(overrides: Overrides): void {
   overrides.methods(globalThis, {
     setTimeout: (process, action: Callback, ms, ...args) =>
       new Timeout(process, ms, () => action(...args)).refresh(),
-    setInterval(process, action: Callback, ms) {
+    setInterval(process, action: Callback, ms, ...args) {
       const timeout = new Timeout(process, ms, () => {
         timeout.refresh();
-        action();
+        action(...args);
       });
       return timeout.refresh();
     },
@@ -36,7 +36,7 @@ export function simulateClock(overrides: Overrides): void {
   overrides.methods(AbortSignal, {
     timeout(process, ms) {
       const late = new AbortController();
-      process.after(ms, () => late.abort(new DOMException("Signal timed out", "TimeoutError")));
+      process.setTimer(ms, () => late.abort(new DOMException("Signal timed out", "TimeoutError")));
       return late.signal;
     },
   });
@@ -73,7 +73,7 @@ class Timeout {
 
   refresh(): this {
     this.close();
-    this.#timer = this.process.after(Math.max(1, this.ms || 0), () => {
+    this.#timer = this.process.setTimer(Math.max(1, this.ms || 0), () => {
       this.process.world.counts.timers++;
       this.action();
     });

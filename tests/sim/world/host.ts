@@ -128,6 +128,9 @@ export class SimulatedHost {
     if (!isThere || !this.#freePort || network.isCut(machine, peer.process.machine)) {
       throw unreachable(address, "connection refused");
     }
+    if (peer.process.machine.isSuspended(peer.process)) {
+      throw unreachable(address, "no reply to the handshake");
+    }
     const token = this.#links.get(peer.self)?.token;
     if (token === undefined || peer.#links.get(this.self)?.token !== token) this.#connect(peer);
     return peer.self;

@@ -2,6 +2,8 @@
 
 import type { Prng } from "../../../shared/base/prng.ts";
 
+export const defaultJitterMs = 0.5;
+
 interface Machine {
   readonly name: string;
   readonly bootedAt: number | undefined;
@@ -24,7 +26,7 @@ export interface Uplink {
 
 export class Network {
   /** Each message takes a random time up to this, in addition to the delays of the uplinks. */
-  jitterMs = 0.5;
+  jitterMs = defaultJitterMs;
   readonly uplinks = new Map<Machine, Uplink>();
   /** What listens on each port. All machines share one range of ports. */
   readonly listeners = new Map<number, { readonly process: Process }>();

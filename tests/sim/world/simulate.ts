@@ -44,7 +44,10 @@ export async function simulate<Result>(
   return await world.run(() => test(world));
 }
 
-/** Registers a simulated test. Its seed follows from its name, plus SKYRING_SIM_SEED if set. */
+/**
+ * Registers a simulated test. Its seed follows from its name, plus SKYRING_SIM_SEED if set. That
+ * variable also selects other saved pools, so that node IDs and placement vary with it.
+ */
 export function simulatedTest(
   name: string,
   test: (context: Pick<Deno.TestContext, "step">, world: World) => Promise<void>,
@@ -64,7 +67,10 @@ export function simulatedTest(
   };
   Deno.test(name, async () => {
     try {
-      await simulate(crc32(name) + offset, (world) => test({ step } as never, world));
+      await simulate(crc32(name) + offset, (world) => {
+        world.savedPoolSeed = offset;
+        return test({ step } as never, world);
+      });
     } catch (cause) {
       // Campaigns choose their own seeds, and print their own command.
       if (file.startsWith("tests/soak/")) throw cause;

@@ -8,7 +8,7 @@ import { crc32 } from "node:zlib";
 import { createPrng } from "../../../shared/base/prng.ts";
 import { createEventQueue } from "../event_queue.ts";
 import { Disk } from "./disk.ts";
-import { Network } from "./network.ts";
+import { defaultJitterMs, Network } from "./network.ts";
 
 const context = new AsyncLocalStorage<Process>();
 /** Every event takes some time, so that a loop which only yields still reaches its deadline. */
@@ -28,8 +28,9 @@ export class Machine {
   bootedAt: number | undefined = -86_400_000;
   readonly disk: Disk;
   readonly processes = new Set<Process>();
-  /** The events that wait until it resumes; undefined unless it is suspended. */
-  postponed: (() => void)[] | undefined;
+  readonly #suspensions = new Set<{ readonly freezes: (thread: Process) => boolean }>();
+  /** The events that came due while their thread was suspended, oldest first. */
+  #postponed: DueEvent[] = [];
 
   constructor(readonly world: World, readonly name: string) {
     this.disk = new Disk(world, name);
@@ -41,15 +42,31 @@ export class Machine {
     return new Process(this);
   }
 
-  /** Freezes all processes. Their timers and messages wait until the result is disposed. */
-  suspend(): Disposable {
-    const postponed = this.postponed = [];
+  /**
+   * Freezes all threads, or those that `freezes` selects, until the result is disposed. Clocks keep
+   * running. Like a real event loop, a thread then runs its overdue timers before its waiting I/O.
+   */
+  suspend(freezes = (_thread: Process) => true): Disposable {
+    const suspension = { freezes };
+    this.#suspensions.add(suspension);
     return {
       [Symbol.dispose]: () => {
-        this.postponed = undefined;
-        for (const action of postponed) this.world.root.after(0, action);
+        this.#suspensions.delete(suspension);
+        const due = this.#postponed.filter(({ process }) => !this.isSuspended(process));
+        this.#postponed = this.#postponed.filter(({ process }) => this.isSuspended(process));
+        due.sort((one, other) => Number(other.isTimer) - Number(one.isTimer));
+        for (const event of due) this.world.release(event);
       },
     };
+  }
+
+  isSuspended(thread: Process): boolean {
+    return this.#suspensions.size > 0 &&
+      this.#suspensions.values().some(({ freezes }) => freezes(thread));
+  }
+
+  postpone(event: DueEvent): void {
+    this.#postponed.push(event);
   }
 
   /** Kills all processes without notice to their peers, and loses some unflushed writes. */
@@ -99,7 +116,12 @@ export class Process {
 
   /** Runs `action` in this process after `ms`, unless the process has been killed by then. */
   after(ms: number, action: () => void): Timer {
-    return this.world.schedule(this, { ms, action });
+    return this.world.schedule(this, { ms, action, isTimer: false });
+  }
+
+  /** Like after(), but for a timer of the program itself, which precedes I/O after a suspension. */
+  setTimer(ms: number, action: () => void): Timer {
+    return this.world.schedule(this, { ms, action, isTimer: true });
   }
 
   sleep(ms: number): Promise<void> {
@@ -134,6 +156,13 @@ export interface Timer {
   action: (() => void) | undefined;
 }
 
+/** A timer, or the completion of some I/O, whose time has come. */
+interface DueEvent {
+  readonly process: Process;
+  readonly isTimer: boolean;
+  readonly fire: () => void;
+}
+
 /** One simulation. */
 export class World {
   prng = createPrng(0);
@@ -142,6 +171,10 @@ export class World {
   epochMs = firstWallMs;
   /** The test fails if it is still running at this virtual time. */
   limitMs = 30 * 60_000;
+  /** The seed of the last reset. */
+  seed = 0;
+  /** Selects the saved pool from which a test may start. Undefined: it must form its own. */
+  savedPoolSeed: number | undefined;
   /** A checksum of all messages, responses and writes so far, with their times. */
   trace = 0;
   /** Receives each line of the trace. */
@@ -158,6 +191,13 @@ export class World {
   /** Virtual milliseconds since the start. */
   get now(): number {
     return this.#queue.now;
+  }
+
+  /** Whether another reset would discard nothing that the test has done or configured. */
+  get isUnused(): boolean {
+    const parts = this.#machines.size + this.#queue.size + this.root.cleanups.size;
+    return parts === 0 && this.now === 0 && this.epochMs === firstWallMs &&
+      this.network.jitterMs === defaultJitterMs;
   }
 
   addMachine(name: string): Machine {
@@ -177,6 +217,8 @@ export class World {
     this.root.cleanups.clear();
     this.#machines.clear();
     this.#queue = createEventQueue(0);
+    this.seed = seed;
+    this.savedPoolSeed = undefined;
     this.prng = createPrng(seed);
     this.network = new Network(this);
     this.epochMs = epochMs;
@@ -196,11 +238,15 @@ export class World {
     this.note(`${machine.name} ends`);
   }
 
-  schedule(process: Process, { ms, action }: { ms: number; action: () => void }): Timer {
+  schedule(
+    process: Process,
+    { ms, action, isTimer }: { ms: number; action: () => void; isTimer: boolean },
+  ): Timer {
+    const { machine } = process;
     const timer: Timer = { action };
     const fire = () => {
       if (timer.action === undefined || !process.isAlive) return;
-      if (process.machine.postponed) return void process.machine.postponed.push(fire);
+      if (machine.isSuspended(process)) return machine.postpone({ process, isTimer, fire });
       this.#hasFired = true;
       try {
         process.run(timer.action);
@@ -210,6 +256,11 @@ export class World {
     };
     this.#queue.put(this.now + Math.max(eventMsMin, ms), fire);
     return timer;
+  }
+
+  /** Runs a postponed event ahead of all events that are not yet due. */
+  release({ fire }: DueEvent): void {
+    this.#queue.put(this.now, fire);
   }
 
   /** Stops virtual time until real asynchronous work, such as Web Crypto, has finished. */

@@ -1,12 +1,17 @@
 // The simulated machine behaves like a real one where the product depends on it.
 
 import assert from "node:assert/strict";
+import { dirname } from "node:path";
 import { DatabaseSync } from "node:sqlite";
+import { openDiskReserve } from "../../../server/platform/disk/disk_space.ts";
 import { syncFolder } from "../../../server/platform/work/system.ts";
+import { diskReserveBytes } from "../../../shared/base/disk_limits.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
+import { Pipe } from "./pipe.ts";
 import { readFolder, type SavedFolder } from "./saved_folder.ts";
 import { simulate, simulatedTest } from "./simulate.ts";
-import { Killed } from "./world.ts";
+import { stallRepeatedly } from "./stalls.ts";
+import { Killed, Process } from "./world.ts";
 
 function describe(folder: SavedFolder): string {
   return [...folder].map(([name, one]) =>
@@ -103,6 +108,87 @@ simulatedTest("a request waits for a partition and for bandwidth", async (_, wor
   setTimeout(() => partition[Symbol.dispose](), 60_000);
   assert.equal((await (await fetch(`http://127.0.0.1:${addr.port}`)).bytes()).length, 1_250_000);
   assert.equal(Math.round(world.now / 1_000), 61);
+});
+
+simulatedTest("a resumed process runs overdue timers in order, and then I/O", async (_, world) => {
+  const process = world.addMachine("a").spawn();
+  const seen: string[] = [];
+  const note = (what: string) => () => void seen.push(`${what} at ${Math.round(world.now)}`);
+  {
+    using _suspension = process.machine.suspend();
+    const pipe = new Pipe(world.root, process);
+    for (const name of ["first message", "second message"]) pipe.send(0, note(name));
+    process.run(() => {
+      const cancelled = setTimeout(note("cancelled timer"), 40);
+      setTimeout(note("later timer"), 150);
+      setTimeout(() => clearTimeout(cancelled), 35);
+      AbortSignal.timeout(30).onabort = note("deadline");
+      setTimeout(note("timer"), 20);
+    });
+    await waitFor(100);
+    assert.deepEqual(seen, []);
+  }
+  await waitFor(100);
+  assert.deepEqual(seen, [
+    "timer at 100",
+    "deadline at 100",
+    "first message at 100",
+    "second message at 100",
+    "later timer at 150",
+  ]);
+});
+
+simulatedTest("a thread resumes when the last of its suspensions ends", async (_, world) => {
+  const machine = world.addMachine("a");
+  const main = machine.spawn();
+  const worker = new Process(machine, main);
+  const suspensions = [machine.suspend(), machine.suspend((thread) => thread === worker)];
+  suspensions.forEach((one, index) => setTimeout(() => one[Symbol.dispose](), 100 * (index + 1)));
+  const wakeTimes = [main, worker].map((one) => one.sleep(1).then(() => Math.round(world.now)));
+  assert.deepEqual(await Promise.all(wakeTimes), [100, 200]);
+});
+
+Deno.test("stalls follow from the seed, hit every kind of thread, and end", async () => {
+  const measureDelays = (seed: number) =>
+    simulate(seed, async (world) => {
+      const main = world.addMachine("a").spawn();
+      const delays = [main, new Process(main.machine, main)].map((thread) => {
+        const late = new Map<number, number>();
+        let last = world.now;
+        thread.run(() =>
+          setInterval(() => {
+            if (world.now - last > 15) late.set(world.now, world.now - last);
+            last = world.now;
+          }, 10)
+        );
+        return late;
+      });
+      {
+        using _stalls = stallRepeatedly(main.machine, { msMax: 4_000, gapMsMax: 500 });
+        await waitFor(30_000);
+      }
+      await waitFor(10_000);
+      return delays;
+    });
+  const [ofMain, ofWorker] = await measureDelays(1);
+  const [mainEnds, workerEnds] = [new Set(ofMain.keys()), new Set(ofWorker.keys())];
+  assert.ok(mainEnds.intersection(workerEnds).size > 0, "the whole process");
+  assert.ok(mainEnds.difference(workerEnds).size > 0, "only the main thread");
+  assert.ok(workerEnds.difference(mainEnds).size > 0, "only the worker");
+  const lengths = [...ofMain.values(), ...ofWorker.values()];
+  assert.ok(Math.min(...lengths) < 100 && Math.max(...lengths) > 1_000, `${lengths}`);
+  assert.ok(Math.max(...mainEnds, ...workerEnds) <= 34_000, "no stall begins after the disposal");
+  assert.deepEqual(await measureDelays(1), [ofMain, ofWorker]);
+  assert.notDeepEqual(await measureDelays(2), [ofMain, ofWorker]);
+});
+
+simulatedTest("a disk reserve has its full size, and is not filled again", async (_, world) => {
+  const path = `${Deno.makeTempDirSync()}/blocks/reserve`;
+  Deno.mkdirSync(dirname(path));
+  await openDiskReserve(path);
+  assert.equal(Deno.statSync(path).size, diskReserveBytes);
+  world.root.machine.disk.onWrite = ({ what }) => assert.fail(what);
+  assert.ok((await openDiskReserve(path)).held());
 });
 
 Deno.test("an uncaught error in any process fails the run", async () => {
