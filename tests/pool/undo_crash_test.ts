@@ -5,13 +5,14 @@ import { until } from "../e2e/until.ts";
 import { submit } from "../http/html_forms.ts";
 import { moment, names, put, share, textOf } from "../http/past_steps.ts";
 import { teamAt } from "../http/team.ts";
+import { repetitions } from "../repetitions.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { Crash } from "./stories/crash.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { orAborted } from "../../server/platform/work/until_aborted.ts";
 
-/** The number of writes between tested crash points. 1 tests every point, but is slow. */
-const stride = 3;
+/** The number of writes between tested crash points. */
+const stride = repetitions({ gate: 4, exhaustive: 1 });
 
 /**
  * Starts a job, crashes the node after `writes` writes, restarts it, and waits for the job.

@@ -2,16 +2,21 @@
 
 import assert from "node:assert/strict";
 import { CommitQueue } from "../../../server/platform/disk/commit_queue.ts";
+import { repetitions } from "../../repetitions.ts";
 import { OpenFile } from "../../sim/world/open_file.ts";
 import { Overrides } from "../../sim/world/overrides.ts";
 import { runFaults } from "./fault_run.ts";
 
-Deno.test("three nodes survive every fault, and one seed gives one trace", async () => {
-  assert.equal(await runFaults(1, 3), await runFaults(1, 3));
+Deno.test("three nodes survive every fault", async () => {
+  const trace = await runFaults(1, 3);
+  // The gate repeats only the run on one node.
+  if (repetitions({ gate: false, exhaustive: true })) assert.equal(await runFaults(1, 3), trace);
 });
 
-Deno.test("one node survives every fault, and seeds differ", async () => {
-  assert.notEqual(await runFaults(1, 1), await runFaults(2, 1));
+Deno.test("one node survives every fault, and only the seed decides its trace", async () => {
+  const trace = await runFaults(1, 1);
+  assert.equal(await runFaults(1, 1), trace);
+  assert.notEqual(await runFaults(2, 1), trace);
 });
 
 async function assertLossIsFound(): Promise<void> {

@@ -63,6 +63,8 @@ export const stepsForRareChecks: Partial<Record<typeof checkNames[number], reado
     "delete",
     "restore an earlier time",
   ],
+  "private: Recent shows only readable names": ["write", "write", "write", "open Recent"],
+  "result: Recent has every upload": ["write", "write", "write", "open Recent"],
   "kept: a quota purges the oldest versions first": [
     "write",
     "set a quota",

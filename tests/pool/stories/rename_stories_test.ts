@@ -9,12 +9,13 @@ import { renameFolder } from "../../../shared/names/own_names.ts";
 import { move, names, put } from "../../http/past_steps.ts";
 import { asking } from "../../http/team.ts";
 import { testToken } from "../../http/token_fetch.ts";
+import { sampleOf } from "../../repetitions.ts";
 import { tellRenameStory } from "./rename_story.ts";
 import { PoolVenue, withFixtureVenue } from "./rename_venues.ts";
 import { simulatedTest } from "../../sim/world/simulate.ts";
 import { Histories } from "../../../server/engine/files/history_changes.ts";
 
-for (const seed of [1, 10, 17]) {
+for (const seed of sampleOf([1, 10, 17], 1)) {
   Deno.test(`history stays exact through 40 renames with skewed clocks, seed ${seed}`, () =>
     withFixtureVenue((venue) => tellRenameStory(venue, { seed })));
 }
