@@ -89,6 +89,9 @@ export function flipByte(path: string): void {
 
 /** The codes of the pool's problems with backups. */
 export async function problemsOf({ send }: Operator): Promise<string[]> {
+  // Health reads the node's catalog, which gets a report shortly after its acknowledgment. A
+  // listing waits for that.
+  await send("GET /api/backups");
   const { problems } = await send("GET /api/health");
   return problems.map(({ code }: { code: string }) => code)
     .filter((code: string) => code.startsWith("backup"));

@@ -43,6 +43,13 @@ Deno.test({
     await step("Skyring", async () => assertConforms(await bucketIn(other), { ours, folder }));
     await ours.send("PUT /api/files/note", "text");
     await step("refusals name their cause", () => tryRefusals({ ours, folder }));
+    await step("an address in the wrong form gets advice", async () => {
+      assert.match(await ours.run("backup --forget s3://anna/pool", 2), /write https:\/\/HOST/);
+      Deno.writeTextFileSync(join(folder, "unused"), "unused");
+      const url = ours.url.replace("http:", "https:");
+      const line = `backup --list --key-file key --id a --secret-file unused ${url}/b`;
+      assert.match(await ours.run(line, 1), /not support TLS; try http:/);
+    });
     await step("a clock that was ahead", () => tryFutureRun({ ours, folder }));
     await step("a clock that is behind", () => tryClockBehind({ ours, folder }));
     await step("a schedule outlasts its node", async () => {

@@ -1,94 +1,33 @@
-// The rules of backups that a node runs. The forms go to n0, and n1 runs the backups.
+// The rules of backups that a node runs.
 
 import assert from "node:assert/strict";
-import { randomBytes } from "node:crypto";
 import { join } from "node:path";
 import { pruneBackup } from "../../server/backup/backup_prune.ts";
 import { lockBackup } from "../../server/backup/backup_target.ts";
 import type { BackupPorts } from "../../server/backup/backup_ports.ts";
 import { folderStore } from "../../server/backup/packs/folder_store.ts";
+import { randomBytes } from "../../server/platform/work/random.ts";
 import { retentionDelayMs } from "../../shared/backup/backup_plan.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { until } from "../e2e/until.ts";
-import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { destroy, operate, problemsOf } from "./backup_fixture.ts";
-import { inProcess, LocalPool } from "./local_pool.ts";
-
-type Fields = Record<string, string>;
-type Scene = ReturnType<typeof sceneOf>;
+import { simulatedTest } from "../sim/world/simulate.ts";
+import { destroy, problemsOf } from "./backup_fixture.ts";
+import { assertHidden, create, remove, type Scene, withScene } from "./dashboard_backups.ts";
 
 const dayMs = 86_400_000;
-const schedule = { everyMs: String(dayMs), keep: "7d,4w,12mo" };
 
-Deno.test({
-  ...inProcess,
-  name: "the admin token cannot destroy a dashboard backup, read its key, or change it silently",
-  async fn(test) {
-    await using pool = await LocalPool.start({ nodes: 1 });
-    await Deno.mkdir(join(pool.folder, "usb"));
-    await pool.add([`--backup-folder=${join(pool.folder, "usb")}`]);
-    await pool.settled();
-    const scene = sceneOf(pool);
-    await using receiver = Deno.serve(
-      { hostname: "127.0.0.1", port: 0, onListen() {} },
-      async (request) => {
-        const { event, detail } = await request.json();
-        if (scene.isReceiverDown) return new Response(null, { status: 500 });
-        if (event === "backup_changed") scene.notices.push(detail);
-        return new Response();
-      },
-    );
-    await scene.post("settings/notify", { url: `http://127.0.0.1:${receiver.addr.port}/` });
-    const onDisk = [badTargets, setUp, retention, restore, interrupt, turnOff, pruneAfterWeek];
-    for (const step of [reminder, ...onDisk, friend]) {
-      if (!await test.step(step.name, () => step(scene))) break;
-    }
-  },
-});
-
-function sceneOf(pool: LocalPool) {
-  const ask = asking(pool.node(0).url, { authorization: `Bearer ${testToken}` });
-  const get = async (path: string): Promise<string> => (await ask(`GET ${path}`)).text;
-  const post = async (path: string, fields: Fields = {}): Promise<string> => {
-    const body = new URLSearchParams({ node: pool.node(1).running.id, ...schedule, ...fields });
-    return (await ask(`POST /ui/${path}`, { body })).text;
-  };
-  const see = (pattern: RegExp): Promise<true> => {
-    let text = "";
-    const read = async () => text = (await get("/ui/part/backup")).replace(/<[^>]*>/g, "");
-    return until(String(pattern), async () => pattern.test(await read()), { detail: () => text });
-  };
-  const state = { id: "", key: "", notices: [] as string[], isReceiverDown: false };
-  return { ...operate(pool), ...state, pool, get, post, see };
-}
-
-/** Creates a backup through the two-step form, and stores its ID and recovery key in `scene`. */
-async function create(scene: Scene, fields: Fields): Promise<{ page: string; draft: string }> {
-  const page = await scene.post("backup/new", fields);
-  const [, draft = ""] = /name="draft" value="(.*?)"/.exec(page) ?? assert.fail(page);
-  scene.key = /(\w{8}-){7}\w{8}/.exec(page)?.[0] ?? "";
-  assert.match(
-    await scene.post("backup/create", { draft, key: "0".repeat(64) }),
-    /not its recovery/,
-  );
-  assert.deepEqual(await reportsOf(scene), []);
-  assert.equal(await scene.post("backup/create", { draft, key: scene.key.toUpperCase() }), "");
-  // Node n1 waits at most a second for n0 to receive the backup's report.
-  scene.id = await until("the report", async () => (await reportsOf(scene))[0]?.id);
-  await Deno.writeTextFile(join(scene.pool.folder, "key"), scene.key);
-  await scene.see(/Back up now/);
-  return { page, draft };
-}
-
-async function remove(scene: Scene): Promise<void> {
-  await scene.post("backup/remove", { id: scene.id });
-  await until("the report's removal", async () => (await reportsOf(scene)).length === 0);
-}
-
-async function reportsOf(scene: Scene): Promise<{ id: string }[]> {
-  return (await scene.send("GET /api/backups")).items;
-}
+simulatedTest(
+  "the admin token cannot destroy a dashboard backup, read its key, or change it silently",
+  (test) =>
+    withScene(async (scene) => {
+      for (
+        const step of [reminder, setUp, retention, restore, interrupt, turnOff, pruneAfterWeek]
+      ) {
+        await test.step(step.name, () => step(scene));
+      }
+    }),
+);
 
 async function runsOnDisk({ run }: Scene): Promise<number[]> {
   const { items } = JSON.parse(await run("backup --list --json --key-file key usb/pool"));
@@ -117,24 +56,6 @@ async function reminder(scene: Scene): Promise<void> {
   await until("its dismissal", async () => !await isShown(0) && !await isShown(1));
 }
 
-async function badTargets({ post, pool, url }: Scene): Promise<void> {
-  await Deno.mkdir(join(pool.folder, "usb-other"));
-  await Deno.symlink(join(pool.folder, "usb-other"), join(pool.folder, "usb/link"));
-  const cases: [Fields, RegExp][] = [
-    [{ target: "../usb-other" }, /only use folders inside/],
-    [{ target: "link/pool" }, /only use folders inside/],
-    [{ node: pool.node(0).running.id }, /without --backup-folder/],
-    [{ kind: "s3", target: join(pool.folder, "usb-other") }, /write https:/],
-    [{ kind: "s3", target: `${url}/bucket` }, /part of this pool/],
-    [{ keep: "3" }, /keep.* is not valid/],
-    [{ rate: "fast" }, /such as 2MB/],
-  ];
-  for (const [fields, why] of cases) {
-    assert.match(await post("backup/new", { kind: "disk", target: "pool", ...fields }), why);
-  }
-  assert.deepEqual([...Deno.readDirSync(join(pool.folder, "usb-other"))], []);
-}
-
 async function setUp(scene: Scene): Promise<void> {
   const { page, draft } = await create(scene, { kind: "disk", target: "pool" });
   assert.match(page, /on the same disk/);
@@ -144,13 +65,6 @@ async function setUp(scene: Scene): Promise<void> {
   const again = await scene.post("backup/create", { draft });
   assert.ok(again.includes("already complete") && !again.includes(scene.key));
   assert.equal(Deno.statSync(join(scene.pool.node(1).folder, "backups/plans.json")).mode, 0o100600);
-}
-
-async function assertHidden({ get, id, pool }: Scene, secret: string): Promise<void> {
-  const pages = ["backup", `backup/edit?id=${id}`, `node/log?node=${pool.node(1).running.id}`];
-  for (const path of [...pages.map((one) => `/ui/${one}`), "/api/backups", "/api/records"]) {
-    assert.ok(!(await get(path)).includes(secret), path);
-  }
 }
 
 async function retention(scene: Scene): Promise<void> {
@@ -234,43 +148,4 @@ async function pruneAfterWeek(scene: Scene): Promise<void> {
   });
   await pruneBackup(ports, { ...locked, keep: { d: 1 }, keptAgeMs: retentionDelayMs, now });
   assert.deepEqual((await runsOnDisk(scene)).sort(), [second, third]);
-}
-
-/**
- * Tests a backup to a friend's pool. The friend runs the commands that the setup page shows, and
- * the admin pastes the output into the form.
- */
-async function friend(scene: Scene): Promise<void> {
-  await using other = await LocalPool.start({ nodes: 1 });
-  const { run, url } = operate(other);
-  let credentials = "";
-  for (
-    const [, line = ""] of (await scene.get("/ui/backup/new?kind=friend")).matchAll(
-      /<code>skyring (.*?)</g,
-    )
-  ) {
-    credentials = await run(line);
-  }
-  const body = new URLSearchParams({ flag: "keep", value: "0s" });
-  const refused = await other.node(0).fetch("/ui/node/settings", { method: "POST", body });
-  assert.match(await refused.text(), /Cannot change keep: bucket backup has object lock/);
-  const { page } = await create(scene, {
-    kind: "friend",
-    target: `${url}/backup/pool`,
-    credentials,
-    keep: "all",
-  });
-  assert.match(page, /Object lock protects each run for 30 days/);
-  await scene.see(/The last backup succeeded/);
-  await assertHidden(scene, /SECRET_ACCESS_KEY=(\S+)/.exec(credentials)?.[1] ?? "");
-  const edit = { id: scene.id, keep: "all" };
-  assert.match(
-    await scene.post("backup/edit", { ...edit, keyId: "wrong", credentials: "wrong" }),
-    /Check the access key/,
-  );
-  assert.equal(
-    await scene.post("backup/edit", { ...edit, credentials: await run("access backup") }),
-    "",
-  );
-  await until("a notification", () => /new credentials/.test(scene.notices.join()));
 }

@@ -5,7 +5,7 @@ import { Buffer } from "node:buffer";
 import { type Ask, asking, teamAt } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
-import { inProcess, LocalPool } from "./local_pool.ts";
+import { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
 const readToken = "a-token-that-only-reads";
@@ -63,10 +63,9 @@ async function eventsDuring(url: string, change: () => Promise<void>): Promise<s
   assert.fail("the events ended early");
 }
 
-Deno.test({
-  ...inProcess,
-  name: "no route gives a read-only caller the pool's whole ID, and their backups restore",
-  async fn() {
+simulatedTest(
+  "no route gives a read-only caller the pool's whole ID, and their backups restore",
+  async () => {
     await using pool = await LocalPool.start({ nodes: 1, flags: [`--read-token=${readToken}`] });
     const { url } = pool.node(0);
     const { admin, add, keyOf } = teamAt(url);
@@ -103,7 +102,7 @@ Deno.test({
       assert.equal(await probe(lineage.slice(0, 17)), await probe(`${lineage.slice(0, 16)}x`));
     }
   },
-});
+);
 
 simulatedTest("errors and logs of a pool without a quorum do not show its whole ID", async () => {
   await using pool = await LocalPool.start({ nodes: 3, flags: ["--log-level=debug"] });
