@@ -32,7 +32,6 @@ simulatedTest("the pool warns of two copies on one machine, and offers a safe si
   await pool.add(["--zone=kitchen"]);
   await pool.settled();
   await until("the advice", async () => /advice +35 % of all blocks/.test(await run("health")));
-  await until("the new name", () => node.look().nodes.some(({ name }) => name === "n3"));
   assert.match(await run("resize --dry-run n3 60GB"), /53 % of all.*limit n3 to 3.00 GB/s);
   assert.match(await run("resize n3 60GB"), /53 % of all blocks have two/);
   assert.doesNotMatch(await run("resize n3 3GB") + await run("health"), /of all blocks have two/);

@@ -35,7 +35,6 @@ simulatedTest(
   "kill warns of an outage, and repair starts after the pool's grace period",
   async () => {
     await using pool = await LocalPool.start({ nodes: 4 });
-    await pool.settled();
     const [first, last] = [pool.node(0), pool.node(3)];
     await first.json("/api/files/a?replicas=1", { method: "PUT", body: "a" });
     const plans = await Promise.all(
@@ -69,7 +68,6 @@ simulatedTest("a longer retention revives nothing, and binds a node that missed 
     nodes: 3,
     flags: ["--keep=1s", "--keep-versions=20s"],
   });
-  await pool.settled();
   const [first, absent] = [pool.node(0), pool.node(2)];
   await run(first, "settings set keep-versions 20s");
   for (const text of ["expired", "kept"]) await store(first, "a", text);
@@ -111,7 +109,6 @@ for (const age of ["older", "newer"]) {
     await guest.stop();
     await guest.start([`--join=${host.url}`]);
     await pool.settled();
-    await pool.settled();
     for (const node of pool.nodes) {
       assert.equal(await copiesOfNewFile(node, node.name), 3);
       assert.deepEqual(await readVersions(node, "a"), ["old"]);
@@ -134,7 +131,6 @@ simulatedTest("a node that brings its own files revives no collected version", a
   for (const text of ["old", "new"]) await store(guest, "b", text);
   await guest.stop();
   await guest.start([`--join=${host.url}`]);
-  await pool.settled();
   await pool.settled();
   await run(host, "collect");
   assert.deepEqual(await readVersions(host, "a"), []);

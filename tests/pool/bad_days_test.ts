@@ -15,7 +15,6 @@ const hourMs = 3_600_000;
 
 simulatedTest("a pool lives through bad days", async (test) => {
   await using pool = await LocalPool.start({ nodes: 3 });
-  await pool.settled();
   await test.step("writing goes on after clocks that were a year ahead", () => correct(pool));
   await test.step("a WebDAV property that is too large is refused", () => patch(pool));
   for (const seed of [1, 2, 3]) {

@@ -24,7 +24,6 @@ simulatedTest(
   async () => {
     const flags = ["--secret=cut-secret-0123456789", `--grace=${graceMs / 1_000}s`];
     await using pool = await LocalPool.start({ nodes: 5, flags });
-    await pool.settled();
     const before = new Map(names.map((name) => [name, `before the cut ${name}`]));
     for (const [name, text] of before) await store(pool.node(0), name, text);
     for (const node of pool.nodes) {

@@ -42,7 +42,6 @@ function serveAt(url: string, handler: Deno.ServeHandler): AsyncDisposable {
 
 simulatedTest("a client leaves a silent node, but not a slow one", async (t, world) => {
   await using pool = await LocalPool.start({ nodes: 3 });
-  await pool.settled();
   const [first, second] = [pool.node(0), pool.node(1)];
   const laptop = new Laptop(first.url);
   const [machine, content] = [world.addMachine("laptop"), new Uint8Array(4 * MiB).fill(7)];
@@ -115,7 +114,6 @@ simulatedTest("a client still connects after every node was replaced", async (_t
     await laptop.ask();
     const { url } = await pool.add();
     await pool.settled();
-    await pool.settled();
     await old.stop();
     const command = { url, token: testToken, folder: pool.folder };
     await until("forget", async () => (await runVerb(["forget", old.name], command)).code === 0);
@@ -144,7 +142,6 @@ simulatedTest("a client sends its key only to addresses of its pool", async (t, 
   const third = pool.define();
   third.overrides = { token: ownToken };
   await third.start([`--join=${first.url}`]);
-  await pool.settled();
   await pool.settled();
   const laptop = new Laptop(first.url);
   await laptop.ask();
@@ -209,7 +206,6 @@ simulatedTest("a client follows a new pool secret and forget --force", async () 
   const [first, second] = [pool.define(), pool.define()];
   await first.start([`--secret=${old}`]);
   await second.start([`--secret=${old}`, `--join=${first.url}`]);
-  await pool.settled();
   await pool.settled();
   const laptop = new Laptop(first.url);
   await laptop.ask();

@@ -41,7 +41,6 @@ interface Story {
 
 simulatedTest("locked versions in 2+1 outlive a lost node, a leave and a restore", async (test) => {
   await using pool = await LocalPool.start({ nodes: 5, flags });
-  await pool.settled();
   const first = pool.node(0);
   const people = await furnish(pool);
   const story = { ...people, versions: await storeVersions(pool.node(1), people.anna) };

@@ -54,7 +54,6 @@ simulatedTest("sync repeats an expired deletion, and asks after a rollback", asy
 
 simulatedTest("a suspended node does not announce a file that was deleted", async (_, world) => {
   await using pool = await LocalPool.start({ nodes: 3 });
-  await pool.settled();
   const [first, , sleeper] = pool.nodes;
   await sleeper.json("/api/files/deleted", { method: "PUT", body: "text" });
   {
@@ -83,7 +82,6 @@ simulatedTest("a suspended node does not announce a file that was deleted", asyn
 
 simulatedTest("a pool that is off for months keeps its last deletions", async (_, world) => {
   await using pool = await LocalPool.start({ nodes: 3 });
-  await pool.settled();
   const onEach = (init) =>
     Promise.all(pool.nodes.map((node) => node.json(`/api/files/${node.name}`, init)));
   for (const stop of ["suspended", "switched off"]) {

@@ -68,7 +68,6 @@ async function untilFilled(node: LocalNode): Promise<void> {
 
 simulatedTest("a pool of five heals the death of two, and of a disk", async () => {
   await using pool = await LocalPool.start({ nodes: 5, flags: [`--grace=${graceMs / 1_000}s`] });
-  await pool.settled();
   const [a, b, c, d, e] = pool.nodes as [LocalNode, LocalNode, LocalNode, LocalNode, LocalNode];
   const stored = await Promise.all(
     Array.from({ length: files }, (_, at) => push(pool.node(at % 5), at)),

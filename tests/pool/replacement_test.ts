@@ -40,7 +40,6 @@ async function copyWarning(node: LocalNode): Promise<Problem | undefined> {
 
 simulatedTest("a replacement repairs small files in batches, beside users", async (_, world) => {
   await using pool = await LocalPool.start({ nodes: 3 });
-  await pool.settled();
   const [survivor, old] = [pool.node(0), pool.running];
   await timePut(survivor, "note");
   for (const node of old) await node.stop();

@@ -38,7 +38,6 @@ simulatedTest(
   "a node returns with everything after it was expelled, forgotten or emptied",
   async () => {
     await using pool = await LocalPool.start({ nodes: 3, flags: [`--grace=${graceMs / 1_000}s`] });
-    await pool.settled();
     const [first, third] = [pool.node(0), pool.node(2)];
     const join = [`--join=${first.url}`];
     for (const word of ["old", "new"]) {

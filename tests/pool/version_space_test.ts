@@ -46,7 +46,6 @@ function warningOf(node: LocalNode): string | undefined {
 for (const [nodes, form] of [[1, ""], [2, ""], [3, "?need=2&replicas=2"]] as const) {
   simulatedTest(`trash counts with its stored bytes on ${nodes} nodes${form}`, async () => {
     await using pool = await LocalPool.start({ nodes, flags: ["--capacity=32MiB"] });
-    await pool.settled();
     const node = pool.node(0);
     await put(node, "/api/settings/keep-versions?force=1", { value: "1d" });
     for (const seed of [1, 2, 3]) await store(node, "old/edited", bytesOf(seed, MiB));
@@ -98,7 +97,6 @@ simulatedTest("a quota ignores copies of a current file, and reports what it pur
 
 simulatedTest("every node reports an early purge, even after a restart", async () => {
   await using pool = await LocalPool.start({ nodes: 2, flags: ["--capacity=32MiB"] });
-  await pool.settled();
   await trash(pool.node(0), "older", bytesOf(1, MiB));
   await waitFor(10_000);
   await trash(pool.node(0), "newer", bytesOf(2, MiB));

@@ -41,9 +41,6 @@ const stopNode: Step = {
         const node = stage.pool.node(index);
         const follower = new SkyringClient(node.url, { token: testToken, follow: true });
         await stage.pool.settled();
-        const knowsAll = () =>
-          node.look().nodes.every(({ state, http }) => state !== "alive" || http);
-        await until("the addresses of all nodes", knowsAll);
         await follower.nodes.status();
         await node.stop();
         await stage.settled();

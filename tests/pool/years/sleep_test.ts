@@ -16,7 +16,6 @@ simulatedTest(
   "a pool learns to wait for a sleeping machine, but not forever",
   async (test, world) => {
     await using pool = await LocalPool.start({ nodes: 4 });
-    await pool.settled();
     const [first, , , desktop] = pool.nodes;
     const run = async (line: string) =>
       (await runVerb(line.split(" "), { url: first.url, token: testToken, folder: pool.folder }))
