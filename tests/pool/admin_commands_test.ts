@@ -26,6 +26,11 @@ async function readVersions(node: LocalNode, name: string): Promise<string[]> {
   );
 }
 
+/** When pools merge, the files of one arrive some time after its nodes, and after its settings. */
+async function untilServed(node: LocalNode, name: string): Promise<void> {
+  await until(`${name} at ${node.name}`, async () => (await node.fetch(`/api/files/${name}`)).ok);
+}
+
 async function copiesOfNewFile(node: LocalNode, name: string): Promise<number> {
   await store(node, name, name);
   return (await node.json(`/api/files/${name}?view=info`)).replicas.wanted;
@@ -108,6 +113,7 @@ for (const age of ["older", "newer"]) {
     }
     await guest.stop();
     await guest.start([`--join=${host.url}`]);
+    await untilServed(guest, "a");
     await pool.settled();
     for (const node of pool.nodes) {
       assert.equal(await copiesOfNewFile(node, node.name), 3);
@@ -131,6 +137,7 @@ simulatedTest("a node that brings its own files revives no collected version", a
   for (const text of ["old", "new"]) await store(guest, "b", text);
   await guest.stop();
   await guest.start([`--join=${host.url}`]);
+  await untilServed(host, "b");
   await pool.settled();
   await run(host, "collect");
   assert.deepEqual(await readVersions(host, "a"), []);
