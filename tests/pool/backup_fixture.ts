@@ -5,6 +5,7 @@ import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { sdkClient } from "./fetch_sdk.ts";
+import { until } from "../e2e/until.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import type { LocalPool } from "./local_pool.ts";
@@ -89,12 +90,12 @@ export function flipByte(path: string): void {
 
 /** The codes of the pool's problems with backups. */
 export async function problemsOf({ send }: Operator): Promise<string[]> {
-  // Health reads the node's catalog, which gets a report shortly after its acknowledgment. A
-  // listing waits for that.
-  await send("GET /api/backups");
-  const { problems } = await send("GET /api/health");
-  return problems.map(({ code }: { code: string }) => code)
-    .filter((code: string) => code.startsWith("backup"));
+  // A node that has just started reports no other problem, so an empty list would prove nothing.
+  const codes = await until("a complete health report", async () => {
+    const codes: string[] = (await send("GET /api/health")).problems.map(({ code }) => code);
+    return !codes.includes("starting") && codes;
+  });
+  return codes.filter((code) => code.startsWith("backup"));
 }
 
 /** Deletes a file so that the pool keeps nothing of it. */
