@@ -26,7 +26,7 @@ const shortStory: Story = { seed: 6, plot: (model, seed) => commandsOf(model, se
 simulatedTest("a short story holds, and depends only on its seed", async (_, world) => {
   await using teller = await Storyteller.open(1);
   await tell(teller, shortStory);
-  assert.ok(teller.reached.has("write") && teller.reached.has("delete"));
+  assert.ok(!teller.judgments.idle.includes("kept: a name has its acknowledged contents"));
   await assertRepeats(teller, { story: shortStory, trace: world.trace, world });
 });
 
