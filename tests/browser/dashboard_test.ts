@@ -6,6 +6,7 @@ import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
+import { sampleOf } from "../repetitions.ts";
 import { logIn, shoot, withBrowser, withPage } from "./chromium.ts";
 import {
   hostileName,
@@ -60,6 +61,9 @@ const pages = [
   ["edge", "/ui/edge"],
   ["maintenance", "/ui/maintenance"],
 ] as const;
+
+/** The gate loads and measures every page, but repeats the costlier checks only for these. */
+const sampledPages = sampleOf(pages, 7);
 
 Deno.test({
   ...needing(["chromium"], "the dashboard shows a pool and acts on it"),
@@ -218,7 +222,7 @@ async function tenPages(browser: Browser, base: string): Promise<void> {
 
 async function withoutScript(browser: Browser, base: string): Promise<void> {
   await withPage(browser, { javaScript: false }, async ({ page }) => {
-    for (const [name, path] of pages) {
+    for (const [name, path] of sampledPages) {
       await page.goto(base + path);
       assert.ok((await page.locator("h1").innerText()).length > 3, name);
     }
@@ -237,7 +241,8 @@ async function inspect(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, errors }) => {
     for (const [name, path] of pages) {
       await page.goto(base + path);
-      await page.locator("h1").waitFor();
+      assert.ok((await page.locator("h1").innerText()).length > 3, name);
+      const isSampled = sampledPages.some(([sampled]) => sampled === name);
       for (const [size, width, scheme] of views) {
         await page.setViewportSize({ width, height: 900 });
         await page.emulateMedia({ colorScheme: scheme });
@@ -245,7 +250,7 @@ async function inspect(browser: Browser, base: string): Promise<void> {
         assert.ok(beyond <= 0, `${name} at ${width} px is ${beyond} px too wide`);
         if (size === "phone") assert.deepEqual(await page.evaluate(cutOff), [], name);
         assert.equal(await page.evaluate(menuWraps), false, `the menu of ${name} wraps`);
-        assert.deepEqual(await faults(page), [], `${name}, ${size}, ${scheme}`);
+        if (isSampled) assert.deepEqual(await faults(page), [], `${name}, ${size}, ${scheme}`);
         await shoot(page, `${name}-${size}-${scheme}`);
       }
     }

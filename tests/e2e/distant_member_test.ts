@@ -4,9 +4,12 @@ import assert from "node:assert/strict";
 import { needing } from "../gate/needs.ts";
 import { untilWhole } from "../lab/lab_pool.ts";
 import { siteRoundTripMs, Sites } from "../lab/sites.ts";
+import { repetitions } from "../repetitions.ts";
 import { until } from "./until.ts";
 
 const home = 2;
+/** They alternate between the two nodes in the office. */
+const listings = repetitions({ gate: 2, exhaustive: 6 });
 
 Deno.test({
   ...needing(["ip"], "an office sees a distant member's writes"),
@@ -15,7 +18,7 @@ Deno.test({
 
     await t.step("a listing has a name before the home's notification can arrive", async () => {
       await sites.setRoundTrip(400);
-      for (let count = 0; count < 6; count++) {
+      for (let count = 0; count < listings; count++) {
         const [name, at] = [`file-${count}`, count % 2];
         await sites.s3("PUT", `/${name}`, { body: name, at: home });
         assert.match((await sites.s3("GET", "?list-type=2", { at })).text, new RegExp(name));
