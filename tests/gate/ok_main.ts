@@ -5,15 +5,7 @@ import { messageOf } from "../../shared/base/errors.ts";
 import { conclude, reportCosts, strictFlags } from "./conclusion.ts";
 import { type Job, root } from "./jobs.ts";
 import { changedFiles } from "./references.ts";
-import {
-  gateFiles,
-  isTreeTest,
-  okJobs,
-  quickJobs,
-  restJobs,
-  runGate,
-  runsRealNodes,
-} from "./run_suites.ts";
+import { gateFiles, isSortedByTime, okJobs, quickJobs, restJobs, runGate } from "./run_suites.ts";
 import { emptyReport, joinReports } from "./test_report.ts";
 import { recordTimes } from "./test_times.ts";
 
@@ -53,8 +45,7 @@ function chooseJobs(): Job[] {
 /** @returns the exit code */
 function record(): number {
   const names = [...okJobs(), ...restJobs()].flatMap(({ name, tests }) => tests ?? name);
-  const isSorted = (file: string) => !runsRealNodes(file) && !isTreeTest(file);
-  const count = recordTimes({ names: new Set(names), isSorted });
+  const count = recordTimes({ names: new Set(names), isSorted: isSortedByTime });
   if (count === 0) console.error("Cannot record times: run .ci/run in this checkout first");
   else console.log(`Recorded the times of ${count} files and checks in tests/gate/times.json`);
   return count === 0 ? 1 : 0;

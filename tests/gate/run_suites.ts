@@ -54,6 +54,8 @@ const simulatedGroup = "tests/pool/*, simulated";
 const simulatedFilesMax = 12;
 /** These read the whole tree, so every change affects them. */
 const treeTests = ["tests/tidy_test.ts", "tests/manual"];
+/** The one run of node processes in `deno task ok`. */
+const smokeTest = "tests/e2e/smoke_test.ts";
 /** What `--quick` runs without paths, chosen from times.json. */
 const quickPaths = ["tests/unit", "tests/gate", "tests/manual", "tests/http/rights_table_test.ts"];
 const tooSlowForQuick = [
@@ -150,12 +152,12 @@ export function runsRealNodes(file: string): boolean {
   if (file.startsWith("tests/pool/")) {
     return Deno.readTextFileSync(join(root, file)).includes("...inProcess");
   }
-  return /^tests\/(browser|e2e|release)\//.test(file) && file !== "tests/e2e/smoke_test.ts";
+  return /^tests\/(browser|e2e|release)\//.test(file) && file !== smokeTest;
 }
 
-/** Whether a file checks the whole tree, like the linter. Such tests never count as slow. */
-export function isTreeTest(file: string): boolean {
-  return treeTests.some((path) => isUnder(file, path));
+/** Whether a file's tests change halves by their times. Style and the smoke test never do. */
+export function isSortedByTime(file: string): boolean {
+  return !runsRealNodes(file) && ![...treeTests, smokeTest].some((path) => isUnder(file, path));
 }
 
 function isUnder(file: string, path: string): boolean {

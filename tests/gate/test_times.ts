@@ -30,9 +30,11 @@ export interface RecordedTimes extends Record<Tier, Record<string, Seconds>> {
 }
 
 /** A test that takes more CPU seconds than this runs in the gate's second half. */
-const slowSeconds = 1;
-/** It returns to the first half only below this, so that noise does not move it back and forth. */
-const fastAgainSeconds = 0.6;
+const slowSeconds = 0.5;
+/** A file's cheapest test may take longer, so that `deno task ok` covers the file's subject. */
+const cheapestSlowSeconds = 10;
+/** A slow test returns only below this share of its limit, so that noise does not move it. */
+const fastAgainShare = 0.7;
 const rowsShown = 10;
 /** Smaller growth is within the noise of a busy machine. */
 const notableGrowth = { seconds: 5, factor: 1.5 };
@@ -130,13 +132,14 @@ export function updatedRecord(
   return { slow: tidied(slow), ok: tidied(ok), rest: tidied(rest), exhaustive: tidied(exhaustive) };
 }
 
-/** A file's cheapest test is never slow, so that `deno task ok` covers every subject. */
 function slowTestsOf(times: readonly TestTime[], wasSlow: readonly string[]): string[] {
-  const [, ...others] = times
+  return times
     .flatMap(({ name, cpu }) => name === undefined || name.includes(needsMark) ? [] : { name, cpu })
-    .sort((one, other) => one.cpu - other.cpu);
-  return others
-    .filter(({ name, cpu }) => cpu > (wasSlow.includes(name) ? fastAgainSeconds : slowSeconds))
+    .sort((one, other) => one.cpu - other.cpu)
+    .filter(({ name, cpu }, place) => {
+      const limit = place === 0 ? cheapestSlowSeconds : slowSeconds;
+      return cpu > limit * (wasSlow.includes(name) ? fastAgainShare : 1);
+    })
     .map(({ name }) => name).sort();
 }
 

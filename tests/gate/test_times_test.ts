@@ -3,26 +3,30 @@ import { exhaustiveVariable, repetitions, sampleOf } from "../repetitions.ts";
 import { costTable, updatedRecord, withMeasurements } from "./test_times.ts";
 
 const empty = { slow: {}, ok: {}, rest: {}, exhaustive: {} };
-const rules = { names: new Set(["a", "b", "real"]), isSorted: (file) => file !== "real" };
+const rules = { names: new Set(["a", "b", "c", "real"]), isSorted: (file) => file !== "real" };
 const timesOf = (file, tests) =>
   Object.entries(tests).map(([name, cpu]) => ({ file, name, cpu, wall: 2 * cpu }));
 
-Deno.test("updatedRecord() moves slow tests to the rest, but keeps each file's cheapest", () => {
+Deno.test("updatedRecord() moves slow tests to the rest, and allows a file's cheapest more", () => {
   const measurements = {
-    ok: [...timesOf("a", { fast: 0.9, slow: 3 }), ...timesOf("b", { one: 9, other: 5 })],
+    ok: [
+      ...timesOf("a", { fast: 0.4, slow: 3, also: 0.5 }),
+      ...timesOf("b", { one: 9, other: 5 }),
+      ...timesOf("c", { only: 11 }),
+    ],
     rest: [...timesOf("b", { "cheap [needs git]": 1 }), ...timesOf("real", { x: 7, y: 8 })],
   };
   assert.deepEqual(updatedRecord(empty, { ...rules, measurements }), {
-    slow: { a: ["slow"], b: ["one"] },
+    slow: { a: ["slow"], b: ["one"], c: ["only"] },
     ok: { a: [1, 2], b: [5, 10] },
-    rest: { a: [3, 6], b: [10, 20], real: [15, 30] },
+    rest: { a: [3, 6], b: [10, 20], c: [11, 22], real: [15, 30] },
     exhaustive: {},
   });
 });
 
 Deno.test("updatedRecord() takes a test back only when it is clearly fast", () => {
   const old = { ...empty, slow: { a: ["deleted", "faster", "near"] } };
-  const [ok, rest] = [timesOf("a", { first: 0.1 }), timesOf("a", { faster: 0.3, near: 0.9 })];
+  const [ok, rest] = [timesOf("a", { first: 0.1 }), timesOf("a", { faster: 0.3, near: 0.45 })];
   assert.deepEqual(updatedRecord(old, { ...rules, measurements: { ok, rest } }).slow, {
     a: ["near"],
   });
