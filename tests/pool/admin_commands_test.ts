@@ -26,7 +26,7 @@ async function readVersions(node: LocalNode, name: string): Promise<string[]> {
   );
 }
 
-/** When pools merge, the files of one arrive some time after its nodes, and after its settings. */
+/** When pools merge, the files of one arrive some time after its nodes. */
 async function untilServed(node: LocalNode, name: string): Promise<void> {
   await until(`${name} at ${node.name}`, async () => (await node.fetch(`/api/files/${name}`)).ok);
 }
@@ -114,6 +114,7 @@ for (const age of ["older", "newer"]) {
     await guest.stop();
     await guest.start([`--join=${host.url}`]);
     await untilServed(guest, "a");
+    await until("the merged settings", async () => await copiesOfNewFile(guest, "probe") === 3);
     await pool.settled();
     for (const node of pool.nodes) {
       assert.equal(await copiesOfNewFile(node, node.name), 3);
