@@ -214,8 +214,8 @@ export class LocalPool {
   }
 
   /**
-   * Starts `nodes` nodes, each with `flags`, and waits until they are one pool. If a simulatedTest()
-   * begins with this call and gives no flags, the nodes restart from a saved pool, at half the cost.
+   * Starts `nodes` nodes, each with `flags`, and waits until they are one pool. If this call begins
+   * a simulatedTest() and gives no flags, two or three nodes restart from a saved pool instead.
    * Patch the product only afterwards, or use form(): a patch must not reach the saved pool.
    */
   static async start(options: PoolOptions): Promise<LocalPool> {
