@@ -111,9 +111,7 @@ export function quickJobs(paths: readonly string[]): Job[] {
 /** Builds the scripts, and runs the jobs, with the longest of that tier first. */
 export async function runGate(jobs: readonly Job[], tier: Tier = "rest"): Promise<TestReport> {
   console.log(`Building the scripts, then running ${jobs.length} jobs`);
-  await makeBundle();
-  // Otherwise the first job that runs a command would pay for the build, and others would wait.
-  if (tier !== "ok") builtPackage();
+  await buildFor(jobs.flatMap(({ tests = [] }) => tests));
   const waits = ({ name }: Job) => /^tests\/(browser|e2e|pool|release)\//.test(name);
   const ordered = longestFirst(jobs, recordedTimes()[tier]);
   return await runJobs({
@@ -132,7 +130,7 @@ export function longestFirst(jobs: readonly Job[], recorded: RecordedTimes[Tier]
 /** The tests under `paths` one after another, or all. */
 export async function runSuites(paths: readonly string[]): Promise<TestReport> {
   if (paths.length === 0) return await runGate(jobsOf(gateFiles(["tests"])));
-  await makeBundle();
+  await buildFor(gateFiles(paths));
   return await runTests(paths);
 }
 
@@ -209,8 +207,14 @@ function testFiles(folder: string): string[] {
   }).sort();
 }
 
-/** The tab's scripts, which nodes under test serve. */
-export async function makeBundle(): Promise<void> {
+/**
+ * Builds the scripts that nodes serve, and the package if these tests run commands. A test would
+ * otherwise build that itself, and block its own nodes meanwhile.
+ */
+export async function buildFor(files: readonly string[]): Promise<void> {
   const args = ["run", "--quiet", "--no-prompt", "-A", "server/apps/package/bundle_main.ts"];
   await new Deno.Command(Deno.execPath(), { args, cwd: root, stdin: "null" }).spawn().status;
+  if (filesImporting(files.filter(runsRealNodes), "tests/e2e/built_command.ts").length > 0) {
+    builtPackage();
+  }
 }

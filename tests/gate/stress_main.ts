@@ -2,11 +2,10 @@
 
 import { parseArgs } from "node:util";
 import { messageOf } from "../../shared/base/errors.ts";
-import { builtPackage } from "../e2e/built_command.ts";
 import { conclude } from "./conclusion.ts";
 import { root } from "./jobs.ts";
 import { changedFiles } from "./references.ts";
-import { gateFiles, makeBundle, runsRealNodes } from "./run_suites.ts";
+import { buildFor, gateFiles } from "./run_suites.ts";
 import { runStress, type StressJobs, stressJobs } from "./stress.ts";
 
 const usage = `Usage: deno task stress [--changed=REF] [--filter=TEXT] [PATH ...]
@@ -52,8 +51,7 @@ try {
   Deno.exit(2);
 }
 console.log(`${jobs.loaded.length} runs under load, then ${jobs.seeded.length} with other seeds`);
-await makeBundle();
-if (jobs.loaded.some(({ tests = [] }) => tests.some(runsRealNodes))) builtPackage();
+await buildFor([...jobs.loaded, ...jobs.seeded].flatMap(({ tests = [] }) => tests));
 const report = await runStress(jobs);
 if (report.passed + report.failed.length === 0) console.error("Cannot stress: no test has run");
 Deno.exit(conclude(report, ["--no-skipped"]));
