@@ -48,6 +48,8 @@ async function measurePool(world: World, counter: CallCounter): Promise<CostTabl
   // With constant delays, an unrelated change does not shift which writes share a commit.
   world.prng = { ...world.prng, between: (low, high) => (low + high) / 2 };
   const pool = await LocalPool.start({ nodes: 3 });
+  // The first health report under a roster walks all slots, which must not count as a page's cost.
+  for (const node of pool.nodes) node.look();
   for (let number = 0; number < 10; number++) {
     await ask(pool.node(0), `/api/files/few/${number}`, { method: "PUT", body: `${number}` });
   }
