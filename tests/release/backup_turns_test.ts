@@ -1,5 +1,5 @@
-// The previous release and this one extend and prune one backup in turn. The previous release's
-// prunes leave this one's cache and merged indexes stale.
+// This release, the previous one and 0.8.0 extend and prune one backup in turn. Their prunes leave
+// this one's cache stale, and those of 0.8.0 also the merged indexes, which it does not know.
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
@@ -7,26 +7,29 @@ import { join } from "node:path";
 import { destroy, filesIn, operate } from "../pool/backup_fixture.ts";
 import { inProcess, LocalPool } from "../pool/local_pool.ts";
 import { textsOf } from "../unit/server/sync/synced_folders.ts";
-import { cliOf, lastRelease, programOf } from "./releases.ts";
+import { cliOf, lastRelease, programOf, type Release, sixthRelease } from "./releases.ts";
 import { needing } from "../gate/needs.ts";
 
 Deno.test({
   ...inProcess,
-  ...needing(["git"], "two releases extend and prune a backup in turn, and both restore it"),
+  ...needing(["git"], "three releases extend and prune a backup in turn, and all restore it"),
   async fn() {
     await using pool = await LocalPool.start({ nodes: 1 });
     const { folder } = pool;
     const ours = operate(pool);
-    const program = await programOf(lastRelease);
     const current = (line: string, at = pool) =>
       operate(at, folder).run(`${line} --key-file=key vault`);
-    const previous = (line: string, at = pool) =>
-      cliOf(program, { url: at.node(0).url, folder })(
-        ...line.split(" "),
-        "--key-file=key",
-        "vault",
-      );
-    const texts = Array.from({ length: 20 }, () => randomBytes(150_000).toString("hex"));
+    const earlier = (release: Release) => async (line: string, at = pool) => {
+      const user = { url: at.node(0).url, folder, home: join(folder, release.version) };
+      const cli = cliOf(await programOf(release), user);
+      return await cli(...line.split(" "), "--key-file=key", "vault");
+    };
+    const [sixth, previous] = [earlier(sixthRelease), earlier(lastRelease)];
+    const turns = [sixth, current, sixth, previous, current];
+    const texts = Array.from(
+      { length: 16 + turns.length },
+      () => randomBytes(150_000).toString("hex"),
+    );
     const expected: Record<string, string> = {};
     const add = (at: number) => ours.send(`PUT /api/files/${at}`, expected[at] = texts[at]);
     for (let at = 0; at < 16; at++) {
@@ -35,7 +38,7 @@ Deno.test({
     }
     assert.equal(filesIn(join(folder, "vault/merged")).length, 1);
 
-    for (const [turn, release] of [previous, current, previous, current].entries()) {
+    for (const [turn, release] of turns.entries()) {
       await destroy(ours, String(turn));
       delete expected[turn];
       await add(16 + turn);
@@ -47,7 +50,7 @@ Deno.test({
     await current("rescue --to=cached");
     assert.deepEqual(textsOf(join(folder, "cached")), expected);
     await Deno.remove(join(folder, "backup-cache"), { recursive: true });
-    for (const release of [previous, current]) {
+    for (const release of [sixth, previous, current]) {
       await using fresh = await LocalPool.start({ nodes: 1 });
       await release("backup --restore", fresh);
       for (const [name, text] of Object.entries(expected)) {

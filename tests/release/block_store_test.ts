@@ -1,5 +1,5 @@
-// The block stores of this release and the last one take turns on one folder. Each must keep the
-// other's tables correct, although it does not know all of them.
+// The block stores of this release and an earlier one take turns on one folder. Each must keep the
+// other's tables correct. 0.8.0 knows neither segment lists nor the current format of checksums.
 
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
@@ -9,7 +9,7 @@ import { KiB, MiB } from "../../shared/base/limits.ts";
 import { type TestBlock, testBlock } from "../contract/block_fixture.ts";
 import { needing } from "../gate/needs.ts";
 import { inFolder } from "../temp_folder.ts";
-import { lastRelease, presentProgram, programOf } from "./releases.ts";
+import { lastRelease, presentProgram, programOf, type Release, sixthRelease } from "./releases.ts";
 
 async function during(
   { checkout, folder }: Readonly<Record<"checkout" | "folder", string>>,
@@ -38,42 +38,45 @@ async function during(
   }
 }
 
-Deno.test({
-  ...needing(["git"], "blocks and checksums survive an upgrade, a downgrade and an upgrade"),
-  fn: () =>
-    inFolder(async (folder) => {
-      const older = { ...await programOf(lastRelease), folder };
-      const newer = { ...presentProgram, folder };
-      const segments = `${folder}/blocks/segments`;
-      const lists = `${folder}/blocks/lists`;
-      await Deno.mkdir(lists, { recursive: true });
-      let held: TestBlock[] = [];
-      for (const [turn, release] of [older, newer, older, newer].entries()) {
-        await during(release, async (store) => {
-          assert.deepEqual([store.missingAtStart, store.use().blocks], [0, held.length]);
-          for (const { cid, bytes } of held) {
-            assert.deepEqual(await store.get(cid), bytes);
-            if (release === older) continue;
-            assert.deepEqual(await store.getSummed({ cid }), bytes);
-            const range = { cid, size: bytes.length, from: 33 * KiB, to: 34 * KiB };
-            assert.deepEqual(await store.getSummed(range), bytes.subarray(range.from, range.to));
-          }
-          // These segments are too short for real lists.
-          const wanted = namesIn(segments).map((name) => `${name}.list`);
-          assert.deepEqual(namesIn(lists).filter((name) => !wanted.includes(name)), []);
-          for (const name of wanted) await Deno.writeTextFile(`${lists}/${name}`, "");
-          const added = Array.from({ length: 40 }, (_, at) =>
-            testBlock(40 * turn + at, at % 8 === 0 ? MiB : 40 * KiB));
-          await Promise.all(added.map(({ cid, bytes }) =>
-            store.put(cid, bytes, "leaf")
-          ));
-          const all = [...held, ...added];
-          await Promise.all(all.map(({ cid }, at) => at % 2 === 1 && store.remove(cid)));
-          held = all.filter((_, at) => at % 2 === 0);
-          while (await store.compact((cid) => store.get(cid)) !== undefined);
-        });
+for (const release of [sixthRelease, lastRelease]) {
+  Deno.test({
+    ...needing(["git"], `blocks and checksums survive turns with ${release.version}`),
+    fn: () => inFolder((folder) => takeTurns(release, folder)),
+  });
+}
+
+async function takeTurns(earlier: Release, folder: string): Promise<void> {
+  const older = { ...await programOf(earlier), folder };
+  const newer = { ...presentProgram, folder };
+  const segments = `${folder}/blocks/segments`;
+  const lists = `${folder}/blocks/lists`;
+  await Deno.mkdir(lists, { recursive: true });
+  let held: TestBlock[] = [];
+  for (const [turn, release] of [older, newer, older, newer].entries()) {
+    await during(release, async (store) => {
+      assert.deepEqual([store.missingAtStart, store.use().blocks], [0, held.length]);
+      for (const { cid, bytes } of held) {
+        assert.deepEqual(await store.get(cid), bytes);
+        if (release === older) continue;
+        assert.deepEqual(await store.getSummed({ cid }), bytes);
+        const range = { cid, size: bytes.length, from: 33 * KiB, to: 34 * KiB };
+        assert.deepEqual(await store.getSummed(range), bytes.subarray(range.from, range.to));
       }
-      for (const name of namesIn(segments)) await Deno.truncate(`${segments}/${name}`, KiB);
-      await during(newer, (store) => assert.equal(store.missingAtStart, held.length));
-    }),
-});
+      // These segments are too short for real lists.
+      const wanted = namesIn(segments).map((name) => `${name}.list`);
+      assert.deepEqual(namesIn(lists).filter((name) => !wanted.includes(name)), []);
+      for (const name of wanted) await Deno.writeTextFile(`${lists}/${name}`, "");
+      const added = Array.from(
+        { length: 40 },
+        (_, at) => testBlock(40 * turn + at, at % 8 === 0 ? MiB : 40 * KiB),
+      );
+      await Promise.all(added.map(({ cid, bytes }) => store.put(cid, bytes, "leaf")));
+      const all = [...held, ...added];
+      await Promise.all(all.map(({ cid }, at) => at % 2 === 1 && store.remove(cid)));
+      held = all.filter((_, at) => at % 2 === 0);
+      while (await store.compact((cid) => store.get(cid)) !== undefined);
+    });
+  }
+  for (const name of namesIn(segments)) await Deno.truncate(`${segments}/${name}`, KiB);
+  await during(newer, (store) => assert.equal(store.missingAtStart, held.length));
+}

@@ -1,5 +1,5 @@
-// This release and the last one take turns on one table of block references: before its migration,
-// in the middle of it, and afterwards.
+// This release and 0.8.0, the last one with the larger format, take turns on one table of block
+// references: before its migration, in the middle of it, and afterwards.
 
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
@@ -7,7 +7,7 @@ import { sha256Text } from "../../shared/base/hash.ts";
 import { cidOfDigest } from "../../shared/blocks/cid.ts";
 import { needing } from "../gate/needs.ts";
 import { inFolder } from "../temp_folder.ts";
-import { lastRelease, presentProgram, programOf } from "./releases.ts";
+import { presentProgram, programOf, sixthRelease } from "./releases.ts";
 
 const blocksOf = (root: number) =>
   Array.from({ length: 2_500 }, (_, at) => cidOfDigest(sha256Text(`${root} ${at}`), "raw"));
@@ -34,7 +34,7 @@ Deno.test({
   ...needing(["git"], "block references survive an upgrade, a downgrade and an upgrade"),
   fn: () =>
     inFolder(async (folder) => {
-      const older = await programOf(lastRelease);
+      const older = await programOf(sixthRelease);
       {
         await using table = await open(older, folder);
         await table.add(2);

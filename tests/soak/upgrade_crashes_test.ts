@@ -1,4 +1,4 @@
-// Crashes an upgrade after each of its disk writes. The last release fills one small pool, and each
+// Crashes an upgrade after each of its disk writes. Release 0.7.0 fills one small pool, and each
 // attempt upgrades a copy of it in the simulator, where the same seed repeats the same writes.
 // Kills and power failures alternate, and the seed decides which comes first.
 //
