@@ -10,7 +10,7 @@ import { waitFor } from "../../shared/peer/wait.ts";
 import { assertSameBytes, bytesOf } from "../e2e/content.ts";
 import { checkout, type NodeChild } from "../e2e/node_child.ts";
 import { until } from "../e2e/until.ts";
-import { ask } from "./stored_things.ts";
+import { ask } from "./requests.ts";
 
 /** Real files: the manual, and the dashboard's pictures, scripts and styles. */
 const samples = ["web/static", "docs"].flatMap((folder) =>

@@ -5,8 +5,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type { Program } from "../e2e/node_child.ts";
+import type { NodePool } from "../e2e/node_pool.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { type Cli, succeed } from "./releases.ts";
+import { type Cli, programOf, type Release, releases, runBatch, succeed } from "./releases.ts";
 
 /** Moves a folder with the current command line through a node of an earlier release. */
 export async function moveAtEarlierNode(cli: Cli, folder: string): Promise<void> {
@@ -24,64 +25,70 @@ export async function moveAtEarlierNode(cli: Cli, folder: string): Promise<void>
   );
 }
 
-/** Runs the verbs that talk to a node, and checks what each prints. */
-export async function useCommandLine(cli: Cli, folder: string): Promise<void> {
-  await Deno.mkdir(join(folder, "cli"));
-  await Deno.writeTextFile(join(folder, "cli/a.txt"), "first");
+/** Runs a release's commands that talk to a node, and checks what each prints. */
+export async function useCommandLine(release: Release, pool: NodePool): Promise<void> {
+  const own = ownName("cli", release);
+  const folder = join(pool.folder, own);
+  await Deno.mkdir(join(folder, own), { recursive: true });
+  await Deno.writeTextFile(join(folder, own, "a.txt"), "first");
   await Deno.writeTextFile(join(folder, "b.txt"), "second");
-  const run = async (steps: readonly (readonly [string, RegExp?])[]) => {
-    for (const [words, expected = /^/] of steps) {
-      assert.match(await cli(...words.split(" ")), expected, words);
-    }
-  };
-  await Promise.all([
-    run([
-      ["push -r cli"],
-      ["push --as cli/a.txt b.txt"],
-      ["versions cli/a.txt", /baf/],
-      ["restore cli/a.txt"],
-      ["cp cli/a.txt cli/c.txt"],
-      ["mv cli/c.txt cli/d.txt"],
-      ["copies cli/d.txt 2"],
-      ["stat cli/d.txt", /baf/],
-      ["pull cli/d.txt -", /^first$/],
-      ["share cli/d.txt", /\/s\//],
-      ["export cli"],
-      ["import cli.car imported"],
-      ["sync --once cli"],
-      ["rm -r imported"],
-      ["trash", /imported\/d\.txt/],
-      ["ls cli/", /cli\/a\.txt\n.*cli\/d\.txt/],
-      ["heal"],
-    ]),
-    run([
-      ["kv set lamp on"],
-      ["kv get lamp", /^on/],
-      ["set put pair b.txt b.txt"],
-      ["access photos", /AWS_/],
-      ["access --list", /photos/],
-      ["status", /3 nodes/],
-      ["nodes", /n2 +alive/],
-      ["ring --walk", /n2/],
-      ["lookup cli/a.txt", /n2/],
-      ["stop --dry-run n1"],
-      ["collect"],
-      ["workers", /scrub/],
-      ["dashboard", /\?token=/],
-    ]),
-  ]);
-  // Last, since all nodes then compute a ring. On a busy machine, lists are stale for that second.
-  await run([["resize n1 5GiB"], ["jobs", /resize|n1/]]);
-  assert.equal(await Deno.readTextFile(join(folder, "cli/d.txt")), "first");
+  const steps: readonly (readonly [string, string?])[] = [
+    [`push -r ${own}`],
+    [`push --as ${own}/a.txt b.txt`],
+    [`versions ${own}/a.txt`, "baf"],
+    [`restore ${own}/a.txt`],
+    [`cp ${own}/a.txt ${own}/c.txt`],
+    [`mv ${own}/c.txt ${own}/d.txt`],
+    [`copies ${own}/d.txt 2`],
+    [`stat ${own}/d.txt`, "baf"],
+    [`pull ${own}/d.txt -`, "^first$"],
+    [`share ${own}/d.txt`, "/s/"],
+    [`export ${own}`],
+    [`import ${own}.car ${own}-imported`],
+    [`sync --once ${own}`],
+    [`rm -r ${own}-imported`],
+    ["trash", `${own}-imported/d\\.txt`],
+    [`ls ${own}/`, `${own}/a\\.txt\n.*${own}/d\\.txt`],
+    ["heal"],
+    [`kv set ${own} on`],
+    [`kv get ${own}`, "^on"],
+    [`set put ${own} b.txt b.txt`],
+    [`access ${own}-photos`, "AWS_"],
+    ["access --list", `${own}-photos`],
+    ["status", "3 nodes"],
+    ["nodes", "n2 +alive"],
+    ["ring --walk", "n2"],
+    [`lookup ${own}/a.txt`, "n2"],
+    ["stop --dry-run n1"],
+    ["collect"],
+    ["workers", "scrub"],
+    ["dashboard", "\\?token="],
+    // Last, since all nodes then compute a ring. On a busy machine, lists are stale meanwhile.
+    [`resize n1 ${5 + releases.indexOf(release)}GiB`],
+    ["jobs", "resize|n1"],
+  ];
+  const user = { url: pool.node(0).url, folder };
+  const outputs = await runBatch(release, user, steps.map(([line]) => line));
+  for (const [index, [line, expected = ""]] of steps.entries()) {
+    assert.match(outputs[index], new RegExp(expected), `${line}: ${outputs[index]}`);
+  }
+  assert.equal(await Deno.readTextFile(join(folder, own, "d.txt")), "first");
+  await pool.settled({ withRepair: true });
 }
 
-/** Runs every method of a checkout's client library. */
-export async function useClientLibrary({ checkout }: Program, url: string): Promise<void> {
+/** Runs every method of a release's client library. */
+export async function useClientLibrary(release: Release, pool: NodePool): Promise<void> {
+  const { checkout } = await programOf(release);
   const library = pathToFileURL(join(checkout, "web/client/skyring_client.ts")).href;
-  const program = join(checkout, "client_user.ts");
-  await Deno.copyFile(fileURLToPath(new URL("client_user.ts", import.meta.url)), program);
-  const args = ["run", "--quiet", "--no-check", "-A", program, library, url, testToken];
-  await succeed(Deno.execPath(), args, { cwd: checkout });
+  const program = fileURLToPath(new URL("client_user.ts", import.meta.url));
+  const run = ["run", "--quiet", "--no-check", "-A", "--config=deno.json", program];
+  const args = [library, pool.node(0).url, testToken, ownName("lib", release)];
+  await succeed(Deno.execPath(), [...run, ...args], { cwd: checkout });
+}
+
+/** The clients of several releases share a pool, so each uses its own names. */
+function ownName(client: string, { version }: Release): string {
+  return `${client}-${version.replaceAll(".", "-")}`;
 }
 
 /** Words for people, and numbers that every release changes. */

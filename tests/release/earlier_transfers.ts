@@ -4,7 +4,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { change, textsOf } from "../unit/server/sync/synced_folders.ts";
-import { ask, type Place, put } from "./stored_things.ts";
+import { ask, put } from "./requests.ts";
+import type { Place } from "./stored/kind.ts";
 
 /** Large enough for several blocks. */
 const textOf = (word: string): string => `${word} `.repeat(60_000);

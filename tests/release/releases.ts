@@ -4,6 +4,8 @@
 import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { builtArguments } from "../e2e/built_command.ts";
 import { checkout, type Program } from "../e2e/node_child.ts";
 import { testToken } from "../http/token_fetch.ts";
 
@@ -14,10 +16,10 @@ export interface Release {
   readonly cli: string;
 }
 
-/** The first stored format. It has only files. */
+/** The first stored format, from before the first release. It has only files. */
 export const firstFormat: Release = {
   commit: "ee3bee2037218e295b777e9033b633ccd0ca4efc",
-  version: "0.1.0",
+  version: "0.0.0",
   cli: "server/cli/main.ts",
 };
 
@@ -100,27 +102,53 @@ export async function programOf({ commit, cli }: Release): Promise<Program> {
   return program;
 }
 
+/** The pool secret of the tests of stored data, and the passphrase of their encrypted files. */
+export const secretFlag = "--secret=secret-of-the-release";
+export const passphrase = "release";
+
 /** Runs a verb, which must succeed. @returns what it printed */
 export type Cli = (...args: string[]) => Promise<string>;
 
-/** The command line of a checkout, for a user who stands in `folder`. */
+/** Someone who runs commands against a node. */
+export interface User {
+  readonly url: string;
+  /** The working directory. */
+  readonly folder: string;
+  /** Where the program keeps its own files, if not in its checkout. */
+  readonly home?: string;
+  readonly timeoutMs?: number;
+}
+
+/** The command line of a checkout. */
 export function cliOf(
   { checkout }: Program,
-  { url, folder, entry = lastRelease.cli, ...limit }: {
-    url: string;
-    folder: string;
-    entry?: string;
-    timeoutMs?: number;
-  },
+  { entry = lastRelease.cli, ...user }: User & { readonly entry?: string },
 ): Cli {
+  return denoCli(["run", "--quiet", "--no-check", "-A", join(checkout, entry)], user);
+}
+
+/** The command line of this checkout, from its built package. */
+export function currentCli(user: User): Cli {
+  return denoCli(builtArguments("server/skyring_main.ts"), { home: user.folder, ...user });
+}
+
+/** Runs commands of a release in one process. All must succeed. @returns what each printed */
+export async function runBatch(release: Release, user: User, lines: string[]): Promise<string[]> {
+  const root = (await programOf(release)).checkout;
+  const batch = fileURLToPath(new URL("command_batch.ts", import.meta.url));
+  const run = ["run", "--quiet", "--no-check", "-A", `--config=${join(root, "deno.json")}`, batch];
+  return (await denoCli(run, user)(join(root, release.cli), ...lines)).split("\0");
+}
+
+function denoCli(run: readonly string[], { url, folder, home, timeoutMs }: User): Cli {
   const env = {
     SKYRING_CWD: folder,
     SKYRING_NODE: url,
     SKYRING_TOKEN: testToken,
-    SKYRING_PASSPHRASE: "release",
+    SKYRING_PASSPHRASE: passphrase,
+    ...home && { SKYRING_HOME: home },
   };
-  const run = ["run", "--quiet", "--no-check", "-A", join(checkout, entry)];
-  return (...args) => succeed(Deno.execPath(), [...run, ...args], { cwd: folder, env, ...limit });
+  return (...args) => succeed(Deno.execPath(), [...run, ...args], { cwd: folder, env, timeoutMs });
 }
 
 /** Runs a program to its end. @returns its output @throws with all output unless it ends with 0 */

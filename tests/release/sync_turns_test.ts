@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { NodePool } from "../e2e/node_pool.ts";
 import { needing } from "../gate/needs.ts";
-import { cliOf, lastRelease, presentProgram, programOf } from "./releases.ts";
+import { type Cli, cliOf, currentCli, lastRelease, programOf } from "./releases.ts";
 import { change, textsOf } from "../unit/server/sync/synced_folders.ts";
 
 Deno.test({
@@ -15,21 +15,22 @@ Deno.test({
       const node = pool.node(0);
       const user = { url: node.url, folder: join(pool.folder, "home") };
       const root = join(user.folder, "team");
-      const sync = (program, ...flags) => cliOf(program, user)("sync", "--once", "team", ...flags);
+      const [previous, current] = [cliOf(old, user), currentCli(user)];
+      const sync = (cli: Cli, ...flags: string[]) => cli("sync", "--once", "team", ...flags);
       for (const name of ["edited", "deleted", "old/a", "video/a"]) change(root, name, name);
-      await sync(old);
+      await sync(previous);
 
       change(root, "edited", "second");
       change(root, "old/unsent", "unsent");
-      await cliOf(old, user)("rm", "team/deleted");
-      await cliOf(old, user)("mv", "team/old/", "team/new/");
-      await sync(presentProgram, "--free", "team/video");
+      await previous("rm", "team/deleted");
+      await previous("mv", "team/old/", "team/new/");
+      await sync(current, "--free", "team/video");
       const kept = { "edited": "second", "new/a": "old/a", "new/unsent": "unsent" };
       assert.deepEqual(textsOf(root), kept);
 
-      await sync(old, "--select", "team/video");
+      await sync(previous, "--select", "team/video");
       assert.deepEqual(textsOf(root), { ...kept, "video/a": "video/a" });
-      assert.match(await sync(presentProgram, "--json"), /"changes":0/);
+      assert.match(await sync(current, "--json"), /"changes":0/);
     });
   },
 });

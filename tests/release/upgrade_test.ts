@@ -18,8 +18,9 @@ import {
   useCommandLine,
 } from "./earlier_programs.ts";
 import { backUpAndRestore, syncTwoFolders } from "./earlier_transfers.ts";
-import { cliOf, lastRelease, presentProgram, programOf, releases } from "./releases.ts";
-import { ask, noHarm } from "./stored_things.ts";
+import { cliOf, currentCli, lastRelease, presentProgram, programOf, releases } from "./releases.ts";
+import { ask } from "./requests.ts";
+import { assertNoHarm } from "./stored/kind.ts";
 
 const withFeature: Program = { checkout, entry: "tests/release/feature_node.ts" };
 const otherProtocol: Program = { checkout, entry: "tests/e2e/other_version_node.ts" };
@@ -36,14 +37,14 @@ Deno.test({
     await NodePool.with({ nodes: 3, program: old, flags }, async (pool) => {
       const user = { url: pool.node(0).url, folder: join(pool.folder, "home") };
       await Deno.mkdir(user.folder);
-      const cli = cliOf(presentProgram, user);
+      const cli = currentCli(user);
       const document = await pool.node(0).json("/api/openapi.json");
       const clients = new BusyClients(pool.nodes);
       await using _stopping = { [Symbol.asyncDispose]: () => clients.stop() };
       const restart = async (node: NodeChild, program: Program) => {
         await clients.spare(node);
         await restartAs(node, program);
-        await pool.settled();
+        await pool.settled({ whileBusy: true });
         clients.use(node);
         await clients.goOn();
       };
@@ -63,8 +64,7 @@ Deno.test({
       });
       await step(
         "the present command line moves a folder through the old node",
-        () =>
-          moveAtEarlierNode(cliOf(presentProgram, { ...user, url: pool.node(2).url }), user.folder),
+        () => moveAtEarlierNode(currentCli({ ...user, url: pool.node(2).url }), user.folder),
       );
       await step("a feature is refused while a member lacks it, also a stopped one", async () => {
         const refusal = new RegExp(`Upgrade and start n2 \\(${lastRelease.version}\\)$`);
@@ -78,15 +78,15 @@ Deno.test({
       await step("no request failed, and nothing is lost", async () => {
         assert.deepEqual(clients.failures, []);
         await clients.assertAllAt(pool.node(2));
-        await noHarm({ ...user, pool, cli });
+        await assertNoHarm({ ...user, pool, cli });
       });
 
-      const earlier = { ...user, pool, cli: cliOf(old, user) };
+      const earlier = { ...user, pool, cli: cliOf(old, { ...user, home: user.folder }) };
       await step("the earlier backup, prune and restore", () => backUpAndRestore(earlier));
       await step("the earlier sync", () => syncTwoFolders(earlier));
-      await step("the earlier command line", () => useCommandLine(earlier.cli, user.folder));
+      await step("the earlier command line", () => useCommandLine(lastRelease, pool));
       await step("`invite` of every release", () => inviteWithEach(user));
-      await step("the earlier client library", () => useClientLibrary(old, user.url));
+      await step("the earlier client library", () => useClientLibrary(lastRelease, pool));
       await step("every route, field and flag is still there", async () => {
         assert.deepEqual(missingIn(await pool.node(0).json("/api/openapi.json"), document), []);
         const before = await flagsOf(old);
@@ -101,7 +101,7 @@ Deno.test({
   },
 });
 
-/** The pools of stored_data_test.ts use object lock, which makes this command fail. */
+/** The pool of last_release_test.ts uses object lock, which makes this command fail. */
 async function inviteWithEach(user: { url: string; folder: string }): Promise<void> {
   for (const release of releases) {
     assert.match(await cliOf(await programOf(release), user)("invite"), /sky1/);

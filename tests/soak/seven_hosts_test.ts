@@ -20,7 +20,7 @@ import { needing } from "../gate/needs.ts";
 import { Lab } from "../lab/lab.ts";
 import { labSecret } from "../lab/lab_pool.ts";
 import { lastRelease, presentProgram, programOf } from "../release/releases.ts";
-import { post } from "../release/stored_things.ts";
+import { post } from "../release/requests.ts";
 import { inFolder } from "../temp_folder.ts";
 import { Files, folder as topFolder } from "./erasure_files.ts";
 import { HealthWatch } from "./health_watch.ts";

@@ -18,7 +18,7 @@ import { assertSameBytes, bytesOf, store } from "../e2e/content.ts";
 import type { NodeChild } from "../e2e/node_child.ts";
 import { NodePool } from "../e2e/node_pool.ts";
 import { sdkClient } from "../e2e/s3_sdk.ts";
-import { post } from "../release/stored_things.ts";
+import { post } from "../release/requests.ts";
 import { say, setVoters, untilDone } from "./pool_orders.ts";
 
 const Bucket = "two";

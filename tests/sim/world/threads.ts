@@ -36,8 +36,10 @@ export function simulateThreads(overrides: Overrides): void {
   simulateAtomics(overrides);
   overrides.methods(nodeCrypto, {
     // The lowest cost gives the same behavior, and saves about 100 ms per login.
-    scrypt: (process, password, salt, length, _, done) =>
-      process.after(50, () => done(null, nodeCrypto.scryptSync(password, salt, length, { N: 2 }))),
+    scrypt(process, password, salt, length, realCost, done) {
+      const cost = process.world.usesRealScrypt ? realCost : { N: 2 };
+      process.after(50, () => done(null, nodeCrypto.scryptSync(password, salt, length, cost)));
+    },
   });
   const held = [
     [crypto.subtle, "digest sign verify importKey exportKey encrypt decrypt deriveBits deriveKey"],

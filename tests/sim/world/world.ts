@@ -175,6 +175,8 @@ export class World {
   seed = 0;
   /** Selects the saved pool from which a test may start. Undefined: it must form its own. */
   savedPoolSeed: number | undefined;
+  /** Set this to open data folders that real nodes wrote, whose keys depend on scrypt's cost. */
+  usesRealScrypt = false;
   /** A checksum of all messages, responses and writes so far, with their times. */
   trace = 0;
   /** Receives each line of the trace. */

@@ -1,0 +1,65 @@
+// The state that `sync` keeps in a local folder. It records inode numbers, and `sync` distrusts a
+// copy of it, so these kinds cannot be frozen. They need only the pool's first node.
+
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { assertAbsent, post, put } from "../requests.ts";
+import type { Kind, Kinds, Place } from "./kind.ts";
+
+const syncedFolder: Kind = {
+  since: "0.1.0",
+  async store({ cli, folder }) {
+    const synced = join(folder, "synced");
+    await Deno.mkdir(synced);
+    for (const name of ["stays", "goes"]) {
+      await Deno.writeTextFile(join(synced, name), name);
+      await Deno.utime(join(synced, name), 981_173_106, 981_173_106);
+    }
+    await cli("sync", "--once", "synced");
+  },
+  async check({ cli, pool, folder }) {
+    const synced = join(folder, "synced");
+    // Without the earlier state, the deleted file would come back.
+    await Deno.remove(join(synced, "goes"));
+    await cli("sync", "--once", synced, "synced");
+    await assertAbsent(pool.node(0), "/api/files/synced/goes");
+    assert.equal(await Deno.readTextFile(join(synced, "stays")), "stays");
+  },
+};
+
+/** A freed subfolder is neither downloaded again, nor deleted in the pool. */
+const freedFolder: Kind = {
+  since: "0.8.0",
+  store: (place) => syncAndFree(place, "chosen"),
+  check: (place) => assertFreed(place, { root: "chosen", freed: "video" }),
+};
+
+/** The saved position in the change feed reveals that a freed subfolder has been renamed. */
+const renamedFreedFolder: Kind = {
+  since: "0.9.0",
+  async store(place) {
+    await syncAndFree(place, "renamed");
+    await post(place.pool.node(0), "/api/moves", { from: "renamed/video/", to: "renamed/films/" });
+  },
+  check: (place) => assertFreed(place, { root: "renamed", freed: "films" }),
+};
+
+export const syncKinds: Kinds = { syncedFolder, freedFolder, renamedFreedFolder };
+
+async function syncAndFree({ pool, cli, folder }: Place, root: string): Promise<void> {
+  for (const name of ["kept", "video/a"]) {
+    await put(pool.node(0), `/api/files/${root}/${name}`, name);
+  }
+  await Deno.mkdir(join(folder, root));
+  await cli("sync", "--once", root);
+  await cli("sync", "--once", root, "--free", `${root}/video`);
+}
+
+async function assertFreed({ cli, folder }: Place, { root, freed }): Promise<void> {
+  const file = join(folder, root, freed, "a");
+  await cli("sync", "--once", root);
+  assert.ok(!existsSync(file));
+  await cli("sync", "--once", root, "--select", `${root}/${freed}`);
+  assert.equal(await Deno.readTextFile(file), "video/a");
+}
