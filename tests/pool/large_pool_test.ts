@@ -54,7 +54,9 @@ async function readWrites(pool: LocalPool): Promise<void> {
 
 async function followChanges(pool: LocalPool): Promise<void> {
   const writers = pool.nodes.slice(0, 3).map((node) => clientAt(node).files);
-  for (const [index, files] of writers.entries()) await files.put(`feed/${index}`, "x");
+  // One file stays, and every node knows it, so that no deletion changes the folder's own entry.
+  for (const name of [0, 1, 2, "kept"]) await clientAt(pool.node(0)).files.put(`feed/${name}`, "x");
+  await pool.settled();
   let { cursor } = await until("a page that is not stale", async () => {
     const page = await clientAt(pool.node(0)).files.changes("feed/");
     return !page.stale && page;
