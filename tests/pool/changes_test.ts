@@ -1,13 +1,13 @@
-// The change feed when requests reach different nodes. large_pool_test.ts adds a real gateway.
+// The change feed when requests reach different nodes, as they do behind a gateway.
 
 import assert from "node:assert/strict";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { simulatedTest } from "../sim/world/simulate.ts";
-import { LocalPool } from "./local_pool.ts";
+import { inProcess, LocalPool } from "./local_pool.ts";
+import { withGateway } from "../unit/server/apps/gateway/gateway_bench.ts";
 
-simulatedTest("any node accepts a cursor, even after its issuer restarts", async () => {
+Deno.test("any node accepts a cursor, even after its issuer restarts", inProcess, async () => {
   await using pool = await LocalPool.start({ nodes: 3 });
   const files = (index: number) =>
     new SkyringClient(pool.node(index % 3).url, { token: testToken, patienceMs: 60_000 }).files;
@@ -27,6 +27,17 @@ simulatedTest("any node accepts a cursor, even after its issuer restarts", async
   const waiting = changedNames(1, 50_000);
   await files(2).put("f/awaited", "x");
   assert.deepEqual(await waiting, ["f/awaited"]);
+  await withGateway([], async ({ base }) => {
+    const gateway = new SkyringClient(base, { token: testToken, patienceMs: 60_000 }).files;
+    for (let index = 0; index < 3; index++) {
+      const poll = gateway.changes("f/", { cursor, waitMs: 50_000 });
+      await files(index).delete(`f/${index}`);
+      const page = await poll;
+      assert.deepEqual(page.items, [{ name: `f/${index}`, file: null }]);
+      cursor = page.cursor;
+    }
+    assert.deepEqual((await gateway.changes("f/", { cursor, waitMs: 1_000 })).items, []);
+  }, { nodes: pool.nodes.map(({ url }) => url) });
 
   await pool.node(0).stop();
   await files(1).put("f/missed", "x");

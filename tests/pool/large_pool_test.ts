@@ -1,5 +1,5 @@
 // What needs many nodes, on one pool of eight: the ring, agreement on names and keys, a wide code,
-// conversions, gossip, the change feed, and one admin token for all.
+// conversions, gossip, and one admin token for all.
 
 import assert from "node:assert/strict";
 import { encodeCursor } from "../../server/api/http/requests.ts";
@@ -14,7 +14,6 @@ import { lookUpOwners } from "../e2e/ring_steps.ts";
 import { until } from "../e2e/until.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { withGateway } from "../unit/server/apps/gateway/gateway_bench.ts";
 import { inProcess, type LocalNode, LocalPool } from "./local_pool.ts";
 
 Deno.test({
@@ -29,7 +28,6 @@ Deno.test({
       test.step({ ...inProcess, name, fn: () => run(pool) });
     await step("lookups find the roster's owners", ({ nodes }) => lookUpOwners(nodes));
     await step("each node reads what another one has just acknowledged", readWrites);
-    await step("a gateway serves the change feed with any node's cursor", followChanges);
     await step("no increment of a key is lost or doubled", countUp);
     await step("the example stores a set through all nodes, and checks it from each", runExample);
     await step("a policy converts stored files, and its end converts them back", convert);
@@ -50,28 +48,6 @@ async function readWrites(pool: LocalPool): Promise<void> {
     const read = clients.map(async ({ files }) => (await files.get("newest")).text());
     assert.deepEqual(await Promise.all(read), clients.map(() => `version ${round}`));
   }
-}
-
-async function followChanges(pool: LocalPool): Promise<void> {
-  const writers = pool.nodes.slice(0, 3).map((node) => clientAt(node).files);
-  // One file stays, and every node knows it, so that no deletion changes the folder's own entry.
-  for (const name of [0, 1, 2, "kept"]) await clientAt(pool.node(0)).files.put(`feed/${name}`, "x");
-  await pool.settled();
-  let { cursor } = await until("a page that is not stale", async () => {
-    const page = await clientAt(pool.node(0)).files.changes("feed/");
-    return !page.stale && page;
-  });
-  await withGateway([], async ({ base }) => {
-    const gateway = new SkyringClient(base, { token: testToken, patienceMs: 60_000 }).files;
-    for (const [index, files] of writers.entries()) {
-      const poll = gateway.changes("feed/", { cursor, waitMs: 50_000 });
-      await files.delete(`feed/${index}`);
-      const page = await poll;
-      assert.deepEqual(page.items, [{ name: `feed/${index}`, file: null }]);
-      cursor = page.cursor;
-    }
-    assert.deepEqual((await gateway.changes("feed/", { cursor, waitMs: 1_000 })).items, []);
-  }, { nodes: pool.nodes.map(({ url }) => url) });
 }
 
 /** Each client has its own count in the value, so it can repeat a change that got no answer. */
