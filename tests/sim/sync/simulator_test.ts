@@ -37,14 +37,6 @@ const rareEvents = ["full quota", "link check", "part of share", "lost response"
 const ordinarySeeds = repetitions({ gate: [seed], exhaustive: [seed, seed + 1, seed + 2] });
 /** Further runs are harsh, because an ordinary one has only a few kinds of faults. */
 const harshSeeds = Array.from({ length: 27 }, (_, at) => seed + 3 + at);
-const outcomes = new Map<string, ReturnType<typeof simulateSync>>();
-
-/** Plays a scenario once, however many tests need its outcome. */
-function outcomeOf(scenario: string): ReturnType<typeof simulateSync> {
-  const outcome = outcomes.get(scenario) ?? simulateSync(seed, { scenario });
-  outcomes.set(scenario, outcome);
-  return outcome;
-}
 
 Deno.test("sync keeps its invariants in random runs", async () => {
   const missing = new Set(randomEvents);
@@ -82,19 +74,16 @@ Deno.test("a simulated user's copy of a torn file has the same bytes", () => {
   assert.deepEqual(bytesOf(textOf(torn)), torn);
 });
 
-for (const scenario of Object.keys(scenarios)) {
-  Deno.test(`sync keeps its invariants in the scenario ${scenario}`, async () => {
-    assert.ifError((await outcomeOf(scenario)).violation);
-  });
-}
-
-Deno.test("the scenarios exercise every invariant, and both kinds of rename", async () => {
+Deno.test("sync keeps its invariants in scenarios that exercise all of them", async (test) => {
   const total = new Judgments(invariants);
   const missing = new Set(["atomic rename", "rename in two requests"]);
   for (const scenario of Object.keys(scenarios)) {
-    const { judgments, counts } = await outcomeOf(scenario);
-    total.add(judgments);
-    for (const event of Object.keys(counts)) missing.delete(event);
+    await test.step(scenario, async () => {
+      const { violation, judgments, counts } = await simulateSync(seed, { scenario });
+      assert.ifError(violation);
+      total.add(judgments);
+      for (const event of Object.keys(counts)) missing.delete(event);
+    });
   }
   assert.deepEqual([...total.idle, ...missing], []);
 });
@@ -108,7 +97,8 @@ Deno.test("every mutant of sync fits the sources", assertSyncMutantsFit);
 
 for (const scenario of Object.keys(historyLeaks)) {
   Deno.test(`the sync simulator catches the leak ${scenario}`, async () => {
-    assert.match((await outcomeOf(scenario)).violation ?? "no violation", /^history: secret/);
+    const { violation = "no violation" } = await simulateSync(seed, { scenario });
+    assert.match(violation, /^history: secret/);
   });
 }
 

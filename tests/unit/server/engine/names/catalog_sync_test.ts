@@ -171,6 +171,8 @@ Deno.test("a catalog that was not compared for too long brings no deleted name b
   const peersOf = (other: string) => cut.on ? [] : [other];
   // Nodes that run all the time, on both sides of a long cut.
   const b = await openNode("b", { wire, peers: () => peersOf("a"), now, deaf: true });
+  // It only answers. A comparison of its own would be outdated too, after the time has jumped.
+  assert.ok(b.workers.setPaused("catalog sync", true));
   const inTouch = () => !cut.on;
   const a = await openNode("a", { wire, peers: () => peersOf("b"), now, deaf: true, inTouch });
   try {
