@@ -32,14 +32,16 @@ async function serve({ gateway }: Extract<ToGateway, { kind: "begin" }>): Promis
   const { dashboard, line } = running.gateway;
   send({ kind: "ready", dashboard: dashboard(), line });
   // An upload before that would get fewer copies at first.
-  await Promise.race([stopped.promise, reportReadiness(running.gateway)]);
+  void reportReadiness(running.gateway);
   await stopped.promise;
   await running.stop();
 }
 
 async function reportReadiness(gateway: Pick<Gateway, "allAreReady">): Promise<void> {
-  while (!await gateway.allAreReady()) await waitFor(readyPollMs);
-  send({ kind: "nodes_ready" });
+  let isStopping = false;
+  void stopped.promise.then(() => isStopping = true);
+  while (!isStopping && !await gateway.allAreReady()) await waitFor(readyPollMs);
+  if (!isStopping) send({ kind: "nodes_ready" });
 }
 
 /** Reads messages from the cluster until the pipe ends. */
