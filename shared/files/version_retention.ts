@@ -24,6 +24,8 @@ interface RetentionClock {
   now(): number;
   /** The last time at which the rules were known to be up to date. */
   verifiedAt?(): number;
+  /** Whether a pool is merging into this one. Its files can arrive before its longer retention. */
+  isMerging?(): boolean;
 }
 
 /** Keeps a version while any rule does. */
@@ -41,7 +43,8 @@ export function versionRetention(
   return {
     cutoff,
     // Versions that had expired by then stay expired, even if this node has missed a raise since.
-    purgeCutoff: (now) => cutoff(Math.min(now, clock.verifiedAt?.() ?? now)),
+    purgeCutoff: (now) =>
+      clock.isMerging?.() ? -Infinity : cutoff(Math.min(now, clock.verifiedAt?.() ?? now)),
     keptUntil: (from) =>
       from + Math.max(...rules().map((rule) => from > floorOf(rule) ? rule.value : 0)),
     periodMs: () => Math.max(...rules().map(({ value }) => value)),

@@ -100,6 +100,28 @@ simulatedTest("a longer retention revives nothing, and binds a node that missed 
   assert.deepEqual(await readVersions(absent, "b"), []);
 });
 
+simulatedTest("writes during a merge purge no versions that the other pool keeps", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const [older, newer] = [pool.node(0), pool.define()];
+  await newer.start();
+  await until("the second pool", () => newer.look().isReady);
+  const names = Array.from({ length: 12 }, (_, index) => `f${index}`);
+  for (const name of names) for (const text of ["1", "2"]) await store(newer, name, text);
+  await run(older, "settings set keep-versions 0s --force");
+  await older.stop();
+  await older.start([`--join=${newer.url}`]);
+  await untilServed(older, "f0");
+  // The writes span the seconds in which the other pool's settings are on their way.
+  for (const name of names) {
+    await store(older, name, "3");
+    await waitFor(300);
+  }
+  await pool.settled();
+  for (const name of names) {
+    assert.equal((await newer.json(`/api/files/${name}?view=versions`)).items.length, 2, name);
+  }
+});
+
 for (const age of ["older", "newer"]) {
   simulatedTest(`a node that brings its ${age} pool lowers no setting`, async () => {
     await using pool = await LocalPool.start({ nodes: 1 });

@@ -31,7 +31,11 @@ export class LiveSettings {
   readonly own: (flag: PoolFlag) => OwnValue;
   readonly retention: VersionRetention = versionRetention(
     () => this.#candidates("keep-versions"),
-    { now: () => this.#ports?.now() ?? 0, verifiedAt: () => this.#ports?.verifiedAt() ?? 0 },
+    {
+      now: () => this.#ports?.now() ?? 0,
+      verifiedAt: () => this.#ports?.verifiedAt() ?? 0,
+      isMerging: () => this.#ports?.roster()?.members.some(({ offers }) => offers) ?? false,
+    },
   );
   readonly #cache = new Map<PoolFlag, ReturnType<typeof candidatesOf>>();
   #cachedFor: { readonly cleared?: number | undefined; readonly roster?: Roster | undefined } = {};
