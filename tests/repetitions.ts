@@ -7,7 +7,7 @@ export const exhaustiveVariable = "SKYRING_EXHAUSTIVE";
 
 /** Chooses between two sizes of a scenario, such as its number of seeds. */
 export function repetitions<Size>(sizes: { readonly gate: Size; readonly exhaustive: Size }): Size {
-  return Deno.env.get(exhaustiveVariable) ? sizes.exhaustive : sizes.gate;
+  return Deno.env.get(exhaustiveVariable) === "1" ? sizes.exhaustive : sizes.gate;
 }
 
 /**
@@ -19,9 +19,10 @@ export function sampleOf<Case>(cases: readonly Case[], count: number): Case[] {
 }
 
 function spread<Case>(cases: readonly Case[], count: number): Case[] {
-  if (!Number.isInteger(count) || count < 1) {
+  if (!(count >= 1)) {
     throw new RangeError(`Cannot take a sample of ${count} cases: the gate must run at least one`);
   }
+  if (count >= cases.length) return [...cases];
   const last = cases.length - 1;
   const indexAt = (place: number): number =>
     Math.round(count === 1 ? last / 2 : place * last / (count - 1));

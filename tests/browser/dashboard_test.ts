@@ -62,7 +62,7 @@ const pages = [
   ["maintenance", "/ui/maintenance"],
 ] as const;
 
-/** The gate loads and measures every page, but repeats the costlier checks only for these. */
+/** The gate audits every page's accessibility in one view, and only these in the other too. */
 const sampledPages = sampleOf(pages, 7);
 
 Deno.test({
@@ -222,7 +222,7 @@ async function tenPages(browser: Browser, base: string): Promise<void> {
 
 async function withoutScript(browser: Browser, base: string): Promise<void> {
   await withPage(browser, { javaScript: false }, async ({ page }) => {
-    for (const [name, path] of sampledPages) {
+    for (const [name, path] of pages) {
       await page.goto(base + path);
       assert.ok((await page.locator("h1").innerText()).length > 3, name);
     }
@@ -250,7 +250,9 @@ async function inspect(browser: Browser, base: string): Promise<void> {
         assert.ok(beyond <= 0, `${name} at ${width} px is ${beyond} px too wide`);
         if (size === "phone") assert.deepEqual(await page.evaluate(cutOff), [], name);
         assert.equal(await page.evaluate(menuWraps), false, `the menu of ${name} wraps`);
-        if (isSampled) assert.deepEqual(await faults(page), [], `${name}, ${size}, ${scheme}`);
+        if (isSampled || size === "phone") {
+          assert.deepEqual(await faults(page), [], `${name}, ${size}, ${scheme}`);
+        }
         await shoot(page, `${name}-${size}-${scheme}`);
       }
     }

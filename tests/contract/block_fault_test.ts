@@ -88,7 +88,7 @@ Deno.test({
         });
       }
     }
-    assert.ok(killed >= runs / 2, `only ${killed} of ${runs} points were reached`);
+    assert.ok(killed >= killPoints.length, `only ${killed} of ${runs} points were reached`);
   },
 });
 

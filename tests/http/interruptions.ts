@@ -16,6 +16,7 @@ type Interrupt = (command: () => Promise<unknown>) => Promise<boolean>;
 /** Runs a test without a crash, and at the crash points of the command that it interrupts. */
 export async function forEachWrite(
   test: (office: Office, interrupt: Interrupt) => ReturnType<Scenario>,
+  options?: { readonly gatePoints: number },
 ): Promise<void> {
   const writes = await forEachCrashPoint(async (crash) => {
     let result: Awaited<ReturnType<Scenario>> = undefined;
@@ -31,7 +32,7 @@ export async function forEachWrite(
       });
     });
     return result;
-  });
+  }, options);
   assert.ok(writes > 1, "the command has several writes");
 }
 

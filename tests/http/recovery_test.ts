@@ -17,7 +17,7 @@ import { submit } from "./html_forms.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
 import { moment, put, share, textOf } from "./past_steps.ts";
 import { type Ask, asking, withTeam } from "./team.ts";
-import { sampleOf } from "../repetitions.ts";
+import { repetitions } from "../repetitions.ts";
 
 const folders = ["anna", "team/offers", "carl/project"];
 /** The file count of each test folder. No folder alone reaches the mass change threshold of 100. */
@@ -70,8 +70,13 @@ async function contents({ order }: Office): Promise<Record<string, string>> {
   );
 }
 
-// file_evidence_test.ts checks the detection of every family.
-for (const [family, layout] of sampleOf(Object.entries(layouts), 3)) {
+// file_evidence_test.ts checks the detection of every family. The admin undoes LockBit's attack.
+const families = repetitions({
+  gate: ["STOP/Djvu", "LockBit 2.0", "intermittent, in place"],
+  exhaustive: Object.keys(layouts),
+});
+for (const family of families) {
+  const layout = layouts[family];
   Deno.test(`an attack through sync on a home and two shares is fully undone: ${family}`, () =>
     withOffice(async (office) => {
       const { admin, bob, carl, keyOf, order } = office;

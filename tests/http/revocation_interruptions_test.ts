@@ -10,10 +10,13 @@ import { type Office, rename, statusFor, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
 import { notApplicable } from "../crash_points.ts";
 
+/** Access that survives one crash point is exposed, so the gate tries them all. */
+const atEveryWrite: typeof forEachWrite = (test) => forEachWrite(test, { gatePoints: Infinity });
+
 for (const holder of [{ user: "carl" }, { user: undefined, group: "hr" }]) {
   const name = holder.user === undefined ? "group hr" : "user carl";
   Deno.test(`an interrupted unshare of ${name} leaves no link or key to revive`, () =>
-    forEachWrite(async (office, interrupt) => {
+    atEveryWrite(async (office, interrupt) => {
       const { anna, carl, stranger, link, keyOf, order } = office;
       await order("PATCH /api/groups/hr", { add: ["carl"] });
       await shareTrip(office, holder);
@@ -34,7 +37,7 @@ for (const holder of [{ user: "carl" }, { user: undefined, group: "hr" }]) {
 }
 
 Deno.test("a new share after an interrupted unshare revives no link", () =>
-  forEachWrite(async (office, interrupt) => {
+  atEveryWrite(async (office, interrupt) => {
     const { anna, carl, stranger, link } = office;
     await shareTrip(office);
     const { url } = await link(carl, { kind: "folder", names: [trip] });
@@ -46,7 +49,7 @@ Deno.test("a new share after an interrupted unshare revives no link", () =>
   }));
 
 Deno.test("an interrupted removal of a user leaves nothing shared, and can be repeated", () =>
-  forEachWrite(async (office, interrupt) => {
+  atEveryWrite(async (office, interrupt) => {
     const { admin, anna, carl, stranger, attached, order } = office;
     const file = `${trip}a.txt`;
     await shareTrip(office);
@@ -71,7 +74,7 @@ Deno.test("an interrupted removal of a user leaves nothing shared, and can be re
 
 for (const [action, requestFor] of Object.entries(removals)) {
   Deno.test(`an interrupted ${action} can be repeated, and is audited once`, () =>
-    forEachWrite(async (office, interrupt) => {
+    atEveryWrite(async (office, interrupt) => {
       const remove = () => office.admin(requestFor(office));
       const hasAccess = async () => await statusFor(office.anna, "team/offers/a.txt") === 200;
       const hasCrashed = await interrupt(remove);
@@ -84,7 +87,7 @@ for (const [action, requestFor] of Object.entries(removals)) {
 }
 
 Deno.test("a member who is removed from a group never gets its new permissions", () =>
-  forEachWrite(async ({ admin, anna, order }, interrupt) => {
+  atEveryWrite(async ({ admin, anna, order }, interrupt) => {
     await order("PUT /api/files/pay/secret", "secret");
     const body = { remove: ["anna"], add: ["carl"], grants: [{ folder: "pay", access: "read" }] };
     await interrupt(() => admin("PATCH /api/groups/office", { body }));
@@ -93,7 +96,7 @@ Deno.test("a member who is removed from a group never gets its new permissions",
   }));
 
 Deno.test("the audit log mentions a quota only once it is set", () =>
-  forEachWrite(async (office, interrupt) => {
+  atEveryWrite(async (office, interrupt) => {
     await interrupt(() => office.admin("PATCH /api/users/anna", { body: { quota: 5 } }));
     const isAudited = (await audited(office, "user.change")).join().includes("quota");
     assert.ok(!isAudited || (await office.order("GET /api/users/anna")).quota === 5);
@@ -101,7 +104,7 @@ Deno.test("the audit log mentions a quota only once it is set", () =>
 
 for (const api of ["REST", "S3"]) {
   Deno.test(`an interrupted ${api} delete of a bucket leaves no permission on a free name`, () =>
-    forEachWrite(async ({ admin, s3, order, attached }, interrupt) => {
+    atEveryWrite(async ({ admin, s3, order, attached }, interrupt) => {
       await order("PUT /api/buckets/old", {});
       await order("PATCH /api/users/carl", { grants: [{ folder: "old", access: "read" }] });
       const remove = () =>
@@ -117,7 +120,7 @@ for (const api of ["REST", "S3"]) {
 }
 
 Deno.test("an interrupted creation of a bucket never revives its earlier keys unasked", () =>
-  forEachWrite(async ({ admin, order }, interrupt) => {
+  atEveryWrite(async ({ admin, order }, interrupt) => {
     await order("PUT /api/buckets/old", {});
     const { id } = await order("POST /api/access", { bucket: "old" });
     await order("DELETE /api/buckets/old");
@@ -129,7 +132,7 @@ Deno.test("an interrupted creation of a bucket never revives its earlier keys un
   }));
 
 Deno.test("an interrupted removal of single sign-on resumes no paused key", () =>
-  forEachWrite((office, interrupt) =>
+  atEveryWrite((office, interrupt) =>
     withProvider(office, async ({ logIn }) => {
       await logIn({ person: { sub: "1", preferred_username: "dora", groups: ["office"] } });
       const key = await office.keyOf("dora");
@@ -154,7 +157,7 @@ const revocations: Record<string, (office: Office, folder: string) => ReturnType
 for (const [who, revoke] of Object.entries(revocations)) {
   for (const folder of [trip, rome]) {
     Deno.test(`${who} revokes a share on ${folder} during a rename, and both names close`, () =>
-      forEachWrite(async (office, interrupt) => {
+      atEveryWrite(async (office, interrupt) => {
         const { anna, carl, admin, order } = office;
         await shareTrip(office);
         const move = () => rename(anna, { from: trip, to: rome });
@@ -174,7 +177,7 @@ for (const [who, revoke] of Object.entries(revocations)) {
 }
 
 Deno.test("a permission that is reduced during a rename is reduced on both names", () =>
-  forEachWrite(async (office, interrupt) => {
+  atEveryWrite(async (office, interrupt) => {
     const { anna, carl, admin } = office;
     await shareTrip(office, { access: "write" });
     const move = () => rename(anna, { from: trip, to: rome });

@@ -12,7 +12,7 @@ import { simulatedTest } from "../sim/world/simulate.ts";
 import { orAborted } from "../../server/platform/work/until_aborted.ts";
 
 /** The number of writes between tested crash points. */
-const stride = repetitions({ gate: 4, exhaustive: 1 });
+const stride = repetitions({ gate: 3, exhaustive: 1 });
 
 /**
  * Starts a job, crashes the node after `writes` writes, restarts it, and waits for the job.

@@ -73,7 +73,7 @@ async function missRename({ stage, admin, carl }: PoolVenue): Promise<void> {
     using _lag = withholdRenames();
     await stage.pool.node(0).start();
     // The catalogs cannot become equal during the lag.
-    await stage.pool.settled({ whileBusy: true });
+    await stage.pool.settled({ membersOnly: true });
     await put(slow, { "team/draft/new": "new" });
     assert.ok((await slow("DELETE /api/files/team/draft/new")).status < 300);
   }

@@ -8,27 +8,17 @@ import { allSteps, features, rehearse } from "./plot.ts";
 import type { Step } from "./step.ts";
 
 const needsThree = /^(stop a node|start the node|set a storage policy|set the voters)$|of three$/;
-const stepNames = new Set(allSteps.map(({ name }) => name));
-
-/** What the stories in a pool of one size must reach. */
-export interface Coverage {
-  /** How many stories of all steps are rehearsed before the first choice. */
-  readonly firstSeeds: number;
-  /** If false, only the steps are required, and situations decide between equally good seeds. */
-  readonly requiresSituations: boolean;
-}
 
 /** The seeds that have been rehearsed and not yet told. */
 export class Seeds {
   readonly #nodes: number;
-  readonly #requiresSituations: boolean;
   readonly #declared = new Map<string, Step>(allSteps.map((step) => [step.name, step]));
   readonly #untold = new Map<number, Set<string>>();
   #last = 0;
 
-  constructor(nodes: number, { firstSeeds, requiresSituations }: Coverage) {
+  /** `firstSeeds` stories of all steps are rehearsed before the first choice. */
+  constructor(nodes: number, { firstSeeds }: { readonly firstSeeds: number }) {
     this.#nodes = nodes;
-    this.#requiresSituations = requiresSituations;
     // A story of all steps reaches far more than a focused one, so rehearse more of those.
     for (let seed = 1; seed <= firstSeeds * (subjects.length + 1); seed++) {
       if (seed <= firstSeeds / 2 || focusOf(seed) === undefined) this.#rehearse(seed);
@@ -36,10 +26,10 @@ export class Seeds {
     }
   }
 
-  /** The required steps and situations that are not among `reached`. */
+  /** The steps and situations that are not among `reached`. */
   missing(reached: ReadonlySet<string>): string[] {
-    return this.#unreached(reached)
-      .filter((name) => this.#requiresSituations || stepNames.has(name));
+    return [...this.#declared.keys()]
+      .filter((name) => !reached.has(name) && needsThree.test(name) === (this.#nodes === 3));
   }
 
   /** The seed that reaches the most of what is missing; undefined if none reaches anything. */
@@ -47,13 +37,11 @@ export class Seeds {
     while (this.#last < gateSeedMax) {
       const missing = this.missing(reached);
       if (missing.length === 0) return;
-      const unreached = this.#unreached(reached);
       const gains = [...this.#untold].map(([seed, names]) => ({
         seed,
         gain: missing.filter((one) => names.has(one)).length,
-        total: unreached.filter((one) => names.has(one)).length,
       }));
-      const [best] = gains.sort((one, other) => other.gain - one.gain || other.total - one.total);
+      const [best] = gains.sort((one, other) => other.gain - one.gain);
       if (best !== undefined && best.gain > 0) {
         this.#untold.delete(best.seed);
         return best.seed;
@@ -62,11 +50,6 @@ export class Seeds {
       const steps = missing.flatMap((name) => this.#declared.get(name) ?? []);
       if (steps.some((step) => features(seed, step))) this.#rehearse(seed);
     }
-  }
-
-  #unreached(reached: ReadonlySet<string>): string[] {
-    return [...this.#declared.keys()]
-      .filter((name) => !reached.has(name) && needsThree.test(name) === (this.#nodes === 3));
   }
 
   #rehearse(seed: number): void {

@@ -1,15 +1,14 @@
-// Stories with fixed seeds. In the gate, they do every step, and every check judges something. The
-// exhaustive run also reaches every situation that a step declares.
+// Stories with fixed seeds. They do every step, reach every situation that a step declares, and let
+// every check judge something.
 //
 // One node is enough for most faults in a sequence of steps, and is much quicker than three.
 
 import assert from "node:assert/strict";
-import { repetitions } from "../../repetitions.ts";
 import { simulatedTest } from "../../sim/world/simulate.ts";
 import type { World } from "../../sim/world/world.ts";
 import { stepsForRareChecks } from "./judged.ts";
 import { commandsOf, plotOf } from "./plot.ts";
-import { type Coverage, Seeds } from "./seeds.ts";
+import { Seeds } from "./seeds.ts";
 import { Storyteller } from "./story.ts";
 
 interface Story {
@@ -31,21 +30,16 @@ simulatedTest("a short story holds, and depends only on its seed", async (_, wor
 });
 
 simulatedTest("the stories hold on one node, and reach every step and check", async (_, world) => {
-  const coverage = repetitions({
-    gate: { firstSeeds: 50, requiresSituations: false },
-    exhaustive: { firstSeeds: 80, requiresSituations: true },
-  });
   await using teller = await Storyteller.open(1);
-  await cover(teller, { nodes: 1, coverage, world });
+  await cover(teller, { nodes: 1, firstSeeds: 80, world });
   await exerciseEveryCheck(teller);
 });
 
 simulatedTest(
   "the stories hold on three nodes, and reach all that needs three",
   async (_, world) => {
-    const coverage = { firstSeeds: 30, requiresSituations: true };
     await using teller = await Storyteller.open(3);
-    await cover(teller, { nodes: 3, coverage, world });
+    await cover(teller, { nodes: 3, firstSeeds: 30, world });
   },
 );
 
@@ -54,12 +48,12 @@ async function tell(teller: Storyteller, { seed, plot }: Story): Promise<void> {
   if (failure !== undefined) assert.fail(failure);
 }
 
-/** Tells stories until they have reached all that `coverage` requires. */
+/** Tells stories until they have reached every step and situation. */
 async function cover(
   teller: Storyteller,
-  { nodes, coverage, world }: { nodes: number; coverage: Coverage; world: World },
+  { nodes, firstSeeds, world }: { nodes: number; firstSeeds: number; world: World },
 ): Promise<void> {
-  const seeds = new Seeds(nodes, coverage);
+  const seeds = new Seeds(nodes, { firstSeeds });
   const told: { story: Story; trace: number }[] = [];
   while (told.length < storiesMax) {
     const seed = seeds.takeBest(teller.reached);
@@ -68,10 +62,7 @@ async function cover(
     told.push({ story: { seed }, trace: world.trace });
   }
   assert.deepEqual(seeds.missing(teller.reached), [], "no story has reached these");
-  // In the gate, only the short story is told twice.
-  for (const first of told.slice(0, repetitions({ gate: 0, exhaustive: 1 }))) {
-    await assertRepeats(teller, { ...first, world });
-  }
+  await assertRepeats(teller, { ...told[0], world });
 }
 
 async function assertRepeats(

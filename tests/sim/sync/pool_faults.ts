@@ -22,7 +22,7 @@ export function failNode(
   else node.machine.cutPower();
   world.root.sleep(ms).then(async () => {
     await node.start();
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     ledger.trace(`NODE ${node.name} is back`);
     ledger.outageUntil = world.now + patienceMs;
   }).catch((error) => ledger.violate("error", `${node.name} does not restart: ${error}`));
@@ -46,7 +46,7 @@ export function suspendNode({ ledger, pool }: Office, node: LocalNode): () => Pr
   return async () => {
     ledger.trace(`NODE ${node.name} resumes`);
     suspension[Symbol.dispose]();
-    await pool.settled({ whileBusy: true })
+    await pool.settled({ membersOnly: true })
       .catch((error) => ledger.violate("error", `${node.name} does not rejoin: ${error}`));
     ledger.outageUntil = ledger.world.now + patienceMs;
   };
@@ -57,11 +57,11 @@ export async function skipDays({ ledger, ledger: { world }, pool }: Office, days
   ledger.trace(`${days} DAYS pass`);
   world.epochMs += days * dayMs;
   await world.root.sleep(2_000);
-  await pool.settled({ whileBusy: true });
+  await pool.settled({ membersOnly: true });
   for (const node of pool.nodes.slice(1)) {
     await node.stop();
     await node.start();
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
   }
 }
 

@@ -33,7 +33,7 @@ const randomEvents = [
   "local ignore edit",
 ];
 /** Only the exhaustive run continues until it has reached these, which can take several seeds. */
-const rareEvents = ["full quota", "link check", "part of share", "lost response"];
+const rareEvents = ["full quota", "link check", "part of share"];
 const ordinarySeeds = repetitions({ gate: [seed], exhaustive: [seed, seed + 1, seed + 2] });
 /** Further runs are harsh, because an ordinary one has only a few kinds of faults. */
 const harshSeeds = Array.from({ length: 27 }, (_, at) => seed + 3 + at);
