@@ -15,10 +15,11 @@ export interface NodeLook {
 
 export interface SettleOptions {
   /**
-   * Waits only for membership. Catalogs and workers never rest while clients keep writing. Catalogs
-   * also differ for 20 minutes after a restart, if tombstones have just expired on the other nodes.
+   * Does not wait for catalogs and workers. Use it to check a node as soon as it is ready, or while
+   * clients keep writing. Catalogs also differ for 20 minutes after a restart, if tombstones have
+   * just expired on the other nodes.
    */
-  readonly whileBusy?: boolean;
+  readonly membersOnly?: boolean;
   /** Also waits until every node has fetched the blocks that it owns. */
   readonly withRepair?: boolean;
   readonly withinMs?: number;
@@ -66,7 +67,7 @@ export function obstacleOf(looks: readonly NodeLook[], options: SettleOptions): 
   for (const look of looks) {
     const obstacle = membershipObstacle(look, looks) ??
       (options.withRepair ? repairObstacle(look, looks) : undefined) ??
-      (options.whileBusy ? undefined : workObstacle(look, looks));
+      (options.membersOnly ? undefined : workObstacle(look, looks));
     if (obstacle !== undefined) return `${look.status.name} ${obstacle}`;
   }
   return undefined;

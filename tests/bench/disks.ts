@@ -186,7 +186,7 @@ async function measureStall(store: Store): Promise<Figures> {
     }),
   ]);
   const failed = (await requests).filter(({ status }) => status === "rejected").length;
-  await store.pool?.settled({ whileBusy: true });
+  await store.pool?.settled({ membersOnly: true });
   return [
     ["15 s stall: slowest health check", slowestMs, "ms"],
     ["15 s stall: one GET and one PUT", failed, "failed"],
@@ -247,7 +247,7 @@ async function measureStart(report: Report, program: Program): Promise<void> {
     await drive.remount();
     const before = drive.counts();
     await node.start();
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     report.add("start with 30,000 files", drive.counts(before).seeks, "seeks");
   });
 }

@@ -93,7 +93,7 @@ export async function restorePurgedFolder(page: Page, pool: NodePool): Promise<v
   const node = pool.node(0);
   await pool.node(1).kill();
   await pool.node(1).start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   for (const path of ["files/Photos/2025/beach.jpg", "trash"]) {
     const answer = await node.request(`/api/${path}`, { method: "DELETE" });
     assert.ok(answer.ok, await answer.text());

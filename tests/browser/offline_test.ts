@@ -58,7 +58,7 @@ Deno.test({
     await page.goto(url);
     await useOffline(page, files);
     await Promise.all(nodes.map((node) => node.start()));
-    await pool.settled();
+    await pool.settled({ membersOnly: true });
     await endSessions(page, url);
   },
 });

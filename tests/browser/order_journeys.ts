@@ -73,6 +73,7 @@ export async function leave(browser: Browser, base: string): Promise<void> {
   let thin = "";
   await until("two copies of all", async () => {
     const { items } = await (await fetch(`${base}/api/files`)).json();
+    if (items === undefined) return false;
     thin = items.filter(({ replicas }: { replicas: { least: number } }) => replicas.least < 2)
       .map(({ name }: { name: string }) => name).join();
     return items.length > 5 && thin === "";

@@ -93,7 +93,7 @@ Deno.test({
     const work = ["bob/project/plan", "anna/new"] as const;
     await put(bob, { [work[0]]: documentOf(work[0]).toString() });
     await put(phone, { [work[1]]: documentOf(work[1]).toString() });
-    await until("three holds", async () => (await node.json("/api/holds")).items.length === 3);
+    await until("three holds", async () => (await node.json("/api/holds")).items?.length === 3);
     await withBrowser((browser) => withPage(browser, {}, ({ page }) => recover(page, node.url)));
     assert.deepEqual(await names(admin, "files?limit=1000"), [...files, ...work].sort());
     for (const name of [...files, ...work]) {

@@ -97,7 +97,7 @@ async function invited(pool: NodePool): Promise<void> {
   assert.equal((await get(guest, "private")).text, "members only");
   await guest.stop();
   await guest.start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
 }
 
 async function sameFolder(pool: NodePool): Promise<void> {
@@ -114,14 +114,14 @@ async function copiedFolder(pool: NodePool): Promise<void> {
   const copy = join(pool.folder, "copy");
   await new Deno.Command("cp", { args: ["-r", original.data, copy] }).output();
   await original.start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   const second = startOn(original, copy, [`--join=${pool.node(0).url}`]);
   const ended = await Promise.race([second, firstEnd(original)]);
   assert.equal(ended.code, 1, ended.text);
   assert.match(ended.text, /is running with a copy of data folder \/\S+|copied/);
   assert.ok(ended.text.includes(copy) || ended.text.includes(original.data), ended.text);
   if (!original.running) await original.start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
 }
 
 async function restoredFolder(pool: NodePool): Promise<void> {
@@ -130,7 +130,7 @@ async function restoredFolder(pool: NodePool): Promise<void> {
   const backup = join(pool.folder, "backup");
   await new Deno.Command("cp", { args: ["-r", node.data, backup] }).output();
   await node.start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   const before = (await node.json("/api/status")).id;
   await store(node, "later", "promised after the backup");
   await node.stop();

@@ -155,8 +155,9 @@ export async function copyFolder(from: string, to: string): Promise<void> {
 export async function untilAway(node: NodeChild, ids: readonly string[]): Promise<void> {
   await until("the old nodes to be missed", async () => {
     const { items } = await node.json("/api/nodes");
-    return !items.some((one: { id: string; state: string }) =>
-      ids.includes(one.id) && ["alive", "suspect"].includes(one.state)
-    );
+    return items !== undefined &&
+      !items.some((one: { id: string; state: string }) =>
+        ids.includes(one.id) && ["alive", "suspect"].includes(one.state)
+      );
   });
 }

@@ -35,7 +35,7 @@ Deno.test({
     const place = () => ({ wrapper: drive.bootWrapper });
     await NodePool.with({ nodes: 1, folder: drive.path, place }, async (pool) => {
       const node = pool.node(0);
-      const start = () => node.start().then(() => pool.settled());
+      const start = () => node.start().then(() => pool.settled({ membersOnly: true }));
       for (const { path, body, file } of uploads) {
         const upload = async () => {
           const response = await node.request(path, { method: "PUT", body });

@@ -65,7 +65,7 @@ Deno.test("a rename that kill -9 interrupts opens nothing, and the same order fi
         await node.kill();
         await order;
         await node.start();
-        await pool.settled();
+        await pool.settled({ membersOnly: true });
         await until(
           "the gateway",
           async () => (await asking(gateway.url)("GET /ready")).status === 200,

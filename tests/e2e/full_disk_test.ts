@@ -51,7 +51,7 @@ Deno.test("a node at its capacity refuses files with 507 and keeps what it has",
     await allThere(node, count);
     await node.kill();
     await node.start();
-    await pool.settled();
+    await pool.settled({ membersOnly: true });
     await allThere(node, count);
   });
 });
@@ -97,7 +97,7 @@ Deno.test({
         await node.kill();
         await takeAll(`${folder}/other`);
         await node.start();
-        await pool.settled();
+        await pool.settled({ membersOnly: true });
         await reads(node, count);
       });
     } finally {
@@ -174,7 +174,7 @@ Deno.test({
         await node.kill();
         await takeAll(`${folder}/other`);
         await node.start();
-        await pool.settled();
+        await pool.settled({ membersOnly: true });
         await reads(node, count);
       });
     }),

@@ -101,7 +101,7 @@ Deno.test("nodes are refused, resized, stopped, sent away and forgotten through 
     });
     assert.equal((await a.json("/api/status")).roster.members, 5, "it stays in the roster");
     await d.start();
-    await pool.settled();
+    await pool.settled({ membersOnly: true });
     say("stopped and back");
 
     await leavesThroughKill(a, e);

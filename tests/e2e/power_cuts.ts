@@ -83,7 +83,7 @@ async function writeAndCut(
 
 async function check(pool: NodePool, promised: ReadonlyMap<string, Content>): Promise<void> {
   await Promise.all(pool.nodes.map((node) => node.start()));
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   const node = pool.node(pool.nodes.length - 1);
   for (const [path, content] of promised) {
     const response = await node.request(path);

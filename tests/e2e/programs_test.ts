@@ -63,7 +63,7 @@ async function useSdk(pool: NodePool, gateway: string): Promise<void> {
   await upload.add(other.url);
   await one.start();
   // Until it has caught up, a node cannot know whether a key was revoked.
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   await upload.add(one.url, 3);
   await upload.end(one.url, gateway);
 }

@@ -171,7 +171,7 @@ async function away(pool: NodePool): Promise<void> {
       return true;
     });
   }
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   assert.deepEqual(await listOf(gone, "while/"), ["while/changed", "while/made"]);
 }
 
@@ -179,7 +179,7 @@ async function late(pool: NodePool): Promise<void> {
   const joined = pool.add();
   const startedAt = performance.now();
   await joined.start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   console.log(`  sixth node ready after ${Math.round(performance.now() - startedAt)} ms`);
   await until("the same list at the late node", async () => {
     const [all, seen] = await Promise.all([listOf(pool.node(0), ""), listOf(joined, "")]);
@@ -280,7 +280,7 @@ async function killWhilePushing(pool: NodePool): Promise<void> {
     const before = files.size;
     await until("pushes that go on without it", () => files.size > before);
     await victim.start();
-    await pool.settled();
+    await pool.settled({ membersOnly: true });
   }
   stop.abort();
   await pushed;
@@ -306,7 +306,7 @@ async function killAll(pool: NodePool): Promise<void> {
     await pushed;
     const startedAt = performance.now();
     await Promise.all(pool.nodes.map((node) => node.start()));
-    await pool.settled();
+    await pool.settled({ membersOnly: true });
     const tookMs = Math.round(performance.now() - startedAt);
     console.log(`  all back after ${tookMs} ms with ${files.size} files`);
     await seesAll(pool.nodes, files);
@@ -320,7 +320,7 @@ async function stopAll(pool: NodePool): Promise<void> {
   const codes = await Promise.all(pool.nodes.map((node) => node.stop()));
   assert.deepEqual(codes, pool.nodes.map(() => 0));
   await Promise.all(pool.nodes.map((node) => node.start()));
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   for (const node of pool.nodes) {
     // Lists follow by comparison: the stop came right after the last write.
     let after: readonly string[] = [];

@@ -22,7 +22,7 @@ Deno.test("three node processes store a file, and keep it through kill -9", () =
     await assertServedBy(pool.node(1));
 
     await writer.start();
-    await pool.settled();
+    await pool.settled({ membersOnly: true });
     await pool.node(1).kill();
     await assertServedBy(writer);
   }));

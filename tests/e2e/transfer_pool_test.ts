@@ -219,7 +219,7 @@ async function killHolder(pool: NodePool): Promise<void> {
   await killed;
   assert.deepEqual(got, { size, digest: digestOfSeed(4, size) });
   await victim.start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
 }
 
 async function killAsked(pool: NodePool): Promise<void> {
@@ -231,7 +231,7 @@ async function killAsked(pool: NodePool): Promise<void> {
   }));
   await killed;
   await asked.start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
 }
 
 async function killAllHolders(pool: NodePool): Promise<void> {
@@ -247,7 +247,7 @@ async function killAllHolders(pool: NodePool): Promise<void> {
   }));
   await killed;
   await Promise.all(others.map((node) => node.start()));
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   const again = await fetch(asked.file("lonely.bin"));
   assert.equal((await digestOfBody(again.body)).digest, digestOfSeed(5, size));
 }

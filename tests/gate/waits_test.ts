@@ -69,6 +69,6 @@ Deno.test("obstacleOf() names each way in which a pool has not settled", () => {
     change(looks[1]);
     assert.match(obstacleOf(looks, { withRepair: true }), expected);
     assert.equal(obstacleOf(looks, {}) === undefined, kind === "repair");
-    assert.equal(obstacleOf(looks, { whileBusy: true }) === undefined, kind !== "membership");
+    assert.equal(obstacleOf(looks, { membersOnly: true }) === undefined, kind !== "membership");
   }
 });

@@ -12,7 +12,7 @@ export const labSecret = "--secret=the-secret-of-the-lab";
  */
 export async function untilWhole(
   nodes: readonly NodeChild[],
-  options: SettleOptions = { whileBusy: true },
+  options: SettleOptions = { membersOnly: true },
 ): Promise<void> {
   const look = async (node: NodeChild): Promise<NodeLook> => {
     const seen = await lookAt(node);
@@ -27,7 +27,7 @@ export async function formPool(nodes: readonly NodeChild[], joinAt: string): Pro
   await nodes[0]?.start();
   await untilWhole(nodes.slice(0, 1));
   await Promise.all(nodes.slice(1).map((node) => node.start([`--join=${joinAt}`])));
-  await untilWhole(nodes, { whileBusy: false });
+  await untilWhole(nodes, { membersOnly: false });
 }
 
 function unfinishedChange({ nodes }: NodeLook, count: number): string | undefined {

@@ -84,7 +84,7 @@ simulatedTest("a longer retention revives nothing, and binds a node that missed 
   await run(first, "settings set keep-versions 90d");
   await waitFor(21_000);
   await absent.start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   await store(absent, "b", "newest");
   const held = async () => (await absent.json("/api/status")).blocks.held;
   await waitFor(70_000);

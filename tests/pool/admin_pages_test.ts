@@ -125,7 +125,7 @@ async function notifications(pool: LocalPool): Promise<void> {
   await pool.node(0).stop();
   await until("a problem", () => posts.some(({ event }) => event === "problem"));
   await pool.node(0).start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   await post(second, "/ui/settings/notify/remove");
   assert.match((await second("GET /ui/settings")).text, /Notifications are off/);
 }

@@ -43,6 +43,6 @@ Deno.test("any node accepts a cursor, even after its issuer restarts", inProcess
   await files(1).put("f/missed", "x");
   await assert.rejects(files(1).changes("f/", { cursor, patienceMs: 0 }), { code: "not_ready" });
   await pool.node(0).start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   assert.deepEqual(await changedNames(1), ["f/missed"]);
 });

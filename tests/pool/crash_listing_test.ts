@@ -45,7 +45,7 @@ for (const [release, sql] of Object.entries(histories)) {
     await using pool = await LocalPool.start({ nodes: 1 });
     await loseCatalogCommits(pool, () => sql);
     await pool.node(0).start();
-    await pool.settled();
+    await pool.settled({ membersOnly: true });
     assert.deepEqual(await completeListing(pool.node(0)), names);
   });
 }
@@ -61,7 +61,7 @@ simulatedTest("no node claims a complete listing until the voters recover", asyn
   };
   try {
     await Promise.all(pool.nodes.map((node) => node.start()));
-    await pool.settled();
+    await pool.settled({ membersOnly: true });
     for (const node of pool.nodes) {
       assert.equal(await completeListing(node), undefined, node.name);
       const dav = await node.fetch("/dav/new/", { method: "PROPFIND", headers: { depth: "1" } });

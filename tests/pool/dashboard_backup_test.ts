@@ -42,7 +42,7 @@ async function restartAfter({ pool }: Scene, elapsedMs: number): Promise<void> {
     ["lastRunAt", "from"].includes(name) ? value - elapsedMs : value;
   await Deno.writeTextFile(path, JSON.stringify(JSON.parse(await Deno.readTextFile(path), shift)));
   await pool.node(1).start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
 }
 
 async function reminder(scene: Scene): Promise<void> {

@@ -53,7 +53,7 @@ simulatedTest("the dashboard shares a file although a dead node's release is unk
   const survivors = pool.running;
   for (const node of survivors) await node.stop();
   for (const node of survivors) await node.start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   const body = new URLSearchParams({ pick: "a", days: "1" });
   const page = await pool.node(0).fetch("/ui/files/share", { ...post, body });
   const text = await page.text();

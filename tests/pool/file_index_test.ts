@@ -22,7 +22,7 @@ simulatedTest(
     assert.equal(Number(Deno.statSync(`${node.folder}/index.db`).mode) & 0o077, 0);
     await Deno.remove(`${node.folder}/index.db`);
     await node.start();
-    await pool.settled();
+    await pool.settled({ membersOnly: true });
     assert.match(await (await node.fetch("/api/files/office/b", upload)).text(), /folder's quota/);
     for (const [action, result] of [["check", "matches the catalog"], ["rebuild", "rebuilt"]]) {
       const words = ["doctor", `--${action}-index`];

@@ -25,7 +25,7 @@ async function restart(node: Node, { skewMs }: { skewMs: number }): Promise<void
 simulatedTest("past views keep the order of requests to nodes with different clocks", async () => {
   await using pool = await LocalPool.start({ nodes: 3 });
   await restart(pool.node(1), { skewMs: 25_000 });
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   const [names, times] = [[..."abcdef"], new Array<number>()];
   for (const [index, name] of names.entries()) times.push(await save(pool.node(index % 3), name));
   for (const [index, at] of times.entries()) {
@@ -37,7 +37,7 @@ simulatedTest("past views keep the order of requests to nodes with different clo
   const missedAt = await save(pool.node(1), "g");
   await pool.node(1).stop();
   await pool.node(0).start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   assert.ok(await save(pool.node(0), "h") >= missedAt);
   await waitFor(70_000);
   assert.ok(await save(pool.node(2), "i") <= Date.now(), "the lead has worn off");
@@ -48,12 +48,12 @@ simulatedTest("a restart moves history neither ahead nor back", async () => {
   const node = pool.node(0);
   await save(node, "a");
   await restart(node, { skewMs: 0 });
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   assert.ok(await save(node, "b") <= Date.now());
   assert.deepEqual(await namesAt(node, Date.now()), ["a", "b"]);
   await waitFor(5_000);
   const lastAt = await save(node, "c");
   await restart(node, { skewMs: -20_000 });
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   assert.ok(await save(node, "d") >= lastAt);
 });

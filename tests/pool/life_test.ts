@@ -64,7 +64,7 @@ simulatedTest("locked versions in 2+1 outlive a lost node, a leave and a restore
       await away.stop();
       await assertBytes(first, story);
       await away.start();
-      await pool.settled();
+      await pool.settled({ membersOnly: true });
     }
   });
   await test.step("a backup fills a new pool", async () => {

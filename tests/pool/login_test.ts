@@ -206,7 +206,7 @@ async function loseQuorum({ pool, gateway, codes }: Site): Promise<void> {
   const page = await logIn(gateway, anna, { accept: "text/html" });
   assert.match(`${page.status} ${page.text}`, /^503 .*cannot check this login right now/s);
   await Promise.all(others.map((node) => node.start()));
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   assert.equal((await logIn(url, anna)).status, 303, "the refused attempt used up no code");
 }
 

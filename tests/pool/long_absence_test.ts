@@ -28,7 +28,7 @@ simulatedTest("sync repeats an expired deletion, and asks after a rollback", asy
   cpSync(node.folder, snapshot, { recursive: true });
   world.epochMs += 45 * 86_400_000;
   await node.start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   assert.equal((await run("collect")).code, 0);
   assert.equal((await sync()).code, 0);
   assert.ok(!existsSync(`${laptop}/deleted`));
@@ -40,7 +40,7 @@ simulatedTest("sync repeats an expired deletion, and asks after a rollback", asy
     Deno.removeSync(node.folder, { recursive: true });
     cpSync(snapshot, node.folder, { recursive: true });
     await node.start();
-    await pool.settled();
+    await pool.settled({ membersOnly: true });
   };
   // The file could also have been deleted and purged.
   await rollBack();

@@ -34,7 +34,7 @@ async function setUpInDashboard(pool: LocalPool, fields: Record<string, string>)
   node.overrides = { backupFolder: pool.folder };
   await node.stop();
   await node.start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   const post = async (form: string, fields: Record<string, string>) => {
     const body = new URLSearchParams({ node: node.running.id, ...fields });
     return await (await node.fetch(`/ui/backup/${form}`, { method: "POST", body })).text();

@@ -57,6 +57,6 @@ simulatedTest("one machine believes a jump of its clock only after a week", asyn
   }
   await pool.node(0).stop();
   await pool.node(0).start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   assert.partialDeepStrictEqual(await countsAfter(1), { links: 1, renames: 0 });
 });

@@ -52,7 +52,7 @@ simulatedTest("a replacement repairs small files in batches, beside users", asyn
     world.network.uplinks.set(machine, { delayMs: roundTripMs / 4, megabits: 15, isRemote: true });
   }
   await Promise.all(old.map((node) => node.start()));
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   const medianPutMs = async (work: Promise<unknown>): Promise<number> =>
     quantile(await repeatDuring(work, () => timePut(survivor)), 0.5);
   const calmMs = await medianPutMs(waitFor(2_000));
@@ -62,7 +62,7 @@ simulatedTest("a replacement repairs small files in batches, beside users", asyn
   await until("forget", async () => (await runVerb(["forget", "n2"], client)).code === 0);
   await fresh.start([`--join=${survivor.url}`]);
   await fresh.json("/api/workers/repair/pause", { method: "POST" });
-  const namesMs = await medianPutMs(pool.settled());
+  const namesMs = await medianPutMs(pool.settled({ membersOnly: true }));
   await until("the whole amount in health", async () => {
     return /n3 is fetching 1,2\d\d copies/.test((await copyWarning(survivor))?.action ?? "");
   });

@@ -154,6 +154,6 @@ async function servesWhileFull(pool: LocalPool): Promise<void> {
   await until("that it has room", () => problemAt(full, "disk_full") === undefined);
   await full.stop();
   await full.start();
-  await pool.settled();
+  await pool.settled({ membersOnly: true });
   await expect(full, ["new/a", "new/bb"]);
 }

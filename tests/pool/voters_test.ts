@@ -96,7 +96,7 @@ simulatedTest(
 
     await test.step("with four members it has three, also those that missed writes", async () => {
       await Promise.all([pool.node(3).start(), pool.node(4).start()]);
-      await pool.settled();
+      await pool.settled({ membersOnly: true });
       const left = await verb(first, "leave", "n1");
       assert.equal(left.code, 0, left.text);
       const { count, whyNotFive } = await votersAt(pool.node(4), 3);
@@ -136,7 +136,7 @@ simulatedTest(
     await c.stop();
     for (const { replicas } of await writeAll(b, "without c")) assert.equal(replicas.zones, 2);
     await c.start();
-    await pool.settled();
+    await pool.settled({ membersOnly: true });
 
     await Promise.all([0, 1, 2].map((index) => pool.node(index).stop()));
     await writeAll(b, "without three disks");

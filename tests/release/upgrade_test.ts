@@ -44,7 +44,7 @@ Deno.test({
       const restart = async (node: NodeChild, program: Program) => {
         await clients.spare(node);
         await restartAs(node, program);
-        await pool.settled({ whileBusy: true });
+        await pool.settled({ membersOnly: true });
         clients.use(node);
         await clients.goOn();
       };

@@ -30,7 +30,7 @@ Deno.test(`${minutes} minutes of kills, seed ${seed}`, async () => {
     while (performance.now() < deadline) await hurt(pool, prng);
     stop.abort();
     const counts = await Promise.all(work);
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     console.log(`  ${counts.reduce((sum, count) => sum + count, 0)} changes acknowledged`);
     await judge(pool, possible);
   });
@@ -61,7 +61,7 @@ async function hurt(pool: NodePool, prng: Prng): Promise<void> {
     await waitFor(prng.between(0, 8_000));
     await victim.start();
   }
-  await pool.settled({ whileBusy: true });
+  await pool.settled({ membersOnly: true });
 }
 
 /** Writes its own names, one change at a time. @returns how many were acknowledged */

@@ -54,7 +54,7 @@ Deno.test("no increment is lost or doubled while one node dies and another one j
       await pool.node(2).kill();
       const joined = pool.add();
       await joined.start();
-      await pool.settled({ whileBusy: true });
+      await pool.settled({ membersOnly: true });
       return { joined, doneBy: done };
     })();
     await Promise.allSettled([counting, hurting]);

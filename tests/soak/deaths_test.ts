@@ -55,7 +55,7 @@ Deno.test(`${kills} kills and ${shortPauses + longPauses} pauses, seed ${seed}`,
     for (const end of await Promise.allSettled([hurting, ...work])) {
       if (end.status === "rejected") throw end.reason;
     }
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     await readBack(pool, tally, prng);
     const { stored, unanswered, reads, brokenReads } = tally;
     console.log(
@@ -78,7 +78,7 @@ async function hurtAll(pool: NodePool, prng: Prng): Promise<void> {
     if (kind === "kill") after.kill.push(...await killed(pool, victim));
     else if (kind === "long") after.long.push(...await pausedLong(pool, victim));
     else await pausedShortly(pool, victim);
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
   }
   console.log(`  killed: ${summary(after.kill)}`);
   console.log(`  stopped for 20 s: ${summary(after.long)}`);

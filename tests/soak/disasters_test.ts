@@ -69,7 +69,7 @@ disaster("All addresses have changed", async (old, { pool }) => {
     "http://attic:8080": pool.node(0).url,
   });
   for (const node of moved.slice(1)) await type(node, join);
-  await pool.settled({ whileBusy: true });
+  await pool.settled({ membersOnly: true });
   for (const node of moved) await assertFilled(node);
 });
 
@@ -109,7 +109,7 @@ disaster("A snapshot was rolled back", async (nodes, { pool, lines: [remove, sta
     await type(node, remove);
     await type(node, [...start, "--new-pool"]);
   }
-  await pool.settled({ whileBusy: true });
+  await pool.settled({ membersOnly: true });
   for (const node of nodes) await assertFilled(node);
   assert.equal(await send(attic, "GET /api/files/later"), "after the first snapshot");
 }, "Snapshots of all machines were rolled back");

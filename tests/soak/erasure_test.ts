@@ -100,7 +100,7 @@ async function playRound(
   for (const end of await Promise.allSettled([kills(), changes()])) {
     if (end.status === "rejected") throw end.reason;
   }
-  await pool.settled({ whileBusy: true });
+  await pool.settled({ membersOnly: true });
   await untilConverted(campaign, { need, node: asked.running ? asked : badDisk });
 }
 

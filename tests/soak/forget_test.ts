@@ -109,7 +109,7 @@ Deno.test("a pool of two goes on when the deciding one was restored from a backu
     const backup = join(pool.folder, "backup");
     await new Deno.Command("cp", { args: ["-r", first.data, backup] }).output();
     await first.start();
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     const { id: before } = await first.json("/api/status");
     assert.equal((await put(first, "late", { body: "after" })).status, 201);
     await first.stop();
@@ -126,7 +126,7 @@ Deno.test("a pool of two goes on when the deciding one was restored from a backu
       return (await second.request(path, { method: "POST" })).status === 200;
     });
     await first.start();
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     for (const [name, text] of [["early", "before"], ["late", "after"]] as const) {
       for (const node of [first, second]) assert.equal((await get(node, name)).text, text);
       assert.equal((await put(first, name, { body: "new" })).status, 200);

@@ -43,7 +43,7 @@ Deno.test(`${gigabytes} GB survive a join, a resize, a kill and a leave`, async 
     });
     await step("join", async () => {
       await pool.add().start();
-      await pool.settled({ whileBusy: true });
+      await pool.settled({ membersOnly: true });
     });
     await step("resize", async () => {
       const capacity = Math.round(0.6 * totalBytes);
@@ -56,7 +56,7 @@ Deno.test(`${gigabytes} GB survive a join, a resize, a kill and a leave`, async 
       await pool.node(2).ended();
       await assertIntact(first, files[1]);
       await pool.node(2).start();
-      await pool.settled({ whileBusy: true });
+      await pool.settled({ membersOnly: true });
     });
     await step("leave", async () => {
       await cli("leave", "n1");

@@ -39,7 +39,7 @@ Deno.test("nodes that said goodbye are members still when the pool was stopped a
     await Promise.all([a, b, c, late].map((node) => node.stop()));
     for (const node of [a, b, c]) node.spawn();
     for (const node of [a, b, c]) await node.listening();
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     assert.equal(await stateOf(a, extra.name), "left", "known at once, by its name");
     await waitFor(silenceMs, new AbortController().signal);
     for (const node of [a, b, c]) {
@@ -49,7 +49,7 @@ Deno.test("nodes that said goodbye are members still when the pool was stopped a
       assert.equal((await node.json("/api/status")).roster.members, 5, detail);
     }
     await extra.start();
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     assert.equal(await stateOf(a, extra.name), "alive");
   });
 });

@@ -17,7 +17,7 @@ Deno.test({
       const earlier = pool.add();
       earlier.program = old;
       await earlier.start();
-      await pool.settled({ whileBusy: true });
+      await pool.settled({ membersOnly: true });
       for (const node of pool.nodes) {
         for (const loop of ["catalog sync", "record sweep"]) {
           const paused = await node.request(`/api/workers/${loop}/pause`, { method: "POST" });

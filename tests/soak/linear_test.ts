@@ -42,7 +42,7 @@ Deno.test({
         const changing = changeVoters(pool.nodes, AbortSignal.timeout(seconds * 1_000));
         await runCampaign(
           { nodes: pool.nodes, network: lan, isGentle: false },
-          () => pool.settled({ whileBusy: true }),
+          () => pool.settled({ membersOnly: true }),
         );
         console.log(`  ${await changing} changes of the voters`);
       },
@@ -114,7 +114,7 @@ async function checkCopies(nodes: readonly NodeChild[], stored: ReadonlyMap<stri
   for (const { name } of files) {
     await until(`${nodes.length} copies of ${name}`, async () => {
       const { items } = await first.json(`${filePath(name)}?view=blocks`);
-      return items.length > 0 &&
+      return items?.length > 0 &&
         items.every(({ holders }: { holders: string[] }) => holders.length === nodes.length);
     }, { everyMs: 500 });
   }

@@ -60,7 +60,7 @@ async function killed(pool: NodePool): Promise<void> {
     const after = await seenAfter(pool, victim, "dead");
     slowest.push(Math.max(...after));
     await victim.start();
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
   }
   console.log(`  seen dead by all after ${slowest.join(", ")} ms`);
   assert.ok(Math.max(...slowest) <= deadWithinMs, `${slowest} ms`);
@@ -86,7 +86,7 @@ async function pausedShortly(pool: NodePool): Promise<void> {
     watching.abort();
     await watched;
     assert.ok(!seen.has("dead") && !seen.has("left"), [...seen].join(" "));
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
   }
 }
 
@@ -97,7 +97,7 @@ async function pausedLong(pool: NodePool): Promise<void> {
   victim.signal("SIGCONT");
   const back = await seenAfter(pool, victim, "alive");
   console.log(`  dead after ${Math.max(...dead)} ms, alive again after ${Math.max(...back)} ms`);
-  await pool.settled({ whileBusy: true });
+  await pool.settled({ membersOnly: true });
 }
 
 async function stopped(pool: NodePool): Promise<void> {
@@ -122,5 +122,5 @@ async function stopped(pool: NodePool): Promise<void> {
   const { items: after } = await witness.json("/api/nodes");
   assert.equal(after.length, before.length);
   await leaver.start();
-  await pool.settled({ whileBusy: true });
+  await pool.settled({ membersOnly: true });
 }

@@ -12,7 +12,7 @@ Deno.test("old and new nodes open and end the links of each other", async () => 
     old.program = earlier;
     old.spawn();
     await old.listening();
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     const send = async (node: NodeChild, request: string, body?: object) => {
       const [method = "", path = ""] = request.split(" ");
       const json = body && { body: JSON.stringify({ ...body, expires: Date.now() + 3_600_000 }) };

@@ -15,7 +15,7 @@ Deno.test("an old node follows shares, and stays a member beside the new pages",
     old.program = earlier;
     old.spawn();
     await old.listening();
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     const at = ({ url }: { url: string }, token = testToken) =>
       asking(url, { authorization: `Bearer ${token}` });
     const admin = at(fresh);

@@ -78,7 +78,7 @@ Deno.test("all nodes lose their databases, and their shards move to new points",
     await Promise.all(pool.nodes.map((node) => node.stop()));
     pool.nodes.forEach(removeDatabase);
     for (const node of pool.nodes) await node.start(["--renew", "--new-pool"]);
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     await assertKept(pool.nodes);
   }));
 
@@ -91,7 +91,7 @@ Deno.test("one node is renewed, and its shards move to its new point", () =>
     removeDatabase(renewed);
     await renewed.start(["--renew"]);
     await until("to forget it", async () => (await skyring(first, "forget", id)).code === 0);
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     await assertKept(pool.nodes);
   }));
 
@@ -101,13 +101,13 @@ Deno.test("a node of the last release holds shards, and keeps them at its upgrad
     const [first, old] = [pool.node(0), pool.add()];
     old.program = earlier;
     await old.start();
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     await storeCoded(first);
     await untilWhole(old);
     await old.stop();
     old.program = presentProgram;
     await old.start();
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     await untilWhole(old);
   });
 });

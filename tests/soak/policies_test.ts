@@ -90,7 +90,7 @@ Deno.test("every API follows a policy, and conversions outlive their nodes", asy
       await runner.kill();
       await converted(client);
       await runner.start();
-      await pool.settled({ whileBusy: true });
+      await pool.settled({ membersOnly: true });
       await until(
         "the first job's end",
         async () => (await runner.json(`/api/jobs/${job}`)).state === "done",

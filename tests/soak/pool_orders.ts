@@ -56,7 +56,7 @@ export async function setVoters(nodes: readonly NodeChild[], count: 3 | 5): Prom
   for (const node of nodes) {
     await until(`${count} voters at ${node.name}`, async () => {
       const { writing, pending } = await node.json("/api/voters");
-      return writing.voters === count && pending.length === 0;
+      return writing?.voters === count && pending.length === 0;
     }, { detail: () => JSON.stringify(answer) });
   }
 }

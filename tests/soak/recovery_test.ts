@@ -185,7 +185,7 @@ Deno.test({
     for (const node of pool.nodes) {
       await node.stop();
       await node.start();
-      await pool.settled({ whileBusy: true });
+      await pool.settled({ membersOnly: true });
     }
     const resumedAt = Date.now();
     encrypt(disk("anna"), names.slice(8, 240));

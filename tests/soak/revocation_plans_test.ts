@@ -61,7 +61,7 @@ simulatedTest("revoke takes all nodes of a machine, and survives a lost response
   await using pool = await LocalPool.start({ nodes: 1, flags: [secretFlag] });
   const apart = await pool.add(["--control=self"]);
   for (let disk = 0; disk < 2; disk++) await pool.add(["--zone=0123456789ab"]);
-  await pool.settled({ whileBusy: true });
+  await pool.settled({ membersOnly: true });
   for (let number = 0; number < 12; number++) {
     await pool.node(0).json(`/api/files/one/${number}?replicas=1`, {
       method: "PUT",

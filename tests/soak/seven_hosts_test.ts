@@ -122,7 +122,7 @@ async function upgrade({ pool, health, serving }: Campaign): Promise<void> {
       if (index === fates.returns) await command("cp", ["-a", node.data, `${node.data}.old`]);
       node.program = presentProgram;
       await node.start();
-      await pool.settled({ whileBusy: true });
+      await pool.settled({ membersOnly: true });
       serving.add(node);
     }
   });
@@ -214,7 +214,7 @@ async function loseTwo(campaign: Campaign): Promise<void> {
       });
       say(`reads and writes work without ${pair.map(({ name }) => name).join(" and ")}`);
       await Promise.all(pair.map((node) => node.start()));
-      await pool.settled({ whileBusy: true });
+      await pool.settled({ membersOnly: true });
       for (const node of pair) serving.add(node);
     });
   }

@@ -118,7 +118,7 @@ Deno.test("a coded pool mends rot, grows, shrinks, and outlives m dead nodes", (
     assert.ok((await verb(first, `leave ${last.name}`, 4)).includes(narrow));
     const joined = pool.add();
     await joined.start();
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     await verb(first, "resize n1 1GiB", 0);
     await verb(first, `leave ${last.name}`, 0);
     assert.equal(await last.ended(), 0);

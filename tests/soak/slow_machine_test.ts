@@ -79,7 +79,7 @@ Deno.test("collect waits for a node that has just started again, and frees its b
     await waitFor(30_000); // blocks that were used a moment ago stay
     await node.stop();
     await node.start();
-    await pool.settled({ whileBusy: true });
+    await pool.settled({ membersOnly: true });
     const { job } = await (await node.request("/api/collect", { method: "POST" })).json();
     const ended = await until("the end of the job", async () => {
       const now = await node.json(`/api/jobs/${job}`);

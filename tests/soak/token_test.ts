@@ -50,7 +50,7 @@ Deno.test("a pool has one token, which a gateway uses and one command changes", 
         run("edge", `--port=${ports.edge}`, `--join=${own.url}`, `--token=${testToken}`),
       );
       for (const url of doors) await accepts(url, testToken);
-      await until("four members", async () => (await first.json("/api/nodes")).items.length === 4);
+      await until("four members", async () => (await first.json("/api/nodes")).items?.length === 4);
 
       await old.stop();
       const cli = cliOf(presentProgram, { url: [first.url, ...doors].join(), folder });

@@ -60,7 +60,7 @@ for (const [nodes, need] of [[5, 1], [6, 4]] as const) {
           const clients = pool.nodes.filter((node) => !away.includes(node)).map(clientOf);
           const asked = await askThrough(clients, () => Promise.all(away.map(fault.begin)));
           await Promise.all(away.map(fault.end));
-          await pool.settled({ whileBusy: true });
+          await pool.settled({ membersOnly: true });
           judge(asked);
         });
       }

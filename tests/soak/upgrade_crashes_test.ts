@@ -44,7 +44,7 @@ Deno.test({
           withCopy(old, async (pool) => {
             assert.deepEqual(await upgrade(pool.node(0), index + 1), writes.slice(0, index + 1));
             await pool.node(0).start();
-            await pool.settled({ whileBusy: true });
+            await pool.settled({ membersOnly: true });
             await check();
           }));
       }

@@ -56,7 +56,7 @@ async function injectFaults(pool: LocalPool, told: string[]): Promise<void> {
   await Promise.all(active);
   await Promise.all(pool.nodes.map(revive));
   assert.equal(pool.running.length, pool.nodes.length, pool.logs());
-  await pool.settled({ whileBusy: true });
+  await pool.settled({ membersOnly: true });
   const errors = pool.nodes.flatMap(({ log }) =>
     log.filter((line) => /(node|http)_failed/.test(line))
   );

@@ -37,7 +37,7 @@ export async function tellRevocationStory(seed: number, rounds: number): Promise
       await until("the new token", isBegun, { everyMs: 2 });
       for (const node of pool.nodes) node.machine.cutPower();
       await Promise.all(pool.nodes.map((node) => node.start()));
-      await pool.settled();
+      await pool.settled({ membersOnly: true });
     } else assert.equal((await sent).json.state, "finished", (await sent).text);
     for (const one of model) {
       if (one.state === "working") one.state = stateAfter(one.kind, keepAccess);
