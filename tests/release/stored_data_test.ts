@@ -3,13 +3,20 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { CatalogRecovery } from "../../server/engine/names/catalog_recovery.ts";
+import { readRunNote } from "../../server/platform/disk/last_run.ts";
+import { databaseFile } from "../../server/platform/disk/renewal.ts";
 import { LocalPool } from "../pool/local_pool.ts";
 import { runVerb } from "../pool/local_verbs.ts";
+import { Overrides } from "../sim/world/overrides.ts";
 import { type SavedFolder, writeFolder } from "../sim/world/saved_folder.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { type FrozenPool, frozenPoolsOf, readFrozen } from "./frozen_pools.ts";
 import { firstFormat, passphrase, releases, secretFlag } from "./releases.ts";
-import { assertNoHarm, checkAll, type Place } from "./stored/kind.ts";
+import { assertNoHarm, checkAll, isSince, type Place } from "./stored/kind.ts";
+
+/** The first release that records in `last-run.json` how it stopped. */
+const runNotesSince = "0.4.3";
 
 for (const { version, commit } of [firstFormat, ...releases]) {
   for (const frozen of frozenPoolsOf(version)) {
@@ -25,7 +32,11 @@ for (const { version, commit } of [firstFormat, ...releases]) {
         for (const [name, folder] of folders) {
           writeFolder(join(pool.folder, name), folder as SavedFolder);
         }
-        await startNodes(pool, frozen);
+        // The third node keeps the new time, and so starts as a restored copy does.
+        const clean = isSince(version, runNotesSince) ? ["n0", "n1"] : [];
+        const runs: string[] = [];
+        for (const name of clean) runs.push(await restoreCleanStop(join(pool.folder, name)));
+        assert.deepEqual(await trustedRunsDuring(() => startNodes(pool, frozen)), runs);
         using _passphrase = withPassphrase();
         const place = placeOf(pool, frozen);
         await checkAll(test, place, { ...frozen, saved });
@@ -33,6 +44,33 @@ for (const { version, commit } of [firstFormat, ...releases]) {
       },
     );
   }
+}
+
+/**
+ * Restores the database's modification time, which the archive lacks. With any other time, a node
+ * discards the state that it saved at its clean stop. @returns the name of the stopped run
+ */
+async function restoreCleanStop(folder: string): Promise<string> {
+  const note = await readRunNote(folder);
+  assert.ok(typeof note === "object" && note.stoppedAs, `${folder} records no clean stop`);
+  const mtime = new Date(Number(note.stoppedAs.split(" ")[1]));
+  await Deno.utime(join(folder, databaseFile), mtime, mtime);
+  return note.run;
+}
+
+/** The earlier runs whose saved state the starting nodes accept. No route or log reports them. */
+async function trustedRunsDuring(start: () => Promise<void>): Promise<string[]> {
+  const runs: string[] = [];
+  const { prepare } = CatalogRecovery.prototype;
+  using overrides = new Overrides();
+  overrides.methods(CatalogRecovery.prototype, {
+    prepare(_process, options) {
+      if (options.last !== undefined) runs.push(options.last.run);
+      return prepare.call(this, options);
+    },
+  });
+  await start();
+  return runs;
 }
 
 async function startNodes(pool: LocalPool, { members }: FrozenPool): Promise<void> {

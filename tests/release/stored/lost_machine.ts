@@ -3,8 +3,9 @@
 // pool. Its last node is the lost one.
 
 import assert from "node:assert/strict";
-import { readdirSync } from "node:fs";
-import { join } from "node:path";
+import { readdirSync, renameSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { cacheFolderOf } from "../../../server/backup/local_state.ts";
 import { until } from "../../e2e/until.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { bearer, must } from "../../pool/revocation/credentials.ts";
@@ -32,14 +33,23 @@ const cachedBackup: Kind = {
     }
   },
   async check({ pool, cli, folder }) {
+    // A cache is named after the absolute path of its target, which differs from the frozen one.
+    const cache = cacheFolderOf(folder, join(folder, "vault"));
+    const caches = dirname(cache);
+    const [frozen] = readdirSync(caches);
+    renameSync(join(caches, frozen), cache);
+    const runWithCache = async (...words: string[]) => {
+      assert.doesNotMatch(await cli(...words, "--key-file=key", "vault"), /Continuing without it/);
+      assert.deepEqual(readdirSync(caches), [basename(cache)]);
+    };
     const assertRescued = async (to: string, names: readonly string[]) => {
-      await cli("rescue", "--key-file=key", "vault", "--folder=saved", `--to=${to}`);
+      await runWithCache("rescue", "--folder=saved", `--to=${to}`);
       const texts = Object.fromEntries(names.map((name) => [name, name]));
       assert.deepEqual(textsOf(join(folder, to, "saved")), texts);
     };
     await assertRescued("before", runs);
     await must(bearer(pool.node(0).url, renewedToken), "PUT /api/files/saved/later", "later");
-    await cli("backup", "--check", "--keep=1", "--key-file=key", "vault");
+    await runWithCache("backup", "--check", "--keep=1");
     await assertRescued("after", [...runs, "later"]);
   },
 };
