@@ -1,4 +1,4 @@
-// Backups, renames and sync by the previous release's command line, against current nodes. That
+// Backups, renames and sync by an earlier release's command line, against current nodes. That
 // program decodes file records itself, and would prune all content that it cannot find in them.
 
 import assert from "node:assert/strict";
@@ -48,7 +48,7 @@ export async function syncTwoFolders({ pool, cli, folder }: Place): Promise<void
     for (const root of [desk, laptop]) await cli("sync", "--once", root, "both");
   };
   const idOf = async (name: string) =>
-    (await pool.node(1).json(`/api/files/both/${name}?view=info`)).id;
+    (await pool.node(pool.nodes.length - 1).json(`/api/files/both/${name}?view=info`)).id;
   for (const name of ["edited", "deleted", "draft", "old/inner"]) change(desk, name, name);
   await syncBoth();
 
