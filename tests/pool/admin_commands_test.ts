@@ -6,6 +6,7 @@ import { get, store } from "../e2e/content.ts";
 import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
+import { reactionMs } from "./deadlines.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
@@ -105,17 +106,18 @@ simulatedTest("writes during a merge purge no versions that the other pool keeps
   const [older, newer] = [pool.node(0), pool.define()];
   await newer.start();
   await until("the second pool", () => newer.look().isReady);
-  const names = Array.from({ length: 12 }, (_, index) => `f${index}`);
+  const names = Array.from({ length: 3 }, (_, index) => `f${index}`);
   for (const name of names) for (const text of ["1", "2"]) await store(newer, name, text);
   await run(older, "settings set keep-versions 0s --force");
+  // Files are brought over on demand, but the settings wait for this worker.
+  await newer.json("/api/workers/offers/pause", { method: "POST" });
   await older.stop();
   await older.start([`--join=${newer.url}`]);
   await untilServed(older, "f0");
-  // The writes span the seconds in which the other pool's settings are on their way.
-  for (const name of names) {
-    await store(older, name, "3");
-    await waitFor(300);
-  }
+  await pool.settled({ membersOnly: true });
+  for (const name of names) await store(older, name, "3");
+  await newer.json("/api/workers/offers/resume", { method: "POST" });
+  await waitFor(reactionMs);
   await pool.settled();
   for (const name of names) {
     assert.equal((await newer.json(`/api/files/${name}?view=versions`)).items.length, 2, name);
@@ -136,7 +138,6 @@ for (const age of ["older", "newer"]) {
     await guest.stop();
     await guest.start([`--join=${host.url}`]);
     await untilServed(guest, "a");
-    await until("the merged settings", async () => await copiesOfNewFile(guest, "probe") === 3);
     await pool.settled();
     for (const node of pool.nodes) {
       assert.equal(await copiesOfNewFile(node, node.name), 3);

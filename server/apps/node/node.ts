@@ -520,6 +520,7 @@ async function adopt({ network, engines, log, events }: NodeParts, roster: Roste
   engines.mesh.wake();
   engines.repair.rosterChanged();
   await engines.sync.follow(roster);
+  engines.offers.rosterChanged();
 }
 
 /** Updates the phase and the profile that other nodes see. */

@@ -86,6 +86,7 @@ const scannedAtOnce = 256;
 /** The offers of one node. */
 export class Offers {
   readonly #options: OffersOptions;
+  #wake: () => void = () => undefined;
 
   constructor(options: OffersOptions) {
     this.#options = options;
@@ -154,7 +155,12 @@ export class Offers {
       offered += done.length;
       return { more: done.length > 0 || page.length === 0, progress };
     };
-    workers.start({ name: "offers", everyMs, step });
+    this.#wake = workers.start({ name: "offers", everyMs, step }).wake;
+  }
+
+  /** Call it for each new roster, since the new pool lacks this node's settings until then. */
+  rosterChanged(): void {
+    if (!this.done()) this.#wake();
   }
 
   async *#files(prefix: string, signal: AbortSignal): ReturnType<OfferedFiles> {
