@@ -6,7 +6,6 @@ import { get, store } from "../e2e/content.ts";
 import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
-import { reactionMs } from "./deadlines.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
@@ -108,7 +107,9 @@ simulatedTest("writes during a merge purge no versions that the other pool keeps
   await until("the second pool", () => newer.look().isReady);
   const names = Array.from({ length: 3 }, (_, index) => `f${index}`);
   for (const name of names) for (const text of ["1", "2"]) await store(newer, name, text);
-  await run(older, "settings set keep-versions 0s --force");
+  for (const change of ["replicas 1", "keep-versions 0s"]) {
+    await run(older, `settings set ${change} --force`);
+  }
   // Files are brought over on demand, but the settings wait for this worker.
   await newer.json("/api/workers/offers/pause", { method: "POST" });
   await older.stop();
@@ -116,11 +117,13 @@ simulatedTest("writes during a merge purge no versions that the other pool keeps
   await untilServed(older, "f0");
   await pool.settled({ membersOnly: true });
   for (const name of names) await store(older, name, "3");
+  const isMerged = async () => await copiesOfNewFile(older, crypto.randomUUID()) === 3;
+  assert.ok(!await isMerged(), "the other pool's settings are still on their way");
   await newer.json("/api/workers/offers/resume", { method: "POST" });
-  await waitFor(reactionMs);
+  await until("the merged settings", isMerged);
   await pool.settled();
   for (const name of names) {
-    assert.equal((await newer.json(`/api/files/${name}?view=versions`)).items.length, 2, name);
+    assert.deepEqual(await readVersions(newer, name), ["2", "1"], name);
   }
 });
 

@@ -36,7 +36,7 @@ export class Office {
     for (let at = 0; at < nodes; at++) {
       office.nodes.push(await pool.add([`--zone=z${at}`, `--backup-folder=${pool.folder}`]));
     }
-    await pool.settled();
+    await pool.settled({ membersOnly: true });
     await office.run("settings set grace 4d");
     for (let at = 0; at < 8; at++) office.archive.push(await office.put(`archive/${at}`, nodes));
     await office.put("project-0/plan");
@@ -138,7 +138,7 @@ export class Office {
   async switchAllOn(): Promise<void> {
     const stopped = this.nodes.filter(({ isRunning }) => !isRunning);
     for (const node of this.world.prng.shuffle(stopped)) await node.start();
-    await this.pool.settled();
+    await this.pool.settled({ membersOnly: true });
   }
 
   /** Follows the manual's steps for a dead disk. */
@@ -151,7 +151,7 @@ export class Office {
     );
     await this.run(`forget ${name}`);
     this.nodes[1] = await this.pool.add(["--zone=z1"]);
-    await this.pool.settled();
+    await this.pool.settled({ membersOnly: true });
     await waitFor(10_000);
   }
 
