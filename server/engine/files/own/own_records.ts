@@ -197,7 +197,8 @@ export class OwnRecords {
   /**
    * Makes or changes a record, so that no other change is lost. `edit` may run several times.
    * Fields that the shape does not know stay: a later release may have written them.
-   * @throws {SkyringError} conflict for a secret record, while a member is of an older release
+   * @throws {SkyringError} bad_setting if the kind's schema would not read the new value; conflict
+   * for a secret record, while a member is of an older release
    */
   async change<Value extends Fields>(
     kind: OwnKind<Value>,
@@ -211,7 +212,7 @@ export class OwnRecords {
     const name = allowed(checkOldName(kind.folder + id));
     await this.prepareFor(name);
     for (; isLikelyNew || !await this.changeIfThere(kind, { id, edit }); isLikelyNew = false) {
-      const headers = headersOf(edit(undefined));
+      const headers = headersOf(kind, edit(undefined));
       const made = { name, contentLength: 0, condition: { kind: "absent" } } as const;
       try {
         await this.files.push(nothing(), {
@@ -252,7 +253,7 @@ export class OwnRecords {
       try {
         const { stored, value } = valueIn(kind, { name, headers });
         const unknown = Object.entries(stored).filter(([field]) => !(field in value));
-        return headersOf({ ...Object.fromEntries(unknown), ...edit(value) });
+        return headersOf(kind, { ...Object.fromEntries(unknown), ...edit(value) });
       } catch (error) {
         refusal = error; // The edit runs inside of consensus, where nothing may throw.
         return undefined;
@@ -359,8 +360,15 @@ function unreadable(name: string): SkyringError {
   );
 }
 
-function headersOf(value: Fields): Record<string, string> {
+/** Checks the serialized value, because JSON changes some values: NaN and Infinity become null. */
+function headersOf({ shape }: OwnKind<Fields>, value: Fields): Record<string, string> {
   const json = JSON.stringify(value);
+  const [issue] = v.safeParse(shape, JSON.parse(json)).issues ?? [];
+  if (issue !== undefined) {
+    const field = v.getDotPath(issue) ?? "value";
+    const text = `Cannot store this ${field}: it is out of range, or has the wrong type`;
+    throw new SkyringError("bad_setting", text, { data: { field } });
+  }
   if (utf8Of(json).length <= valueBytesMax) return json === "{}" ? {} : { [valueHeader]: json };
   throw new SkyringError("too_large", `Cannot store record: it exceeds ${valueBytesMax} bytes`, {
     data: { limit: valueBytesMax },

@@ -200,3 +200,19 @@ Deno.test("a wanted block names its file, unless that is a secret", () => {
   const names = ["a", `${accountFolder}a`].map((name) => reportedNameOf({ kind: "file", name }));
   assert.deepEqual(names, ["a", null]);
 });
+
+Deno.test("OwnRecords stores no value that its schema would not read", () =>
+  withPoolPorts(Date.now, async (ports) => {
+    const own = new OwnRecords(createPool({ ...ports, isOwn: true }), ports);
+    const shape = v.object({ count: v.pipe(v.number(), v.minValue(1)) });
+    const kind = { folder: ownFolders.records, shape };
+    await own.change(kind, { id: "old", edit: () => ({ count: 1 }) });
+    for (const count of [0, NaN, Infinity]) {
+      for (const id of ["old", "new"]) {
+        const refusal = { code: "bad_setting", data: { field: "count" } };
+        await assert.rejects(own.change(kind, { id, edit: () => ({ count }) }), refusal);
+      }
+    }
+    const { items } = await own.list(kind, { limit: 9 });
+    assert.deepEqual(items.map(({ id, value }) => [id, value]), [["old", { count: 1 }]]);
+  }));
