@@ -2,6 +2,7 @@
 // --json, standard output gets one JSON document and nothing else.
 
 import { printable } from "../../shared/base/visible.ts";
+import { isoTime, shownDate } from "../../shared/base/times.ts";
 import { withPriority } from "../platform/work/journal.ts";
 import { askLine } from "../platform/work/question.ts";
 import { wasTyped } from "./typed_command.ts";
@@ -146,6 +147,6 @@ export function tableLines(rows: ReadonlyArray<readonly string[]>): string[] {
 
 /** A time on the clock of this machine, to the second: `2026-12-31T18:30:05`. @throws never */
 export function timeText(ms: number): string {
-  const offset = new Date(ms).getTimezoneOffset() * 60_000;
-  return new Date(ms - offset).toISOString().slice(0, 19);
+  const offset = shownDate(ms).getTimezoneOffset() * 60_000;
+  return isoTime(ms - offset).slice(0, 19);
 }

@@ -6,6 +6,7 @@
 import * as v from "valibot";
 import { servedMax } from "../base/crowd_limits.ts";
 import { answer, bytes, cid, count, type Shaped } from "./fields.ts";
+import { countInput } from "./inputs.ts";
 
 const id = v.pipe(v.string(), v.regex(/^[\w-]{16,36}$/));
 /** A WebRTC session description. One with a few addresses has less than 1,000 characters. */
@@ -22,15 +23,15 @@ export const crowdReportShape = v.object({
   /** Chosen at random by the page, and known only to the node. */
   visitor: id,
   /** Rises with each report, since two of them may overtake each other. */
-  serial: count,
+  serial: countInput,
   cid,
   /** Leaves that are verified and stored, counted from the start of the file. */
-  have: count,
+  have: countInput,
   /** All bytes that have arrived, including those of an incomplete leaf. */
-  received: count,
+  received: countInput,
   /** Verified bytes, by source. */
-  fromNode: count,
-  fromNeighbours: count,
+  fromNode: countInput,
+  fromNeighbours: countInput,
   parent: v.nullable(v.object({
     pair: id,
     /** Present until the parent's answer has arrived. */

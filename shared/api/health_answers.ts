@@ -3,6 +3,7 @@
 import * as v from "valibot";
 import { healthStatuses } from "../upkeep/health/problem.ts";
 import { answer, bytes, count, text, texts, time } from "./fields.ts";
+import { cappedSize } from "./inputs.ts";
 
 const nodes = v.array(v.object({ id: text, name: text }));
 
@@ -61,10 +62,10 @@ export const healthAnswer = answer(
 );
 
 /** A new limit on each node's repair bandwidth; null removes it. */
-export const repairLimitBody = v.object({ bytesPerSecond: v.nullable(bytes) });
+export const repairLimitBody = v.object({ bytesPerSecond: v.nullable(cappedSize) });
 
 /** The pool's limit, and the responding node's --repair-rate. The lower one applies. */
 export const repairLimitAnswer = answer(
   "RepairLimit",
-  v.object({ ...repairLimitBody.entries, nodeBytesPerSecond: v.nullable(bytes) }),
+  v.object({ bytesPerSecond: v.nullable(bytes), nodeBytesPerSecond: v.nullable(bytes) }),
 );

@@ -3,6 +3,7 @@
 import * as v from "valibot";
 import { MiB } from "../base/limits.ts";
 import { answer, bytes, cid, count, text } from "./fields.ts";
+import { sizeInput } from "./inputs.ts";
 
 /** Proxies and tunnels commonly allow 20 to 100 MB. A larger file is sent in parts of this size. */
 export const partBytesUsual = 16 * MiB;
@@ -15,10 +16,10 @@ export const keptRangesMax = 64;
 /** The body that begins an upload. */
 export const partsWish = v.strictObject({
   name: text,
-  size: v.optional(v.pipe(bytes, v.safeInteger())),
+  size: v.optional(sizeInput),
   // Parts that end between two blocks give the CID that the whole file would get.
   partBytes: v.optional(
-    v.pipe(bytes, v.safeInteger(), v.minValue(MiB), v.multipleOf(MiB, "expected whole MiB")),
+    v.pipe(sizeInput, v.minValue(MiB), v.multipleOf(MiB, "expected whole MiB")),
     partBytesUsual,
   ),
   key: v.optional(v.pipe(

@@ -5,6 +5,7 @@ import { keyGrantShape } from "../access/people/key_grants.ts";
 import { accessLevels, actions, callerKinds, type Maker, roles } from "../access/people/rights.ts";
 import { answer, bytes, link, listOf, type Shaped, text, texts, time } from "./fields.ts";
 import { revokeKeysField } from "./login_answers.ts";
+import { cappedTime } from "./inputs.ts";
 
 const access = v.picklist(accessLevels);
 const role = v.picklist(roles);
@@ -232,7 +233,7 @@ export const newKeyShape = v.strictObject({
   access: v.optional(access),
   folder: v.nullish(text),
   grants: v.optional(keyGrantsField),
-  expires: v.nullish(time),
+  expires: v.nullish(cappedTime),
 });
 export type NewKey = Shaped<typeof newKeyShape>;
 

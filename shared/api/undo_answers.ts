@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { answer, bytes, count, listOf, type Shaped, text, texts, time } from "./fields.ts";
+import { cappedTime } from "./inputs.ts";
 
 /** In a list or a file of an earlier time: that time. */
 export const atHeader = "skyring-at";
@@ -165,7 +166,7 @@ export type RestoreList = Shaped<typeof restoreListAnswer>;
 /** The order to restore a folder. */
 export const undoOrderShape = v.strictObject({
   folder: text,
-  at: time,
+  at: cappedTime,
   by: onlyBy,
   trashNewer: v.optional(v.boolean()),
   confirm: v.pipe(v.optional(v.boolean()), v.description("Proceeds despite the plan's obstacles")),

@@ -7,6 +7,7 @@ import * as v from "valibot";
 import { MiB } from "../base/limits.ts";
 import { answer, count, text } from "./fields.ts";
 import { fileAnswer } from "./file_answers.ts";
+import { sizeInput } from "./inputs.ts";
 
 /** The files of a batch are stored at the same time, and share the syncs of the disks. */
 export const batchFilesMax = 64;
@@ -20,7 +21,7 @@ export const batchList = v.strictObject({
   files: v.pipe(
     v.array(v.strictObject({
       name: v.string(),
-      size: v.pipe(v.number(), v.integer(), v.minValue(0)),
+      size: sizeInput,
       query: fields,
       headers: fields,
     })),

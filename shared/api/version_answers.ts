@@ -1,13 +1,12 @@
 // The answers about the versions that buckets keep, and what an import tells of one.
 
 import * as v from "valibot";
-import { mtimeMax } from "../files/file_attributes.ts";
 import { isVersionId } from "../files/file_history.ts";
 import { retentionModes } from "../files/file_record.ts";
 import { answer, bytes, cid, listOf, text, time } from "./fields.ts";
+import { timeInput } from "./inputs.ts";
 
-const date = v.pipe(v.number(), v.safeInteger(), v.minValue(0), v.maxValue(mtimeMax));
-const retention = v.object({ mode: v.picklist(retentionModes), until: date });
+const retention = v.object({ mode: v.picklist(retentionModes), until: timeInput });
 
 /** One kept version. */
 export const keptVersionShape = v.object({
@@ -41,7 +40,7 @@ export const importedHeader = "skyring-imported";
 export const importedShape = v.strictObject({
   name: text,
   versionId: v.pipe(text, v.check((id) => isVersionId(id))),
-  writtenAt: date,
+  writtenAt: timeInput,
   isMarker: v.optional(v.boolean()),
   etag: v.optional(v.pipe(text, v.regex(/^[!#-~]{1,64}$/))),
   headers: v.optional(v.record(

@@ -4,6 +4,8 @@
 import * as v from "valibot";
 import { sha256Text, toHex } from "../base/hash.ts";
 import { backupFolder } from "../names/own_names.ts";
+import { text, time } from "../api/fields.ts";
+import { cappedCount } from "../api/inputs.ts";
 
 /** How often a run says that it goes on. */
 export const reportEveryMs = 5 * 60_000;
@@ -15,17 +17,14 @@ const runsKept = 30;
 /** A run that is silent for so long was killed. */
 const silentMs = 4 * reportEveryMs;
 
-const text = v.string();
-const count = v.pipe(v.number(), v.integer(), v.minValue(0));
-const time = v.pipe(count, v.description("Milliseconds since the epoch"));
 const shortText = v.pipe(text, v.maxLength(reportTextMax));
 const runFields = {
   id: v.pipe(text, v.maxLength(32)),
   /** `incomplete`: it was written, without some files. `failed`: it was not written. */
   state: v.picklist(["running", "done", "incomplete", "failed"]),
-  files: v.optional(count),
-  bytes: v.optional(count),
-  newBytes: v.optional(count),
+  files: v.optional(cappedCount),
+  bytes: v.optional(cappedCount),
+  newBytes: v.optional(cappedCount),
   /** With `done`, it is about a step after the run, such as the prune. */
   error: v.optional(shortText),
   /** `prune` if the error is about that step, so that a later prune can clear it. */
@@ -33,7 +32,7 @@ const runFields = {
 };
 const planFields = {
   target: v.pipe(shortText, v.minLength(1)),
-  everyMs: v.optional(count),
+  everyMs: v.optional(cappedCount),
   keep: v.optional(shortText),
 };
 

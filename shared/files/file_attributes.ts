@@ -11,8 +11,6 @@ export interface FileAttributes {
 
 /** The largest mode: the type has 4 bits, and the permissions have 12. */
 export const modeMax = 0o177777;
-/** Dates of files: what a Date can hold. */
-export const mtimeMax = 8.64e15;
 
 const typeBits = 0o170000;
 const linkType = 0o120000;

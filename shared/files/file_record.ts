@@ -10,7 +10,8 @@ import { asCid, type Cid } from "../base/ids.ts";
 import { blockBytesMax, replicasMax } from "../base/limits.ts";
 import { isCid } from "../blocks/cid.ts";
 import type { RecordKey } from "../cluster/consensus/value.ts";
-import { type FileAttributes, knownAttributes, modeMax, mtimeMax } from "./file_attributes.ts";
+import { type FileAttributes, knownAttributes, modeMax } from "./file_attributes.ts";
+import { timeMax } from "../base/times.ts";
 
 /** What a version of a file consists of. Sizes in bytes. */
 export interface FileContent extends FileAttributes {
@@ -117,7 +118,7 @@ export interface FileRecord extends FileContent, FileLabels, VersionLock {
  */
 const scopeHeader = "skyring-move";
 
-const mtime = v.pipe(v.number(), v.integer(), v.minValue(-mtimeMax), v.maxValue(mtimeMax));
+const mtime = v.pipe(v.number(), v.integer(), v.minValue(-timeMax), v.maxValue(timeMax));
 const mode = v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(modeMax));
 const headers = v.record(v.string(), v.string());
 
@@ -243,10 +244,10 @@ function isFile(read: unknown): read is WireFile {
     isWhole(k, 1, blockBytesMax) && isWhole(r, 1, replicasMax) && isText(w, 256) &&
     (n === undefined || isWhole(n, needMin, needMax)) &&
     (d === undefined || isText(d, 64) && /^[0-9a-f]{64}$/.test(d)) &&
-    (t === undefined || isWhole(t, -mtimeMax, mtimeMax)) &&
+    (t === undefined || isWhole(t, -timeMax, timeMax)) &&
     (m === undefined || isWhole(m, 0, modeMax)) &&
     (e === undefined || isText(e, 64)) && (h === undefined || v.is(headers, h)) &&
-    (a === undefined || isWhole(a, 0, mtimeMax)) && (i === undefined || isText(i, 256)) &&
+    (a === undefined || isWhole(a, 0, timeMax)) && (i === undefined || isText(i, 256)) &&
     (l === undefined || v.is(retention, l)) && (g === undefined || typeof g === "boolean");
 }
 

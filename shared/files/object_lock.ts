@@ -8,6 +8,7 @@ import { decodeEntry, historyOf } from "./file_entry.ts";
 import { idOf } from "./file_history.ts";
 import type { VersionLock } from "./file_record.ts";
 import type { HistoryItem, KeptFile, OpenPage, VersionPage } from "./kept_list.ts";
+import { isoTime } from "../base/times.ts";
 
 /** What a change may do about locks. */
 export interface LockRights {
@@ -83,7 +84,7 @@ function whyNot(
   if (stays && successor.retention?.mode === mode && successor.retention.until >= until) {
     return undefined;
   }
-  return `it is locked until ${new Date(until).toISOString()} in ${mode.toLowerCase()} mode`;
+  return `it is locked until ${isoTime(until)} in ${mode.toLowerCase()} mode`;
 }
 
 function hasPage(history: readonly HistoryItem[], page: VersionPage): boolean {

@@ -8,7 +8,8 @@
 import { isText, isWhole } from "../base/cbor.ts";
 import { asCid, type Cid } from "../base/ids.ts";
 import { fileVersionsMax } from "../base/limits.ts";
-import { modeMax, mtimeMax } from "./file_attributes.ts";
+import { modeMax } from "./file_attributes.ts";
+import { timeMax } from "../base/times.ts";
 
 /** Who began a state, and how. */
 export interface Cause {
@@ -106,7 +107,7 @@ export function timelineOfWire(wire: unknown, oldest?: unknown): readonly NameSt
     states.push({
       from,
       content,
-      ...isWhole(mtime, -mtimeMax, mtimeMax) && { mtime },
+      ...isWhole(mtime, -timeMax, timeMax) && { mtime },
       ...isWhole(mode, 0, modeMax) && { mode },
       ...isText(by, 256) && { by },
       ...typeof other === "string" &&

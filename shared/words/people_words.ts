@@ -4,6 +4,7 @@ import type { UserRow } from "../api/people_answers.ts";
 import { formatCount, formatDuration, formatSize } from "../base/units.ts";
 import { sizeOf } from "../base/words.ts";
 import type { LoginPolicy } from "../access/people/login_policy.ts";
+import { isoTime } from "../base/times.ts";
 
 /** An access level in words. */
 export const accessWords = { read: "read only", write: "read and write" } as const;
@@ -76,5 +77,5 @@ export function keysPauseText({ sso }: Pick<UserRow, "sso">, now: number): strin
   const at = sso?.keysPauseAt ?? undefined;
   if (at === undefined) return undefined;
   if (at <= now) return "Keys are suspended until the next login.";
-  return `Without a login, keys will be suspended on ${new Date(at).toISOString().slice(0, 10)}.`;
+  return `Without a login, keys will be suspended on ${isoTime(at).slice(0, 10)}.`;
 }

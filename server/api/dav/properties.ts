@@ -4,6 +4,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { typeOfName } from "../../../shared/files/media_types.ts";
+import { httpDate, isoTime } from "../../../shared/base/times.ts";
 import { element, text, type XmlName, xmlOf } from "../http/xml.ts";
 import { isDateProperty } from "./client_dates.ts";
 import { statusText } from "./dav_answers.ts";
@@ -47,8 +48,8 @@ const lockable = ["exclusive", "shared"].map((scope) =>
 const live: Readonly<Record<string, (resource: Shown) => string | undefined>> = {
   resourcetype: ({ kind }) => element("D:resourcetype", kind === "folder" ? "<D:collection/>" : ""),
   displayname: ({ name }) => text("D:displayname", name.slice(name.lastIndexOf("/") + 1)),
-  getlastmodified: ({ changedAt }) => dateText("D:getlastmodified", changedAt, "toUTCString"),
-  creationdate: ({ changedAt }) => dateText("D:creationdate", changedAt, "toISOString"),
+  getlastmodified: ({ changedAt }) => dateText("D:getlastmodified", changedAt, httpDate),
+  creationdate: ({ changedAt }) => dateText("D:creationdate", changedAt, isoTime),
   getcontentlength: ({ kind, info }) =>
     kind === "file" ? text("D:getcontentlength", info?.size) : undefined,
   getetag: ({ kind, info }) =>
@@ -74,9 +75,9 @@ export function showsRoom(wanted: Wanted): boolean {
 function dateText(
   name: string,
   at: number | undefined,
-  format: "toUTCString" | "toISOString",
+  format: (at: number) => string,
 ): string | undefined {
-  return at === undefined ? undefined : text(name, new Date(at)[format]());
+  return at === undefined ? undefined : text(name, format(at));
 }
 
 /** What clients have set on a resource. @throws never */
@@ -146,7 +147,7 @@ export function responseOf(resource: Shown, wanted: Wanted): string {
 /** A program that asks for the property by which it sets dates gets the date of the file. */
 function dateProperty({ space, name }: XmlName, { changedAt }: Resource): readonly KeptProperty[] {
   if (!isDateProperty({ space, name }) || changedAt === undefined) return [];
-  const nodes = [new Date(changedAt).toUTCString()];
+  const nodes = [httpDate(changedAt)];
   return [{ space, name, xml: xmlOf({ space, name, attributes: [], nodes }) }];
 }
 

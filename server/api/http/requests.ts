@@ -11,6 +11,7 @@ import { asCid, type Cid } from "../../../shared/base/ids.ts";
 import { httpJsonBytesMax, nameBytesMax } from "../../../shared/base/limits.ts";
 import { checkMark, checkName, checkOldName } from "../../../shared/base/name.ts";
 import { jsonBytesPerValue, jsonValuesMin } from "../../../shared/base/request_limits.ts";
+import { timeMax } from "../../../shared/base/times.ts";
 import type { ChangeCaller } from "../../engine/files/pool.ts";
 import { assertJsonFits } from "./json_size.ts";
 import { chunksOf, urlOf } from "./plain_request.ts";
@@ -134,7 +135,7 @@ export function queryInteger(
   options: { readonly name: string; readonly min: number; readonly max: number },
 ): number {
   const { name, min, max } = options;
-  const value = /^\d{1,15}$/.test(text) ? Number(text) : NaN;
+  const value = /^\d{1,16}$/.test(text) ? Number(text) : NaN;
   if (value >= min && value <= max) return value;
   const data = { min, max };
   throw new SkyringError(
@@ -142,6 +143,11 @@ export function queryInteger(
     `Cannot use ${name}: expected a whole number from ${min} to ${max}`,
     { data },
   );
+}
+
+/** A time in a query or a form, in ms since the epoch. @throws {SkyringError} bad_setting */
+export function queryTime(text: string, name: string): number {
+  return queryInteger(text, { name, min: 0, max: timeMax });
 }
 
 /** `limit` and `cursor` of a list. @throws {SkyringError} bad_setting, bad_request */

@@ -3,6 +3,7 @@
 import { Buffer } from "node:buffer";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { type Caller, makerOf, may } from "../../../shared/access/people/rights.ts";
+import { isoTime } from "../../../shared/base/times.ts";
 import { restoredSecrets } from "../../engine/access/auth/restored_secrets.ts";
 import type { LinkOwner } from "../../engine/access/links/link_list.ts";
 import type { LinkPorts, MakerRights } from "../../engine/access/links/link_records.ts";
@@ -25,9 +26,7 @@ export function linkPortsOf(services: Services): LinkPorts {
     { verb, id, kind, folder, name, location, expiresAt },
     change,
   ) => {
-    const expiry = verb === "change" && expiresAt
-      ? `, until ${new Date(expiresAt).toISOString()}`
-      : "";
+    const expiry = verb === "change" && expiresAt ? `, until ${isoTime(expiresAt)}` : "";
     const deed = {
       action: `link.${verb}`,
       subject: location ?? folder + name,

@@ -6,6 +6,7 @@ import type { Shaped } from "../../../shared/api/fields.ts";
 import { shareAnswer } from "../../../shared/api/file_answers.ts";
 import { linkAnswer, linkKinds, linkListAnswer } from "../../../shared/api/link_answers.ts";
 import { formatCount } from "../../../shared/base/units.ts";
+import { sizeInput } from "../../../shared/api/inputs.ts";
 import {
   changeExpiry,
   endLink,
@@ -36,7 +37,7 @@ const linkBody = v.strictObject({
   names,
   expires,
   password: v.optional(v.string()),
-  bytesMax: v.optional(v.pipe(v.number(), v.safeInteger(), v.minValue(1))),
+  bytesMax: v.optional(v.pipe(sizeInput, v.minValue(1))),
   crowd: v.optional(v.boolean()),
   follow: v.optional(v.boolean()),
 });

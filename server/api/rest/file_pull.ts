@@ -24,6 +24,7 @@ import { contentHeaders } from "../../../shared/files/media_types.ts";
 import { urlOf } from "../http/plain_request.ts";
 import { problemResponse } from "../http/problems.ts";
 import { chooseRange } from "../../../shared/files/byte_ranges.ts";
+import { httpDate } from "../../../shared/base/times.ts";
 import { parseCid, refuseServiceWorker } from "../http/requests.ts";
 import { bytesResponse, piecesResponse } from "../http/responses.ts";
 import { sendBlockList, wantsBlockList } from "./block_list.ts";
@@ -131,7 +132,7 @@ export async function sendFile(
   const base = {
     ...options.headers,
     ...staleHeader(info),
-    ...(dates && { "last-modified": new Date(dates.shown).toUTCString() }),
+    ...(dates && { "last-modified": httpDate(dates.shown) }),
     etag: etagOf(tag),
     "accept-ranges": "bytes",
   };

@@ -9,12 +9,7 @@ import type { Cid } from "../../../shared/base/ids.ts";
 import { chunkBytesDefault, chunkBytesLarge, replicasMax } from "../../../shared/base/limits.ts";
 import { encodeName } from "../../../shared/base/name.ts";
 import { openIfThere } from "../../engine/files/pool_reads.ts";
-import {
-  type FileAttributes,
-  kindOf,
-  modeMax,
-  mtimeMax,
-} from "../../../shared/files/file_attributes.ts";
+import { type FileAttributes, kindOf, modeMax } from "../../../shared/files/file_attributes.ts";
 import type { FileInfo, NameOptions, Pool, PushResult } from "../../engine/files/pool.ts";
 import { etagOf, writeCondition } from "../http/conditions.ts";
 import { requestDigests } from "../http/digests.ts";
@@ -31,6 +26,7 @@ import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import type { Services } from "../app/services.ts";
 import { renameCondition } from "./rename_condition.ts";
 import { notFound } from "../../../shared/files/entry_changes.ts";
+import { timeMax } from "../../../shared/base/times.ts";
 
 const chunkSizes: ReadonlyMap<string, number> = new Map([
   ["256KiB", chunkBytesDefault],
@@ -159,7 +155,7 @@ export function needIn(query: URLSearchParams): number | undefined {
 export function attributesIn(query: URLSearchParams): FileAttributes {
   const [mtime, mode] = [query.get("mtime"), query.get("mode")];
   const [ms, bits] = [Number(mtime ?? 0), /^[0-7]{1,6}$/.test(mode ?? "0") ? mode ?? "0" : "-1"];
-  if (mtime === "" || !Number.isInteger(ms) || Math.abs(ms) > mtimeMax) {
+  if (mtime === "" || !Number.isInteger(ms) || Math.abs(ms) > timeMax) {
     throw new SkyringError("bad_setting", "Cannot use mtime: expected milliseconds since 1970");
   }
   const number = parseInt(bits, 8);

@@ -12,7 +12,7 @@ import { allowed, checkMark, checkOldName } from "../../../shared/base/name.ts";
 import { isOwnName, ownNameRefused } from "../../../shared/names/own_names.ts";
 import { attachmentRow, viewFolder } from "../../engine/jobs/folders/folder_view.ts";
 import { jsonResponse } from "../http/responses.ts";
-import { operationIn, queryInteger } from "../http/requests.ts";
+import { operationIn, queryTime } from "../http/requests.ts";
 import { progressFields, runOrFollow, waitQuery } from "./operation_answers.ts";
 import { type App, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
@@ -37,14 +37,13 @@ export function routeFolders(app: App, services: Services): void {
     handle: async ({ req }) => {
       // S3 clients may have stored the name in another Unicode form.
       const name = allowed(checkOldName((req.query("name") ?? "").replace(/\/?$/, "/")));
-      const limits = { name: "until", min: 0, max: Number.MAX_SAFE_INTEGER };
       const until = req.query("until");
       const operation = {
         kind: "delete",
         names: [name],
         detaches: req.query("detach") === "1" ? "all" : undefined,
         pausesAccess: req.query("pause") === "1",
-        seenUntil: until === undefined ? undefined : queryInteger(until, limits),
+        seenUntil: until === undefined ? undefined : queryTime(until, "until"),
         mustExist: true,
         recordedAs: operationIn(req.raw),
       } as const;

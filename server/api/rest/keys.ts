@@ -9,6 +9,7 @@ import { isOn, type Shaped, text } from "../../../shared/api/fields.ts";
 import type { KeyInfo, Keys } from "../../engine/files/keys/keys.ts";
 import { etagOf, isNotModified, keyCondition, keyValidators } from "../http/conditions.ts";
 import { contentHeaders } from "../../../shared/files/media_types.ts";
+import { httpDate } from "../../../shared/base/times.ts";
 import { callerOf, encodeCursor, pageOf, prefixIn, readJson, readSmall } from "../http/requests.ts";
 import { refuseServiceWorker } from "../http/requests.ts";
 import { bytesResponse, type JsonResponse, jsonResponse } from "../http/responses.ts";
@@ -113,7 +114,7 @@ async function readKey(request: Request, keys: Keys): Promise<Response> {
   const stale = urlOf(request).searchParams.get("stale") === "1";
   const value = await keys.get(key, { stale, signal: request.signal });
   const headers = contentHeaders(key, { type: value.type });
-  headers["last-modified"] = new Date(value.modifiedAt).toUTCString();
+  headers["last-modified"] = httpDate(value.modifiedAt);
   headers["etag"] = etagOf(value.version);
   if (value.stale) Object.assign(headers, staleHeader(value));
   const current = { ...keyValidators(value), data: { version: value.version } };

@@ -8,7 +8,7 @@ import { folderMoveAnswer } from "../../../shared/api/folder_answers.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { transferFile } from "../../engine/jobs/bulk/file_transfer.ts";
 import { findMove } from "../../engine/jobs/folders/folder_view.ts";
-import { queryInteger, readJson } from "../http/requests.ts";
+import { queryTime, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import { checkedFolder } from "./folders.ts";
 import { progressFields, runOrFollow, waitQuery } from "./operation_answers.ts";
@@ -67,8 +67,7 @@ export function routeMoves(app: App, services: Services): void {
     gives: folderMoveAnswer,
     handle: async ({ req }) => {
       const folder = checkedFolder(req.query("folder"));
-      const limits = { name: "at", min: 0, max: Number.MAX_SAFE_INTEGER };
-      const at = queryInteger(req.query("at") ?? "0", limits);
+      const at = queryTime(req.query("at") ?? "0", "at");
       return jsonResponse(await findMove(services, { folder, at }));
     },
   });

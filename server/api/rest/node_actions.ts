@@ -21,6 +21,7 @@ import { type App, pageQuery, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { listOf } from "./nodes.ts";
 import { drillBody } from "../../../shared/upkeep/admin/drill.ts";
+import { sizeInput } from "../../../shared/api/inputs.ts";
 
 const orderQuery = { "dry-run": isOn, force: isOn };
 const endings = [
@@ -31,7 +32,7 @@ const endings = [
 
 /** The space that a node shall offer. */
 const capacityBody = v.strictObject({
-  bytes: v.pipe(v.number(), v.safeInteger("must be a whole number of bytes"), v.minValue(1)),
+  bytes: v.pipe(sizeInput, v.minValue(1)),
 });
 
 /** Adds the routes. */

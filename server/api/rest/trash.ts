@@ -10,7 +10,6 @@ import {
 import { isOn, type Shaped, text, time } from "../../../shared/api/fields.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { assertNoFailure } from "../../../shared/files/tally.ts";
-import { mtimeMax } from "../../../shared/files/file_attributes.ts";
 import type { Pool, TrashCursor } from "../../engine/files/pool.ts";
 import {
   changeOnePage,
@@ -21,7 +20,7 @@ import type { Outcome } from "../../engine/jobs/folders/operations.ts";
 import { RestoreAccess, WithheldFiles } from "../../engine/jobs/folders/restore_access.ts";
 import { assertMay } from "../../engine/access/people/guarded_pool.ts";
 import { urlOf } from "../http/plain_request.ts";
-import { encodeCursor, operationIn, pageOf, queryInteger } from "../http/requests.ts";
+import { encodeCursor, operationIn, pageOf, queryTime } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 import { staleHeader } from "./file_pull.ts";
 import { runOrFollow, waitQuery } from "./operation_answers.ts";
@@ -69,7 +68,7 @@ export function routeTrash(app: App, services: Services): void {
     gives: restoreObstaclesAnswer,
     handle: async ({ req }) => {
       const name = (req.query("name") ?? "").normalize("NFC");
-      const at = queryInteger(req.query("at") ?? "", { name: "at", min: 0, max: mtimeMax });
+      const at = queryTime(req.query("at") ?? "", "at");
       assertMay(caller, "read", name);
       return jsonResponse({ obstacles: await new RestoreAccess(services).obstacles(name, at) });
     },

@@ -10,8 +10,8 @@ import {
   undoPlanAnswer,
 } from "../../../shared/api/undo_answers.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { mtimeMax } from "../../../shared/files/file_attributes.ts";
 import { culpritOf, keyIdsOf } from "../../../shared/jobs/undo/hold.ts";
+import { timeMax } from "../../../shared/base/times.ts";
 import type { Pool } from "../../engine/files/pool.ts";
 import { type App, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
@@ -119,7 +119,7 @@ export function poolAsked(services: Services, request: Request): Pool {
 export function readAt(given: string): number {
   const isIso = /^\d{4}-\d\d-\d\dT[\d:.]+(Z|[+-]\d\d:\d\d)$/.test(given);
   const at = /^\d{1,16}$/.test(given) ? Number(given) : isIso ? Date.parse(given) : NaN;
-  if (at >= 0 && at <= mtimeMax) return at;
+  if (at >= 0 && at <= timeMax) return at;
   const expected = "milliseconds since the epoch, or a time such as 2026-12-31T18:30:00Z";
   throw new SkyringError("bad_setting", `Cannot use 'at': expected ${expected}`);
 }

@@ -3,6 +3,7 @@
 import type { BucketSettings } from "../../../shared/files/buckets/bucket_settings.ts";
 import { isBucketName, isNewBucketName, newBucketRule } from "../../../shared/names/bucket_name.ts";
 import { managesBuckets, sees } from "../../../shared/access/people/rights.ts";
+import { isoTime } from "../../../shared/base/times.ts";
 import { allBuckets, hasBucket, makeBucket } from "../../engine/files/buckets/buckets.ts";
 import { deleteEmptyBucket } from "../../engine/jobs/folders/reused_names.ts";
 import type { SettingsEdit } from "../../engine/files/buckets/settings.ts";
@@ -93,7 +94,7 @@ async function listBuckets(request: S3Request, ports: S3Ports): Promise<Response
       name.startsWith(prefix) && name > after && sees(request.caller, `${name}/`)
     );
   const shown = found.slice(0, limit).map(({ name, createdAt }) =>
-    element("Bucket", text("Name", name), text("CreationDate", new Date(createdAt).toISOString()))
+    element("Bucket", text("Name", name), text("CreationDate", isoTime(createdAt)))
   );
   const inner = ownerXml + element("Buckets", ...shown) + text("Prefix", prefix || undefined) +
     text("ContinuationToken", found.length > limit ? `${found[limit - 1]?.name}/` : undefined);

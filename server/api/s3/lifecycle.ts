@@ -3,6 +3,7 @@
 
 import { createHash } from "node:crypto";
 import { dayMs, type LifecycleRule } from "../../../shared/files/buckets/lifecycle.ts";
+import { isoTime } from "../../../shared/base/times.ts";
 import { childrenOf, type Element, element, text, textOf } from "../http/xml.ts";
 import type { Operation } from "./operation.ts";
 import { documentNamed, wholeIn } from "./request_body.ts";
@@ -170,7 +171,7 @@ function ruleXml(rule: LifecycleRule): string {
     unlessEmpty(
       "Expiration",
       text("Days", rule.days),
-      text("Date", rule.date === undefined ? undefined : new Date(rule.date).toISOString()),
+      text("Date", rule.date === undefined ? undefined : isoTime(rule.date)),
       text("ExpiredObjectDeleteMarker", rule.dropsLoneMarkers),
     ),
     unlessEmpty(

@@ -14,6 +14,7 @@ import { S3Error } from "./s3_error.ts";
 import { countOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { element, text } from "../http/xml.ts";
 import { folderIsSplit } from "../../../shared/jobs/folders/folder_split.ts";
+import { isoTime } from "../../../shared/base/times.ts";
 import { isSplit } from "../../engine/jobs/folders/split_folders.ts";
 
 const keysMax = 1_000;
@@ -116,7 +117,7 @@ async function listVersions(request: S3Request, ports: S3Ports): Promise<Respons
     const head = text("Key", encoded(name)) + text("VersionId", versionId) +
       text("IsLatest", isLatest);
     return file === undefined
-      ? element("DeleteMarker", head, text("LastModified", isoOf(writtenAt)), ownerXml)
+      ? element("DeleteMarker", head, text("LastModified", isoTime(writtenAt)), ownerXml)
       : element("Version", head, ...factsXml(file, ownerXml));
   });
   const prefixes = page.items.flatMap((item) =>
@@ -170,8 +171,6 @@ function entryQueryOf({ bucket }: S3Request, asked: ListQuery): EntryQuery {
   };
 }
 
-const isoOf = (ms: number) => new Date(ms).toISOString();
-
 const keyOf = ({ bucket }: S3Request, name: string) => name.slice(bucket.length + 1);
 
 function nextOf({ next }: Page, request: S3Request): string | undefined {
@@ -221,7 +220,7 @@ function entriesXml(request: S3Request, { items, query }: Page, owner: string): 
 
 function factsXml(info: KnownFile, owner: string): string[] {
   return [
-    text("LastModified", isoOf(writtenAtOf(info))),
+    text("LastModified", isoTime(writtenAtOf(info))),
     text("ETag", `"${tagOf(info)}"`),
     text("Size", info.size),
     owner,

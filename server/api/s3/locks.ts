@@ -5,6 +5,7 @@ import { managesBuckets } from "../../../shared/access/people/rights.ts";
 import type { DefaultRetention } from "../../../shared/files/buckets/versioning.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import { retentionModes, type VersionLock } from "../../../shared/files/file_record.ts";
+import { isoTime } from "../../../shared/base/times.ts";
 import { knownSettings } from "../../engine/files/buckets/settings.ts";
 import type { FileInfo } from "../../engine/files/pool.ts";
 import { childrenOf, type Element, element, text, textOf } from "../http/xml.ts";
@@ -94,7 +95,7 @@ function defaultIn(rule: Element): DefaultRetention {
 async function getRetention(request: S3Request, ports: S3Ports): Promise<Response> {
   const { retention } = await lockedFile(request, ports);
   if (retention === undefined) throw unlocked("retention");
-  const until = new Date(retention.until).toISOString();
+  const until = isoTime(retention.until);
   return xmlAnswer("Retention", text("Mode", retention.mode) + text("RetainUntilDate", until));
 }
 

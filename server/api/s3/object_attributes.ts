@@ -12,6 +12,7 @@ import { xmlAnswer } from "./s3_answers.ts";
 import { S3Error } from "./s3_error.ts";
 import type { S3Ports, S3Request } from "./s3_request.ts";
 import { headerOf } from "./signature.ts";
+import { httpDate } from "../../../shared/base/times.ts";
 
 const partsAtOnce = 1_000;
 
@@ -50,7 +51,7 @@ async function getAttributes(request: S3Request, ports: S3Ports): Promise<Respon
   const inner = [...all].filter(([name]) => asked.includes(name)).map(([, xml]) => xml);
   return xmlAnswer("GetObjectAttributesResponse", inner.join(""), {
     ...versionHeader(info),
-    "last-modified": new Date(writtenAtOf(info)).toUTCString(),
+    "last-modified": httpDate(writtenAtOf(info)),
   });
 }
 

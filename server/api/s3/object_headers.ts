@@ -12,6 +12,7 @@ import { S3Error } from "./s3_error.ts";
 import type { UncheckedRequest } from "./s3_request.ts";
 import { asHeaderBytes, trimmed, type WireRequest } from "./signature.ts";
 import { mtimeMetadata } from "../../../shared/files/buckets/metadata_dates.ts";
+import { httpDate } from "../../../shared/base/times.ts";
 
 const kept: ReadonlySet<string> = new Set([
   "cache-control",
@@ -118,7 +119,7 @@ export function objectHeaders(info: FileInfo, request: UncheckedRequest): Record
   headers["cross-origin-resource-policy"] = "cross-origin";
   headers["accept-ranges"] = "bytes";
   headers["etag"] = `"${tagOf(info)}"`;
-  headers["last-modified"] = new Date(writtenAtOf(info)).toUTCString();
+  headers["last-modified"] = httpDate(writtenAtOf(info));
   return headers;
 }
 
@@ -131,7 +132,7 @@ export function expiryHeader(
     expiryOf(lifecycle, { key, size: info.size, tags: tagsOf(info), writtenAt: writtenAtOf(info) });
   if (expiry === undefined) return {};
   const [date, id] = [
-    new Date(expiry.at).toUTCString(),
+    httpDate(expiry.at),
     encodeURIComponent(expiry.id.toWellFormed()),
   ];
   return { "x-amz-expiration": `expiry-date="${date}", rule-id="${id}"` };

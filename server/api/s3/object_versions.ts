@@ -5,6 +5,7 @@ import { managesBuckets } from "../../../shared/access/people/rights.ts";
 import { hasCode } from "../../../shared/base/errors.ts";
 import { isVersionId } from "../../../shared/files/file_history.ts";
 import { retentionModes, type VersionLock } from "../../../shared/files/file_record.ts";
+import { httpDate, isoTime } from "../../../shared/base/times.ts";
 import type { KnownFile, OpenFile } from "../../engine/files/pool.ts";
 import { requireBucket } from "./buckets.ts";
 import { noKey, S3Error } from "./s3_error.ts";
@@ -70,7 +71,7 @@ export async function orNoVersion<Result>(
     if (marker === undefined) throw error;
     error.headers["x-amz-version-id"] = String(marker);
     if (versionId !== undefined) {
-      error.headers["last-modified"] = new Date(Number(markedAt)).toUTCString();
+      error.headers["last-modified"] = httpDate(Number(markedAt));
     }
     throw error;
   }
@@ -88,7 +89,7 @@ export function versionHeader(
 export function lockHeaders({ retention, legalHold }: VersionLock = {}): Record<string, string> {
   return {
     ...(retention && { [modeHeader]: retention.mode }),
-    ...(retention && { [dateHeader]: new Date(retention.until).toISOString() }),
+    ...(retention && { [dateHeader]: isoTime(retention.until) }),
     ...(legalHold !== undefined && { [holdHeader]: legalHold ? "ON" : "OFF" }),
   };
 }

@@ -23,6 +23,7 @@ import { missing, noBucket, S3Error } from "./s3_error.ts";
 import { callerOf, copySourceOf, nameOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { headerOf } from "./signature.ts";
 import { mtimeInMetadata } from "../../../shared/files/buckets/metadata_dates.ts";
+import { isoTime } from "../../../shared/base/times.ts";
 
 /** All objects get the copies of the pool, whichever of these is asked for. */
 const storageClasses = ["STANDARD", "REDUCED_REDUNDANCY"];
@@ -143,7 +144,7 @@ async function sumsOfCopy(
 
 /** The time and ETag that S3 puts into the answer to a copy. */
 export function versionXml(info: FileInfo): string {
-  return text("LastModified", new Date(writtenAtOf(info)).toISOString()) +
+  return text("LastModified", isoTime(writtenAtOf(info))) +
     text("ETag", `"${tagOf(info)}"`) + sumXml(sumOf(info));
 }
 

@@ -9,6 +9,7 @@
 import { Buffer } from "node:buffer";
 import { createHmac, hash } from "node:crypto";
 import type { RecentMap } from "../../../shared/base/recent_map.ts";
+import { isoTime } from "../../../shared/base/times.ts";
 import { keyedHash } from "../../engine/access/auth/s3_verifier.ts";
 import { isSame } from "../../engine/access/auth/signing.ts";
 import type { RawRequest } from "../http/raw_request.ts";
@@ -153,7 +154,7 @@ function dateOf(request: WireRequest): string {
   const date = headerOf(request, "x-amz-date");
   if (date !== undefined) return date;
   const plain = Date.parse(headerOf(request, "date") ?? "");
-  return Number.isNaN(plain) ? "" : new Date(plain).toISOString().replace(/[-:]|\.\d{3}/g, "");
+  return Number.isNaN(plain) ? "" : isoTime(plain).replace(/[-:]|\.\d{3}/g, "");
 }
 
 /** Checks the time of a claim. `now` in ms since the epoch. @throws {S3Error} */
@@ -181,7 +182,7 @@ export function checkSkew(
     "Cannot accept the request: its timestamp differs too much from the server's clock",
     {
       RequestTime: date,
-      ServerTime: new Date(now).toISOString(),
+      ServerTime: isoTime(now),
       MaxAllowedSkewMilliseconds: String(skewMsMax),
     },
   );

@@ -1,6 +1,7 @@
 // Lists of unfinished uploads, and of the parts of one.
 
 import { compareAsListed } from "../../../shared/access/people/rights.ts";
+import { isoTime } from "../../../shared/base/times.ts";
 import { partName, uploadsTo } from "../../engine/files/buckets/uploads.ts";
 import { requireWhole } from "../../engine/files/pool_reads.ts";
 import { ownerXml, requireBucket } from "./buckets.ts";
@@ -124,7 +125,7 @@ async function listUploads(request: S3Request, ports: S3Ports): Promise<Response
         text("Key", encoded(key)),
         text("UploadId", id),
         uploadFacts,
-        text("Initiated", new Date(at).toISOString()),
+        text("Initiated", isoTime(at)),
       )
     ),
     ...shown.filter(({ id }) => id === "").map(({ key }) =>

@@ -9,6 +9,7 @@ import type { LifecycleRule } from "../../files/buckets/lifecycle.ts";
 import { type Grant, type PolicyAction, withPolicyNames } from "../../files/buckets/policy.ts";
 import { grantsOf } from "../../files/buckets/public_access.ts";
 import { type Attachment, renamed, topOf } from "./attachment.ts";
+import { isoTime } from "../../base/times.ts";
 
 type Field = keyof BucketSettings;
 
@@ -174,7 +175,7 @@ function expiryAttachment(rule: LifecycleRule, bucket: string): Attachment {
   const some = isFiltered ? "some " : "";
   const effects = [
     days !== undefined && `${some}files expire after ${daysText(days)}`,
-    date !== undefined && `${some}files expire on ${new Date(date).toISOString().slice(0, 10)}`,
+    date !== undefined && `${some}files expire on ${isoTime(date).slice(0, 10)}`,
     noncurrentDays !== undefined && `${some}old versions expire after ${daysText(noncurrentDays)}`,
   ].filter((effect) => effect !== false);
   const text = isEnabled && effects.length > 0 ? effects.join(", ") : `lifecycle rule ${rule.id}`;

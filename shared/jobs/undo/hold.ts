@@ -11,6 +11,7 @@ import { type Caller, owns } from "../../access/people/rights.ts";
 import { isMadeBy, sessionIdOf, tokenAuthor } from "./authors.ts";
 import { type MassChange, massWindowMs, noAmount } from "./mass_change.ts";
 import { shellCommand } from "../../base/shell.ts";
+import { isoTime } from "../../base/times.ts";
 
 /** `ordinary`: the sampled files show no sign of encryption. */
 const grades = ["encrypted", "ordinary"] as const;
@@ -359,5 +360,5 @@ export function acceptCommand(
 
 /** A time to the second, for texts that people read in any time zone. */
 export function utcText(ms: number): string {
-  return `${new Date(ms).toISOString().slice(0, 19).replace("T", " ")} UTC`;
+  return `${isoTime(ms).slice(0, 19).replace("T", " ")} UTC`;
 }

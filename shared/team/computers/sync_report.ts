@@ -1,6 +1,7 @@
 // What `sync` reports about itself, and the state that the dashboard derives from a report.
 
 import * as v from "valibot";
+import { cappedCount as count } from "../../api/inputs.ts";
 
 /** `sync` repeats an unchanged report this often, because nodes keep progress only in memory. */
 export const syncReportEveryMs = 600_000;
@@ -24,7 +25,6 @@ export const reportLimits = {
 const text = (length: number) => v.pipe(v.string(), v.maxLength(length));
 const list = <Item extends v.GenericSchema>(item: Item, length: number) =>
   v.pipe(v.array(item), v.maxLength(length));
-const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 const name = text(reportLimits.name);
 const lines = list(text(reportLimits.line), reportLimits.lines);
 

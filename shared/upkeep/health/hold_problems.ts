@@ -13,6 +13,7 @@ import {
   verdictWords,
 } from "../../jobs/undo/hold.ts";
 import { type Problem, problem } from "./problem.ts";
+import { isoTime } from "../../base/times.ts";
 
 /** One problem for each change. */
 export function holdProblems(holds: readonly Hold[]): Problem[] {
@@ -38,7 +39,7 @@ function adviceOn(hold: Hold): string {
     return 'Choose "Recover…" on the Files page, or run `skyring holds` for the commands that ' +
       `revoke the key and undo the change. If it was intended, accept it with \`${accept}\`.`;
   }
-  const at = new Date(hold.since - 1).toISOString();
+  const at = isoTime(hold.since - 1);
   // Omit the undo command if it would contain the ID of a user's key or session, because everyone
   // who can read the folder sees this advice.
   const undo = hold.keyId === undefined

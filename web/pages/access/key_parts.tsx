@@ -3,6 +3,7 @@
 import type { KeyRow } from "../../../shared/api/people_answers.ts";
 import { grantsOfUserKey } from "../../../shared/access/people/key_grants.ts";
 import { keyRightsText } from "../../../shared/words/key_words.ts";
+import { isNever } from "../../../shared/base/times.ts";
 import { SelectField, TextField } from "../base/fields.tsx";
 import { Ago, Details, Until } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
@@ -56,7 +57,7 @@ export function KeyTable({ keys, now, action, showsOwner = false }: {
           </td>
           <td class="nowrap">
             <span class="only-s">expires</span>
-            {expires === null
+            {expires === null || isNever(expires)
               ? "never"
               : expires > now
               ? <Until at={expires} now={now} />

@@ -8,6 +8,7 @@ import { type Key, keySample } from "../../charts/key.ts";
 import type { PreviewKind } from "./file_view.ts";
 import { exactTime, sinceText } from "./words.ts";
 import { isHeic } from "../../../shared/files/file_kind.ts";
+import { isoTime } from "../../../shared/base/times.ts";
 
 const dayMs = 86_400_000;
 
@@ -50,7 +51,7 @@ export function Ago(
   },
 ) {
   return (
-    <time datetime={new Date(at).toISOString()} title={exactTime(at)}>
+    <time datetime={isoTime(at)} title={exactTime(at)}>
       {sinceText(now - at)}
       {suffix}
     </time>
@@ -62,7 +63,7 @@ export function When({ at, now }: { readonly at: number; readonly now: number })
   if (at <= now + dayMs && now - at < 2 * dayMs) return <Ago at={at} now={now} />;
   const exact = exactTime(at);
   return (
-    <time datetime={new Date(at).toISOString()} title={exact} data-day>
+    <time datetime={isoTime(at)} title={exact} data-day>
       {exact.split(",")[0]}
     </time>
   );
@@ -73,7 +74,7 @@ export function Until({ at, now }: { readonly at: number; readonly now: number }
   // What was just made for a week has 7 days, not 6.
   const left = at - now < 2 * dayMs ? at - now : Math.round((at - now) / dayMs) * dayMs;
   return (
-    <time datetime={new Date(at).toISOString()} title={exactTime(at)}>
+    <time datetime={isoTime(at)} title={exactTime(at)}>
       in {sinceText(left)}
     </time>
   );

@@ -15,15 +15,16 @@ export {
 } from "../../../shared/base/words.ts";
 import { shellCommand } from "../../../shared/base/shell.ts";
 import { authorName } from "../../../shared/jobs/undo/authors.ts";
+import { isoTime, shownDate } from "../../../shared/base/times.ts";
 
 // Locale formatting costs 0.1 ms per time, and a page has hundreds of them.
 const months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(" ");
 
 /** The exact time, for hover: `21 Nov 2026, 09:14:02 UTC`. @param at ms since the epoch */
 export function exactTime(at: number): string {
-  const date = new Date(at);
+  const date = shownDate(at);
   const month = months[date.getUTCMonth()];
-  const clock = date.toISOString().slice(11, 19);
+  const clock = isoTime(at).slice(11, 19);
   return `${date.getUTCDate()} ${month} ${date.getUTCFullYear()}, ${clock} UTC`;
 }
 

@@ -2,6 +2,7 @@
 
 import { formatSize } from "../../../shared/base/units.ts";
 import type { LevelPage } from "../../../shared/names/folder_level.ts";
+import { isoTime } from "../../../shared/base/times.ts";
 import type { PreviewKind } from "../base/file_view.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { Command, TextNotice } from "../base/picture.tsx";
@@ -31,7 +32,7 @@ export function PastPage({ view, frame }: PageProps<PastView>) {
   const hrefOf = (first: number) => pastHref(prefix, at, { row: String(first) });
   const rows = level.folderCount + level.fileCount;
   const many = `${level.isWhole ? "" : "more than "}${counted(level.total.files, "file")}`;
-  const place = `${prefix}@${new Date(at).toISOString()}`;
+  const place = `${prefix}@${isoTime(at)}`;
   return (
     <Page view={frame} title="Files at an earlier time" page="files">
       <Head

@@ -14,6 +14,7 @@ import { Hidden } from "../base/fields.tsx";
 import { Ago, Notice } from "../base/picture.tsx";
 import { counted, exactTime, whole } from "../base/words.ts";
 import { authorName } from "../../../shared/jobs/undo/authors.ts";
+import { isoTime } from "../../../shared/base/times.ts";
 
 /** What the control shows. Times in ms since the epoch. */
 export interface TimesView {
@@ -121,7 +122,7 @@ export function TimeField({ label, at }: { readonly label: string; readonly at: 
         name="utc"
         step="1"
         required
-        value={new Date(at).toISOString().slice(0, 19)}
+        value={isoTime(at).slice(0, 19)}
       />
     </label>
   );

@@ -7,6 +7,7 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import { AccessPage, type AccessView } from "../../../../web/pages/access/access.tsx";
 import { placeToShow } from "../../../../shared/words/access_lines.ts";
 import { grantsOfAccessChoice } from "../../../../shared/words/key_words.ts";
+import { timeAfter } from "../../../../shared/base/times.ts";
 import { accessRightsText, keyPage } from "./key_rows.ts";
 import { encodeCursor, pageOf } from "../../http/requests.ts";
 import { keyPortsOf } from "../../rest/access.ts";
@@ -66,6 +67,6 @@ function wishIn(form: URLSearchParams, now: number): KeyWish {
     buckets: grants || places.length === 0 ? undefined : places,
     isAdmin: level === "admin",
     mayWrite: level !== "read",
-    expiresAt: days === 0 ? undefined : now + days * dayMs,
+    expiresAt: days === 0 ? undefined : timeAfter(now, days * dayMs),
   };
 }

@@ -4,6 +4,7 @@ import { streamOf } from "../../../../shared/peer/byte_stream.ts";
 import { AuditPage } from "../../../../web/pages/access/audit.tsx";
 import { auditPage } from "../../../engine/access/people/audit.ts";
 import { dispositionOf } from "../../../../shared/files/media_types.ts";
+import { isoTime } from "../../../../shared/base/times.ts";
 import { encodeCursor, pageLimitMax, pageOf } from "../../http/requests.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
@@ -33,7 +34,7 @@ async function* csvOf(services: Services): AsyncGenerator<Uint8Array> {
   do {
     const { items, next } = await auditPage(services, { after, limit: pageLimitMax });
     const lines = items.map(({ at, by, node, action, subject, detail }) =>
-      `${[new Date(at).toISOString(), by ?? "", node, action, subject, detail].map(cellOf)}\r\n`
+      `${[isoTime(at), by ?? "", node, action, subject, detail].map(cellOf)}\r\n`
     );
     if (lines.length > 0) yield encoder.encode(lines.join(""));
     after = next ?? undefined;

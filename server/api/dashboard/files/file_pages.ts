@@ -12,7 +12,7 @@ import { baseOf } from "../../../../web/pages/base/words.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
 import { ShareGone, ShareState } from "../../../../web/pages/files/share_box.tsx";
 import { seeOther } from "../../app/page_answer.ts";
-import { queryInteger } from "../../http/requests.ts";
+import { queryInteger, queryTime } from "../../http/requests.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { linksToDeleted } from "../access/links.ts";
 import { page, part, type Ui } from "../base/page_routes.ts";
@@ -51,7 +51,7 @@ export function routeFilePages(app: App, ui: Ui): void {
   });
   openTo(app, "member").get("/ui/files/location", async ({ req }) => {
     const [folder = "", text] = [req.query("folder"), req.query("since")];
-    const since = text ? queryInteger(text, { name: "since", min: 0, max: 1e15 }) : undefined;
+    const since = text ? queryTime(text, "since") : undefined;
     const tracked = await services.undoFor(services.caller).trackFolder({ folder, since });
     return Response.json(tracked);
   });

@@ -15,7 +15,7 @@ import { linkUploads, markUploadsSeen } from "../../../engine/access/people/user
 import { viewSharing } from "../../../engine/team/shares/sharing.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { queryInteger } from "../../http/requests.ts";
+import { queryTime } from "../../http/requests.ts";
 import { checkedFolder } from "../../rest/folders.ts";
 import { routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
 import { visitorOf } from "../views/file_views.ts";
@@ -40,7 +40,7 @@ function parseFilter(query: URLSearchParams): RecentFilter {
   return {
     folder: folder ? checkedFolder(folder.endsWith("/") ? folder : `${folder}/`) : "",
     by: query.get("by") || undefined,
-    before: before ? queryInteger(before, { name: "before", min: 0, max: 1e15 }) : undefined,
+    before: before ? queryTime(before, "before") : undefined,
     isDetailed: query.has("details"),
     listsFiles: query.get("details") === "files",
   };

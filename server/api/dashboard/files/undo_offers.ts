@@ -6,7 +6,7 @@ import type { Caller } from "../../../../shared/access/people/rights.ts";
 import type { Operation } from "../../../engine/jobs/folders/operations.ts";
 import type { UndoOffer } from "../../../engine/jobs/folders/undo_offer.ts";
 import { authorOf } from "../../../engine/access/people/guarded_pool.ts";
-import { queryInteger } from "../../http/requests.ts";
+import { queryInteger, queryTime } from "../../http/requests.ts";
 
 /** Encodes the fields of the "Undo" form as a query string. `files` counts the changed files. */
 export function undoForm(
@@ -37,7 +37,7 @@ export function revertingOperation(fields: URLSearchParams, caller: Caller): Ope
   const [picks, targets] = [fields.getAll("pick"), fields.getAll("to")];
   const operation = fields.get("operation") || undefined;
   const time = fields.get("since") ?? fields.get("begun") ?? "0";
-  const since = queryInteger(time, { name: "since", min: 0, max: Number.MAX_SAFE_INTEGER });
+  const since = queryTime(time, "since");
   const isConfirmed = fields.has("confirm");
   if (fields.has("since")) {
     const [folder, [first = ""]] = [fields.get("folder") ?? "", picks];

@@ -25,7 +25,7 @@ import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { pastedOrUploaded } from "../../app/form_fields.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
-import { queryInteger } from "../../http/requests.ts";
+import { queryTime } from "../../http/requests.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
 import { page, part, refusalText, type Ui, unlessRefused } from "../base/page_routes.ts";
 
@@ -158,8 +158,7 @@ function routeEdit(app: App, ui: Ui): void {
 
 function routeRestore(app: App, ui: Ui): void {
   const { services } = ui;
-  const timeIn = (form: Form): number =>
-    queryInteger(fieldOf(form, "at"), { name: "at", min: 0, max: 1e14 });
+  const timeIn = (form: Form): number => queryTime(fieldOf(form, "at"), "at");
   app.get(`${path}/browse`, async ({ req }) => {
     const fields = new URL(req.url).searchParams;
     const { id, node, target } = await locate(services, { fields });

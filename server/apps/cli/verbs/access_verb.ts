@@ -10,6 +10,7 @@ import { grantsOfAccessChoice, keyRightsText } from "../../../../shared/words/ke
 import { remarkOnExpiry } from "./key_reports.ts";
 import { accessKeyAnswer, accessKeyListAnswer } from "../../../../shared/api/access_answers.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
+import { isNever, timeAfter } from "../../../../shared/base/times.ts";
 import { readTextFile } from "../../../platform/disk/text_file.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import { type Command, operandsMax, type Verb } from "../../../command/command.ts";
@@ -128,7 +129,7 @@ async function list({ client, terminal }: Command): Promise<void> {
     id,
     admin ? "admin" : grants ? "limited" : rights,
     grants ? keyRightsText(grants.map(asGrant)) : bucket ?? "all buckets",
-    expires === null ? "no expiry" : `until ${timeText(expires).slice(0, 10)}`,
+    expires === null || isNever(expires) ? "no expiry" : `until ${timeText(expires).slice(0, 10)}`,
     more.usedAt === undefined ? "never used" : `used ${timeText(more.usedAt).slice(0, 10)}`,
     [more.label, more.madeBy && `made by ${more.madeBy}`].filter(Boolean).join(", "),
   ]);
@@ -138,6 +139,6 @@ async function list({ client, terminal }: Command): Promise<void> {
 function expiryOf(text: string | undefined): number | null {
   if (text === undefined) return null;
   const ms = parseDuration(text);
-  if (ms !== undefined && ms > 0) return Date.now() + ms;
+  if (ms !== undefined && ms > 0) return timeAfter(Date.now(), ms);
   throw misuse(`Cannot use --expires ${text}: ${durationAdvice(text)}`);
 }

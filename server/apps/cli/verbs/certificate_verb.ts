@@ -4,6 +4,7 @@ import { orderMsMax } from "../../../../shared/access/https/renewal.ts";
 import { certificatesAnswer } from "../../../../shared/api/certificate_answers.ts";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
+import { isoTime } from "../../../../shared/base/times.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { requireRoute } from "../../../../web/client/old_node.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
@@ -45,7 +46,7 @@ async function certificate(command: Command): Promise<void> {
   const { items, ca } = state;
   const rows = items.map(({ names, expiresAt }) => [
     names.join(", "),
-    expiresAt === null ? "not issued" : `expires ${new Date(expiresAt).toISOString()}`,
+    expiresAt === null ? "not issued" : `expires ${isoTime(expiresAt)}`,
   ]);
   terminal.table([...rows, ["pool CA", ca?.fingerprint.replaceAll(":", " ") ?? "none"]], state);
   if (ca?.isOutdated) {

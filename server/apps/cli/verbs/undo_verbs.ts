@@ -30,6 +30,7 @@ import { agrees } from "../../../command/question.ts";
 import { checkedName } from "../../../command/remote_file.ts";
 import { timeText } from "../../../command/terminal.ts";
 import { shellCommand, shellWord } from "../../../../shared/base/shell.ts";
+import { isoTime, shownDate } from "../../../../shared/base/times.ts";
 import { readPaused, reportPaused } from "../../../command/folder_reports.ts";
 
 /** A plan shows so many names of the files that come back, and so many of the others. */
@@ -108,10 +109,10 @@ function changeRows(hold: HeldChange & { readonly folder: string }): string[][] 
 
 /** An exact time in the same zone as the other times in the output, such as 14:02:10.381+01:00. */
 function localIsoTime(ms: number): string {
-  const offsetMs = -new Date(ms).getTimezoneOffset() * 60_000;
+  const offsetMs = -shownDate(ms).getTimezoneOffset() * 60_000;
   const zone = (offsetMs < 0 ? "-" : "+") +
-    new Date(Math.abs(offsetMs)).toISOString().slice(11, 16);
-  return new Date(ms + offsetMs).toISOString().replace("Z", offsetMs === 0 ? "Z" : zone);
+    isoTime(Math.abs(offsetMs)).slice(11, 16);
+  return isoTime(ms + offsetMs).replace("Z", offsetMs === 0 ? "Z" : zone);
 }
 
 /** Runs `restore FOLDER/@TIME`. @throws {CliFailure} also for a hole in the history */

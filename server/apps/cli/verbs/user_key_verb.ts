@@ -13,6 +13,7 @@ import { linesToPaste, placeToShow } from "../../../../shared/words/access_lines
 import { keyRightsText, limitsOfChoice } from "../../../../shared/words/key_words.ts";
 import { keyOwner, namingEndedKeys, remarkOnExpiry } from "./key_reports.ts";
 import { grantsOfUserKey } from "../../../../shared/access/people/key_grants.ts";
+import { isNever, timeAfter } from "../../../../shared/base/times.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { type Orders, runOrder } from "./orders.ts";
@@ -73,7 +74,7 @@ async function list(command: Command): Promise<void> {
     key.id,
     key.state ? `${key.label} (${key.state})` : key.label,
     keyRightsText(grantsOfUserKey(key)),
-    ...[key.usedAt, key.expires].map((at) => at === null ? "never" : timeText(at)),
+    ...[key.usedAt, key.expires].map((at) => at === null || isNever(at) ? "never" : timeText(at)),
     key.madeWith ?? key.madeBy ?? "",
   ]);
   terminal.table([["id", "label", "access", "last used", "expires", "revoked with"], ...rows], {
@@ -93,7 +94,7 @@ async function create(command: Command, [label]: readonly string[]): Promise<voi
   if (second !== undefined) throw misuse(`Cannot use --${level} together with --${second}`);
   const places = folder === undefined ? [] : [folder];
   const limits = limitsOfChoice({ level, places, allowed: flags.get("allow") ?? "" });
-  const json = { label, ...limits, expires: ms && Date.now() + ms };
+  const json = { label, ...limits, expires: ms && timeAfter(Date.now(), ms) };
   const answer = await client.json("POST", path, { json });
   const made = readShape(
     fieldsOf(userKeyAnswer, ["id", "secret", "access", "folder", "grants"]),

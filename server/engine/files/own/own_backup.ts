@@ -13,7 +13,7 @@ import { hasCode, messageOf, SkyringError } from "../../../../shared/base/errors
 import { MiB } from "../../../../shared/base/limits.ts";
 import { allowed, checkOldName } from "../../../../shared/base/name.ts";
 import { requireWhole } from "../pool_reads.ts";
-import { dateOf, mtimeMax } from "../../../../shared/files/file_attributes.ts";
+import { dateOf } from "../../../../shared/files/file_attributes.ts";
 import { subjectOfRecord } from "../../../../shared/names/own_subjects.ts";
 import type { RestoredRecord } from "../../../../shared/api/access_answers.ts";
 import {
@@ -36,6 +36,7 @@ import type { FileInfo } from "../pool.ts";
 import type { OwnRecords } from "./own_records.ts";
 import { lineageBeginning } from "../../../../shared/base/ids.ts";
 import { settingRecords } from "../../../../shared/upkeep/admin/pool_settings.ts";
+import { timeMax } from "../../../../shared/base/times.ts";
 
 /** A page ends after the record with which it has so many bytes. */
 const pageBytes = 4 * MiB;
@@ -55,7 +56,7 @@ const unsavedFolders = [
 
 const plainShape = v.object({
   name: v.string(),
-  madeAt: v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(mtimeMax)),
+  madeAt: v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(timeMax)),
   headers: v.record(v.string(), v.string()),
   content: v.pipe(v.string(), v.base64()),
 });

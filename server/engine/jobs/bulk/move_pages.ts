@@ -22,6 +22,7 @@ import { timelineOf } from "../../../../shared/files/timeline_changes.ts";
 import { hasFile } from "../../../../shared/files/timeline.ts";
 import { conflictName } from "../../../../shared/sync/conflict_name.ts";
 import type { FileEntry } from "../../../../shared/files/file_entry.ts";
+import { isoTime } from "../../../../shared/base/times.ts";
 import { entryOf } from "../../files/file_records.ts";
 
 /** A file with its new name. */
@@ -118,7 +119,7 @@ function asConflictCopy({ names }: Work, item: Placed): Placed | undefined {
   const { name, file, there, move } = item;
   if (there === undefined || there.cid === file.cid || move.folder === undefined) return undefined;
   if (!hasMoved(entryOf(names, name), { to: item.to, since: move.startedAt })) return undefined;
-  const day = new Date(file.modifiedAt).toISOString().slice(0, 10);
+  const day = isoTime(file.modifiedAt).slice(0, 10);
   const path = name.slice(move.folder.length).normalize("NFC");
   for (let number = 1;; number++) {
     const to = item.to.slice(0, -path.length) + conflictName(path, { machine: "", day, number });

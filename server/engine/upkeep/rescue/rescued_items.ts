@@ -36,6 +36,7 @@ import {
   isComplete,
   ownerOfPage,
 } from "../../../../shared/files/sets/set_record.ts";
+import { isoTime } from "../../../../shared/base/times.ts";
 import { type BlockSource, isDamage } from "./backup_port.ts";
 import type { FoundBlocks } from "./found_blocks.ts";
 import type { LatestRecords } from "./latest_records.ts";
@@ -166,7 +167,7 @@ async function* versionsOf(
 ): AsyncGenerator<RescuedItem> {
   const folder = `.skyring/versions/${key.name.replace(/\/$/, "")}`;
   const itemOf = (version: ExpiringVersion | KeptFile, id = ""): RescuedItem => {
-    const path = `${folder}/${new Date(version.writtenAt).toISOString().replaceAll(":", "")}${id}`;
+    const path = `${folder}/${isoTime(version.writtenAt).replaceAll(":", "")}${id}`;
     const { size, mtime = version.writtenAt } = version;
     return { kind: "version", path, size, mtime, read: () => blocks.read(version) };
   };
