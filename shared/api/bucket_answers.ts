@@ -2,6 +2,7 @@
 
 import * as v from "valibot";
 import { publicLevels } from "../files/buckets/policy.ts";
+import { newQuota } from "../files/buckets/quota_values.ts";
 import { defaultRetentionShape } from "../files/buckets/versioning.ts";
 import { answer, bytes, count, listOf, type Shaped, text, time, whole } from "./fields.ts";
 
@@ -50,7 +51,7 @@ export const bucketChangeShape = v.strictObject({
   policy: v.optional(text),
   versioning: v.optional(v.picklist(["Enabled", "Suspended"])),
   lock: v.optional(lock),
-  quota: v.nullish(whole(1, Number.MAX_SAFE_INTEGER)),
+  quota: v.nullish(newQuota),
   expireDays: v.nullish(days),
   expireVersionDays: v.nullish(days),
   trashDays: v.nullish(whole(0, 1_000_000)),

@@ -3,6 +3,7 @@
 import * as v from "valibot";
 import { keyGrantShape } from "../access/people/key_grants.ts";
 import { accessLevels, actions, callerKinds, type Maker, roles } from "../access/people/rights.ts";
+import { newQuota } from "../files/buckets/quota_values.ts";
 import { answer, bytes, link, listOf, type Shaped, text, texts, time } from "./fields.ts";
 import { revokeKeysField } from "./login_answers.ts";
 import { cappedTime } from "./inputs.ts";
@@ -27,10 +28,7 @@ const displayName = v.pipe(
   v.optional(text),
   v.description("The display name, such as Anna Meier"),
 );
-const quota = v.pipe(
-  v.nullable(bytes),
-  v.description("The quota of the user's home folder, in bytes"),
-);
+const quotaMeaning = "The quota of the user's home folder, in bytes";
 
 /** A user. */
 export const userAnswer = answer(
@@ -40,7 +38,7 @@ export const userAnswer = answer(
     displayName,
     role,
     folder,
-    quota,
+    quota: v.pipe(v.nullable(bytes), v.description(quotaMeaning)),
     used: bytes,
     maySeed: v.boolean(),
     grants: v.pipe(grants, v.description("Excludes permissions from groups")),
@@ -80,7 +78,7 @@ const userFields = {
   displayName,
   role: v.optional(role),
   password: v.optional(text),
-  quota: v.optional(quota),
+  quota: v.optional(v.pipe(v.nullable(newQuota), v.description(quotaMeaning))),
   maySeed: v.optional(v.boolean()),
   grants: v.optional(grantChanges),
 };

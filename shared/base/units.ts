@@ -7,6 +7,9 @@ import { nounFor } from "./plurals.ts";
 /** undefined when the text is not a number with a known unit. */
 type Read = number | undefined;
 
+/** The value that a text stands for, or advice on what to write instead. */
+export type Reading<Value> = { readonly value: Value } | { readonly advice: string };
+
 const sizePrefixes = ["kilo", "mega", "giga", "tera", "peta"];
 const byteUnits: ReadonlyMap<string, number> = new Map([
   ...spelled(1, ["", "b", "byte", "bytes"]),

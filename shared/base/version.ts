@@ -35,6 +35,9 @@ export const poolSettingsFeature = "pool-settings";
 /** The feature of a roster that carries a new pool secret (`skyring revoke`). */
 export const revocationFeature = "revocation";
 
+/** The feature of a quota of 0 from a backup or a merged pool. An older node cannot read it. */
+export const zeroQuotaFeature = "zero-quota";
+
 /**
  * Abilities that a node without them would damage or ignore, such as rights that it does not check.
  * A pool switches one on when a user first needs it (server/engine/cluster/membership/features.ts).
@@ -56,6 +59,7 @@ export const knownFeatures: readonly string[] = [
   "login-rules",
   poolSettingsFeature,
   revocationFeature,
+  zeroQuotaFeature,
 ];
 
 /** Compares major and minor numbers. False if either text is not a version. */

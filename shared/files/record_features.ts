@@ -9,8 +9,11 @@ import {
   liveLinksFeature,
   pausedAccessFeature,
   poolSettingsFeature,
+  zeroQuotaFeature,
 } from "../base/version.ts";
 import { hasVersions, type RecordKey, type Value } from "../cluster/consensus/value.ts";
+import { bucketRecords } from "./buckets/bucket_settings.ts";
+import { newQuota } from "./buckets/quota_values.ts";
 import { decodeCurrent, decodeEntry } from "./file_entry.ts";
 import type { FileLabels } from "./file_record.ts";
 import {
@@ -86,6 +89,13 @@ const pausedAccess = v.pipe(
   v.union([pausedItem, v.object({ user: pausedHolder }), v.object({ group: pausedHolder })]),
 );
 
+/** Matches a bucket's record with a quota that 0.9.0 stored, but cannot read. */
+const invalidQuota = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({ quota: v.pipe(v.number(), v.check((quota) => !v.is(newQuota, quota))) }),
+);
+
 /** The features that keep out the nodes which would serve or damage this record. */
 export function featuresOfRecord(key: RecordKey, { body }: Pick<Value, "body">): readonly string[] {
   if (key.kind !== "file") return [];
@@ -131,6 +141,9 @@ export function featuresOfOwnRecord(
     ...v.is(liveLink, link) ? [liveLinksFeature] : [],
     ...(link ?? account) !== undefined && v.is(pausedAccess, headers?.[valueHeader])
       ? [pausedAccessFeature]
+      : [],
+    ...name.startsWith(bucketRecords.folder) && v.is(invalidQuota, headers?.[valueHeader])
+      ? [zeroQuotaFeature]
       : [],
   ];
 }

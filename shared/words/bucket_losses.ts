@@ -38,12 +38,14 @@ export function describeLosses(
         `permanently deleted after ${days("trashDays")}`,
     );
   }
-  if (isLowered("quota") && spareBytes > quota) {
+  // A stored quota of 0 purges nothing, so any other quota is a new limit.
+  const isFirstLimit = before.quota === 0;
+  if ((isLowered("quota") || isFirstLimit) && spareBytes > quota) {
     const old = typeof before.quota === "number" ? formatSize(before.quota) : "unlimited";
     losses.push(
-      `The quota falls from ${old} to ${formatSize(quota)}, which also limits earlier versions ` +
-        `and the trash. They now total up to ${formatSize(spareBytes)}, so the next upload may ` +
-        "permanently delete the oldest",
+      `The quota ${isFirstLimit ? "rises" : "falls"} from ${old} to ${formatSize(quota)}, ` +
+        "which also limits earlier versions and the trash. They now total up to " +
+        `${formatSize(spareBytes)}, so the next upload may permanently delete the oldest`,
     );
   }
   return losses;

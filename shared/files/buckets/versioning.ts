@@ -5,6 +5,7 @@ import { SkyringError } from "../../base/errors.ts";
 import { formatCount } from "../../base/units.ts";
 import { type Retention, retentionModes } from "../file_record.ts";
 import { dayMs } from "./lifecycle.ts";
+import { storedQuota } from "./quota_values.ts";
 
 const count = v.pipe(v.number(), v.safeInteger(), v.minValue(1));
 
@@ -22,7 +23,7 @@ export const versioningFields = {
   /** Present once object lock is enabled. That never ends. */
   lock: v.optional(v.object({ retention: v.optional(defaultRetentionShape) })),
   /** The most bytes of its files, kept versions and parts together. */
-  quota: v.optional(count),
+  quota: v.optional(storedQuota),
 };
 
 /** The retention of new versions whose upload names none. */

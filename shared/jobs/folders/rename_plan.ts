@@ -144,6 +144,8 @@ function assertPossible({ from, start, settings }: RenameFacts, attached: Attach
   const { quota = Infinity } = parentOf(from) === "" ? settings.source : {};
   const why = owner !== undefined
     ? `it is the home folder of ${owner}. Move its contents instead`
+    : quota === 0
+    ? "its quota is 0. Raise the quota first, or set it to `none`"
     : start !== undefined && start.usedBytes > quota
     ? `it contains ${formatSize(start.usedBytes)}, more than its quota of ${formatSize(quota)}. ` +
       "Raise the quota first"

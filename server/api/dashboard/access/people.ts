@@ -7,7 +7,7 @@ import {
   type GroupRow,
   type UserChange,
 } from "../../../../shared/api/people_answers.ts";
-import { parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
+import { readQuota } from "../../../../shared/files/buckets/quota_values.ts";
 import { accessLevels, type Role } from "../../../../shared/access/people/rights.ts";
 import { GroupPage } from "../../../../web/pages/access/group.tsx";
 import { PeoplePage } from "../../../../web/pages/access/people.tsx";
@@ -265,9 +265,9 @@ function roleIn(asked: Asked): Role {
 
 function quotaIn(asked: Asked): number | null {
   const text = fieldOf(asked, "quota");
-  const bytes = text === "" ? null : parseSize(text);
-  if (bytes !== undefined) return bytes;
-  throw new SkyringError("bad_setting", `Cannot use the quota ${text}: ${sizeAdvice(text)}`);
+  const quota = readQuota(text || "none");
+  if ("value" in quota) return quota.value;
+  throw new SkyringError("bad_setting", `Cannot use the quota ${text}: ${quota.advice}`);
 }
 
 function grantIn(

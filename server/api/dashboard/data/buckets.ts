@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { type BucketChange, bucketChangeShape } from "../../../../shared/api/bucket_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
+import { readQuota } from "../../../../shared/files/buckets/quota_values.ts";
 import { bucketHref, BucketPage, BucketsPage } from "../../../../web/pages/data/buckets.tsx";
 import {
   bucketView,
@@ -97,10 +97,10 @@ function changeIn(form: URLSearchParams): object {
   return change;
 }
 
-function quotaOf(text: string): number {
-  const bytes = parseSize(text);
-  if (bytes !== undefined) return bytes;
-  throw new SkyringError("bad_setting", `Cannot use that quota: ${sizeAdvice(text)}`);
+function quotaOf(text: string): number | null {
+  const quota = readQuota(text);
+  if ("value" in quota) return quota.value;
+  throw new SkyringError("bad_setting", `Cannot use that quota: ${quota.advice}`);
 }
 
 function checked(change: object): BucketChange {

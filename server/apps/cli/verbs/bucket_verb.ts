@@ -7,7 +7,8 @@ import {
   type BucketChange,
   bucketListAnswer,
 } from "../../../../shared/api/bucket_answers.ts";
-import { formatSize, parseDuration, parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
+import { formatSize, parseDuration } from "../../../../shared/base/units.ts";
+import { readQuota } from "../../../../shared/files/buckets/quota_values.ts";
 import { dayMs } from "../../../../shared/files/buckets/lifecycle.ts";
 import { publicLevels } from "../../../../shared/files/buckets/policy.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
@@ -40,9 +41,9 @@ const changes: Readonly<Record<string, (text: string, command: Command) => Bucke
   }),
   "lock": (text) => ({ lock: lockOf(text) }),
   "quota": (text) => {
-    const quota = text === "none" ? null : parseSize(text);
-    if (quota === undefined) throw misuse(`Cannot use --quota ${text}: ${sizeAdvice(text)}`);
-    return { quota };
+    const quota = readQuota(text);
+    if ("advice" in quota) throw misuse(`Cannot use --quota ${text}: ${quota.advice}`);
+    return { quota: quota.value };
   },
   "hold": (text) => ({ hold: oneOf("hold", { text, choices: ["on", "off"] }) === "on" }),
   "website": (text) => {

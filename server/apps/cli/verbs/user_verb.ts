@@ -3,7 +3,8 @@
 import * as v from "valibot";
 import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { userAnswer, type UserRemoval } from "../../../../shared/api/people_answers.ts";
-import { formatSize, parseSize, sizeAdvice } from "../../../../shared/base/units.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
+import { readQuota } from "../../../../shared/files/buckets/quota_values.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
 import {
   failedLoginsText,
@@ -104,6 +105,7 @@ async function list({ client, terminal }: Command): Promise<void> {
 
 async function add(command: Command, [name = ""]: readonly string[]): Promise<void> {
   const { client, terminal, args: { flags } } = command;
+  const quota = quotaOf(command);
   const password = newPassword(command, `Password for ${name}`);
   const role = flags.has("admin") ? "admin" : "member";
   const json = {
@@ -113,7 +115,7 @@ async function add(command: Command, [name = ""]: readonly string[]): Promise<vo
     displayName: flags.get("name"),
     takesFolder: flags.has("take-folder"),
     ...formerAccessOf(command),
-    ...quotaOf(command),
+    ...quota,
   };
   const user = await client.json("POST", "/api/users", { json }).catch((error) => {
     if (error?.data?.folder === undefined) throw withFormerAccessFlag(error);
@@ -228,9 +230,9 @@ async function switchSharing(
 function quotaOf({ args: { flags } }: Command): { quota?: number | null } {
   const text = flags.get("quota");
   if (text === undefined) return {};
-  const quota = text === "none" ? null : parseSize(text);
-  if (quota === undefined) throw misuse(`Cannot use --quota ${text}: ${sizeAdvice(text)}`);
-  return { quota };
+  const quota = readQuota(text);
+  if ("advice" in quota) throw misuse(`Cannot use --quota ${text}: ${quota.advice}`);
+  return { quota: quota.value };
 }
 
 function print({ terminal }: Command, answer: unknown): void {

@@ -1,6 +1,7 @@
 // Creates, lists, changes and removes users. A user's own folder is a bucket, and the user's quota
 // is the quota of that bucket. So it holds through every API, also for uploads in parts.
 
+import * as v from "valibot";
 import type {
   NewUser,
   UserChange,
@@ -15,6 +16,7 @@ import {
   assertPasswordFits,
   tidyDisplayName,
 } from "../../../../shared/access/people/account_forms.ts";
+import { newQuota } from "../../../../shared/files/buckets/quota_values.ts";
 import { hasTopFolder } from "../../files/buckets/buckets.ts";
 import { changeSettings, knownSettings } from "../../files/buckets/settings.ts";
 import { activityRecords, keyUseRecords, type StoredUser, userRecords } from "./account_records.ts";
@@ -138,9 +140,10 @@ export async function finishNewUser(
 ): Promise<void> {
   const { cleanup: [wanted, previous], entry: { subject: name } } = pending;
   // A quota that somebody has set since the command started stays.
-  if (String((await knownSettings(ports.own, name)).quota ?? "") === previous) {
-    await setQuota(ports, { name, quota: wanted ? Number(wanted) : null });
-  }
+  const isUnchanged = String((await knownSettings(ports.own, name)).quota ?? "") === previous;
+  const quota = wanted ? Number(wanted) : null;
+  // A command that 0.9.0 began may ask for a quota that can no longer be set.
+  if (isUnchanged && v.is(v.nullable(newQuota), quota)) await setQuota(ports, { name, quota });
   await makeFolders(ports.pool, user.grants);
   await finishCommand(ports, pending);
 }

@@ -1,5 +1,6 @@
 // Reads and changes the settings of buckets (shared/files/buckets/bucket_settings.ts).
 
+import { SkyringError } from "../../../../shared/base/errors.ts";
 import {
   bucketRecords,
   type BucketSettings,
@@ -35,6 +36,7 @@ export async function changeSettings(
       id: bucket,
       edit(settings = first) {
         const changed = edit(settings);
+        if (changed.quota === 0 && settings.quota !== 0) throw zeroQuotaRefused(bucket);
         checkOpening(changed, { bucket, settings });
         const next = { ...settings, ...changed };
         if (next.policy === undefined && next.acl === undefined) return next;
@@ -52,6 +54,12 @@ export async function changeSettings(
     await own.refresh();
     await store({ isFresh: true });
   }
+}
+
+/** Inputs refuse a quota of 0 earlier. This covers one that is copied from a stored record. */
+function zeroQuotaRefused(bucket: string): SkyringError {
+  const text = `Cannot give ${bucket}/ a quota of 0: use a larger quota, or \`none\``;
+  return new SkyringError("bad_setting", text, { data: { bucket } });
 }
 
 /**

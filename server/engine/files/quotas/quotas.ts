@@ -127,6 +127,7 @@ export class Quotas implements QuotaRules {
     const limited = await this.#limitOf(name);
     if (limited === undefined || !name.startsWith(`${limited.folder}/`)) return;
     const { folder, quota } = limited;
+    if (quota === 0) return; // It may have been meant as "no limit" (quota_values.ts).
     const spareBytes = async () => (await this.#ports.usage.of(folder)).spareBytes;
     const [bytes, last = 0] = [await spareBytes(), this.#trimmedTo.get(folder)];
     if (last === Infinity) return;
@@ -170,7 +171,8 @@ export class Quotas implements QuotaRules {
     const { write, write: { isPart }, folder } = claim;
     const limited = await this.#limitOf(write.name);
     if (limited === undefined) return undefined;
-    const freed = await this.#freedBy(write, limited);
+    // Under a quota of 0 nothing limits earlier versions, so a replacement frees nothing.
+    const freed = limited.quota === 0 ? 0 : await this.#freedBy(write, limited);
     const { bytes: used, partBytes } = await this.#ports.usage.of(folder);
     if (rechecks) this.#hold(claim, 0);
     const adds = isPart ? bytes : Math.max(0, bytes - freed);
@@ -215,8 +217,9 @@ export class Quotas implements QuotaRules {
 
 function overQuota({ folder, quota, bytes, room, partBytes }: Shortage): SkyringError {
   const parts = partBytes > 0 ? `, and unfinished uploads are using ${formatSize(partBytes)}` : "";
+  const remedy = quota === 0 ? ". An admin can raise the quota, or set it to `none`" : "";
   const text =
     `Cannot store ${formatSize(bytes)} in ${folder}/: only ${formatSize(room)} is left of ` +
-    `the folder's quota of ${formatSize(quota)}${parts}`;
+    `the folder's quota of ${formatSize(quota)}${parts}${remedy}`;
   return new SkyringError("full", text, { data: { bucket: folder, quota } });
 }

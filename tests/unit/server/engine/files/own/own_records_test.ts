@@ -9,6 +9,7 @@ import {
 } from "../../../../../../shared/cluster/consensus/register_key.ts";
 import type { RecordKey } from "../../../../../../shared/cluster/consensus/value.ts";
 import { accountFolder, linkFolder, ownFolders } from "../../../../../../shared/names/own_names.ts";
+import { bucketRecords } from "../../../../../../shared/files/buckets/bucket_settings.ts";
 import { featuresOfRecord } from "../../../../../../shared/files/record_features.ts";
 import { OwnRecords } from "../../../../../../server/engine/files/own/own_records.ts";
 import { createPool } from "../../../../../../server/engine/files/pool_service.ts";
@@ -107,6 +108,9 @@ Deno.test("restoreRecord() switches on what a link or a user needs, and nothing 
         "accounts",
         "paused-access",
       ]],
+      [bucketRecords.folder, { quota: 1 }, []],
+      [bucketRecords.folder, { quota: 0 }, ["zero-quota"]],
+      [bucketRecords.folder, { quota: 1e20 }, ["zero-quota"]],
       [accountFolder, { user: null }, ["secrets", "accounts"]],
       [accountFolder, { user: { suspendedAt: 1 } }, ["secrets", "accounts", "login-rules"]],
       [accountFolder, { user: { secondFactor: {} } }, ["secrets", "accounts", "login-rules"]],
