@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { RenameTargets } from "../../../../../server/engine/names/rename_targets.ts";
+import { SkyringError } from "../../../../../shared/base/errors.ts";
 import { encodeEntry, noEntry } from "../../../../../shared/files/file_entry.ts";
 import { fileKey } from "../../../../../shared/files/file_record.ts";
 import { type NameState, noFile } from "../../../../../shared/files/timeline.ts";
@@ -53,3 +54,17 @@ for (const isReadable of [true, false]) {
     assert.ok(versions.every(({ cid }) => world.store.has(cid)));
   });
 }
+
+Deno.test("RenameTargets is incomplete without a quorum, or while renames continue", async () => {
+  const world = new ReferenceWorld();
+  const refuse = () => Promise.reject(new SkyringError("no_quorum", "Cannot read: no quorum"));
+  const renameAgain = ({ name }) => {
+    enter(world, name, left(`${name}+`));
+    return Promise.resolve({ stale: false });
+  };
+  for (const fetchRecord of [refuse, renameAgain]) {
+    using targets = new RenameTargets({ catalog: world.catalog, fetchRecord });
+    enter(world, fetchRecord.name, left("b"));
+    assert.equal(await targets.fetch(), false, fetchRecord.name);
+  }
+});

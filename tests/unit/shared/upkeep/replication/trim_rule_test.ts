@@ -4,9 +4,20 @@
 import assert from "node:assert/strict";
 import { asSlot } from "../../../../../shared/base/ids.ts";
 import { trimApartMs, trimFreshMs, trimHoldMs } from "../../../../../shared/base/limits.ts";
-import { SlotHolds, TrimCase } from "../../../../../shared/upkeep/replication/trim_rule.ts";
+import { SlotHolds, TrimCase, vouch } from "../../../../../shared/upkeep/replication/trim_rule.ts";
 import { simulateTrim } from "./trim_simulator.ts";
 import { repetitions } from "../../../../repetitions.ts";
+
+Deno.test("an owner vouches only for a verified copy that it has and must keep", () => {
+  const facts = { kind: "leaf", held: true, replicas: 3, owned: true } as const;
+  const sound = { ...facts, verified: true, sameEpoch: true };
+  assert.equal(vouch(sound), true);
+  for (const fact of ["held", "owned", "verified", "sameEpoch"]) {
+    assert.equal(vouch({ ...sound, [fact]: false }), false, fact);
+  }
+  assert.equal(vouch({ ...sound, uncounted: true }), false, "a shard at a foreign point");
+  assert.equal(vouch({ ...sound, replicas: 0 }), false, "the collector may delete it");
+});
 
 Deno.test("TrimCase drops after two words of every owner, apart, the last fresh", () => {
   const trim = new TrimCase("e1", ["a", "b"]);

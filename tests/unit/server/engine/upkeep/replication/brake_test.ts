@@ -9,6 +9,7 @@ import {
   readSummary,
 } from "../../../../../../server/engine/names/catalog_table.ts";
 import {
+  type Brake,
   type BrakeOptions,
   openBrake,
 } from "../../../../../../server/engine/upkeep/replication/brake.ts";
@@ -114,4 +115,56 @@ Deno.test("the brake counts in pages, and takes no lower number of names meanwhi
     } finally {
       await database.stop();
     }
+  }));
+
+/** Runs a test on a node whose last run had 20 names. `restart` opens its brake again. */
+function afterRun(
+  test: (restart: (how?: Partial<BrakeOptions>) => Promise<Brake>, on: BrakeOptions) => unknown,
+): Promise<void> {
+  return inFolder(async (folder) => {
+    const path = `${folder}/skyring.db`;
+    const database = await openDatabase({ path, migrations: [catalogMigrations] });
+    const rest = { rebuilt: false, renewed: false, now: () => 2 * hour, log: { warn() {} } };
+    const options = { folder, database, node: "a", ...rest };
+    try {
+      await putNames(database, { n: 1, at: hour });
+      await (await openBrake(options)).note(20);
+      await test((how) => openBrake({ ...options, ...how }), options);
+    } finally {
+      await database.stop();
+    }
+  });
+}
+
+Deno.test("the brake doubts when a crash has lost names", () =>
+  afterRun(async (restart, { database }) => {
+    assert.equal((await restart()).doubts(), false);
+    await database.write([{ sql: "DELETE FROM catalog", params: [] }]);
+    assert.equal((await restart()).doubts(), true);
+  }));
+
+Deno.test("the brake doubts after a rebuild, even if no name seems to be missing", () =>
+  afterRun(async (restart) => assert.equal((await restart({ rebuilt: true })).doubts(), true)));
+
+Deno.test("the brake doubts on a renewed node that has lost the brake's own file", () =>
+  afterRun(async (restart, { folder }) => {
+    await Deno.remove(`${folder}/collector.json`);
+    assert.equal((await restart({ renewed: true })).doubts(), true);
+  }));
+
+Deno.test("the brake protects a few large files, and many small ones", () =>
+  afterRun(async (restart) => {
+    const brake = await restart({ node: "b" });
+    for (const unreferenced of [{ blocks: 1, bytes: 11 }, { blocks: 11, bytes: 1 }]) {
+      assert.equal(brake.judge({ ...found(0), unreferenced }), true);
+    }
+  }));
+
+Deno.test("collect --force does not release the brake for a later loss", () =>
+  afterRun(async (restart, { database }) => {
+    const brake = await restart();
+    brake.release();
+    await database.write([{ sql: "DELETE FROM catalog", params: [] }]);
+    await brake.countNames();
+    assert.equal(brake.judge(found(100)), true);
   }));

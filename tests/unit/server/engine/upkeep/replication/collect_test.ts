@@ -123,7 +123,7 @@ Deno.test("Collector refuses while a member does not answer: it may be pushing",
     const upkeep = createUpkeepPool(clock);
     await upkeep.push("a", testBytes(MiB));
     upkeep.at(3).node.manner = "unreachable";
-    await assert.rejects(upkeep.at(0).service.collect(), { code: "unavailable" });
+    await assert.rejects(whileRunning(upkeep, upkeep.at(0).service.collect()), /not responding/);
   }));
 
 Deno.test("Collector spares what a write of unknown outcome may still need", () =>
@@ -347,4 +347,32 @@ Deno.test("Collector tells what an order has to keep, and removes that soon by i
     await node.run("collector");
     assert.ok(later > 0);
     assert.equal(node.store.use().blockBytes, later, "what became unused after the order stays");
+  }));
+
+Deno.test("Collector does not trust a member whose catalog is being rebuilt", () =>
+  inVirtualTime(async (clock) => {
+    const upkeep = createUpkeepPool(clock);
+    const node = upkeep.at(0);
+    await leaveUnreferenced(upkeep, node);
+    // The nodes share one catalog, so its rebuild begins just before the others are asked.
+    Object.defineProperty(node, "quietMs", { get: () => (upkeep.setRebuilding(true), 0) });
+    await assert.rejects(
+      whileRunning(upkeep, node.service.collect()),
+      /has not checked all its metadata/,
+    );
+  }));
+
+Deno.test("Collector spares a file that is being renamed, on every node", () =>
+  inVirtualTime(async (clock) => {
+    const upkeep = createUpkeepPool(clock);
+    const renaming = upkeep.at(0);
+    await upkeep.push("a", testBytes(2 * MiB));
+    upkeep.jump(120_000);
+    const { cid } = renaming.store.list(undefined, 100).find(({ kind }) => kind === "inner");
+    assert.ok(await renaming.service.leaseContent({ cid, size: 2 * MiB, replicas: 3 }));
+    upkeep.remove("a");
+    for (const { service } of [renaming, upkeep.at(1)]) {
+      const { blocks, keptBytes } = await whileRunning(upkeep, service.collect());
+      assert.deepEqual([blocks, keptBytes > 0], [0, true]);
+    }
   }));

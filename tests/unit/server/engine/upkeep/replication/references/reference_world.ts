@@ -155,14 +155,15 @@ export class ReferenceWorld {
   }
 
   /** Starts the node. One that was not stopped before has crashed. */
-  start(): void {
+  start(collectorPorts = {}): void {
     this.catalog.listeners.length = 0;
     this.writesLeft = Infinity;
     const ports = this.#ports();
     const references = new References(ports);
     const sweep = new ReferenceSweep({ ...ports, references });
     this.leases = new ContentLeases(ports);
-    const collector = new Collector({ ...ports, leases: this.leases, references, sweep });
+    const parts = { leases: this.leases, references, sweep };
+    const collector = new Collector({ ...ports, ...parts, ...collectorPorts });
     sweep.start();
     collector.start();
     this.node = { references, sweep, collector, order: new FileOrder({ ...ports, references }) };
