@@ -2,6 +2,7 @@
 // and repaired like all others, also by nodes that do not know them. Public routes may read those
 // without secrets, and change none.
 
+import { afterPrefix } from "./prefix_bounds.ts";
 import { SkyringError } from "../base/errors.ts";
 
 /** The folder of all of them. */
@@ -109,7 +110,7 @@ export function isUnlistedName(name: string): boolean {
 /** Moves a cursor or prefix past unlisted names, so that it cannot disclose or probe for one. */
 export function pastUnlisted(name: string): string {
   const folder = unlistedFolders.find((one) => name.startsWith(one));
-  return folder === undefined ? name : `${folder}\u{10FFFF}`;
+  return folder === undefined ? name : afterPrefix(folder);
 }
 
 /** The folder that a public list leaves out: own records are shown only to those who ask. */

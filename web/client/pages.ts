@@ -1,6 +1,7 @@
 // Lists of the API come in pages. The cursor of the next one is opaque.
 
 import { SkyringError } from "../../shared/base/errors.ts";
+import { allPages } from "../../shared/base/paging.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 
 /** How many items each request asks for. */
@@ -23,16 +24,14 @@ export async function* pagesOf(
 ): AsyncGenerator<Page> {
   const [, route, given] = /^([^?]*)(.*)$/s.exec(path) ?? [];
   const asked = { ...Object.fromEntries(new URLSearchParams(given)), ...query };
-  let cursor: unknown;
-  do {
+  yield* allPages(async (cursor: string | undefined) => {
     const search = new URLSearchParams({ limit: String(pageSize), ...asked });
-    if (typeof cursor === "string") search.set("cursor", cursor);
+    if (cursor !== undefined) search.set("cursor", cursor);
     const { value, headers } = await connection.askJson("GET", `${route}?${search}`, call);
-    const { items, next } = value;
+    const { items, next, unknown, withheld } = value;
     if (!Array.isArray(items)) {
       throw new SkyringError("bad_message", "Cannot read the response: it is not a list");
     }
-    yield { items, headers, unknown: value["unknown"], withheld: value["withheld"] };
-    cursor = next;
-  } while (typeof cursor === "string");
+    return { items, headers, unknown, withheld, next: typeof next === "string" ? next : null };
+  });
 }

@@ -49,7 +49,8 @@ export async function lockResource(request: DavRequest, ports: DavPorts): Promis
     if (others.length > 0) throw lockedBy(others);
     return [...locks, lock];
   }, { ...ports, condition: found?.kind === "file" ? access.condition : undefined });
-  const others = await conflictsOf(lock, resource, ports).catch(async (error) => {
+  const { signal } = request.raw;
+  const others = await conflictsOf(lock, resource, { ...ports, signal }).catch(async (error) => {
     await edit(record, (locks) => without(locks, lock), ports);
     throw error;
   });
@@ -140,12 +141,12 @@ function without(locks: readonly Lock[], { token }: Pick<Lock, "token">): readon
 async function conflictsOf(
   lock: Lock,
   { kind, name }: Resource,
-  ports: DavPorts,
+  { signal, ...ports }: DavPorts & { readonly signal: AbortSignal },
 ): Promise<readonly Lock[]> {
   const excludes = (other: Lock) => other.token !== lock.token && !mayShare(other, lock);
   const above = (await locksOver(name, ports)).filter(excludes);
   if (above.length > 0 || kind === "file" || !lock.isDeep) return above;
-  for await (const files of filePages(ports.pool, { prefix: `${name}/`, fresh: true })) {
+  for await (const files of filePages(ports.pool, { prefix: `${name}/`, fresh: true, signal })) {
     const below = files.flatMap((file) => locksIn(file, ports.now())).filter(excludes);
     if (below.length > 0) return below;
   }

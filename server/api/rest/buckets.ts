@@ -40,9 +40,9 @@ export function routeBuckets(app: App, services: Services): void {
   route(app, "GET /api/buckets", {
     summary: "Buckets with their settings",
     gives: bucketListAnswer,
-    handle: async () =>
+    handle: async ({ req }) =>
       jsonResponse({
-        items: await bucketViews(services),
+        items: await bucketViews(services, req.raw.signal),
         next: null,
         lockMsMax: services.buckets.lockMsMax,
       }),

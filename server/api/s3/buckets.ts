@@ -89,7 +89,7 @@ async function listBuckets(request: S3Request, ports: S3Ports): Promise<Response
   const limit = Math.max(1, countOf(request, { name: "max-buckets", most: bucketsMax }));
   const prefix = request.query.get("prefix") ?? "";
   const after = request.query.get("continuation-token")?.replace(/\/$/, "") ?? "";
-  const found = (await allBuckets(ports)).filter(({ name }) => isBucketName(name))
+  const found = (await allBuckets(ports, request.signal)).filter(({ name }) => isBucketName(name))
     .filter(({ name }) =>
       name.startsWith(prefix) && name > after && sees(request.caller, `${name}/`)
     );

@@ -96,6 +96,7 @@ async function listUploads(request: S3Request, ports: S3Ports): Promise<Response
   const found: { readonly key: string; readonly id: string; readonly at: number }[] = [];
   const folders = new Set<string>();
   for await (const upload of uploadsTo(ports.own, bucket)) {
+    request.signal.throwIfAborted();
     if (!upload.key.startsWith(prefix)) continue;
     const end = delimiter === undefined ? -1 : upload.key.indexOf(delimiter, prefix.length);
     const { key, id } = end === -1 ? upload : { key: upload.key.slice(0, end) + delimiter, id: "" };

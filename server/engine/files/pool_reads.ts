@@ -1,7 +1,11 @@
 // Reads of a pool that many callers need: all pages of a list, and answers that must not be stale.
 
+import { nextTurn } from "../../platform/work/clock.ts";
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { allPages, type Paging } from "../../../shared/base/paging.ts";
 import type { EntryPage, EntryQuery, FileInfo, OpenFile, Pool } from "./pool.ts";
+
+type Abortable = Pick<Paging<string>, "signal">;
 
 const entriesAtOnce = 1_000;
 
@@ -32,26 +36,28 @@ export function requireWhole({ stale }: Partial<Pick<EntryPage, "stale">>): void
 
 /**
  * All entries, page by page. A fresh list is whole, or ends with an error.
- * @throws {SkyringError} no_quorum, and as Pool.entries()
+ * @throws {SkyringError} no_quorum, and as Pool.entries() and allPages()
  */
 export async function* entryPages(
   pool: Pick<Pool, "entries">,
-  { fresh = false, ...query }: Omit<EntryQuery, "after" | "limit">,
+  { fresh = false, signal, ...query }: Omit<EntryQuery, "after" | "limit"> & Abortable,
 ): AsyncGenerator<EntryPage["items"]> {
-  let after: string | undefined;
-  do {
-    const asked = { ...query, after, limit: entriesAtOnce, fresh: fresh && after === undefined };
-    const page = await pool.entries(asked);
+  const read = async (after: string | undefined): Promise<EntryPage> => {
+    // Cached pages need no I/O, so other requests and the abort would wait for the whole list.
+    if (after !== undefined) await nextTurn();
+    const isFirst = after === undefined;
+    return await pool.entries({ ...query, after, limit: entriesAtOnce, fresh: fresh && isFirst });
+  };
+  for await (const page of allPages(read, { signal })) {
     requireWhole(page);
     yield page.items;
-    after = page.next ?? undefined;
-  } while (after !== undefined);
+  }
 }
 
 /** All files below a prefix, page by page. @throws as entryPages() */
 export async function* filePages(
   pool: Pick<Pool, "entries">,
-  query: Pick<EntryQuery, "prefix" | "fresh">,
+  query: Pick<EntryQuery, "prefix" | "fresh"> & Abortable,
 ): AsyncGenerator<readonly FileInfo[]> {
   for await (const items of entryPages(pool, query)) {
     yield items.flatMap((entry) => entry.kind === "file" ? [entry.info] : []);

@@ -6,6 +6,7 @@
 // are read and checked one by one.
 
 import { folderOf } from "../../../shared/base/name.ts";
+import { allPages } from "../../../shared/base/paging.ts";
 import { decodeEntry } from "../../../shared/files/file_entry.ts";
 import { seesAllVersions } from "../../../shared/files/scopes.ts";
 import {
@@ -249,11 +250,10 @@ async function* deletedFiles(
   ports: PoolPorts,
   query: Viewer & { readonly prefix: string },
 ): AsyncGenerator<DeletedFile> {
-  let after: TrashCursor | null | undefined;
-  while (after !== null) {
-    const page = await listTrash(ports, { ...query, limit: pageFiles, after });
+  const read = (after: TrashCursor | undefined) =>
+    listTrash(ports, { ...query, limit: pageFiles, after });
+  for await (const page of allPages(read)) {
     yield* page.items;
-    after = page.next;
     await ports.clock.sleep(0);
   }
 }

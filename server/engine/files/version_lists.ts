@@ -1,10 +1,12 @@
 // Lists of all versions below a prefix, from this node's catalog and from the pages that it names.
 
+import { allPages } from "../../../shared/base/paging.ts";
 import { requireWhole } from "./pool_reads.ts";
 import { decodeEntry, historyOf } from "../../../shared/files/file_entry.ts";
 import { idOf } from "../../../shared/files/file_history.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
 import { isOwnName, ownFolder } from "../../../shared/names/own_names.ts";
+import { afterPrefix } from "../../../shared/names/prefix_bounds.ts";
 import { freshPage } from "../names/fresh_page.ts";
 import { type FilePorts, Histories } from "./history_changes.ts";
 import type { KeptVersions, VersionInfo, VersionList, VersionQuery } from "./pool.ts";
@@ -14,8 +16,6 @@ type Item = VersionList["items"][number];
 
 const namesAtOnce = 64;
 const versionsAtOnce = 1_000;
-/** No name that begins with a text comes after that text with this code point. */
-const lastCodePoint = "\u{10FFFF}";
 
 /** The lists of versions. */
 export function createVersionLists(ports: FilePorts): Pick<KeptVersions, "list"> {
@@ -45,17 +45,12 @@ export async function* versionPages(
   kept: Pick<KeptVersions, "list">,
   { fresh = false, after, ...query }: Pick<VersionQuery, "prefix" | "fresh" | "isExact" | "after">,
 ): AsyncGenerator<readonly VersionInfo[]> {
-  do {
-    const page = await kept.list({
-      ...query,
-      after,
-      limit: versionsAtOnce,
-      fresh: fresh && !after,
-    });
+  const read = (after: VersionQuery["after"]) =>
+    kept.list({ ...query, after, limit: versionsAtOnce, fresh: fresh && !after });
+  for await (const page of allPages(read, { after })) {
     requireWhole(page);
     yield page.items.flatMap((item) => item.kind === "version" ? [item.version] : []);
-    after = page.next ?? undefined;
-  } while (after !== undefined);
+  }
 }
 
 async function* itemsOf(
@@ -66,7 +61,10 @@ async function* itemsOf(
     const at = delimiter === "" ? -1 : name.indexOf(delimiter, prefix.length);
     return at < 0 || !name.startsWith(prefix) ? undefined : name.slice(0, at + delimiter.length);
   };
-  const endOf = (name: string) => commonOf(name)?.concat(lastCodePoint) ?? name;
+  const endOf = (name: string) => {
+    const common = commonOf(name);
+    return common === undefined ? name : afterPrefix(common);
+  };
   const isInside = cursor?.versionId !== undefined && cursor.name.startsWith(prefix) &&
     commonOf(cursor.name) === undefined;
   const begun = isInside ? catalog.getAny({ kind: "file", name: cursor.name }) : undefined;

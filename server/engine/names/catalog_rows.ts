@@ -10,6 +10,7 @@ import { hasCode } from "../../../shared/base/errors.ts";
 import type { RecordKey, RecordKind } from "../../../shared/cluster/consensus/value.ts";
 import { type CatalogEntry, type EntryMark, markOf } from "../../../shared/names/catalog_entry.ts";
 import { pointsOfRange, type TreeRange } from "../../../shared/names/fingerprint_tree.ts";
+import { afterPrefix } from "../../../shared/names/prefix_bounds.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import { type Tables, tablesInMemory } from "../../platform/disk/memory_tables.ts";
 import {
@@ -168,7 +169,7 @@ export class CatalogRows {
     const rows: LevelRow[] = [];
     for (let last = page.after; rows.length < page.limit; last = rows.at(-1)?.name) {
       const common = last === undefined ? null : commonOf(last);
-      const after = common === null ? last : `${common}\u{10FFFF}`;
+      const after = common === null ? last : afterPrefix(common);
       const [entry] = this.names(kind, { ...page, after, limit: 1 });
       if (entry === undefined) break;
       const { key: { name }, value: { stamp: [changedAt], body } } = entry;

@@ -4,6 +4,7 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { RecordKey, RecordKind } from "../../../shared/cluster/consensus/value.ts";
 import type { CatalogEntry } from "../../../shared/names/catalog_entry.ts";
+import { beforePrefix } from "../../../shared/names/prefix_bounds.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { Catalog } from "./catalog.ts";
 
@@ -71,26 +72,18 @@ export function readRange(
   catalog: Pick<Catalog, "page">,
   { kind, prefix = "", after }: ScanRange,
 ): { readonly entries: readonly CatalogEntry[]; readonly next: RecordKey | undefined } {
-  const before = nameBefore(prefix);
-  const start = after ?? (kind === undefined ? null : { kind, name: before });
+  // The prefix itself may be a name: a folder's marker.
+  const start = after ?? (kind === undefined ? null : { kind, name: beforePrefix(prefix) });
   const page = catalog.page({
     after: start,
     limit: pageEntries,
     within: kind && prefix ? { kind, prefix } : undefined,
   });
-  const begins = (key: RecordKey, text: string) =>
-    (kind === undefined || key.kind === kind) && key.name.startsWith(text);
+  const isInRange = (key: RecordKey) =>
+    (kind === undefined || key.kind === kind) && key.name.startsWith(prefix);
   const last = page[pageEntries - 1]?.key;
-  const goesOn = last !== undefined && (begins(last, prefix) || begins(last, before));
   return {
-    entries: page.filter(({ key }) => begins(key, prefix)),
-    next: goesOn ? last : undefined,
+    entries: page.filter(({ key }) => isInRange(key)),
+    next: last !== undefined && isInRange(last) ? last : undefined,
   };
-}
-
-/** A name just before a prefix, since the prefix itself may be a name: a folder's marker. */
-function nameBefore(prefix: string): string {
-  const points = [...prefix];
-  const last = points.pop()?.codePointAt(0);
-  return last === undefined ? "" : points.join("") + String.fromCodePoint(last - 1, 0x10ffff);
 }

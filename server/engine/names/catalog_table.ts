@@ -7,10 +7,11 @@
 import { decode } from "cborg";
 import { encodePlain } from "../../../shared/base/cbor.ts";
 import type { Lineage, Slot } from "../../../shared/base/ids.ts";
-import { nameBytesMax, slotCount } from "../../../shared/base/limits.ts";
+import { slotCount } from "../../../shared/base/limits.ts";
 import type { CatalogEntry, EntryMark } from "../../../shared/names/catalog_entry.ts";
 import { CatalogSummary } from "../../../shared/names/catalog_summary.ts";
 import { entryIdBytes, pointsOfRange, treeFanout } from "../../../shared/names/fingerprint_tree.ts";
+import { afterPrefix } from "../../../shared/names/prefix_bounds.ts";
 import { registerKey } from "../../../shared/cluster/consensus/register_key.ts";
 import { toHex } from "../../../shared/base/hash.ts";
 import {
@@ -113,7 +114,7 @@ export function readEntry(database: Tables, key: RecordKey): CatalogEntry | unde
 /** The parameters ?1 to ?7 of a query that uses visibleRows(). */
 function pageParams(kind: RecordKind, page: NamePage): (string | number)[] {
   const { prefix, after = "", limit, hidden = "" } = page;
-  return [kind, prefix, beyondPrefix(prefix), after, ...rangeOf(hidden), limit];
+  return [kind, prefix, afterPrefix(prefix), after, ...rangeOf(hidden), limit];
 }
 
 /**
@@ -171,8 +172,8 @@ const allNames = `${visibleRows(`SELECT ${levelColumns} ${liveNames}`)} LIMIT ?7
 const commonOf = (name: string) =>
   `substr(${name}, 1, length(?2) + length(?8) - 1
      + nullif(instr(substr(${name}, length(?2) + 1), ?8), 0))`;
-/** The end of an entry: no name below it comes after U+10FFFF, the last code point. */
-const endOf = (name: string) => `ifnull(${commonOf(name)} || char(1114111), ${name})`;
+/** The cursor after an entry. ?9 is the suffix that afterPrefix() appends. */
+const endOf = (name: string) => `ifnull(${commonOf(name)} || ?9, ${name})`;
 const nameAfter = (name: string) =>
   `${visibleRows(`SELECT name ${liveNames}`, endOf(name))} LIMIT 1`;
 /** Each entry costs one search in the index, however many names are below it. */
@@ -191,7 +192,7 @@ export function readLevel(database: Tables, kind: RecordKind, page: LevelPage): 
   const [{ delimiter }, params] = [page, pageParams(kind, page)];
   return delimiter === ""
     ? database.read<LevelRow>(allNames, ...params)
-    : database.read<LevelRow>(oneLevel, ...params, delimiter);
+    : database.read<LevelRow>(oneLevel, ...params, delimiter, afterPrefix(""));
 }
 
 /** How many live entries of a kind have a prefix, and the bytes of all their bodies. */
@@ -205,7 +206,7 @@ export function readBodyBytes(
        WHERE kind = ? AND name >= ? AND name < ? AND deleted = 0`,
     kind,
     prefix,
-    beyondPrefix(prefix),
+    afterPrefix(prefix),
   );
   return row ?? { count: 0, bytes: 0 };
 }
@@ -213,7 +214,7 @@ export function readBodyBytes(
 /** All entries of a kind with a prefix, tombstones included. Only for a small table. */
 export function readBelow(database: Tables, kind: RecordKind, prefix: string): CatalogEntry[] {
   const sql = `SELECT ${columns} FROM catalog WHERE kind = ? AND name >= ? AND name < ?`;
-  return database.read<Row>(sql, kind, prefix, beyondPrefix(prefix)).map(entryOf);
+  return database.read<Row>(sql, kind, prefix, afterPrefix(prefix)).map(entryOf);
 }
 
 /** Which tombstones to read: those below a prefix, and made after a wall time. */
@@ -242,7 +243,7 @@ export function readDeleted(
     name,
     kind,
     prefix,
-    beyondPrefix(prefix),
+    afterPrefix(prefix),
     ...rangeOf(hidden),
     limit,
   );
@@ -290,9 +291,8 @@ export function readAfter(database: Tables, { after, limit, within }: KeyPage): 
     `SELECT ${columns} FROM catalog WHERE ${inKeyRange} ORDER BY kind, name LIMIT ?5`,
     after?.kind ?? "",
     after?.name ?? "",
-    within?.kind ?? beyondPrefix(""),
-    // The upper bound repeats U+10FFFF, so that it exceeds even names made of that character.
-    (within?.prefix ?? "") + beyondPrefix("").repeat(nameBytesMax / 4),
+    within?.kind ?? afterPrefix(""),
+    afterPrefix(within?.prefix ?? ""),
     limit,
   );
   return rows.map(entryOf);
@@ -367,7 +367,7 @@ async function* keyRanges(database: Database, rows: string): AsyncGenerator<read
     ORDER BY kind, name LIMIT 1 OFFSET ${rowsInTurn - 1}`;
   for (let after = ["", ""];; await nextTurn()) {
     const last = database.readOne<RecordKey>(sql, ...after);
-    if (last === undefined) return yield [...after, beyondPrefix(""), ""];
+    if (last === undefined) return yield [...after, afterPrefix(""), ""];
     yield [...after, last.kind, last.name];
     after = [last.kind, last.name];
   }
@@ -546,9 +546,4 @@ function entryOf(row: Row): CatalogEntry {
       ...(content === null ? {} : { content }),
     },
   };
-}
-
-/** A text after all texts that begin with `prefix`: U+10FFFF is the last code point. */
-function beyondPrefix(prefix: string): string {
-  return `${prefix}\u{10FFFF}`;
 }

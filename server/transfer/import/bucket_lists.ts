@@ -1,5 +1,6 @@
 // The lists of an S3 store, page by page: its buckets, and the versions in one of them.
 
+import { allPages } from "../../../shared/base/paging.ts";
 import { compareAsListed } from "../../../shared/access/people/rights.ts";
 import type { ListedVersion } from "../../../shared/files/buckets/import_plan.ts";
 import { childrenOf, type Element, textOf } from "../../api/http/xml.ts";
@@ -16,13 +17,14 @@ export interface Listed extends ListedVersion {
 /** The names of all buckets. @throws as S3Store */
 export async function bucketsOf(store: S3Store): Promise<string[]> {
   const names: string[] = [];
-  let token: string | undefined;
-  do {
+  const read = async (token: string | undefined) => {
     const page = await store.document({ query: { "continuation-token": token } });
+    return { page, next: textOf(page, "ContinuationToken") || null };
+  };
+  for await (const { page } of allPages(read)) {
     const buckets = childrenOf(childrenOf(page, "Buckets")[0], "Bucket");
     names.push(...buckets.flatMap((bucket) => textOf(bucket, "Name") ?? []));
-    token = textOf(page, "ContinuationToken");
-  } while (token);
+  }
   // Garage lists them in another order each time.
   return names.sort();
 }

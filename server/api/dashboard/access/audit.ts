@@ -1,5 +1,6 @@
 // The page of the audit log, and its export.
 
+import { allPages } from "../../../../shared/base/paging.ts";
 import { streamOf } from "../../../../shared/peer/byte_stream.ts";
 import { AuditPage } from "../../../../web/pages/access/audit.tsx";
 import { auditPage } from "../../../engine/access/people/audit.ts";
@@ -30,15 +31,13 @@ export function routeAuditPage(app: App, ui: Ui): void {
 async function* csvOf(services: Services): AsyncGenerator<Uint8Array> {
   const encoder = new TextEncoder();
   yield encoder.encode("time,by,node,action,subject,detail\r\n");
-  let after: string | undefined;
-  do {
-    const { items, next } = await auditPage(services, { after, limit: pageLimitMax });
+  const read = (after: string | undefined) => auditPage(services, { after, limit: pageLimitMax });
+  for await (const { items } of allPages(read)) {
     const lines = items.map(({ at, by, node, action, subject, detail }) =>
       `${[isoTime(at), by ?? "", node, action, subject, detail].map(cellOf)}\r\n`
     );
     if (lines.length > 0) yield encoder.encode(lines.join(""));
-    after = next ?? undefined;
-  } while (after !== undefined);
+  }
 }
 
 /** A spreadsheet would run a cell that begins like a formula. */

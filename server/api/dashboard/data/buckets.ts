@@ -22,8 +22,8 @@ const path = "/ui/buckets";
 /** Adds the pages. */
 export function routeBucketPages(app: App, ui: Ui): void {
   const { services } = ui;
-  const sizedViews = async () =>
-    await Promise.all((await bucketViews(services)).map(async (bucket) => (
+  const sizedViews = async (signal: AbortSignal) =>
+    await Promise.all((await bucketViews(services, signal)).map(async (bucket) => (
       { ...bucket, used: await services.buckets.usedBy(bucket.name) }
     )));
   const page = formPage(app, {
@@ -36,7 +36,7 @@ export function routeBucketPages(app: App, ui: Ui): void {
         return BucketPage({ view: await bucketView(services, name), frame, outcome });
       }
       const asksForAccess = error?.data["formerAccess"] !== undefined;
-      const list = { view: await sizedViews(), outcome, name, asksForAccess };
+      const list = { view: await sizedViews(request.signal), outcome, name, asksForAccess };
       return BucketsPage({ ...list, frame: { ...frame, here: path } });
     },
   });

@@ -3,6 +3,7 @@
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { allowed, checkMark, checkOldName } from "../../../../shared/base/name.ts";
+import { allPages } from "../../../../shared/base/paging.ts";
 import { requireCurrent } from "../../files/pool_reads.ts";
 import { dateOf } from "../../../../shared/files/file_attributes.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
@@ -78,12 +79,8 @@ async function* pickedFiles(
   requireWhole(named);
   yield named.items;
   for (const prefix of picks.filter((pick) => pick.endsWith("/"))) {
-    let after: string | undefined;
-    do {
-      const { items, next } = await pool.list({ ...uncounted, prefix, after });
-      yield items;
-      after = next ?? undefined;
-    } while (after !== undefined);
+    const read = (after: string | undefined) => pool.list({ ...uncounted, prefix, after });
+    for await (const { items } of allPages(read)) yield items;
   }
 }
 

@@ -1,5 +1,6 @@
 // Finds the user or key behind the author that a file's record names (authorOf()).
 
+import { allPages } from "../../../../shared/base/paging.ts";
 import { limitedBy } from "../../../../shared/access/people/key_grants.ts";
 import type { Caller } from "../../../../shared/access/people/rights.ts";
 import type { Author } from "../../../../shared/jobs/undo/mass_change.ts";
@@ -25,13 +26,11 @@ export async function findAuthor(
     const key = user?.stored.keys.find(({ id }) => id === keyId);
     return user && { caller: key ? limitedBy(user.caller, key) : user.caller, key };
   }
-  let after: string | undefined;
-  do {
-    const { items, next } = await listKeys(ports, { after, limit: 1_000 });
+  const read = (after: string | undefined) => listKeys(ports, { after, limit: 1_000 });
+  for await (const { items } of allPages(read)) {
     const key = items.find(({ id }) => authorOf({ keyId: id }) === by);
     const live = key && await liveKey(ports, key.id);
     if (live !== undefined) return { caller: live.caller, key };
-    after = next ?? undefined;
-  } while (after !== undefined);
+  }
   return undefined;
 }

@@ -19,8 +19,10 @@ const ownRule = "skyring-expire";
 /** All buckets with their settings. @throws {SkyringError} no_quorum */
 export async function bucketViews(
   ports: BucketPorts,
+  signal: AbortSignal,
 ): Promise<(BucketView & { readonly createdAt: number })[]> {
-  return await Promise.all((await allBuckets(ports)).map(async ({ name, createdAt }) => ({
+  const buckets = await allBuckets(ports, signal);
+  return await Promise.all(buckets.map(async ({ name, createdAt }) => ({
     ...viewOf(name, await knownSettings(ports.own, name)),
     createdAt,
   })));

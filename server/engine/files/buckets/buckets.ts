@@ -30,9 +30,10 @@ export interface BucketPorts {
  */
 export async function allBuckets(
   { pool, own }: BucketPorts,
+  signal: AbortSignal,
 ): Promise<readonly { readonly name: string; readonly createdAt: number }[]> {
   const found = new Map<string, number>();
-  for await (const page of entryPages(pool, { prefix: "", delimiter: "/", fresh: true })) {
+  for await (const page of entryPages(pool, { prefix: "", delimiter: "/", fresh: true, signal })) {
     for (const { prefix, first } of page.filter((entry) => entry.kind === "prefix")) {
       if (isBucketName(prefix.slice(0, -1))) found.set(prefix.slice(0, -1), first.modifiedAt);
     }

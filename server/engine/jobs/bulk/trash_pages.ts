@@ -3,6 +3,7 @@
 
 import { assert } from "../../../../shared/base/assert.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import { allPages } from "../../../../shared/base/paging.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { trashFilter, type TrashSelection } from "../../../../shared/files/trash_level.ts";
 import { mayPurge } from "../../../../shared/files/purge_rights.ts";
@@ -135,13 +136,12 @@ export async function readTrash(
 
 /** All deleted files below a prefix, the last deleted first. @throws as Pool.deleted() */
 export async function* trashPages(pool: Pool, prefix: string): AsyncGenerator<TrashPage> {
-  let after: TrashCursor | undefined;
-  do {
-    const page = await pool.deleted({ prefix, limit: 1_000, after, fresh: true });
+  const read = (after: TrashCursor | undefined) =>
+    pool.deleted({ prefix, limit: 1_000, after, fresh: true });
+  for await (const page of allPages(read)) {
     yield page;
-    after = page.next ?? undefined;
     await waitFor(0);
-  } while (after !== undefined);
+  }
 }
 
 /** A cursor as text. */

@@ -1,6 +1,7 @@
 // Checks the derived tables of the index against the records that it stores. The check runs in
 // slices, so that other queries and changes continue in between.
 
+import { afterPrefix } from "../../../../shared/names/prefix_bounds.ts";
 import { type IndexTables, kinds, trees } from "./index_tables.ts";
 import { factsOf, type IndexedRecord } from "./record_facts.ts";
 
@@ -30,7 +31,8 @@ const wrongUsage = `SELECT prefix FROM usage
   WHERE bytes <> ifnull(size, 0)
     AND NOT EXISTS (SELECT 1 FROM renamed WHERE renamed.prefix = usage.prefix AND count > 1)
     AND NOT EXISTS (SELECT 1 FROM names INDEXED BY names_versioned
-      WHERE versioned = 1 AND names.name >= prefix AND names.name < prefix || char(1114111))`;
+      WHERE versioned = 1 AND names.name >= prefix
+        AND names.name < prefix || '${afterPrefix("")}')`;
 
 const sliceRows = 1_000;
 

@@ -23,6 +23,7 @@ import {
   lowercasedSearchText,
 } from "../../../../shared/formats/v0_7/search_text.ts";
 import { sortKeyOf } from "../../../../shared/names/sort_key.ts";
+import { afterPrefix } from "../../../../shared/names/prefix_bounds.ts";
 
 /**
  * The index format version. Increase it whenever the schema or record_facts.ts changes. An index
@@ -180,7 +181,7 @@ function refoldNames(tables: IndexTables): void {
 
 /** The bounds for `name >= ? AND name < ?` that select the names with a prefix. */
 export function prefixRange(prefix: string): [from: string, to: string] {
-  return [prefix, `${prefix}\u{10FFFF}`];
+  return [prefix, afterPrefix(prefix)];
 }
 
 /**

@@ -55,7 +55,7 @@ function answersOf(catalog: Catalog, names: readonly string[]): unknown {
 }
 
 Deno.test("Catalog answers the same whether its disk is full or not, and saves all later", async () => {
-  const names = ["a/", "a/b/", "a/c/", "b", "b/", "ä/", "\u{1F600}/", "\uFFFD/"]
+  const names = ["a/", "a/b/", "a/c/", "b", "b/", "ä/", "\u{1F600}/", "\uFFFD/", "a/\u{10FFFF}"]
     .flatMap((folder) => [1, 2, 3].map((number) => folder + number));
   for (let seed = 1; seed <= 10; seed++) {
     const prng = createPrng(seed);
