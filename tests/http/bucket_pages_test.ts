@@ -35,6 +35,22 @@ Deno.test("a bucket has one Save, which changes only what was edited", () =>
     assert.equal((await order("GET /api/buckets/team")).website.error, "404.html");
   }));
 
+Deno.test("the form sets the hold, even for a folder that is no bucket", () =>
+  withOffice(async (office) => {
+    await office.order("PUT /api/files/My%20Logs/a", "a");
+    for (const name of ["team", "My Logs"]) {
+      const inPath = encodeURIComponent(name);
+      for (
+        const [hold, shown, saved] of [["off", "on", false], ["on", "off", undefined]] as const
+      ) {
+        const { text } = await office.admin(`GET /ui/buckets?name=${inPath}`);
+        assert.match(text, new RegExp(`name="shown-hold" value="${shown}"`));
+        await post(office, "/ui/buckets", { name, hold, "shown-hold": shown });
+        assert.equal((await office.order(`GET /api/buckets/${inPath}`)).hold, saved);
+      }
+    }
+  }));
+
 Deno.test("object lock is switched on by its form, only after the tick", () =>
   withOffice(async (office) => {
     const lock = (fields: Record<string, string>) => post(office, "/ui/buckets/lock", fields);

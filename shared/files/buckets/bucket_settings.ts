@@ -3,33 +3,10 @@
 
 import * as v from "valibot";
 import { ownFolders } from "../../names/own_names.ts";
-import { corsRuleShape } from "./cors.ts";
-import { lifecycleRuleShape } from "./lifecycle.ts";
-import { tagsShape } from "./tags.ts";
-import { versioningFields } from "./versioning.ts";
+import { mergeShapes } from "./setting_declaration.ts";
+import { settingTable } from "./setting_table.ts";
 
-const shape = v.object({
-  /** The document as it came. */
-  policy: v.optional(v.string()),
-  acl: v.optional(v.picklist(["public-read", "public-read-write"])),
-  /** The four switches of PublicAccessBlock, by their names in S3. */
-  blocked: v.optional(v.record(v.string(), v.boolean())),
-  /** ObjectOwnership of S3. All objects have one owner, so it only decides about the ACL. */
-  ownership: v.optional(v.string()),
-  cors: v.optional(v.array(corsRuleShape)),
-  tags: v.optional(tagsShape),
-  lifecycle: v.optional(v.array(lifecycleRuleShape)),
-  /** The trash keeps files of this bucket for so many days at most. */
-  trashDays: v.optional(v.number()),
-  /** True if a mass change raises no hold in this top folder. */
-  isNeverHeld: v.optional(v.boolean()),
-  website: v.optional(v.object({ index: v.string(), error: v.optional(v.string()) })),
-  /** In ms since the epoch. */
-  createdAt: v.optional(v.number()),
-  /** The logical time at which public access was last extended. Release 0.5.0 does not set it. */
-  accessChangedAt: v.optional(v.number()),
-  ...versioningFields,
-});
+const shape = v.object(mergeShapes(settingTable, "stored"));
 
 /** Every field is optional. A node keeps the fields that it does not know. */
 export type BucketSettings = v.InferOutput<typeof shape>;
@@ -41,3 +18,8 @@ export const bucketRecords = {
   isUrgent: true,
   endsForGood: true,
 } as const;
+
+/** The fields of a request that change settings, each with its flag and form field. */
+export const settingOptions = settingTable.flatMap(({ options }) =>
+  Object.entries(options).map(([field, option]) => ({ field, ...option }))
+);

@@ -79,3 +79,25 @@ export function isExpiryDue(
   const isNextDay = Math.floor(now / dayMs) !== Math.floor(last.at / dayMs);
   return sinceMs >= dayMs / 24 && (isNextDay || sinceMs >= 500 * last.tookMs);
 }
+
+/** The ID of the rule that the API, the command line and the dashboard set for a whole bucket. */
+const ownRuleId = "skyring-expire";
+
+/** That rule, unless an S3 client has disabled it. */
+export function ownRuleIn(rules: readonly LifecycleRule[]): LifecycleRule | undefined {
+  return rules.find(({ id, isEnabled }) => id === ownRuleId && isEnabled);
+}
+
+/** The rules after a change to that rule's periods; undefined if no rule is left. */
+export function withOwnRule(
+  rules: readonly LifecycleRule[],
+  change: Pick<LifecycleRule, "days" | "noncurrentDays">,
+): LifecycleRule[] | undefined {
+  const { days, noncurrentDays } = { ...ownRuleIn(rules), ...change };
+  const after = rules.filter(({ id }) => id !== ownRuleId);
+  if ((days ?? noncurrentDays) !== undefined) {
+    const dropsLoneMarkers = days === undefined || undefined;
+    after.push({ id: ownRuleId, isEnabled: true, days, noncurrentDays, dropsLoneMarkers });
+  }
+  return after.length === 0 ? undefined : after;
+}

@@ -1,8 +1,33 @@
 // What the settings of a bucket open to everybody. Without a setting, nothing is open.
 
+import * as v from "valibot";
 import { SkyringError } from "../../base/errors.ts";
-import type { BucketSettings } from "./bucket_settings.ts";
-import { type Grant, readPolicy } from "./policy.ts";
+import { type Grant, type publicLevels, readPolicy } from "./policy.ts";
+
+/** The settings for public access, as fields of a bucket's record. */
+export const accessFields = {
+  /** The document as it came. */
+  policy: v.optional(v.string()),
+  acl: v.optional(v.picklist(["public-read", "public-read-write"])),
+  /** The four switches of PublicAccessBlock, by their names in S3. */
+  blocked: v.optional(v.record(v.string(), v.boolean())),
+  /** ObjectOwnership of S3. All objects have one owner, so it only decides about the ACL. */
+  ownership: v.optional(v.string()),
+  /** The logical time at which public access was last extended. Release 0.5.0 does not set it. */
+  accessChangedAt: v.optional(v.number()),
+};
+
+type AccessSettings = v.InferOutput<v.ObjectSchema<typeof accessFields, undefined>>;
+
+/** What each level of public access allows. */
+export const publicWords: Readonly<Record<typeof publicLevels[number] | "custom", string>> = {
+  none: "private",
+  download: "anyone can read",
+  list: "anyone can read and list",
+  upload: "anyone can upload",
+  public: "anyone can read, list, upload and delete",
+  custom: "partly public",
+};
 
 /** The first segments of a node's own paths. A request without a signature goes there. */
 // deno-fmt-ignore
@@ -12,10 +37,10 @@ export const ownSegments: ReadonlySet<string> = new Set([
 ]);
 
 /** A node keeps one object for each version of a bucket's settings, and every stranger asks. */
-const lastGrants = new WeakMap<BucketSettings, readonly [bucket: string, readonly Grant[]]>();
+const lastGrants = new WeakMap<AccessSettings, readonly [bucket: string, readonly Grant[]]>();
 
 /** Everything that strangers may do in a bucket. A policy that cannot be read opens nothing. */
-export function grantsOf(settings: BucketSettings, bucket: string): readonly Grant[] {
+export function grantsOf(settings: AccessSettings, bucket: string): readonly Grant[] {
   let last = lastGrants.get(settings);
   if (last?.[0] !== bucket) lastGrants.set(settings, last = [bucket, readGrants(settings, bucket)]);
   return last[1];
@@ -23,8 +48,8 @@ export function grantsOf(settings: BucketSettings, bucket: string): readonly Gra
 
 /** Whether the `next` settings have a public grant that the current `settings` lack. */
 export function addsGrant(
-  next: BucketSettings,
-  { bucket, settings }: { readonly bucket: string; readonly settings: BucketSettings },
+  next: AccessSettings,
+  { bucket, settings }: { readonly bucket: string; readonly settings: AccessSettings },
 ): boolean {
   const existing = grantsOf(settings, bucket);
   return grantsOf(next, bucket).some(({ actions, resources, prefixes }) =>
@@ -43,7 +68,7 @@ function includesPattern(wide: string, narrow: string): boolean {
   return wide === narrow || wide.endsWith("*") && narrow.startsWith(wide.slice(0, -1));
 }
 
-function readGrants({ policy, acl, blocked }: BucketSettings, bucket: string): Grant[] {
+function readGrants({ policy, acl, blocked }: AccessSettings, bucket: string): Grant[] {
   const grants: Grant[] = [];
   if (acl !== undefined && blocked?.IgnorePublicAcls !== true) {
     const writes = acl === "public-read-write"
@@ -67,8 +92,8 @@ function readGrants({ policy, acl, blocked }: BucketSettings, bucket: string): G
  * @throws {SkyringError} bad_setting; forbidden when the bucket blocks public access
  */
 export function checkOpening(
-  changed: BucketSettings,
-  { bucket, settings }: { readonly bucket: string; readonly settings: BucketSettings },
+  changed: AccessSettings,
+  { bucket, settings }: { readonly bucket: string; readonly settings: AccessSettings },
 ): void {
   const [{ policy, acl }, { blocked }, next] = [changed, settings, { ...settings, ...changed }];
   if (next.ownership === "BucketOwnerEnforced" && next.acl !== undefined) {

@@ -2,39 +2,23 @@
 // belong to the top folder. A lifecycle rule or a public policy with a prefix belongs to the folder
 // that the prefix names.
 
-import { formatCount, formatSize } from "../../base/units.ts";
+import { formatCount } from "../../base/units.ts";
 import { listed } from "../../base/words.ts";
 import type { BucketSettings } from "../../files/buckets/bucket_settings.ts";
 import type { LifecycleRule } from "../../files/buckets/lifecycle.ts";
 import { type Grant, type PolicyAction, withPolicyNames } from "../../files/buckets/policy.ts";
 import { grantsOf } from "../../files/buckets/public_access.ts";
+import { settingTable } from "../../files/buckets/setting_table.ts";
 import { type Attachment, renamed, topOf } from "./attachment.ts";
 import { isoTime } from "../../base/times.ts";
 
 type Field = keyof BucketSettings;
 
-/**
- * Lists the settings that move with a renamed folder. Each maps to the ID that the rename uses for
- * it; null means that the setting does not move. The type requires an entry for every setting.
- */
-const idsByField = {
-  policy: "public",
-  acl: "public",
-  lifecycle: "expiry",
-  versioning: "versioning",
-  lock: "lock",
-  quota: "quota",
-  trashDays: "trash",
-  isNeverHeld: "hold",
-  website: "website",
-  cors: "cors",
-  tags: "tags",
-  blocked: "blocked",
-  ownership: null,
-  createdAt: null,
-  accessChangedAt: null,
-} as const satisfies Record<Field, string | null>;
-const movedFields = (Object.keys(idsByField) as Field[]).filter((field) => idsByField[field]);
+/** The stored fields that move with a renamed folder, each with its rule. */
+const moved = settingTable.flatMap(({ rename }) =>
+  Object.entries(rename).flatMap(([field, rule]) => rule ? [{ field: field as Field, rule }] : [])
+);
+const movedFields = moved.map(({ field }) => field);
 
 const publicVerbs: Readonly<Partial<Record<PolicyAction, string>>> = {
   GetObject: "read",
@@ -45,26 +29,14 @@ const publicVerbs: Readonly<Partial<Record<PolicyAction, string>>> = {
 
 /** The settings of a top folder, each at the folder that it holds for. */
 export function settingAttachments(settings: BucketSettings, bucket: string): Attachment[] {
-  const { versioning, lock, quota, trashDays, website, cors, tags, blocked } = settings;
-  const { mode, days = 0, years = 0 } = lock?.retention ?? {};
-  const retention = mode ? `, ${mode.toLowerCase()} for ${daysText(days + 365 * years)}` : "";
-  const texts = {
-    versioning: versioning && `versioning is ${versioning === "Enabled" ? "on" : "suspended"}`,
-    lock: lock && `object lock is on${retention}`,
-    quota: quota !== undefined && `quota of ${formatSize(quota)}`,
-    trash: trashDays !== undefined && `the trash keeps files for ${daysText(trashDays)}`,
-    hold: settings.isNeverHeld && "mass changes do not trigger a hold",
-    website: website && `website with index page ${website.index}`,
-    cors: cors && formatCount(cors.length, "CORS rule"),
-    tags: tags && formatCount(tags.length, "bucket tag"),
-    blocked: blocked && "settings that block public access",
-  } satisfies Record<Exclude<typeof idsByField[Field], "public" | "expiry" | null>, unknown>;
   return [
     ...publicAccess(settings, bucket),
     ...(settings.lifecycle ?? []).map((rule) => expiryAttachment(rule, bucket)),
-    ...Object.entries(texts).flatMap(([id, text]) =>
-      text ? [{ kind: "setting", folder: `${bucket}/`, id, text } as const] : []
-    ),
+    ...moved.flatMap(({ field, rule }): Attachment[] => {
+      const value = settings[field];
+      const text = value !== undefined && "describe" in rule && rule.describe(value);
+      return text ? [{ kind: "setting", folder: `${bucket}/`, id: rule.id, text }] : [];
+    }),
   ];
 }
 
@@ -79,7 +51,7 @@ export function settingsForBucket(
   const policy = settings.policy &&
     withPolicyNames(settings.policy, { resource, prefix: (prefix) => prefix });
   const all = { ...settings, policy };
-  const fields = ids.flatMap((id) => movedFields.filter((field) => idsByField[field] === id));
+  const fields = moved.filter(({ rule }) => ids.includes(rule.id)).map(({ field }) => field);
   return Object.fromEntries(
     fields.flatMap((field) => all[field] === undefined ? [] : [[field, all[field]]]),
   );

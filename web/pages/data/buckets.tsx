@@ -2,8 +2,10 @@
 
 import type { BucketView } from "../../../shared/api/bucket_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
-import { publicLevels } from "../../../shared/files/buckets/policy.ts";
-import { publicWords, settingsLine, trashDaysMax } from "../../../shared/words/bucket_words.ts";
+import { settingOptions } from "../../../shared/files/buckets/bucket_settings.ts";
+import { publicWords } from "../../../shared/files/buckets/public_access.ts";
+import type { FormField } from "../../../shared/files/buckets/setting_declaration.ts";
+import { settingsLine } from "../../../shared/words/bucket_words.ts";
 import { Checkbox, InputField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { versionsHref } from "../files/kept_versions.tsx";
@@ -81,7 +83,9 @@ export function BucketsPage(
 export function BucketPage(
   { view, frame, outcome }: PageProps<SizedBucket> & { readonly outcome: FormOutcome },
 ) {
-  const { name, used, versioning, quota } = view;
+  const { name, used, versioning } = view;
+  const fields = settingOptions.filter(({ isForAnyFolder }) => isForAnyFolder || isBucketName(name))
+    .flatMap(({ form }) => form?.fields ?? []);
   const more = settingsLine(view);
   return (
     <Page view={frame} title={name} page="buckets" look="settings">
@@ -101,16 +105,12 @@ export function BucketPage(
         <input type="hidden" name={reviewField} value="1" />
         <input type="hidden" name="name" value={name} />
         <div class="fields">
-          <Text
-            label="Quota, such as 50 GB"
-            field="quota"
-            value={quota === null ? "" : exactSize(quota)}
-          />
-          {isBucketName(name) && <BucketFields view={view} />}
+          {fields.map((field) => <SettingField field={field} view={view} />)}
         </div>
         {!isBucketName(name) && (
           <p class="soft">
-            This name is not valid for an S3 bucket, so the folder can have only a quota.
+            This name is not valid for an S3 bucket, so the folder can have only a quota and the
+            hold setting.
           </p>
         )}
         {view.otherRules > 0 && (
@@ -128,44 +128,21 @@ export function BucketPage(
   );
 }
 
-function BucketFields({ view }: { readonly view: BucketView }) {
-  const { versioning, lock, website } = view;
-  const levels = publicLevels.map((level) => [level, publicWords[level]] as const);
-  const isCustom = view.public === "custom";
-  return (
-    <>
-      <Choice
-        label="Anonymous access"
-        field="public"
-        value={isCustom ? "" : view.public}
-        choices={isCustom ? [["", `${publicWords.custom}, as set over S3`], ...levels] : levels}
-      />
-      {lock === null && (
-        <Choice
-          label="Versioning"
-          field="versioning"
-          value={versioning ?? ""}
-          choices={[[versioning === null ? "" : "Suspended", "off"], [
-            "Enabled",
-            "keep every version",
-          ]]}
-        />
-      )}
-      <Days label="Delete files after (days)" field="expireDays" value={view.expireDays} />
-      <Days
-        label="Delete old versions after (days)"
-        field="expireVersionDays"
-        value={view.expireVersionDays}
-      />
-      <Days
-        label={`Days in the trash (at most ${trashDaysMax})`}
-        field="trashDays"
-        value={view.trashDays}
-      />
-      <Text label="Website: index page" field="index" value={website?.index ?? ""} />
-      <Text label="Website: error page" field="error" value={website?.error ?? ""} />
-    </>
-  );
+function SettingField(
+  { field, view }: { readonly field: FormField<BucketView>; readonly view: BucketView },
+) {
+  const value = field.show(view);
+  if (value === undefined) return null;
+  const props = { label: field.label, field: field.name, value };
+  switch (field.kind) {
+    case "choice":
+      return <Choice {...props} choices={field.choices(view)} />;
+    case "days":
+      return <Days {...props} />;
+    case "size":
+    case "text":
+      return <Text {...props} />;
+  }
 }
 
 /** It has a form of its own, because it cannot be taken back. */
@@ -192,7 +169,7 @@ function ObjectLock({ view: { name, lock } }: { readonly view: BucketView }) {
               ["COMPLIANCE", "in compliance mode"],
             ]}
           />
-          <Days label="Retention (days)" field="days" value={days + 365 * years || null} />
+          <Days label="Retention (days)" field="days" value={String(days + 365 * years || "")} />
         </div>
         <Checkbox name="sure" value="1" required>
           <span>
@@ -211,23 +188,23 @@ function ObjectLock({ view: { name, lock } }: { readonly view: BucketView }) {
   );
 }
 
-interface FieldProps<Value> {
+interface FieldProps {
   readonly label: string;
   readonly field: string;
-  readonly value: Value;
+  readonly value: string;
 }
 
 /** What a field showed goes along with it, so that "Save" changes only what was edited. */
-function Shown({ field, value }: Omit<FieldProps<string>, "label">) {
+function Shown({ field, value }: Omit<FieldProps, "label">) {
   return <input type="hidden" name={`shown-${field}`} value={value} />;
 }
 
-function Days({ value, ...field }: FieldProps<number | null>) {
-  return <Text {...field} value={String(value ?? "")} type="number" min="0" />;
+function Days(field: FieldProps) {
+  return <Text {...field} type="number" min="0" />;
 }
 
 function Text(
-  { label, field, value, ...kind }: FieldProps<string> & { type?: "number"; min?: string },
+  { label, field, value, ...kind }: FieldProps & { type?: "number"; min?: string },
 ) {
   return (
     <label class="field">
@@ -239,7 +216,7 @@ function Text(
 }
 
 function Choice(
-  { label, field, value, choices }: FieldProps<string> & {
+  { label, field, value, choices }: FieldProps & {
     readonly choices: readonly (readonly [value: string, words: string])[];
   },
 ) {
@@ -253,11 +230,4 @@ function Choice(
       <Shown field={field} value={value} />
     </label>
   );
-}
-
-/** A size that reads back as the same number of bytes. */
-function exactSize(bytes: number): string {
-  const units = [["GiB", 2 ** 30], ["GB", 1e9], ["MiB", 2 ** 20], ["MB", 1e6]] as const;
-  const [unit, size] = units.find(([, one]) => bytes % one === 0) ?? ["", 1];
-  return `${bytes / size}${unit}`;
 }

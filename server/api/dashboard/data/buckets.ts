@@ -3,7 +3,7 @@
 import * as v from "valibot";
 import { type BucketChange, bucketChangeShape } from "../../../../shared/api/bucket_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { readQuota } from "../../../../shared/files/buckets/quota_values.ts";
+import { settingOptions } from "../../../../shared/files/buckets/bucket_settings.ts";
 import { bucketHref, BucketPage, BucketsPage } from "../../../../web/pages/data/buckets.tsx";
 import {
   bucketView,
@@ -78,29 +78,22 @@ function lockIn(asked: Asked): object {
   return { lock: mode === "" ? {} : { retention: { mode, days: Number(days) } } };
 }
 
-/** An empty field removes its setting; an empty choice leaves it, and so does no edit. */
-function changeIn(form: URLSearchParams): object {
-  const isEdited = (field: string) => form.get(field) !== form.get(`shown-${field}`);
+/** The settings whose fields were edited. */
+function changeIn(fields: URLSearchParams): object {
+  const isEdited = (name: string) => fields.get(name) !== fields.get(`shown-${name}`);
   const change: Record<string, unknown> = {};
-  for (const [field, typed] of form) {
-    const text = typed.trim();
-    const hasNewError = field === "index" && isEdited("error");
-    if (field.startsWith("shown-") || !(isEdited(field) || hasNewError)) continue;
-    if (field.endsWith("Days")) change[field] = text === "" ? null : Number(text);
-    if (field === "quota") change[field] = text === "" ? null : quotaOf(text);
-    if ((field === "public" || field === "versioning") && text !== "") change[field] = text;
-    if (field !== "index") continue;
-    change.website = text === ""
-      ? null
-      : { index: text, error: form.get("error")?.trim() || undefined };
+  for (const { field, form } of settingOptions) {
+    const names = form?.fields.map(({ name }) => name) ?? [];
+    if (form === null || !fields.has(names[0] ?? "") || !names.some(isEdited)) continue;
+    const texts = names.map((name) => fieldOf({ fields }, name));
+    const reading = form.read(...texts);
+    if ("advice" in reading) {
+      const text = `Cannot use ${texts[0]} for ${field}: ${reading.advice}`;
+      throw new SkyringError("bad_setting", text);
+    }
+    if (reading.value !== undefined) change[field] = reading.value;
   }
   return change;
-}
-
-function quotaOf(text: string): number | null {
-  const quota = readQuota(text);
-  if ("value" in quota) return quota.value;
-  throw new SkyringError("bad_setting", `Cannot use that quota: ${quota.advice}`);
 }
 
 function checked(change: object): BucketChange {

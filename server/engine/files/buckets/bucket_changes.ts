@@ -1,20 +1,18 @@
-// The settings of a bucket as the command line and the dashboard show and change them. They have
-// one lifecycle rule of their own, for the whole bucket, and leave the rules of S3 clients alone.
+// The settings of a bucket as the API, the command line and the dashboard show and change them.
 
 import type { BucketChange, BucketView } from "../../../../shared/api/bucket_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import type { BucketSettings } from "../../../../shared/files/buckets/bucket_settings.ts";
-import type { LifecycleRule } from "../../../../shared/files/buckets/lifecycle.ts";
-import { levelOf, policyOf } from "../../../../shared/files/buckets/policy.ts";
-import { grantsOf } from "../../../../shared/files/buckets/public_access.ts";
+import {
+  type BucketSettings,
+  settingOptions,
+} from "../../../../shared/files/buckets/bucket_settings.ts";
+import { settingTable } from "../../../../shared/files/buckets/setting_table.ts";
 import { isBucketName, newBucketRule } from "../../../../shared/names/bucket_name.ts";
 import { allBuckets, type BucketPorts, hasTopFolder, makeBucket } from "./buckets.ts";
 import { changeSettings, knownSettings, type SettingsEdit } from "./settings.ts";
 import type { Buckets } from "./bucket_rules.ts";
 
 type Ports = BucketPorts & { readonly buckets: Buckets; readonly now: () => number };
-
-const ownRule = "skyring-expire";
 
 /** All buckets with their settings. @throws {SkyringError} no_quorum */
 export async function bucketViews(
@@ -54,11 +52,10 @@ export async function changeBucket(
 ): Promise<void> {
   const exists = await hasTopFolder(ports, { bucket, isSure: true });
   if (!exists && claim === undefined) throw absent(bucket);
-  const needsBucket = Object.keys(change).some((one) => one !== "quota" && one !== "hold");
+  const needsBucket = settingOptions.some((one) => one.field in change && !one.isForAnyFolder);
   if (exists && !isBucketName(bucket) && needsBucket) {
-    const text =
-      `Cannot change ${bucket}: only a quota can be set on this folder. Other settings require a ` +
-      `valid bucket name: ${newBucketRule}`;
+    const text = `Cannot change ${bucket}: this folder can have only a quota and the hold ` +
+      `setting. Other settings require a valid bucket name: ${newBucketRule}`;
     throw new SkyringError("bad_setting", text);
   }
   if (change.public !== undefined && change.policy !== undefined) {
@@ -81,56 +78,18 @@ function changedBy(
   change: BucketChange,
   { bucket, settings }: { readonly bucket: string; readonly settings: BucketSettings },
 ): BucketSettings {
-  const { quota, trashDays, website, expireDays, expireVersionDays } = change;
-  return {
-    ...(change.public && { policy: policyOf(change.public, bucket), acl: undefined }),
-    ...(change.policy !== undefined && { policy: change.policy }),
-    ...(quota !== undefined && { quota: quota ?? undefined }),
-    ...(trashDays !== undefined && { trashDays: trashDays ?? undefined }),
-    ...(change.hold !== undefined && { isNeverHeld: change.hold ? undefined : true }),
-    ...(website !== undefined && { website: website ?? undefined }),
-    ...((expireDays !== undefined || expireVersionDays !== undefined) &&
-      { lifecycle: rulesAfter(change, settings.lifecycle ?? []) }),
-  };
-}
-
-function rulesAfter(
-  change: BucketChange,
-  rules: readonly LifecycleRule[],
-): LifecycleRule[] | undefined {
-  const before = rules.find(isOwnRule);
-  const { expireDays = before?.days, expireVersionDays = before?.noncurrentDays } = change;
-  const [days, noncurrentDays] = [expireDays ?? undefined, expireVersionDays ?? undefined];
-  const after = rules.filter(({ id }) => id !== ownRule);
-  if ((days ?? noncurrentDays) !== undefined) {
-    const dropsLoneMarkers = days === undefined || undefined;
-    after.push({ id: ownRule, isEnabled: true, days, noncurrentDays, dropsLoneMarkers });
+  const changed: BucketSettings = {};
+  for (const { field, store } of settingOptions) {
+    const value = change[field as keyof BucketChange];
+    if (value === undefined) continue;
+    // Two options may change the same stored field.
+    Object.assign(changed, store(value, { bucket, stored: { ...settings, ...changed } }));
   }
-  return after.length === 0 ? undefined : after;
-}
-
-function isOwnRule({ id, isEnabled }: LifecycleRule): boolean {
-  return id === ownRule && isEnabled;
+  return changed;
 }
 
 function viewOf(name: string, settings: BucketSettings): BucketView {
-  const { lifecycle = [] } = settings;
-  const rule = lifecycle.find(isOwnRule);
-  return {
-    name,
-    public: levelOf(grantsOf(settings, name), name),
-    policy: settings.policy ?? null,
-    versioning: settings.versioning ?? null,
-    lock: settings.lock ?? null,
-    quota: settings.quota ?? null,
-    expireDays: rule?.days ?? null,
-    expireVersionDays: rule?.noncurrentDays ?? null,
-    otherRules: lifecycle.filter((one) => one !== rule).length,
-    trashDays: settings.trashDays ?? null,
-    ...settings.isNeverHeld && { hold: false },
-    corsRules: settings.cors?.length ?? 0,
-    website: settings.website ?? null,
-  };
+  return Object.assign({ name }, ...settingTable.map(({ view }) => view(settings, name)));
 }
 
 function absent(bucket: string): SkyringError {
