@@ -71,6 +71,9 @@ export const workerAnswer = answer(
     name: text,
     state: v.picklist(["running", "idle", "paused", "failed"]),
     progress: text,
+    waitsFor: v.optional(
+      v.pipe(text, v.description("The condition that the worker is waiting for, if any")),
+    ),
     lastError: v.nullable(text),
     lastErrorAt: v.nullable(time),
     completedAt: v.optional(

@@ -13,6 +13,11 @@ export const lineColumnsMax = 100;
 const headerLinesMin = 1;
 const headerLinesMax = 15;
 
+/** These only pass named parts to each other. A limit would push them into spreads. */
+const wiringFiles = new Set(
+  ["node_control", "node_parts", "node_workers"].map((name) => `server/apps/node/${name}.ts`),
+);
+
 /** Names of files that collect dust: the tree is the index. */
 const drawers = new Set(["index", "mod", "util", "utils", "helper", "helpers", "common", "types"]);
 
@@ -45,7 +50,7 @@ export function oversizeFiles(sources: readonly Source[]): Violation[] {
  */
 export function longFunctions(sources: readonly Source[]): Violation[] {
   return everyNode(sources, (source, node) => {
-    if (!isFunctionWithBody(node)) return undefined;
+    if (!isFunctionWithBody(node) || wiringFiles.has(source.path)) return undefined;
     const length = spanOf(source, node) - linesOfNamed(source, node);
     return length > functionLinesMax ? `holds a function of ${length} lines` : undefined;
   });

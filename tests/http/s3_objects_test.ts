@@ -14,6 +14,7 @@ import { expireIn } from "../../server/engine/upkeep/lifecycle/expiry.ts";
 import { wantedBuckets } from "../../server/engine/files/buckets/wanted_buckets.ts";
 import { dayMs } from "../../shared/files/buckets/lifecycle.ts";
 import { codeOf, rootKey, withS3Server } from "./s3_server.ts";
+import { conditionsWith } from "../worker_conditions.ts";
 
 const Bucket = "media";
 
@@ -314,7 +315,8 @@ Deno.test("the buckets of the settings are created when the pool can write, and 
     await api("PUT /api/buckets/old", {});
     let isWritable = false;
     const names = ["old:public", "new:download"];
-    const wanted = wantedBuckets(names, { ...ports, isWritable: () => isWritable });
+    const conditions = conditionsWith((trouble) => trouble === "no quorum" && !isWritable);
+    const wanted = wantedBuckets(names, { ...ports, conditions });
     await wanted.create();
     assert.equal(wanted.left(), 2);
     isWritable = true;

@@ -135,7 +135,7 @@ export function workerRows(): string[][] {
   const names = readdirSync(server, { recursive: true, encoding: "utf8" })
     .filter((path) => path.endsWith(".ts"))
     .map((path) => readFileSync(join(server, path), "utf8"))
-    .flatMap((text) => [...text.matchAll(/workers\.start\(\{\s*name: "([^"]+)"/g)])
+    .flatMap((text) => [...text.matchAll(/\bname: "([^"]+)",\s+(?:\/\/.*\s+)?needs\b/g)])
     .map(([, name = ""]) => name)
     .toSorted();
   assert.deepEqual(Object.keys(workerTasks).toSorted(), names);

@@ -2,13 +2,13 @@
 
 import type { Prng } from "../../../shared/base/prng.ts";
 import type { Log } from "../../platform/work/log.ts";
-import type { Workers } from "../../platform/work/workers.ts";
 import type { Config } from "../launch/config.ts";
 import type { NodeDisk } from "./node_disk.ts";
 import type { NodeNetwork } from "./node_network.ts";
 import type { Timings } from "./node_timings.ts";
 import type { Seat } from "./seat.ts";
 import type { LiveSettings } from "../../engine/upkeep/admin/live_settings.ts";
+import type { Conditions } from "../../../shared/upkeep/worker_conditions.ts";
 
 /** What all of them need. */
 export interface CommonParts {
@@ -19,12 +19,12 @@ export interface CommonParts {
   readonly log: Log;
   readonly disk: NodeDisk;
   readonly network: NodeNetwork;
-  readonly workers: Workers;
-  readonly timings: Timings;
 }
 
 /** What the engines need. */
 export interface EngineParts extends CommonParts {
+  readonly conditions: Conditions;
+  readonly timings: Timings;
   readonly prng: Prng;
   /** Throws read_only or not_ready while this node cannot write. */
   readonly assertWritable: () => void;
@@ -33,8 +33,6 @@ export interface EngineParts extends CommonParts {
   readonly clockCatchUp: () => Promise<unknown> | undefined;
   /** Whether this node's clock agrees with those of the others. */
   readonly clockIsRight: () => boolean;
-  /** Whether blocks may be moved and deleted. */
-  readonly writable: () => boolean;
   /** Time since the last pass over this node's registers that found nothing to do. */
   readonly quietMs: () => number | undefined;
 }

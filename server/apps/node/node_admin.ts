@@ -21,8 +21,10 @@ import {
   restartForAccess,
   startOf,
 } from "../launch/start_command.ts";
+import type { CommonParts } from "./engine_parts.ts";
 
-interface AdminParts extends Omit<NodeFacesOptions, "http" | "callNode"> {
+interface AdminParts
+  extends CommonParts, Pick<NodeFacesOptions, "engines" | "control" | "view" | "tokens" | "codes"> {
   readonly log: RecentLog;
   readonly settings: SavedSettings;
   readonly restart: () => void;

@@ -128,12 +128,11 @@ function makeSync(
     & { readonly catalog: Catalog; readonly channel: Channel }
     & Pick<CatalogSyncOptions, "settle" | "offered" | "recovery">,
 ): CatalogSync {
-  const { network: { host, netmap, consensus }, disk, workers, prng, log } = options;
+  const { network: { host, netmap, consensus }, disk, prng, log } = options;
   const { database } = disk;
   return new CatalogSync({
     ...given,
     database,
-    workers,
     prng,
     now: Date.now,
     nameOf: netmap.nameOf,
@@ -170,7 +169,6 @@ function makeOffers(
   return new Offers({
     database,
     catalog,
-    workers: options.workers,
     now: () => performance.now(),
     wallNow: () => options.clockIsRight() ? Date.now() : undefined,
     part: Math.random(),

@@ -1,12 +1,10 @@
-// Connects the parts that run operators' orders: jobs, the control channel, leave, resize, forget,
-// collect, and the check of the clock. They are made with the engines and started after them.
+// Connects the parts that run operators' orders: jobs, the control channel, leave, resize, forget
+// and collect. They are made after the engines, and resume their jobs once the workers run.
 
 import { isOnlyRelay } from "../../../shared/upkeep/health/link_problems.ts";
 import { mayLackCopies } from "../../../shared/upkeep/admin/kill_risks.ts";
 import { capacityOf } from "../../../shared/upkeep/health/room.ts";
 import type { NodeHealth } from "./node_health.ts";
-import { isBarred } from "../../engine/access/people/seeders.ts";
-import { isSkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { asNodeId, type Cid, type NodeId, type Slot } from "../../../shared/base/ids.ts";
 import { lookRowsMax, type NodeLook } from "../../../shared/upkeep/admin/control_message.ts";
 import type { JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
@@ -14,12 +12,11 @@ import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts"
 import { capacityAtStart, putCapacity } from "../../engine/cluster/membership/capacity_row.ts";
 import { markDeparted } from "../../engine/cluster/membership/departed.ts";
 import { systemClock } from "../../platform/work/clock.ts";
-import { ClockWatch } from "../../engine/cluster/consensus/clock_watch.ts";
 import { collectAll, type CollectPorts } from "../../engine/upkeep/admin/collect_job.ts";
 import { Control, controlChannelLimits } from "../../engine/upkeep/admin/control.ts";
 import { Jobs } from "../../engine/upkeep/admin/jobs.ts";
 import type { LeavePorts } from "../../engine/upkeep/admin/leave.ts";
-import { startGrowth } from "../../engine/upkeep/admin/resize.ts";
+import { createGrowth } from "../../engine/upkeep/admin/resize.ts";
 import { createLocalActions, type LocalActions } from "../../engine/upkeep/admin/local_actions.ts";
 import { type Lookup, lookup } from "../../engine/files/lookup.ts";
 import { syncWithSurvivors } from "../../engine/names/fresh_catalog.ts";
@@ -30,37 +27,27 @@ import {
   type NodeActionsOptions,
 } from "../../engine/upkeep/admin/node_actions.ts";
 import { fetchBlock } from "../../engine/blocks/pull.ts";
-import { poolSpaceOf } from "../../../shared/files/version_ages.ts";
-import { nodesOfForm } from "../../../shared/upkeep/policies/form.ts";
 import { decidersOf } from "../../../shared/cluster/ring/placement.ts";
-import { startBucketWork } from "../../engine/upkeep/lifecycle/bucket_work.ts";
-import { startVersionLimit } from "../../engine/files/version_limit.ts";
 import type { EventHub } from "../../api/app/event_hub.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import { possibleCapacity } from "./node_disk.ts";
 import type { NodeEngines } from "./node_engines.ts";
-import { takesRoom } from "../../engine/upkeep/policies/conversion_job.ts";
 import type { Policies } from "../../engine/upkeep/policies/policy_service.ts";
-import { dutyWorkers, isOnDuty } from "./node_network.ts";
-import { startTombstoneTask } from "../../engine/cluster/consensus/tombstone_task.ts";
-import { startRecordCleanup } from "./record_cleanup.ts";
 import { makePolicies } from "./node_policies.ts";
-import { startAccountWork } from "../../engine/access/people/account_work.ts";
 import { BulkJobs } from "../../engine/jobs/bulk/bulk_jobs.ts";
 import { followJobs } from "../../engine/jobs/bulk/job_records.ts";
-import { createRenameSweep } from "../../engine/files/abandoned_renames.ts";
 import { incompleteMembers } from "../../engine/blocks/place.ts";
 import type { NodeTokens } from "./node_tokens.ts";
 import { isRestartable } from "../launch/start_command.ts";
 import { requestStart } from "./start_requests.ts";
+import type { WorkerOptions, Workers } from "../../platform/work/workers.ts";
 
-export interface NodeControlOptions extends CommonParts, NodeTokens {
+export interface NodeControlOptions extends CommonParts, Pick<NodeTokens, "tokens"> {
+  readonly workers: Pick<Workers, "snapshot">;
   readonly health: NodeHealth;
   readonly engines: NodeEngines;
   readonly events: EventHub;
   readonly nodes: () => readonly NodeSnapshot[];
-  /** Whether the pool has all records that this node brought from an earlier pool. */
-  readonly offered: () => boolean;
   /** Stops the node, which then exits with 0. Must not throw. */
   readonly end: () => void;
   /** Exits without shutting down or notifying the other nodes. */
@@ -71,16 +58,15 @@ export interface NodeControl {
   readonly channel: Control;
   readonly jobs: Jobs;
   readonly actions: NodeActions;
-  readonly policies: Policies;
+  readonly policies: Policies & { readonly worker: WorkerOptions };
   readonly bulkJobs: BulkJobs;
-  readonly clock: ClockWatch;
+  readonly collect: Collect;
+  readonly growth: ReturnType<typeof createGrowth>;
   /** Whether this node leaves, and whether it can still stay. */
   leaving(): "no" | "begun" | "proposed";
   /** While true, this node confirms no copies and drops none. */
   handingOff(): boolean;
   lookup(key: string, cid: Cid | undefined): Promise<Lookup>;
-  /** Continues the jobs of an earlier process, after the loops have started. */
-  start(): void;
   stop(): Promise<void>;
 }
 
@@ -93,15 +79,11 @@ const askMs = 2_000;
 const answerFirstMs = 150;
 /** The command line polls a job every 300 ms, and may know no other node than the leaving one. */
 const lastPollMs = 750;
-/** A mass change is noticed so soon. */
-const holdsMs = 2_000;
-const bulkSweepMs = 5_000;
-/** After a member reconnects, file writes wait at most this long for its latest timestamp. */
-const stampAskMs = 1_000;
 
 /** The control of a node, not started. @throws {SkyringError} corrupt */
 export function makeControl(options: NodeControlOptions): NodeControl {
-  const { config, seat, network: { self, host, consensus }, engines, log, events } = options;
+  const { config, live, seat, network, engines, nodes, log, events } = options;
+  const { self, host, consensus } = network;
   const jobs = new Jobs({
     database: options.disk.database,
     node: self,
@@ -113,9 +95,11 @@ export function makeControl(options: NodeControlOptions): NodeControl {
   const state = { handingOff: false };
   const ports = portsOf(options, (on) => void (state.handingOff = on));
   const channel = host.channel("control", controlChannelLimits);
-  const about = { name: seat.name, look: () => lookNow(options), settings: config.settings };
+  const look = () => lookNow(options);
   const control: Control = new Control({
-    ...about,
+    name: seat.name,
+    look,
+    settings: config.settings,
     channel,
     open: config.control === "any",
     now: Date.now,
@@ -145,14 +129,16 @@ export function makeControl(options: NodeControlOptions): NodeControl {
   };
   const bulkJobs = bulkJobsOf(options, jobs);
   const actions = createNodeActions({
-    ...about,
+    name: seat.name,
+    look,
+    settings: config.settings,
     cancelPoolJob: (id, atNode) => bulkJobs.cancel(id, atNode),
     poolJobs: followJobs(engines.catalog),
     self,
     consensus,
     control,
     jobs,
-    nodes: options.nodes,
+    nodes,
     clock: systemClock,
     obey: (order) => local.obey(order),
     peers: () => reachable(options),
@@ -160,28 +146,18 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     requestStart: (id) => startKilledNode(options, id),
     ...memberFacts(options),
   });
-  const policies = makePolicies({ ...options, jobs, actions, collect });
-  const clock = makeClock(options, control);
-  reportFacts(options, clock);
+  const policies = makePolicies({ live, log, network, engines, nodes, jobs, actions, collect });
   return {
     channel: control,
     jobs,
     actions,
     policies,
     bulkJobs,
-    clock,
+    collect,
+    growth: createGrowth(ports.resize),
     leaving: () => local.leaving(),
     handingOff: () => state.handingOff,
     lookup: (key, cid) => lookup(lookupPorts(options), { key, cid }),
-    start: () => {
-      clock.start();
-      jobs.resume();
-      sweepBulkJobs(options, bulkJobs);
-      limitVersions(options, { actions, collect });
-      startRecordUpkeep(options, clock);
-      policies.start();
-      options.network.report.add(startGrowth(ports.resize, options.workers));
-    },
     stop: async () => void await Promise.all([jobs.stop(), bulkJobs.stop()]),
   };
 }
@@ -230,19 +206,6 @@ function collectPorts(options: NodeControlOptions, control: Control): CollectPor
   };
 }
 
-/** Tells the pool about this node's blocks, disk and clock. */
-function reportFacts({ network, engines, disk }: NodeControlOptions, clock: ClockWatch): void {
-  network.report.add(() => ({
-    ...engines.repair.report(),
-    diskFull: disk.blocks.isDiskFull() || undefined,
-    cannotVote: network.consensus.stuck() || undefined,
-    indexFailed: engines.catalog.index.hasFailed || undefined,
-    slowDatabase: disk.database.isSlow() || undefined,
-    slowDisk: disk.database.syncs.slowness(),
-    clock: clock.report(),
-  }));
-}
-
 /** What this node tells the pages of others. Texts are cut, because they may name files. */
 function lookNow({ engines, network, workers }: NodeControlOptions): NodeLook {
   const { items } = engines.repair.wantedPage(undefined, lookRowsMax);
@@ -278,86 +241,6 @@ function bulkJobsOf({ engines, network }: NodeControlOptions, jobs: Jobs): BulkJ
   const isUp = (node: string): boolean => network.netmap.isUsable(asNodeId(node));
   const time = { clock: systemClock, now: engines.files.now };
   return new BulkJobs({ ...time, node: network.self, jobs, own, accounts, isUp });
-}
-
-function sweepBulkJobs(options: NodeControlOptions, bulkJobs: BulkJobs): void {
-  const { workers, network, engines } = options;
-  const sweepRenames = createRenameSweep(engines.files);
-  const step = async () => {
-    const { member, readOnly } = network.consensus.status();
-    if (!member || readOnly || !engines.sync.synced) {
-      return { more: false, progress: "waiting until the pool is writable" };
-    }
-    const taken = await bulkJobs.sweep({ isOnDuty: isOnDuty(options.network) });
-    await sweepRenames();
-    return { more: false, progress: taken === 0 ? "no job to take over" : `took over ${taken}` };
-  };
-  workers.start({ name: "jobs", everyMs: bulkSweepMs, step });
-}
-
-function startRecordUpkeep(options: NodeControlOptions, clock: ClockWatch): void {
-  const { engines: { pool, own, catalog, sync, wantedBuckets: wanted }, network } = options;
-  const common = {
-    workers: dutyWorkers(options),
-    isWritable: () => network.consensus.status().member && sync.synced,
-    isOnDuty: () => isOnDuty(options.network) && sync.synced,
-  };
-  const [{ accounts }, { host }] = [options.engines, network];
-  startBucketWork({ ...common, pool, own, accounts, catalog, now: Date.now, wanted });
-  const { tokens } = options;
-  host.barTabs((id) => isBarred({ accounts, tokens }, { id }));
-  const tabs = {
-    connected: () => host.peers().filter(({ role }) => role === "tab"),
-    drop: (tab: NodeId) => host.dropTab(tab, "the ticket of this browser peer was revoked"),
-  };
-  const retentionMs = (): number => options.live.retention.periodMs();
-  const clockIsRight = (): boolean => clock.fault() === undefined;
-  const zoneOf = (node: NodeId): string | undefined =>
-    network.netmap.roster()?.members.find(({ id }) => id === node)?.zone;
-  const isClockConfirmed = (): boolean =>
-    clock.confirmedBy().flatMap((id) => zoneOf(id) ?? [])
-      .some((zone) => zone !== zoneOf(network.self));
-  startRecordCleanup({ ...common, own, clockIsRight, isClockConfirmed, retentionMs });
-  const { workers, disk: { database, awake } } = options;
-  startTombstoneTask({ database, workers, netmap: network.netmap, now: awake.now });
-  startAccountWork({ ...common, accounts, tokens, tabs });
-}
-
-function limitVersions(
-  options: NodeControlOptions,
-  { actions, collect }: { readonly actions: NodeActions; readonly collect: Collect },
-): void {
-  const { live, engines, workers, nodes } = options;
-  const { holds } = engines.files;
-  const idle = { more: false, progress: "another node is responsible" };
-  const step = async (signal: AbortSignal) =>
-    isOnDuty(options.network) ? await holds.look(signal) : idle;
-  workers.start({ name: "holds", everyMs: holdsMs, step });
-  startVersionLimit({
-    holds,
-    catalog: engines.catalog,
-    pool: engines.wholePool,
-    workers: dutyWorkers(options),
-    clock: systemClock,
-    share: () => live.get("versions-share"),
-    retention: live.retention,
-    nodeCount: () => nodes().filter(({ capacity }) => capacity > 0).length,
-    reportPurge: engines.files.reportPurge,
-    isConverting: () =>
-      actions.jobs().some((job) =>
-        takesRoom(job, Date.now()) && options.network.netmap.isUsable(asNodeId(job.node))
-      ),
-    // Until its catalog has synced, a restarted node may not know of a hold.
-    isOnDuty: () => isOnDuty(options.network) && engines.sync.synced,
-    space: () => {
-      const holders = nodesOfForm(
-        engines.policies.policyFor("") ?? { replicas: live.get("replicas") },
-      );
-      // An offline member counts with its last figures: versions that are given up never return.
-      return poolSpaceOf(nodes(), holders);
-    },
-    collect,
-  });
 }
 
 /** The node tells all others that its leave has ended, lets clients see that, and stops. */
@@ -404,7 +287,7 @@ function portsOf(
   };
   const leave: LeavePorts = {
     ...shared,
-    offered: options.offered,
+    offered: () => engines.offers.done(),
     replicas: () => options.live.get("replicas"),
     nameOf: (id) => rowOf(id)?.name ?? id,
     markDeparted: (how) => markDeparted(folder, self, how),
@@ -416,35 +299,6 @@ function portsOf(
     keep: (bytes: number) => disk.database.write([putCapacity(bytes, config.capacity)]),
   };
   return { leave, resize };
-}
-
-function makeClock(options: NodeControlOptions, control: Control): ClockWatch {
-  const { host, netmap, clock } = options.network;
-  const askTime = async (...request: Parameters<Control["ask"]>): Promise<number | undefined> => {
-    const reply = await undefinedIf(isSkyringError, control.ask(...request));
-    return reply?.kind === "time" ? reply.at : undefined;
-  };
-  const watch = new ClockWatch({
-    clock,
-    peers: () => netmap.aliveOthers(),
-    ask: (peer, signal) => askTime(peer, { kind: "time" }, { timeoutMs: askMs, signal }),
-    askLastStamp: (peer) => askTime(peer, { kind: "stamp" }, { timeoutMs: stampAskMs }),
-    workers: options.workers,
-    now: Date.now,
-    monotonic: () => performance.now(),
-  });
-  host.onPeer((event) => {
-    if (event.kind !== "admitted" || event.role !== "member") return;
-    watch.catchUpWith(event.id);
-    watch.wake(event.id);
-  });
-  netmap.onEvent((event) => {
-    if (event.kind !== "state" && event.kind !== "resumed") return;
-    const peers = netmap.aliveOthers().filter((id) => event.kind === "resumed" || id === event.id);
-    for (const id of peers) if (host.connected().includes(id)) watch.catchUpWith(id);
-    watch.wake(event.kind === "state" ? event.id : undefined);
-  });
-  return watch;
 }
 
 /** Living members, and connected peers that are not members. */

@@ -12,14 +12,8 @@ import { Imports } from "../../engine/files/imports.ts";
 import { assertRoom, assertRoster } from "../../engine/files/readiness.ts";
 import { type Holders, sourcesOf } from "../../engine/blocks/holders.ts";
 import { systemClock } from "../../platform/work/clock.ts";
-import { afterCheck } from "../../platform/disk/database_check.ts";
 import { blocksFolder } from "../../platform/disk/disk_space.ts";
 import { openTimeFile } from "../../platform/disk/time_file.ts";
-import { startDroppingOldSums } from "../../engine/blocks/store/old_sums.ts";
-import {
-  type CompactorOptions,
-  startCompactor,
-} from "../../engine/upkeep/replication/compactor.ts";
 import { createKeys, type Keys } from "../../engine/files/keys/keys.ts";
 import { Mesh } from "../../engine/cluster/membership/mesh.ts";
 import type { Pool } from "../../engine/files/pool.ts";
@@ -72,6 +66,9 @@ import { type EarlyPurge, earlyPurgeRecords } from "../../../shared/upkeep/healt
 
 export interface NodeEngines extends NodeCatalog {
   readonly store: VerifiableStore;
+  /** The same blocks without verification. It reports those that it quarantines to repair. */
+  readonly blockFiles: NodeBlocks["watched"];
+  readonly activity: Activity;
   readonly exchange: NodeBlocks["ports"]["exchange"];
   readonly tabs: TabBlocks;
   readonly mesh: Mesh;
@@ -103,12 +100,11 @@ const joinMsMax = 10_000;
 
 /** Makes the engines. @throws as Catalog.open() */
 export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
-  const { config, network, workers, writable } = options;
+  const { config, network, conditions } = options;
   const activity = await makeActivity(options);
   const named = await makeCatalog(options);
   const { tabs, watched, ports } = makeBlocks(options, () => repair);
   const repair = await makeRepair(options, { named, blocks: { watched, ports }, activity });
-  startStoreUpkeep(options, { blocks: watched, activity });
   const joinsUntil = performance.now() + joinMsMax;
   const useFeature = (name: string, signal: AbortSignal) => network.features.use(name, signal);
   const policies = knownPolicies({ catalog: named.catalog, useFeature });
@@ -151,11 +147,12 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   const own: OwnRecords = new OwnRecords(wholePool, { ...named, useFeature });
   const accounts: Accounts = makeAccounts(options, { ...named, own });
   const pool = createPool({ ...files, ...accessRules(accounts) });
-  const isWritable = () => network.consensus.status().member && named.sync.synced;
   const channel = network.host.channel("sets", setChannelLimits);
   return {
     ...named,
     store: ports.store,
+    blockFiles: watched,
+    activity,
     exchange: ports.exchange,
     tabs,
     repair,
@@ -168,11 +165,11 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     buckets: files.buckets,
     policies,
     converter: new Converter(files),
-    wantedBuckets: wantedBuckets(config.buckets, { pool, own, now: Date.now, isWritable }),
+    wantedBuckets: wantedBuckets(config.buckets, { pool, own, now: Date.now, conditions }),
     accounts,
     links: makeLinks(files, { wholePool, useFeature }),
     poolRecords: createPoolRecords({ ...files, pool, useFeature }),
-    sets: createSets({ ...service, workers, writable, channel }),
+    sets: createSets({ ...service, channel }),
     keys: createKeys({ ...service, members: () => network.netmap.roster()?.members.length ?? 0 }),
     changes: await makeChangeFeed(options, { ...service, own }),
     presence: makePresence(options, named),
@@ -279,7 +276,7 @@ async function makeActivity({ config: { keepMs }, seat }: EngineParts): Promise<
 }
 
 async function makeRepair(
-  { config, network: { host, netmap, healthFile }, workers, ...options }: EngineParts,
+  { config, network: { host, netmap, healthFile }, ...options }: EngineParts,
   { named: { catalog, records, sync }, blocks: { watched, ports }, activity }: {
     readonly named: NodeCatalog;
     readonly blocks: Pick<NodeBlocks, "watched" | "ports">;
@@ -292,7 +289,6 @@ async function makeRepair(
     store: watched,
     catalog,
     activity,
-    workers,
     brake: options.disk.brake,
     records: () => contentKinds.reduce((sum, kind) => sum + catalog.count(kind), 0),
     keepMs: config.keepMs,
@@ -321,20 +317,18 @@ async function makeRepair(
     compareWith: (peer, signal) => sync.compareWith(peer, signal),
     fetchRecord: (key) => records.read(key),
     compare: () => sync.wake(),
-    synced: () => sync.synced,
     quietMs: options.quietMs,
-    writable: options.writable,
+    conditions: options.conditions,
     fetchInner: (cid, signal) => fetchBlock(ports, cid, { signal }),
   });
 }
 
 function makeMesh(options: EngineParts): Mesh {
-  const { network, disk: { database }, workers, log, seat } = options;
+  const { network, disk: { database }, log, seat } = options;
   const { self, host, netmap, consensus } = network;
   return new Mesh({
     network: host,
     database,
-    workers,
     log,
     join: [...seat.join, ...seat.sibling],
     members: () => (netmap.roster()?.members ?? []).map(({ id }) => id).filter((id) => id !== self),
@@ -343,13 +337,4 @@ function makeMesh(options: EngineParts): Mesh {
     toMeet: () => consensus.status().toMeet,
     find: (id, signal) => host.providers.findPeer(id, signal),
   });
-}
-
-function startStoreUpkeep(
-  { disk, workers }: EngineParts,
-  { blocks, activity }: Pick<CompactorOptions, "blocks" | "activity">,
-): void {
-  const loop = { workers: afterCheck(workers, disk.check), clock: systemClock };
-  startCompactor({ ...loop, blocks, activity });
-  startDroppingOldSums({ ...loop, database: disk.database, isDiskFull: blocks.isDiskFull });
 }

@@ -28,7 +28,7 @@ import type { NodeControl } from "./node_control.ts";
 import type { NodeEngines } from "./node_engines.ts";
 import { pointersOf, ringFamily } from "./node_ring.ts";
 import { makeCrowds, makeTabService } from "./node_tabs.ts";
-import { timingFamilies } from "./node_timings.ts";
+import { timingFamilies, type Timings } from "./node_timings.ts";
 import { version } from "../../../shared/base/version.ts";
 import type { NodeTokens } from "./node_tokens.ts";
 import { SumThreads } from "../../api/s3/sum_threads.ts";
@@ -41,7 +41,6 @@ import { withAudit } from "../../engine/access/people/pending_commands.ts";
 import { releaseBucket } from "../../engine/jobs/folders/reused_names.ts";
 import { createUndo } from "../../engine/jobs/undo/undo.ts";
 import { type Caller, tokenHolder } from "../../../shared/access/people/rights.ts";
-import { finishInterruptedCommands } from "../../engine/team/shares/interrupted_commands.ts";
 import { Operations } from "../../engine/jobs/folders/operations.ts";
 import { unlocksWith } from "../../api/dav/locks.ts";
 import { servicesOf } from "../../api/app/caller_services.ts";
@@ -52,6 +51,8 @@ import { makeRevocations } from "./node_revocation.ts";
 import type { CredentialUpkeep } from "../../engine/access/revocation/credential_upkeep.ts";
 
 export interface NodeFacesOptions extends CommonParts, NodeTokens {
+  readonly workers: Services["workers"];
+  readonly timings: Timings;
   readonly engines: NodeEngines;
   readonly control: NodeControl;
   readonly view: NodeView;
@@ -68,12 +69,11 @@ export interface NodeFacesOptions extends CommonParts, NodeTokens {
 }
 
 const providersMax = 20;
-const commandSweepMs = 15_000;
 
 /** The HTTP app of a node. It also registers the jobs that act for the app's callers. */
 export function makeApp(
   options: NodeFacesOptions,
-): { readonly app: App; readonly startCommandSweep: () => void } {
+): { readonly app: App; readonly services: Services } {
   const { config, engines: { files, wholePool } } = options;
   const [{ pool, own }, { bulkJobs: jobs, actions }] = [options.engines, options.control];
   const portsOf = (caller: Caller): Services => servicesOf(services, caller);
@@ -105,7 +105,7 @@ export function makeApp(
   const app = createApp(
     config.allowDespiteLock ? services : { ...services, ...guardedOrders(services) },
   );
-  return { app, startCommandSweep: () => sweepCommands(options, services) };
+  return { app, services };
 }
 
 async function findRemoteDevice(
@@ -115,23 +115,6 @@ async function findRemoteDevice(
   const calls = network.netmap.aliveOthers().map((id) => callNode(id, "device.find", { code }));
   const found = await Promise.all(calls.map((call) => undefinedIf(isRefusal, call)));
   return found.find(Boolean) ?? undefined;
-}
-
-function sweepCommands({ workers, network, engines }: NodeFacesOptions, services: Services): void {
-  const step = async () => {
-    const { member, readOnly } = network.consensus.status();
-    if (!member || readOnly || !engines.sync.synced) {
-      return { more: false, progress: "waiting until the pool is writable" };
-    }
-    try {
-      const finished = await finishInterruptedCommands(services);
-      return { more: false, progress: `interrupted operations finished: ${finished}` };
-    } catch (error) {
-      if (!isRefusal(error)) throw error;
-      return { more: false, progress: error.message }; // The next step tries again.
-    }
-  };
-  workers.start({ name: "commands", everyMs: commandSweepMs, step });
 }
 
 function makeServices(

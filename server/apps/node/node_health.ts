@@ -28,13 +28,17 @@ import type { NodeAddress } from "./node_address.ts";
 import { earlyPurgeRecords } from "../../../shared/upkeep/health/early_purge.ts";
 import { hideSecrets } from "../../platform/work/recent_log.ts";
 import type { CredentialUpkeep } from "../../engine/access/revocation/credential_upkeep.ts";
+import type { WorkerOptions, Workers } from "../../platform/work/workers.ts";
 
 /** The health report of a node, with its loops. */
 export interface NodeHealth extends PoolHealth, Pick<HealthWatch, "roomChange"> {
-  start(): void;
+  readonly workers: Readonly<Record<"health" | "notify", WorkerOptions>>;
+  /** Loads the records that reports need, so that they never wait for the disk. */
+  preload(): void;
 }
 
 type HealthParts = CommonParts & {
+  readonly workers: Workers;
   readonly engines: NodeEngines;
   readonly view: NodeView;
   readonly credentials: CredentialUpkeep;
@@ -102,11 +106,9 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     report: () => withAdvice(watch.report(), parts),
     roomChange: (id, capacity) => watch.roomChange(id, capacity),
     accept: (isOn) => watch.accept(isOn),
-    start: () => {
-      // Preload these records, so that health reports never wait for the disk.
+    workers: { health: watch.worker(), notify: notifier.worker() },
+    preload() {
       for (const load of [backups, earlyPurges, jobs, renames]) load();
-      watch.start();
-      notifier.start();
     },
   };
 }
@@ -161,12 +163,11 @@ function needsDns({ config, network: { netmap, host, self } }: HealthParts): boo
 }
 
 function makeNotifier(
-  { config: { notify, group }, seat, log, network, workers, engines }: HealthParts,
+  { config: { notify, group }, seat, log, network, engines }: HealthParts,
   health: PoolHealth,
 ): Notifier {
   return new Notifier({
     url: async () => notify ?? await poolNotifyUrl(engines.own),
-    workers,
     monotonic,
     netmap: network.netmap,
     file: network.healthFile,

@@ -7,7 +7,7 @@ import { PoolCertificates } from "../../engine/access/https/pool_certificates.ts
 import type { CommonParts } from "./engine_parts.ts";
 import type { NodeEngines } from "./node_engines.ts";
 
-type HttpsParts = CommonParts & { readonly engines: NodeEngines };
+type HttpsParts = Pick<CommonParts, "network" | "log"> & { readonly engines: NodeEngines };
 
 /** Creates the certificate service. Every node has one, because a gateway may ask any node. */
 export function makeCertificates({ engines: { own }, network, log }: HttpsParts): PoolCertificates {

@@ -43,7 +43,6 @@ import { isPrimaryNode, managedHttpsOf } from "../launch/https_setup.ts";
 import type { LiveSettings } from "../../engine/upkeep/admin/live_settings.ts";
 import { automatic } from "../../../shared/upkeep/admin/pool_settings.ts";
 import { type AbsenceWatch, watchAbsences } from "../../engine/cluster/membership/absence_watch.ts";
-import type { Workers } from "../../platform/work/workers.ts";
 import { Keyring } from "../../engine/cluster/membership/keyring.ts";
 import {
   noteMissedGeneration,
@@ -72,9 +71,9 @@ export interface NodeNetworkOptions {
   /** Whether this node's clock agrees with the others'. Called after all parts are made. */
   readonly clockIsRight: () => boolean;
   /** The protocol versions of this program; only tests replace them. */
-  readonly speaks?: Speaks;
+  readonly speaks?: Speaks | undefined;
   /** Replaces libp2p and node:http, for the simulator. */
-  readonly transports?: typeof sockets;
+  readonly transports?: typeof sockets | undefined;
 }
 
 export interface NodeNetwork {
@@ -184,37 +183,6 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
 
 function configuredGraceMs(live: LiveSettings): number | undefined {
   return live.get("grace") === automatic ? undefined : live.get("grace");
-}
-
-/** The first living member does the work that a pool needs only once. */
-export function isOnDuty(network: NodeNetwork): boolean {
-  return memberOnDuty(network) === network.self;
-}
-
-/** Undefined while this node cannot write, and so cannot tell. */
-function memberOnDuty({ netmap, consensus }: NodeNetwork): NodeId | undefined {
-  const { member, readOnly, roster } = consensus.status();
-  return member && !readOnly
-    ? roster?.members.find(({ id }) => netmap.isUsable(id))?.id
-    : undefined;
-}
-
-/** Starts periodic tasks that only the member on duty performs. On others, they are never late. */
-export function dutyWorkers(
-  { workers, network }: { readonly workers: Pick<Workers, "start">; readonly network: NodeNetwork },
-): Pick<Workers, "start"> {
-  return {
-    start: (loop) =>
-      workers.start({
-        ...loop,
-        async step(...args) {
-          const report = await loop.step(...args);
-          const onDuty = memberOnDuty(network);
-          if (onDuty === undefined) return { ...report, obstacle: "the node cannot write" };
-          return onDuty === network.self ? report : { ...report, completedAt: Date.now() };
-        },
-      }),
-  };
 }
 
 /** The configured secrets, unless a revocation has replaced them. */

@@ -1,4 +1,4 @@
-// Connects the policies to a node: their orders, the job that converts, and the loop on duty.
+// Connects the policies to a node: their orders, the job that converts, and their worker.
 
 import { asNodeId } from "../../../shared/base/ids.ts";
 import { erasureFeature } from "../../../shared/base/version.ts";
@@ -11,19 +11,15 @@ import type { NodeActions } from "../../engine/upkeep/admin/node_actions.ts";
 import { isGone } from "../../../shared/cluster/membership/status.ts";
 import { Batches } from "../../engine/upkeep/policies/batches.ts";
 import { registerConversions } from "../../engine/upkeep/policies/conversion_job.ts";
-import { ConversionLoop } from "../../engine/upkeep/policies/conversion_loop.ts";
-import {
-  createPolicies,
-  type Policies,
-  takeOverConversions,
-} from "../../engine/upkeep/policies/policy_service.ts";
+import { createPolicies, type Policies } from "../../engine/upkeep/policies/policy_service.ts";
 import { PolicyStore } from "../../engine/upkeep/policies/policy_store.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import type { NodeEngines } from "./node_engines.ts";
-import { isOnDuty } from "./node_network.ts";
+import { createConversionWorker } from "../../engine/upkeep/policies/conversion_worker.ts";
+import type { WorkerOptions } from "../../platform/work/workers.ts";
 
-interface PolicyParts extends CommonParts {
+interface PolicyParts extends Pick<CommonParts, "live" | "log" | "network"> {
   readonly engines: NodeEngines;
   readonly nodes: () => readonly NodeSnapshot[];
   readonly jobs: Jobs;
@@ -31,11 +27,9 @@ interface PolicyParts extends CommonParts {
   readonly collect: (signal: AbortSignal) => Promise<string>;
 }
 
-const everyMs = 2_000;
-
-/** The orders about policies. `start` starts the loops. */
-export function makePolicies(parts: PolicyParts): Policies & { start(): void } {
-  const { engines, network: { self, netmap, features }, jobs, workers, log } = parts;
+/** The orders about policies. The caller starts the worker. */
+export function makePolicies(parts: PolicyParts): Policies & { readonly worker: WorkerOptions } {
+  const { engines, network: { self, netmap, features }, jobs, log } = parts;
   const takers = () =>
     parts.nodes().filter(({ state }) => !isGone(state)).map((node) => {
       const holds = capacityOf({ ...node, report: netmap.profileOf(asNodeId(node.id))?.report });
@@ -71,7 +65,6 @@ export function makePolicies(parts: PolicyParts): Policies & { start(): void } {
       void jobs.cancel(id).catch((error) => log.warn("job_failed", { id, error })),
     isGone: (id: string) => ["dead", "left", undefined].includes(netmap.stateOf(asNodeId(id))),
     hasErasure: () => features.isOn(erasureFeature),
-    isOnDuty: () => features.isOn(erasureFeature) && isOnDuty(parts.network) && engines.sync.synced,
     members: () => {
       const all = netmap.roster()?.members ?? [];
       return { all: all.length, usable: all.filter(({ id }) => netmap.isUsable(id)).length };
@@ -83,15 +76,5 @@ export function makePolicies(parts: PolicyParts): Policies & { start(): void } {
     },
   };
   registerConversions(jobs, ports);
-  return {
-    ...createPolicies(ports),
-    start() {
-      const loop = new ConversionLoop(ports);
-      const step = async (signal: AbortSignal) => {
-        if (ports.isOnDuty()) await takeOverConversions(ports);
-        return await loop.step(signal);
-      };
-      workers.start({ name: "conversion", everyMs, step });
-    },
-  };
+  return { ...createPolicies(ports), worker: createConversionWorker(ports) };
 }

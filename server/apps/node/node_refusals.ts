@@ -6,17 +6,17 @@ import type { DatabaseCheck } from "../../platform/disk/database_check.ts";
 import { disownDatabase } from "../../platform/disk/identity.ts";
 import { othersVote } from "../../engine/cluster/membership/opinions.ts";
 import type { Catalog } from "../../engine/names/catalog.ts";
-import type { NodeControl } from "./node_control.ts";
 import type { NodeNetwork } from "./node_network.ts";
 import type { NodeView } from "./node_view.ts";
 import type { Seat } from "./seat.ts";
 import type { Refusal } from "../../../shared/upkeep/health/readiness.ts";
+import type { ClockWatch } from "../../engine/cluster/consensus/clock_watch.ts";
 
 /** @throws {SkyringError} metadata_full, read_only, not_ready, or as the clock says */
-export function assertWritable({ view, network: { consensus, netmap }, control, restored }: {
+export function assertWritable({ view, network: { consensus, netmap }, clock, restored }: {
   readonly view: NodeView;
   readonly network: NodeNetwork;
-  readonly control: NodeControl;
+  readonly clock: ClockWatch;
   readonly restored: RestoredDisk;
 }): void {
   if (consensus.stuck() && !othersVote(netmap)) {
@@ -24,20 +24,20 @@ export function assertWritable({ view, network: { consensus, netmap }, control, 
       "or move the node's data folder to a larger disk";
     throw new SkyringError("metadata_full", text, { retriable: true });
   }
-  const may = view.writable();
+  const may = view.acceptsChanges();
   if (may.ready) return;
   const status = consensus.status();
   const readOnly = status.readOnly || restored.fault() !== undefined;
-  if (status.member && !readOnly) control.clock.assertRight();
+  if (status.member && !readOnly) clock.assertRight();
   const code = readOnly ? "read_only" : "not_ready";
   throw new SkyringError(code, `Cannot change files: ${may.reason}`, { retriable: true });
 }
 
 /** What is wrong with the disk or the clock, so that this node takes no changes. */
 export function faultOf(
-  { restored, control: { clock }, check, catalog }: {
+  { restored, clock, check, catalog }: {
     readonly restored: RestoredDisk;
-    readonly control: NodeControl;
+    readonly clock: ClockWatch;
     readonly check: DatabaseCheck;
     readonly catalog: Pick<Catalog, "overflows">;
   },

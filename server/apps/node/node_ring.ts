@@ -11,11 +11,10 @@ import type { CommonParts } from "./engine_parts.ts";
 
 /** A node on the ring, not started. @throws never */
 export function makeRing(
-  { network: { host, netmap }, workers, log }: Pick<CommonParts, "network" | "workers" | "log">,
+  { network: { host, netmap }, log }: Pick<CommonParts, "network" | "log">,
 ): ChordNode {
   const ring = new ChordNode({
     network: host,
-    workers,
     log,
     members: () => netmap.alive(),
     channel: host.channel("chord", chordChannelLimits),

@@ -29,8 +29,10 @@ import type { CommonParts } from "./engine_parts.ts";
 import { VoteWait } from "../../../shared/upkeep/health/vote_wait.ts";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import type { NodeEngines } from "./node_engines.ts";
+import type { Workers } from "../../platform/work/workers.ts";
 
-export interface NodeViewOptions extends CommonParts {
+export interface NodeViewOptions extends Pick<CommonParts, "config" | "seat" | "disk" | "network"> {
+  readonly workers: Pick<Workers, "snapshot">;
   readonly engines: NodeEngines;
   /** The copies that this node has counted. */
   readonly copies: () => CopyCount | undefined;
@@ -55,9 +57,7 @@ export interface NodeView {
   /** Why it is not ready; undefined when it is. */
   refusal(): Refusal | undefined;
   /** Whether clients may try changes. A change still fails when its own deciders do not answer. */
-  writable(): Ready;
-  /** Whether blocks may be moved and deleted: council reached, not paused, catalog compared. */
-  maintains(): boolean;
+  acceptsChanges(): Ready;
   /** Files of users in the catalog. */
   fileCount(): number;
   ring(): Omit<RingSnapshot, "chord">;
@@ -113,14 +113,8 @@ export function createNodeView(options: NodeViewOptions): NodeView {
     });
   };
 
-  const writable = (): Ready => asReady(writeRefusalOf(ownFacts()));
+  const acceptsChanges = (): Ready => asReady(writeRefusalOf(ownFacts()));
   const ready = (): Ready => asReady(refusal({ reads: !areVotersFewer(consensus) }));
-
-  // Registers that wait for lost deciders stop changes of their names, but no repair of blocks.
-  const maintains = (): boolean => {
-    const { member, readOnly } = consensus.status();
-    return member && !readOnly && !netmap.paused() && engines.sync.synced;
-  };
 
   const nodes = (): readonly NodeSnapshot[] => netmap.snapshot();
 
@@ -130,15 +124,14 @@ export function createNodeView(options: NodeViewOptions): NodeView {
     ready,
     refusal,
     fileCount: () => Math.max(0, engines.catalog.userFiles - engines.catalog.index.markers),
-    writable,
-    maintains,
+    acceptsChanges,
     nodes,
     status: () =>
       statusOf(options, {
         own: profile(),
         nodes: nodes(),
         startedAt,
-        writable: writable(),
+        writable: acceptsChanges(),
         traffic,
       }),
     ring: () => ringOf(netmap, nodes()),

@@ -22,7 +22,7 @@ import { formatSize } from "../../../shared/base/units.ts";
 import { nodesOfForm } from "../../../shared/upkeep/policies/form.ts";
 import type { Catalog, CatalogChange } from "../names/catalog.ts";
 import type { Clock } from "../../platform/work/clock.ts";
-import type { StepReport, TaskState, Workers } from "../../platform/work/workers.ts";
+import type { StepReport, TaskState, WorkerOptions } from "../../platform/work/workers.ts";
 import { tallyContents, trimFolder } from "./spare_versions.ts";
 import { estimateVersions } from "./version_estimate.ts";
 import type { Pool } from "./pool.ts";
@@ -41,10 +41,7 @@ export interface VersionLimitOptions {
   readonly catalog: Pick<Catalog, "page" | "whenCached" | "cleared" | "onChange">;
   readonly pool: Pick<Pool, "giveUp">;
   readonly holds: Pick<HoldRules, "check">;
-  readonly workers: Pick<Workers, "start">;
   readonly clock: Clock;
-  /** Whether this node does the work, and not another member. */
-  readonly isOnDuty: () => boolean;
   readonly space: () => PoolSpace;
   /** The number of nodes that `space` covers. */
   readonly nodeCount: () => number;
@@ -73,9 +70,9 @@ const collectRestMsMax = 4 * 3_600_000;
 /** Above this share of the capacity, freeing space matters more than the speed of uploads. */
 const urgentShare = 0.95;
 
-/** Starts the loop. @throws never */
-export function startVersionLimit(options: VersionLimitOptions): void {
-  const { workers, clock, isOnDuty, space, share, collect } = options;
+/** Creates the worker. @throws never */
+export function createVersionLimit(options: VersionLimitOptions): WorkerOptions {
+  const { clock, space, share, collect } = options;
   let scannedAt = -Infinity;
   let scannedNodeCount = 0;
   /** Since when this node waits for space; undefined while it is not on duty. */
@@ -155,11 +152,6 @@ export function startVersionLimit(options: VersionLimitOptions): void {
   ): Promise<StepReport> {
     const isCollected = hasJustCollected;
     hasJustCollected = false;
-    if (!isOnDuty()) {
-      waitsSince = measure = undefined;
-      bytesMax = Infinity;
-      return { more: false, progress: "another node is responsible" };
-    }
     const nodeCount = options.nodeCount();
     measure = measureOf(options, nodeCount);
     // A new node may add a copy of each version.
@@ -203,7 +195,22 @@ export function startVersionLimit(options: VersionLimitOptions): void {
     await collect(signal);
     return completed("purged the oldest versions");
   }
-  workers.start({ name: "versions", everyMs, overdueMs: () => dailyTaskOverdueMs, step });
+
+  /** Another member may purge meanwhile, so the wait for space and the scan begin anew. */
+  function whileWaiting(): void {
+    hasJustCollected = false;
+    waitsSince = measure = undefined;
+    bytesMax = Infinity;
+  }
+
+  return {
+    name: "versions",
+    needs: ["isOnDuty", "mayDelete"],
+    everyMs,
+    overdueMs: () => dailyTaskOverdueMs,
+    step,
+    whileWaiting,
+  };
 }
 
 function isFullAt({ used, capacity }: PoolSpace): boolean {

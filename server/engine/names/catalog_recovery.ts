@@ -15,7 +15,7 @@ import type { Ballot, RecordKey } from "../../../shared/cluster/consensus/value.
 import type { Database } from "../../platform/disk/database.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
 import { orAborted, within } from "../../platform/work/until_aborted.ts";
-import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../platform/work/workers.ts";
 import { readRegisterPage } from "../cluster/consensus/committed_rows.ts";
 import type { Catalog } from "./catalog.ts";
 import { claimVoteLog, readVoteLogRun, readVotePage } from "./vote_log.ts";
@@ -99,11 +99,11 @@ export class CatalogRecovery {
     if (this.isComplete) this.#endAttempt();
   }
 
-  /** Starts recovering the catalog's lost changes in the background, if there are any. */
-  start(workers: Pick<Workers, "start">): void {
-    if (this.isComplete) return;
+  /** The worker that recovers the catalog's lost changes, if there are any. */
+  worker(): WorkerOptions | undefined {
+    if (this.isComplete) return undefined;
     const step = (signal: AbortSignal): Promise<StepReport> => this.#step(signal);
-    workers.start({ name: "catalog recovery", everyMs: firstAttemptPollMs, step });
+    return { name: "catalog recovery", needs: [], everyMs: firstAttemptPollMs, step };
   }
 
   /** Whether the catalog has every change that this node voted for before it started. */

@@ -42,13 +42,12 @@ import {
 import type { Database } from "../../platform/disk/database.ts";
 import { CatalogComparison, type CatalogComparisonOptions } from "./catalog_comparison.ts";
 import { type CatalogGossip, CatalogNews, newsQueueMax } from "./catalog_news.ts";
-import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../platform/work/workers.ts";
 import { type CatalogRecovery, stillRecovering } from "./catalog_recovery.ts";
 
 export interface CatalogSyncOptions extends CatalogComparisonOptions {
   readonly database: Database;
   readonly gossip: CatalogGossip;
-  readonly workers: Workers;
   readonly prng: Prng;
   readonly now: () => number;
   /** Other members that are connected and seem alive. */
@@ -129,13 +128,17 @@ export class CatalogSync {
     catalog.keepTombstonesWhile(() => this.isOld() || this.#wasRenewedWithin(tombstoneRestMs));
   }
 
-  /** Begins to answer and to compare. */
+  /** Begins to answer other nodes. */
   async start(): Promise<void> {
-    const { channel, gossip, workers } = this.#options;
+    const { channel, gossip } = this.#options;
     await this.#noteAlone();
     channel.handle((from, bytes) => this.#answer(from, bytes));
     // Catalog.failures counts a failed merge, and a comparison brings its entries.
     gossip.handle((bytes) => void this.#hearNews(bytes).catch(() => undefined));
+  }
+
+  /** The worker that compares. Start it after start(). */
+  worker(): WorkerOptions {
     const step = async (signal: AbortSignal): Promise<StepReport> => {
       try {
         // A node that missed a change seems idle, so it must not compare less often.
@@ -144,7 +147,7 @@ export class CatalogSync {
         if (!this.isCompared && !signal.aborted) this.#retryEarly();
       }
     };
-    this.#wake = workers.start({ name: "catalog sync", everyMs, step }).wake;
+    return { name: "catalog sync", needs: [], everyMs, step, onStart: (wake) => this.#wake = wake };
   }
 
   #retryEarly(): void {

@@ -35,13 +35,12 @@ import {
 import type { Catalog } from "./catalog.ts";
 import type { Operate } from "./records.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
-import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../platform/work/workers.ts";
 import { isRefusal } from "../../../shared/base/errors.ts";
 
 export interface OffersOptions {
   readonly database: Database;
   readonly catalog: Pick<Catalog, "getAny">;
-  readonly workers: Pick<Workers, "start">;
   /** The present lineage, if this node is a member and operations can be decided. */
   readonly lineage: () => Lineage | undefined;
   /** Runs one operation on a register directly. */
@@ -126,9 +125,9 @@ export class Offers {
     return hasEnded ? await this.#operate(key, change, deadlineAt) : outcome;
   }
 
-  /** Brings over everything, page by page. `prepare` must first succeed, once per pool. */
-  start(prepare?: (files: OfferedFiles) => Promise<void>): void {
-    const { database, workers, part } = this.#options;
+  /** The worker that imports all offers, page by page, once `prepare` has succeeded in a pool. */
+  worker(prepare?: (files: OfferedFiles) => Promise<void>): WorkerOptions {
+    const { database, part } = this.#options;
     let after: string | undefined;
     let offered = 0;
     let preparedFor: Lineage | undefined;
@@ -155,7 +154,13 @@ export class Offers {
       offered += done.length;
       return { more: done.length > 0 || page.length === 0, progress };
     };
-    this.#wake = workers.start({ name: "offers", everyMs, step }).wake;
+    return {
+      name: "offers",
+      needs: ["hasQuorum"],
+      everyMs,
+      step,
+      onStart: (wake) => this.#wake = wake,
+    };
   }
 
   /** Call it for each new roster, since the new pool lacks this node's settings until then. */

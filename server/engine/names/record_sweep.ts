@@ -31,7 +31,7 @@ import type { RegisterHead } from "../cluster/consensus/written_rows.ts";
 import type { Catalog } from "./catalog.ts";
 import type { SweepFile } from "./sweep_file.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
-import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../platform/work/workers.ts";
 import { readLastVote, trimVoteLog } from "./vote_log.ts";
 import { nextTurn } from "../../platform/work/clock.ts";
 
@@ -40,9 +40,6 @@ export interface RecordSweepOptions {
   /** Whether the disk is full. Vote log trimming then pauses, to leave space for file deletions. */
   readonly isDiskFull?: () => boolean;
   readonly catalog: Catalog;
-  readonly workers: Pick<Workers, "start">;
-  /** Whether operations can be decided now. */
-  readonly ready: () => boolean;
   /** The epoch, if every slot has its registers; undefined while some are being taken over. */
   readonly settledIn: () => number | undefined;
   /**
@@ -112,7 +109,7 @@ interface Pass {
   readonly epoch: number | undefined;
 }
 
-/** The sweep of one node. Its loop starts on construction. */
+/** The sweep of one node. */
 export class RecordSweep {
   readonly #options: RecordSweepOptions;
   readonly #now: () => number;
@@ -129,11 +126,19 @@ export class RecordSweep {
   #settledSince: number | undefined;
 
   constructor(options: RecordSweepOptions) {
-    const { catalog, saved, workers } = options;
+    const { catalog, saved } = options;
     this.#options = options;
     this.#now = options.now ?? (() => performance.now());
     if (!catalog.rebuilding) this.#before = { cleared: 0, lacked: saved?.rows?.slice() };
-    workers.start({ name: "record sweep", everyMs, step: (signal) => this.#step(signal) });
+  }
+
+  worker(): WorkerOptions {
+    return {
+      name: "record sweep",
+      needs: ["isDatabaseChecked", "isReady", "canVote"],
+      everyMs,
+      step: (signal) => this.#step(signal),
+    };
   }
 
   /** Milliseconds since the first of the last two quiet passes began, once there have been two. */
@@ -152,7 +157,6 @@ export class RecordSweep {
 
   async #step(signal: AbortSignal): Promise<StepReport> {
     const progress = () => `${counted(this.#passes, "pass")} over this node's records`;
-    if (!this.#options.ready()) return { more: false, progress: "waiting for a quorum" };
     if (this.#ended !== undefined) await this.#endQuiet(this.#ended);
     const left = this.#restUntil - this.#now();
     if (left > 0) return { more: false, restMs: left, progress: progress() };

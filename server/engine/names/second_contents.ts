@@ -17,7 +17,7 @@ import { decodeKeyRecord, keyOf } from "../../../shared/names/key_record.ts";
 import type { Roster } from "../../../shared/cluster/ring/roster.ts";
 import type { Database } from "../../platform/disk/database.ts";
 import { forEachConcurrent } from "../../platform/work/semaphore.ts";
-import type { StepReport, Workers } from "../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../platform/work/workers.ts";
 import type { ConsensusDriver } from "../cluster/consensus/consensus_driver.ts";
 import { readRegister } from "../cluster/consensus/committed_rows.ts";
 import { ringPlacement } from "../cluster/consensus/ring_placement.ts";
@@ -35,7 +35,6 @@ type CatalogRole = "second" | "spare" | "unknown";
 export interface SecondContentsOptions {
   readonly database: Database;
   readonly catalog: Pick<Catalog, "keep" | "onChange" | "era" | "isSaved">;
-  readonly workers: Pick<Workers, "start">;
   readonly self: NodeId;
   readonly consensus: Pick<ConsensusDriver, "status" | "roster" | "copied">;
   /** Compares the catalog with all others. @returns whether all of them answered */
@@ -44,6 +43,7 @@ export interface SecondContentsOptions {
 }
 
 export interface SecondContents {
+  readonly worker: WorkerOptions;
   /** Values known to be at the deciding member only; undefined before this loop has looked. */
   lacking(): number | undefined;
 }
@@ -65,9 +65,9 @@ interface Pass {
   readonly late: Set<string>;
 }
 
-/** Starts the loop. */
-export function startSecondContents(options: SecondContentsOptions): SecondContents {
-  const { database, catalog, workers, consensus, fresh } = options;
+/** Creates the worker. */
+export function createSecondContents(options: SecondContentsOptions): SecondContents {
+  const { database, catalog, consensus, fresh } = options;
   let pass: Pass | undefined;
   let wholeUnder: Roster | undefined;
   let lacking = 0;
@@ -115,8 +115,8 @@ export function startSecondContents(options: SecondContentsOptions): SecondConte
     wholeUnder = present;
     return report(false);
   };
-  workers.start({ name: "second copies", everyMs, step });
   return {
+    worker: { name: "second copies", needs: [], everyMs, step },
     lacking: () => {
       const isKnown = lacking > 0 || wholeUnder === consensus.roster();
       return isKnown || roleOf(options) !== "second" ? lacking : undefined;

@@ -5,7 +5,6 @@
 import { hasCode, type SkyringError } from "../../../shared/base/errors.ts";
 import { ProgressMeter } from "../../../shared/base/progress_meter.ts";
 import type { Log } from "../work/log.ts";
-import type { Workers } from "../work/workers.ts";
 import type { Database } from "./database.ts";
 import { type DueCheck, noteDamage, runFactsOf, writeRunNote } from "./last_run.ts";
 
@@ -88,23 +87,5 @@ export async function openDatabaseCheck(options: DatabaseCheckOptions): Promise<
       isStopped = true;
       await note(true);
     },
-  };
-}
-
-/** The same table for loops that must wait until the check has passed. */
-export function afterCheck(
-  workers: Pick<Workers, "start">,
-  check: Pick<DatabaseCheck, "hasPassed" | "progress">,
-): Pick<Workers, "start"> {
-  const waits = () => ({
-    more: false,
-    progress: `waiting for the database check (${check.progress()})`,
-  });
-  return {
-    start: (loop) =>
-      workers.start({
-        ...loop,
-        step: (...args) => check.hasPassed() ? loop.step(...args) : Promise.resolve(waits()),
-      }),
   };
 }

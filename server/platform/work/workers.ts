@@ -4,6 +4,9 @@
 // again after a growing delay: no loop dies silently. On an idle node, loops poll less often.
 // Idea: garage's worker table (src/util/background).
 //
+// A loop declares the conditions that it needs (worker_conditions.ts). While one is missing, its
+// step is not called, and its row says why.
+//
 // A loop with `overdueMs` is a periodic task. Its last completion and position survive restarts
 // (task_ledger.ts). If it cannot run in a maintenance window, the window stays open for it.
 
@@ -18,6 +21,7 @@ import { idlePollMs, IdleScheduler } from "./idle_scheduler.ts";
 import { type SavedLedger, TaskLedger } from "../../../shared/base/task_ledger.ts";
 import type { OverdueTask } from "../../../shared/cluster/membership/node_report.ts";
 import { percent } from "../../../shared/base/words.ts";
+import type { Condition, Conditions } from "../../../shared/upkeep/worker_conditions.ts";
 
 /** The result of one step. With `more`, the next step runs at once. */
 export interface StepReport {
@@ -35,6 +39,8 @@ export interface StepReport {
   readonly completedAt?: number | undefined;
   /** What blocks a periodic task, if `progress` says something else. */
   readonly obstacle?: string | undefined;
+  /** The missing condition, if the step was skipped. */
+  readonly waitsFor?: Condition;
 }
 
 /** The saved state of a periodic task. */
@@ -55,8 +61,11 @@ export interface TaskStorage {
   readonly save: (ledger: SavedLedger) => Promise<void>;
 }
 
+/** The definition of a worker. */
 export interface WorkerOptions {
   readonly name: string;
+  /** The conditions under which `step` is called. */
+  readonly needs: readonly Condition[];
   readonly everyMs: number;
   /** Makes the loop a periodic task, which is overdue after this long without a completion. */
   readonly overdueMs?: () => number;
@@ -69,16 +78,21 @@ export interface WorkerOptions {
     isDiskResting?: boolean,
     task?: TaskState,
   ) => Promise<StepReport>;
-}
-
-/** A running loop. */
-export interface WorkerHandle {
-  /** Runs a step now, or once more when one is running. */
-  wake(): void;
+  /** Called in place of `step` while a condition is missing. It must not delete anything. */
+  readonly whileWaiting?: (isDiskResting?: boolean, task?: TaskState) => void | Promise<void>;
+  /** Called once the loop runs. `wake` runs a step now, or once more if one is running. */
+  readonly onStart?: (wake: () => void) => void;
 }
 
 /** Called for every failed step. */
 export type WorkerFailed = (name: string, error: unknown) => void;
+
+interface WorkersOptions {
+  readonly conditions: Conditions;
+  readonly onFailed: WorkerFailed;
+  readonly scheduler?: IdleScheduler;
+  readonly storage?: TaskStorage;
+}
 
 /** A loop whose last step failed. */
 export interface WorkerFailure {
@@ -100,6 +114,7 @@ const partTimeShare = 0.9;
 export class Workers {
   readonly #loops = new Map<string, Loop>();
   readonly #maintenance = new MaintenanceWindow();
+  readonly #conditions: Conditions;
   readonly #onFailed: WorkerFailed;
   readonly #scheduler: IdleScheduler;
   readonly #storage: TaskStorage;
@@ -107,11 +122,13 @@ export class Workers {
   #reviewedAt: number | undefined;
   #savedAt = -Infinity;
 
-  constructor(
-    onFailed: WorkerFailed,
-    scheduler: IdleScheduler = new IdleScheduler(),
-    storage: TaskStorage = { saved: undefined, save: () => Promise.resolve() },
-  ) {
+  constructor({
+    conditions,
+    onFailed,
+    scheduler = new IdleScheduler(),
+    storage = { saved: undefined, save: () => Promise.resolve() },
+  }: WorkersOptions) {
+    this.#conditions = conditions;
     this.#storage = storage;
     this.#ledger = new TaskLedger(storage.saved, Date.now());
     this.#scheduler = scheduler;
@@ -119,23 +136,24 @@ export class Workers {
   }
 
   /** Starts a loop. Names are unique. */
-  start(options: WorkerOptions): WorkerHandle {
+  start(options: WorkerOptions): void {
     if (this.#loops.has(options.name)) {
       throw new SkyringError(
         "internal",
         `Cannot start worker ${options.name}: it is already running`,
       );
     }
+    const guarded = guardedStep(options, this.#conditions);
     const step = options.overdueMs === undefined
-      ? (signal: AbortSignal) => options.step(signal, this.#isDiskResting())
-      : this.#addTask(options);
+      ? (signal: AbortSignal) => guarded(signal, this.#isDiskResting())
+      : this.#addTask(options.name, guarded);
     const loop = new Loop({ ...options, step, scheduler: this.#scheduler }, this.#onFailed);
     this.#loops.set(options.name, loop);
-    return { wake: () => loop.wake() };
+    options.onStart?.(() => loop.wake());
   }
 
   /** Registers a periodic task. @returns its step, which keeps the ledger up to date */
-  #addTask({ name, step }: WorkerOptions): WorkerOptions["step"] {
+  #addTask(name: string, step: WorkerOptions["step"]): WorkerOptions["step"] {
     const ledger = this.#ledger;
     ledger.add(name, Date.now());
     const savePosition = (position: unknown): void => ledger.update(name, { position });
@@ -222,6 +240,23 @@ export class Workers {
   }
 }
 
+/** Returns a step that runs the worker's own step only if all its conditions hold. */
+export function guardedStep(
+  { needs, step, whileWaiting }: WorkerOptions,
+  conditions: Conditions,
+): WorkerOptions["step"] {
+  return async (signal, isDiskResting, task) => {
+    const missing = conditions.missing(needs);
+    if (missing === undefined) return await step(signal, isDiskResting, task);
+    await whileWaiting?.(isDiskResting, task);
+    const { name: waitsFor, reason } = missing;
+    // Only the member on duty can be late with a task that the pool needs once.
+    return waitsFor === "isOnDuty"
+      ? { more: false, waitsFor, progress: reason, completedAt: Date.now() }
+      : { more: false, waitsFor, progress: `waiting: ${reason}`, obstacle: reason };
+  };
+}
+
 type LoopOptions = WorkerOptions & { readonly scheduler: IdleScheduler };
 
 class Loop {
@@ -234,6 +269,7 @@ class Loop {
   #woken = false;
   #progress = "not run yet";
   #obstacle: string | undefined;
+  #waitsFor: Condition | undefined;
   #stepBeganAt = 0;
   #failures = 0;
   #failure: WorkerFailure | undefined;
@@ -286,6 +322,7 @@ class Loop {
       name: this.#options.name,
       state,
       progress: this.#progress,
+      ...this.#waitsFor && { waitsFor: this.#waitsFor },
       lastError: this.#failure === undefined ? null : messageOf(this.#failure.error),
       lastErrorAt: this.#lastErrorAt,
     };
@@ -310,11 +347,13 @@ class Loop {
   async #step(signal: AbortSignal): Promise<boolean> {
     this.#running = true;
     this.#woken = false;
+    if (this.#waitsFor !== undefined) [this.#waitsFor, this.#progress] = [undefined, "starting"];
     this.#stepBeganAt = performance.now();
     const beganAt = Date.now();
     try {
       const report = await this.#options.step(signal);
       this.#progress = report.progress;
+      this.#waitsFor = report.waitsFor;
       this.#report = report;
       const isBlocked = report.completedAt === undefined;
       this.#obstacle = isBlocked ? report.obstacle ?? report.progress : undefined;

@@ -63,6 +63,8 @@ export interface WorkerSnapshot {
   readonly name: string;
   readonly state: "running" | "idle" | "paused" | "failed";
   readonly progress: string;
+  /** The name of the condition that it is waiting for, if any. */
+  readonly waitsFor?: string | undefined;
   readonly lastError: string | null;
   readonly lastErrorAt: number | null;
 }

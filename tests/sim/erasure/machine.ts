@@ -40,6 +40,8 @@ import { netmapOf, recordsOf } from "./views.ts";
 import type { Socket } from "./wire.ts";
 import type { World } from "./world.ts";
 import { fixedRetention } from "../../fixed_retention.ts";
+import { conditionsWith } from "../../worker_conditions.ts";
+import type { Conditions } from "../../../shared/upkeep/worker_conditions.ts";
 
 /** No run loses a database, so the collector never has to wait for names. */
 const idleBrake: Brake = {
@@ -102,7 +104,7 @@ export async function start(world: World, machine: Machine): Promise<void> {
   };
   machine.process.adopt(world.roster);
   await engines.catchUp();
-  engines.repair.start();
+  for (const worker of Object.values(engines.repair.workers)) engines.workers.start(worker);
   // To count all the time would be a third of a run's work.
   engines.workers.setPaused("copies", true);
   orders.start();
@@ -120,17 +122,19 @@ async function enginesOf(world: World, parts: Parts): Promise<Engines> {
   const { machine: { id: self }, netmap, killed } = parts;
   const database = untilKilled(parts.machine.database, killed);
   const catalog = await Catalog.open({ database, tombstoneAgeMs, now: Date.now });
-  const workers = new Workers((name, error) => world.failed(`${name} of ${self}`, error));
   const activity = new Activity(() => performance.now());
   const blocks = blocksOf(world, { ...parts, repair: () => repair });
   const state = { handsOff: false };
+  const conditions = conditionsOf(netmap, state);
+  const onFailed = (name: string, error: unknown) => world.failed(`${name} of ${self}`, error);
+  const workers = new Workers({ conditions, onFailed });
   const catchUp = async () => {
     await waitFor(world.wire.delay());
     if (!killed.aborted) await catalog.merge([...world.registers.values()]);
     return true;
   };
   const common = { ...blocks, catalog, activity, retention: fixedRetention(0) };
-  const repair = repairOf({ ...parts, common, workers, state, catchUp });
+  const repair = repairOf({ ...parts, common, conditions, catchUp });
   const useFeature = () => Promise.resolve();
   const policies = knownPolicies({ catalog, useFeature });
   const files = {
@@ -163,6 +167,14 @@ async function enginesOf(world: World, parts: Parts): Promise<Engines> {
   return { ...engines, workers, killed, state, catchUp };
 }
 
+function conditionsOf({ roster, self, isUsable }: SimNetmap, state: Engines["state"]): Conditions {
+  return conditionsWith((trouble) =>
+    trouble === "no member" && !has(roster(), self) ||
+    trouble === "handing off" && state.handsOff ||
+    trouble === "off duty" && roster().members.find(({ id }) => isUsable(id))?.id !== self
+  );
+}
+
 function blocksOf(
   world: World,
   { machine, socket, netmap, killed, repair }: Parts & { readonly repair: () => RepairService },
@@ -191,10 +203,11 @@ function blocksOf(
 }
 
 function repairOf(
-  { machine, killed, netmap, socket, common, workers, state, catchUp }:
+  { machine, killed, netmap, socket, common, conditions, catchUp }:
     & Parts
-    & Pick<Engines, "workers" | "state" | "catchUp">
+    & Pick<Engines, "catchUp">
     & {
+      readonly conditions: Conditions;
       readonly common: Engines["blocks"] & {
         readonly catalog: Catalog;
         readonly activity: Activity;
@@ -207,7 +220,7 @@ function repairOf(
     ...netmap,
     ...common,
     store: common.unchecked,
-    workers,
+    conditions,
     channel: socket.channel,
     identity: machine,
     log: { warn: () => undefined },
@@ -225,9 +238,7 @@ function repairOf(
     fetchRecord: () => Promise.resolve({ stale: true }),
     compareWith: catchUp,
     compare: () => void catchUp(),
-    synced: () => true,
     quietMs: () => 0,
-    writable: () => has(netmap.roster(), netmap.self) && !state.handsOff,
     fetchInner: (cid, signal) => fetchBlock(common, cid, { signal }),
   });
 }

@@ -9,16 +9,15 @@ import { type LeavePorts, runLeave } from "../../../server/engine/upkeep/admin/l
 import { runResize } from "../../../server/engine/upkeep/admin/resize.ts";
 import { Batches } from "../../../server/engine/upkeep/policies/batches.ts";
 import { registerConversions } from "../../../server/engine/upkeep/policies/conversion_job.ts";
-import { ConversionLoop } from "../../../server/engine/upkeep/policies/conversion_loop.ts";
-import {
-  createPolicies,
-  takeOverConversions,
-} from "../../../server/engine/upkeep/policies/policy_service.ts";
+import { createPolicies } from "../../../server/engine/upkeep/policies/policy_service.ts";
 import { PolicyStore } from "../../../server/engine/upkeep/policies/policy_store.ts";
 import { systemClock as clock } from "../../../server/platform/work/clock.ts";
 import { untilKilled } from "./memory_database.ts";
 import type { Engines, Machine, Orders } from "./process.ts";
 import type { World } from "./world.ts";
+import {
+  createConversionWorker,
+} from "../../../server/engine/upkeep/policies/conversion_worker.ts";
 
 /** No run fills a disk. */
 const roomBytes = 1_000 * GiB;
@@ -45,13 +44,16 @@ export function ordersOf(world: World, parts: Parts): Orders {
   jobs.register("resize", (run) => runResize(moves, run));
   registerConversions(jobs, ports);
   const start = () => {
-    const loop = new ConversionLoop(ports);
-    const step = async (signal: AbortSignal) => {
+    const conversion = createConversionWorker(ports);
+    const step = (signal: AbortSignal) => {
       repair.profilesChanged();
-      if (ports.isOnDuty()) await takeOverConversions(ports);
-      return await loop.step(signal);
+      return conversion.step(signal);
     };
-    workers.start({ name: "conversion", everyMs: 2_000, step });
+    const whileWaiting = () => {
+      repair.profilesChanged();
+      return conversion.whileWaiting?.();
+    };
+    workers.start({ ...conversion, step, whileWaiting });
     jobs.resume();
   };
   return { jobs, policies: createPolicies(ports), start };
@@ -126,7 +128,6 @@ function conversionPorts(world: World, { engines, jobs }: Parts & { readonly job
     cancel: (id: string) => void jobs.cancel(id).catch((error) => world.failed("cancel", error)),
     isGone: (node: string) => !usable().some(({ id }) => id === node),
     hasErasure: () => true,
-    isOnDuty: () => usable()[0]?.id === self,
     members: () => ({ all: roster().members.length, usable: usable().length }),
     pool: () => ({ members: roster().members, nameOf, freeBytes: roomBytes, full: [] }),
   };

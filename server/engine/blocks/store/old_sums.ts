@@ -9,12 +9,11 @@ import type { Cid } from "../../../../shared/base/ids.ts";
 import { ProgressMeter } from "../../../../shared/base/progress_meter.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 
 export interface OldSumsOptions {
   readonly database: Database;
   readonly isDiskFull: () => boolean;
-  readonly workers: Pick<Workers, "start">;
   readonly clock: Clock;
 }
 
@@ -24,10 +23,10 @@ const everyMs = 60_000;
 const finishedRestMs = 86_400_000;
 const sortedDigits = "234567abcdefghijklmnopqrstuvwxyz";
 
-/** Starts the loop, if there are such checksums. @throws as Database.read() */
-export function startDroppingOldSums(options: OldSumsOptions): void {
-  const { database, isDiskFull, workers, clock } = options;
-  if (database.readOne("SELECT 1 FROM block_sums LIMIT 1") === undefined) return;
+/** Creates the worker, if there are such checksums. @throws as Database.read() */
+export function createOldSumsWorker(options: OldSumsOptions): WorkerOptions | undefined {
+  const { database, isDiskFull, clock } = options;
+  if (database.readOne("SELECT 1 FROM block_sums LIMIT 1") === undefined) return undefined;
   const meter = new ProgressMeter(() => clock.now());
   const step = async (signal: AbortSignal): Promise<StepReport> => {
     const beganAt = clock.now();
@@ -38,7 +37,7 @@ export function startDroppingOldSums(options: OldSumsOptions): void {
     await clock.sleep(Math.min(everyMs, Math.abs(clock.now() - beganAt)), signal);
     return { more: !signal.aborted, progress: meter.describe(shareBefore(last)) };
   };
-  workers.start({ name: "old checksums", everyMs, step });
+  return { name: "old checksums", needs: ["isDatabaseChecked"], everyMs, step };
 }
 
 /** @returns the last CID whose checksums were deleted, or null if there were none */

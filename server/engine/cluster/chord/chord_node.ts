@@ -54,14 +54,13 @@ import {
 } from "../../../../shared/cluster/chord/route.ts";
 import type { Channel, Network } from "../../../platform/net/network.ts";
 import type { Log } from "../../../platform/work/log.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 import { type ChordCalls, createChordCalls } from "./chord_calls.ts";
 import { type Walk, walkRing } from "./ring_walk.ts";
 
 export interface ChordNodeOptions {
   readonly network: Pick<Network, "self" | "addresses" | "connected" | "dial" | "onPeer">;
   readonly channel: Channel;
-  readonly workers: Pick<Workers, "start">;
   /** Runs something later, once. @returns a function that prevents it */
   readonly after?: (ms: number, run: () => void) => () => void;
   readonly log: Log;
@@ -118,10 +117,16 @@ export class ChordNode {
     });
   }
 
-  /** Joins the ring and stays on it until stop(). */
-  start(): void {
+  /** The worker that joins the ring, and stays on it until stop(). */
+  worker(): WorkerOptions {
     const step = () => this.#step();
-    this.#wake = this.#options.workers.start({ name: "ring", everyMs: chordQuietMs, step }).wake;
+    return {
+      name: "ring",
+      needs: [],
+      everyMs: chordQuietMs,
+      step,
+      onStart: (wake) => this.#wake = wake,
+    };
   }
 
   /** Ends all questions, so that the loop can end at once. */

@@ -12,7 +12,7 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { largePoolMembers, stampAheadMsMax } from "../../../../shared/base/limits.ts";
 import { formatDuration } from "../../../../shared/base/units.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 
 export interface ClockWatchOptions {
   /** Other members that this node can ask now. */
@@ -22,7 +22,6 @@ export interface ClockWatchOptions {
   /** The time of the newest stamp that a member knows; undefined when it did not answer. */
   readonly askLastStamp: (peer: NodeId) => Promise<number | undefined>;
   readonly clock: Pick<HybridClock, "follow" | "observe">;
-  readonly workers: Pick<Workers, "start">;
   /** Milliseconds since the epoch, and milliseconds that never go back. */
   readonly now: () => number;
   readonly monotonic: () => number;
@@ -56,9 +55,9 @@ export class ClockWatch {
     this.#options = options;
   }
 
-  start(): void {
+  worker(): WorkerOptions {
     const step = (signal: AbortSignal) => this.#step(signal);
-    this.#wake = this.#options.workers.start({ name: "clock watch", everyMs, step }).wake;
+    return { name: "clock watch", needs: [], everyMs, step, onStart: (wake) => this.#wake = wake };
   }
 
   /**

@@ -12,12 +12,11 @@ import { listed } from "../../../../shared/base/words.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import type { Database } from "../../../platform/disk/database.ts";
-import type { TaskState, WorkerOptions, Workers } from "../../../platform/work/workers.ts";
+import type { TaskState, WorkerOptions } from "../../../platform/work/workers.ts";
 import { emptyRowMark } from "./register_rows.ts";
 
 interface TombstoneTaskOptions {
   readonly database: Database;
-  readonly workers: Pick<Workers, "start">;
   readonly netmap: {
     roster(): Roster | undefined;
     isUsable(id: NodeId): boolean;
@@ -31,9 +30,9 @@ const everyMs = 30_000;
 const rowsPerPage = 500;
 const pagesPerStep = 20;
 
-/** Starts the task. */
-export function startTombstoneTask(options: TombstoneTaskOptions): void {
-  const { database, workers, netmap, now } = options;
+/** Creates the task. */
+export function createTombstoneTask(options: TombstoneTaskOptions): WorkerOptions {
+  const { database, netmap, now } = options;
   let [startedAt, lastStepAt] = [now(), Date.now()];
   // Consensus removes nothing during this time, so a holiday alone would raise a warning.
   const isStarting = (): boolean => now() - startedAt < tombstoneRestMs;
@@ -61,7 +60,7 @@ export function startTombstoneTask(options: TombstoneTaskOptions): void {
     return { more: false, progress: `waiting for ${awaited} to confirm the deletions` };
   };
   const overdueMs = (): number => isStarting() ? Infinity : dailyTaskOverdueMs;
-  workers.start({ name: "tombstones", everyMs, overdueMs, step });
+  return { name: "tombstones", needs: [], everyMs, overdueMs, step };
 }
 
 async function markOldEmptyRows(

@@ -6,24 +6,24 @@ import { copyBasis, poolCopies } from "../../../../shared/upkeep/replication/cop
 import type { PoolHistory } from "../../../../shared/cluster/membership/pool_history.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
-import type { Workers } from "../../../platform/work/workers.ts";
+import type { WorkerOptions } from "../../../platform/work/workers.ts";
 
 const everyMs = 1_000;
 
-/** Starts the loop. @throws as Workers.start() */
-export function startHistory(options: {
+/** Creates the worker. */
+export function createHistoryWorker(options: {
   readonly history: PoolHistory;
   readonly nodes: () => readonly NodeSnapshot[];
   readonly roster: () => Pick<Roster, "lineage" | "epoch"> | undefined;
   /** Whether this node has heard from the others since its start. */
   readonly settled: () => boolean;
-  readonly workers: Pick<Workers, "start">;
   readonly now: () => number;
-}): void {
-  const { history, nodes, roster, settled, workers, now } = options;
+}): WorkerOptions {
+  const { history, nodes, roster, settled, now } = options;
   let isSettled = false;
-  workers.start({
+  return {
     name: "history",
+    needs: [],
     everyMs,
     step: () => {
       const at = roster();
@@ -49,5 +49,5 @@ export function startHistory(options: {
       });
       return Promise.resolve({ more: false, progress: `${counted(rows.length, "node")} seen` });
     },
-  });
+  };
 }

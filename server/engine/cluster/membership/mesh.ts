@@ -12,12 +12,11 @@ import type { Database, Migrations, Statement } from "../../../platform/disk/dat
 import type { Log } from "../../../platform/work/log.ts";
 import { isBusy } from "../../../platform/net/dial_refusal.ts";
 import type { Network } from "../../../platform/net/network.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 
 export interface MeshOptions {
   readonly network: Network;
   readonly database: Database;
-  readonly workers: Workers;
   readonly log: Log;
   /** URLs and multiaddrs of nodes to join. */
   readonly join: readonly string[];
@@ -69,11 +68,11 @@ export class Mesh {
     this.#known = readAddresses(options.database);
   }
 
-  /** Begins to dial. The network must have started. */
-  start(): void {
+  /** The worker that dials. Start it at once, after the network. */
+  worker(): WorkerOptions {
     this.#earlyUntil = performance.now() + earlyMs;
     const step = (signal: AbortSignal) => this.#step(signal);
-    this.#wake = this.#options.workers.start({ name: "mesh", everyMs, step }).wake;
+    return { name: "mesh", needs: [], everyMs, step, onStart: (wake) => this.#wake = wake };
   }
 
   /** Looks again soon, since the roster or addresses changed. */

@@ -4,6 +4,9 @@
 
 import { policyOf, publicLevels } from "../../../../shared/files/buckets/policy.ts";
 import { type BucketPorts, hasBucket, makeBucket } from "./buckets.ts";
+import { formatCount } from "../../../../shared/base/units.ts";
+import type { WorkerOptions } from "../../../platform/work/workers.ts";
+import type { Conditions } from "../../../../shared/upkeep/worker_conditions.ts";
 
 export interface WantedBuckets {
   /** How many are not known to exist yet. */
@@ -12,16 +15,19 @@ export interface WantedBuckets {
   create(): Promise<void>;
 }
 
+const needs = ["isWritable"] as const;
+const everyMs = 1_000;
+
 /** @param wanted each as NAME or NAME:LEVEL */
 export function wantedBuckets(
   wanted: readonly string[],
-  ports: BucketPorts & { readonly now: () => number; readonly isWritable: () => boolean },
+  ports: BucketPorts & { readonly now: () => number; readonly conditions: Conditions },
 ): WantedBuckets {
   const left = new Set(wanted);
   let attempt: Promise<void> | undefined;
   const createAll = async () => {
     for (const one of left) {
-      if (!ports.isWritable()) return;
+      if (!ports.conditions.hold(needs)) return;
       const [bucket = "", asked] = one.split(":");
       const policy = policyOf(publicLevels.find((level) => level === asked) ?? "none", bucket);
       if (!await hasBucket(ports, { bucket, isSure: true })) {
@@ -35,4 +41,14 @@ export function wantedBuckets(
     left: () => left.size,
     create: () => attempt ??= createAll().finally(() => attempt = undefined),
   };
+}
+
+/** Creates the worker that creates the buckets, if the settings name any. */
+export function createBucketWorker(wanted: WantedBuckets): WorkerOptions | undefined {
+  if (wanted.left() === 0) return undefined;
+  const step = async () => {
+    await wanted.create();
+    return { more: false, progress: `${formatCount(wanted.left(), "bucket")} still to create` };
+  };
+  return { name: "buckets", needs, everyMs, step };
 }

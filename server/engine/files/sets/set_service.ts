@@ -25,7 +25,7 @@ import { SetCompletion } from "./set_completion.ts";
 import { SetReader } from "./set_reader.ts";
 import { assertIndex, setIdOf, unknownSet } from "./set_refusals.ts";
 import { type ReadSet, SetRegisters } from "./set_registers.ts";
-import { type SetSweepOptions, startSetSweep } from "./set_sweep.ts";
+import { createSetSweep } from "./set_sweep.ts";
 import { SetTalk, type SetTalkPorts } from "./set_talk.ts";
 import { SetUploads, type UploadPorts } from "./set_uploads.ts";
 import type { OpenMember, SetInfo, SetList, SetState } from "./sets.ts";
@@ -35,8 +35,6 @@ export interface SetPorts extends Omit<UploadPorts, "registers" | "completion" |
   readonly catalog: Pick<Catalog, "get" | "names" | "namesOnly" | "whenCached" | "bodyBytes">;
   /** See PoolPorts. */
   readonly freshCatalog: () => Promise<boolean>;
-  readonly workers: SetSweepOptions["workers"];
-  readonly writable: () => boolean;
   /** Opened with setChannelLimits. */
   readonly channel: SetTalkPorts["channel"];
 }
@@ -131,8 +129,8 @@ export function createSets(ports: SetPorts) {
       if (!await registers.remove(id, caller)) throw unknownSet(id);
     },
 
-    /** Starts the background loop. */
-    start: () => startSetSweep({ ...ports, registers, completion, talk }),
+    /** The worker that removes the pages of complete and deleted sets. */
+    worker: () => createSetSweep({ ...ports, registers, completion, talk }),
   };
 }
 

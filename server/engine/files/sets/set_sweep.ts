@@ -18,35 +18,32 @@ import {
 } from "../../../../shared/files/sets/set_record.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { SetCompletion } from "./set_completion.ts";
 import type { SetRegisters } from "./set_registers.ts";
 import type { SetTalk } from "./set_talk.ts";
 
-export interface SetSweepOptions {
+interface SetSweepOptions {
   readonly catalog: Pick<Catalog, "get" | "namesOnly" | "whenCached" | "bodyBytes">;
   readonly talk: Pick<SetTalk, "isFirst">;
   readonly registers: Pick<SetRegisters, "read" | "removePage">;
   readonly completion: Pick<SetCompletion, "finish">;
-  readonly workers: Pick<Workers, "start">;
   readonly clock: Clock;
-  readonly writable: () => boolean;
 }
 
 const everyMs = 30_000;
 const pagesAtOnce = 500;
 const removesAtOnce = 4;
 
-/** Starts the loop. */
-export function startSetSweep(options: SetSweepOptions): void {
-  const { catalog, writable } = options;
+/** Creates the worker. */
+export function createSetSweep(options: SetSweepOptions): WorkerOptions {
+  const { catalog } = options;
   let after: string | undefined;
   let removed = 0;
   const step = async (): Promise<StepReport> => {
     const progress = () =>
       `${counted(removed, "temporary record")} of complete or deleted file sets removed`;
-    if (!writable()) return { more: false, progress: "waiting for a quorum" };
     const [name] = await catalog.whenCached(() =>
       catalog.namesOnly("member", { prefix: "", after, limit: 1 })
     );
@@ -70,7 +67,7 @@ export function startSetSweep(options: SetSweepOptions): void {
     }
     return { more: true, progress: progress() };
   };
-  options.workers.start({ name: "sets", everyMs, step });
+  return { name: "sets", needs: ["mayDelete", "keepsBlocks"], everyMs, step };
 }
 
 /** Whether a life's pages are of no more use. Completes the set if it is only full. */

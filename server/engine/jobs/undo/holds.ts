@@ -43,7 +43,7 @@ import {
   noAmount,
   sumOf,
 } from "../../../../shared/jobs/undo/mass_change.ts";
-import type { StepReport } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 import type { Catalog, CatalogChange } from "../../names/catalog.ts";
 import { type ChangedScanPorts, scanChanged } from "../../names/changed_scan.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
@@ -84,6 +84,8 @@ interface Watched {
   scan?: Promise<void> | undefined;
 }
 
+/** A mass change is noticed so soon. */
+const everyMs = 2_000;
 /** The watch rests so many times as long as its last scan of a folder took. */
 const restTimes = 10;
 /** It rests no longer than this, so that an alarm is in time. */
@@ -165,6 +167,11 @@ export class Holds implements HoldRules {
     } while (this.#spreadAlarms());
     const folders = new Set(this.all().map(({ folder }) => folder));
     return { more: false, progress: `${counted(folders.size, "folder")} held` };
+  }
+
+  /** The worker with which one member looks for mass changes. */
+  worker(): WorkerOptions {
+    return { name: "holds", needs: ["isOnDuty"], everyMs, step: (signal) => this.look(signal) };
   }
 
   /** Accepts one change of a top folder, or all changes until now. They raise no further hold. */

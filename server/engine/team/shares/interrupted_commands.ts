@@ -5,7 +5,7 @@
 // removed user. No other change is applied late, because it could override a later one: it only
 // gets an audit entry, which says that it was interrupted.
 
-import { undefinedIf } from "../../../../shared/base/errors.ts";
+import { isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
 import { finishLinkRevocation } from "../../access/links/link_list.ts";
 import { revokeAccessKey } from "../../access/people/access_key_audit.ts";
 import { hasAuditEntry } from "../../access/people/audit.ts";
@@ -24,8 +24,11 @@ import { endLogin } from "../../access/people/user_logins.ts";
 import { finishNewUser, removalDetails } from "../../access/people/users.ts";
 import { finishRevocation } from "./sharing.ts";
 import { type RemovalPorts, removeUser } from "./user_removal.ts";
+import type { WorkerOptions } from "../../../platform/work/workers.ts";
 
 type Finisher = (ports: RemovalPorts, pending: PendingCommand) => Promise<unknown>;
+
+const everyMs = 15_000;
 
 /** By action. A finisher throws `not_found`, or does nothing, if its target is gone. */
 const finishers: Readonly<Record<string, Finisher>> = {
@@ -82,4 +85,18 @@ async function logAsInterrupted(ports: RemovalPorts, pending: PendingCommand): P
   if (await hasAuditEntry(ports.accounts, pending)) return await discardCommand(ports, pending.key);
   const words = [pending.entry.detail, "interrupted, may not have taken effect"].filter(Boolean);
   await finishCommand(ports, pending, words.join("; "));
+}
+
+/** Creates the worker that finishes interrupted commands. */
+export function createCommandSweep(ports: RemovalPorts): WorkerOptions {
+  const step = async () => {
+    try {
+      const finished = await finishInterruptedCommands(ports);
+      return { more: false, progress: `interrupted operations finished: ${finished}` };
+    } catch (error) {
+      if (!isRefusal(error)) throw error;
+      return { more: false, progress: error.message }; // The next step tries again.
+    }
+  };
+  return { name: "commands", needs: ["isWritable"], everyMs, step };
 }

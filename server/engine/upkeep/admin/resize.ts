@@ -25,7 +25,7 @@ import {
   untilDecidable,
 } from "./leave.ts";
 import { assertPlan, type MovePlanPorts, planMoves, type Planning } from "./move_plan.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 
 export interface ResizePorts
   extends
@@ -202,22 +202,27 @@ const everyMs = 10_000;
 const growthMin = 1.1;
 
 /**
- * Begins to look for more room. The disk may limit the capacity at the start, for example if it is
- * full of other files. When there is room again, the node offers more, up to what was asked for.
+ * Creates the worker that looks for more space. The disk may limit the capacity at the start, for
+ * example if it is full of other files. When there is space again, the node offers more, up to
+ * what was asked for.
  * A disk that fills later leaves the capacity as it is, because a smaller one would move blocks.
- * @returns what the node reports of such a disk
+ * `report` is what the node reports of such a disk.
  */
-export function startGrowth(
-  ports: GrowthPorts,
-  workers: Pick<Workers, "start">,
-): () => Pick<NodeReport, "diskCapacity"> {
+export function createGrowth(ports: GrowthPorts): {
+  readonly worker: WorkerOptions;
+  readonly report: () => Pick<NodeReport, "diskCapacity">;
+} {
   let possibleBytes = Infinity;
   const step = () => {
     possibleBytes = ports.possible();
     return Promise.resolve(grow({ ...ports, possible: () => possibleBytes }));
   };
-  workers.start({ name: "capacity", everyMs, step });
-  return () => ({ diskCapacity: diskCapacityOf(ports.store.use().capacityBytes, possibleBytes) });
+  return {
+    worker: { name: "capacity", needs: [], everyMs, step },
+    report: () => ({
+      diskCapacity: diskCapacityOf(ports.store.use().capacityBytes, possibleBytes),
+    }),
+  };
 }
 
 /** Offers what the disk has room for, if that is much more than before. @throws as statfs */

@@ -15,7 +15,7 @@ import type { NodeId } from "../../../../shared/base/ids.ts";
 import { has } from "../../../../shared/cluster/consensus/roster_change.ts";
 import { generationOf, type Roster } from "../../../../shared/cluster/ring/roster.ts";
 import type { Channel, ChannelLimits } from "../../../platform/net/network.ts";
-import type { StepReport, WorkerHandle, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 import type { AdminTokens } from "./admin_tokens.ts";
 
 /** The limits of the channel "token". */
@@ -57,27 +57,28 @@ export class TokenTalk {
   /** The last claim that each member has shown. */
   readonly #shown = new Map<NodeId, TokenClaim>();
   readonly #rests = new Map<NodeId, { readonly retries: number; readonly until: number }>();
-  #worker: WorkerHandle | undefined;
+  #wake: () => void = () => undefined;
   #lineage: string | undefined;
 
   constructor(ports: TokenTalkPorts) {
     this.#ports = ports;
     ports.channel.handle(async (from, bytes) => {
       const isHeard = await this.#hear(from, bytes);
-      if (isHeard) this.#worker?.wake();
+      if (isHeard) this.#wake();
       return isHeard && this.#message() || new Uint8Array();
     });
   }
 
-  start(workers: Workers): void {
-    this.#worker = workers.start({ name: "token", everyMs, step: (signal) => this.#step(signal) });
+  worker(): WorkerOptions {
+    const step = (signal: AbortSignal) => this.#step(signal);
+    return { name: "token", needs: [], everyMs, step, onStart: (wake) => this.#wake = wake };
   }
 
   /** Call it after a new roster, and with the id of a peer that has connected. */
   wake(peer?: NodeId): void {
     if (peer === undefined) this.#rests.clear();
     else for (const known of [this.#shown, this.#rests]) known.delete(peer);
-    this.#worker?.wake();
+    this.#wake();
   }
 
   /**

@@ -8,7 +8,7 @@ import { counted } from "../../../../shared/base/words.ts";
 import { type Notice, Notices, type Poster } from "../../../../shared/upkeep/health/notices.ts";
 import type { Problem } from "../../../../shared/upkeep/health/problem.ts";
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 import type { Netmap } from "../../cluster/membership/netmap.ts";
 import type { HealthFile } from "./health_file.ts";
 
@@ -20,7 +20,6 @@ export interface NotifierPorts {
   readonly problems: () => readonly Problem[];
   readonly post: (notice: Notice, to: { url: string; signal: AbortSignal }) => Promise<void>;
   readonly file: HealthFile;
-  readonly workers: Pick<Workers, "start">;
   /** Milliseconds that never go back. */
   readonly monotonic: () => number;
   readonly onFailed: (error: unknown) => void;
@@ -48,8 +47,8 @@ export class Notifier {
     this.#notices = new Notices(ports.file.read().posted);
   }
 
-  start(): void {
-    this.#ports.workers.start({ name: "notify", everyMs, step: (signal) => this.#step(signal) });
+  worker(): WorkerOptions {
+    return { name: "notify", needs: [], everyMs, step: (signal) => this.#step(signal) };
   }
 
   /** The field of this node's report that comes from here. */

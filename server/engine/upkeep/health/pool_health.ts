@@ -29,7 +29,12 @@ import { formText, nodesOfForm, parseForm } from "../../../../shared/upkeep/poli
 import type { PolicyTable } from "../../../../shared/upkeep/policies/policy.ts";
 import { hasPoints } from "../../../../shared/cluster/ring/points.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
-import type { StepReport, WorkerFailure, Workers } from "../../../platform/work/workers.ts";
+import type {
+  StepReport,
+  WorkerFailure,
+  WorkerOptions,
+  Workers,
+} from "../../../platform/work/workers.ts";
 import type { Netmap } from "../../cluster/membership/netmap.ts";
 import type { HealthFile, HealthMemory } from "./health_file.ts";
 import { colocationOf } from "../../../../shared/cluster/ring/colocation.ts";
@@ -61,7 +66,7 @@ export interface PoolHealthPorts {
   /** The rosters that this node keeps, oldest first. */
   readonly history: () => readonly Roster[];
   readonly file: HealthFile;
-  readonly workers: Pick<Workers, "start" | "snapshot" | "failures">;
+  readonly workers: Pick<Workers, "snapshot" | "failures">;
   readonly name: string;
   readonly replicas: () => number;
   readonly policies: () => PolicyTable;
@@ -128,8 +133,8 @@ export class HealthWatch implements PoolHealth {
     this.#ports = ports;
   }
 
-  start(): void {
-    this.#ports.workers.start({ name: "health", everyMs, step: () => this.#step() });
+  worker(): WorkerOptions {
+    return { name: "health", needs: [], everyMs, step: () => this.#step() };
   }
 
   report(): HealthReport {

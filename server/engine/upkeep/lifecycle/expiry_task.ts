@@ -28,15 +28,25 @@ const positionShape = v.fallback(v.array(scanShape), []);
 
 type Scan = v.InferOutput<typeof scanShape>;
 
-/** Returns the step of the task. It works only while this node is on duty. */
-export function createExpiryTask(
-  ports: ExpiryPorts & { readonly isOnDuty: () => boolean },
-): WorkerOptions["step"] {
+/** New rules are applied so soon. */
+const everyMs = 10_000;
+
+/** Creates the task, which one member runs for the pool. */
+export function createExpiryTask(ports: ExpiryPorts): WorkerOptions {
+  return {
+    name: "expiry",
+    needs: ["isOnDuty", "mayDelete"],
+    everyMs,
+    overdueMs: () => dailyTaskOverdueMs,
+    step: createStep(ports),
+  };
+}
+
+function createStep(ports: ExpiryPorts): WorkerOptions["step"] {
   const { own, now } = ports;
   let expired = 0;
   const progress = (): string => `${formatCount(expired, "file")} expired since startup`;
   return async (signal, isDiskResting, task) => {
-    if (!ports.isOnDuty()) return { more: false, progress: "another node is responsible" };
     if (isDiskResting) return { more: false, progress: progress() };
     const failures: unknown[] = [];
     let obstacle: string | undefined;

@@ -20,8 +20,6 @@ import type { KnownPolicies } from "./policy_table.ts";
 
 export interface ConversionLoopPorts extends WorkPorts {
   readonly policies: Pick<KnownPolicies, "table">;
-  /** Whether the pool may have policies and codes, and this node does the work. */
-  readonly isOnDuty: () => boolean;
 }
 
 /** Names in memory. A walk finds those beyond. */
@@ -34,7 +32,7 @@ export class ConversionLoop {
   readonly #ports: ConversionLoopPorts;
   /** Names to look at, and how often each has been retried. */
   readonly #waiting = new Map<string, { readonly dueAt: number; readonly retries: number }>();
-  #isOnDuty = false;
+  #isFollowing = false;
   #needsWalk = true;
   #walk: AsyncGenerator<readonly CatalogEntry[]> | undefined;
   #usable = 0;
@@ -44,7 +42,7 @@ export class ConversionLoop {
   constructor(ports: ConversionLoopPorts) {
     this.#ports = ports;
     ports.catalog.onChange((changes) => {
-      if (!this.#isOnDuty) return;
+      if (!this.#isFollowing) return;
       for (const { entry, before } of changes) {
         if (entry.key.kind !== "file" || isConversion(before?.value, entry.value)) continue;
         this.#note(entry, before?.value);
@@ -52,14 +50,15 @@ export class ConversionLoop {
     });
   }
 
+  /** Stops following changes while this node is not responsible. The next step walks all names. */
+  standBy(): void {
+    [this.#isFollowing, this.#needsWalk, this.#walk] = [false, true, undefined];
+    this.#waiting.clear();
+  }
+
   /** Does a limited piece of work. */
   async step(signal: AbortSignal): Promise<StepReport> {
-    this.#isOnDuty = this.#ports.isOnDuty();
-    if (!this.#isOnDuty) {
-      [this.#needsWalk, this.#walk] = [true, undefined];
-      this.#waiting.clear();
-      return { more: false, progress: "nothing to do on this node" };
-    }
+    this.#isFollowing = true;
     const isWalking = await this.#walkOn(signal);
     const due = this.#due();
     await forEachConcurrent(due, namesAtOnce, (name) => this.#convert(name, signal));

@@ -7,7 +7,7 @@
 //
 // Invariants: a block goes only if its last touch was before all writes were settled
 // (settlement.ts). A whole walk must have begun after that and have read every inner block. The
-// node must be writable, its catalog complete, and the slot not promised to another node
+// worker's conditions must hold at every page, and the slot must not be promised to another node
 // (trim_rule.ts). A lease renewed meanwhile saves the block in the store itself (removeUntouched).
 // Nothing goes while blocks may have lost their names without a delete (brake.ts).
 
@@ -20,7 +20,7 @@ import type { SlotHolds } from "../../../../shared/upkeep/replication/trim_rule.
 import { collectRestMs } from "../../../../shared/upkeep/replication/upkeep_rates.ts";
 import { slotOfCid } from "../../../../shared/cluster/ring/slot.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 import type { Brake } from "./brake.ts";
 import { heldPages } from "./held_blocks.ts";
 import { dropUnused, type UnusedBlock } from "./references/reference_rows.ts";
@@ -40,6 +40,7 @@ import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
 import { SharedWalks } from "./shared_walks.ts";
 import { measureUnused } from "./unused_space.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
+import type { Conditions } from "../../../../shared/upkeep/worker_conditions.ts";
 
 export interface CollectOptions
   extends SettlementPorts, UnusedWalkPorts, Pick<RenameTargetPorts, "fetchRecord"> {
@@ -48,13 +49,10 @@ export interface CollectOptions
   readonly sweep: Pick<ReferenceSweep, "isFilled" | "caughtUp" | "unknownFiles" | "watchedSince">;
   readonly holds: SlotHolds;
   readonly leases: Pick<ContentLeases, "since">;
-  readonly workers: Pick<Workers, "start">;
   readonly clock: Clock;
   readonly monotonic: () => number;
   readonly keepMs: number;
-  readonly writable: () => boolean;
-  /** Whether the catalog was emptied and may still lack files that the registers have. */
-  readonly rebuilding: () => boolean;
+  readonly conditions: Conditions;
   readonly brake: Brake;
   /** How many live records the catalog has. */
   readonly records: () => number;
@@ -73,6 +71,7 @@ export interface CollectedNow extends Collected {
   readonly keptBytes: number;
 }
 
+const needs = ["isCatalogComplete", "mayDelete", "keepsBlocks"] as const;
 /** By then, what was touched or promised before an order is mostly free. */
 const followUpMs = 70_000;
 const followUpAgainMs = 20_000;
@@ -100,14 +99,15 @@ export class Collector {
     this.#walk = new UnusedWalk(options);
   }
 
-  start(): void {
+  worker(): WorkerOptions {
     const step = (signal: AbortSignal, isDiskResting = false) => this.#step(signal, isDiskResting);
-    this.#options.workers.start({
+    return {
       name: "collector",
+      needs,
       everyMs: everyMsMin,
       overdueMs: () => dailyTaskOverdueMs,
       step,
-    });
+    };
   }
 
   /**
@@ -131,12 +131,8 @@ export class Collector {
     signal: AbortSignal,
     onProgress: (records: Progress) => void,
   ): Promise<CollectedNow> {
-    const { sweep, writable, brake, references, clock } = this.#options;
-    if (!writable()) throw notWritable();
-    if (this.#options.rebuilding()) {
-      const text = "Cannot collect: this node is still rebuilding its file catalog";
-      throw new SkyringError("unavailable", text, { retriable: true });
-    }
+    const { sweep, brake, references, clock } = this.#options;
+    this.#assertConditions();
     const hasJustRestarted = this.#hasJustRestarted();
     using targets = new RenameTargets(this.#options);
     const settledAt = await settledBefore(this.#options, signal);
@@ -203,15 +199,8 @@ export class Collector {
   }
 
   async #step(signal: AbortSignal, isDiskResting: boolean): Promise<StepReport> {
-    const { sweep, writable, brake, references } = this.#options;
-    if (this.#options.rebuilding()) {
-      return this.#report("waiting until the file catalog is rebuilt");
-    }
-    if (!writable() || !sweep.isFilled) {
-      return this.#report(
-        "waiting until all files are known",
-      );
-    }
+    const { sweep, brake, references } = this.#options;
+    if (!sweep.isFilled) return this.#report("waiting until all files are known");
     if (sweep.unknownFiles > 0) {
       return this.#report(`waiting for the block lists of ${counted(sweep.unknownFiles, "file")}`);
     }
@@ -335,7 +324,7 @@ export class Collector {
       readonly targets: RenameTargets;
     },
   ): Promise<CollectedNow> {
-    const { store, references, writable, rebuilding, brake } = this.#options;
+    const { store, references, brake } = this.#options;
     let [blocks, freedBytes, keptBytes] = [0, 0, 0];
     const touchedBefore = Math.min(settledAt, dueBy);
     const walk: WalkOptions = {
@@ -346,8 +335,8 @@ export class Collector {
     if (brake.doubts()) throw namesInDoubt();
     for await (const unused of this.#walk.unusedOf(source, walk)) {
       await brake.counted();
-      if (rebuilding() || brake.doubts()) throw namesInDoubt();
-      if (!writable()) throw notWritable();
+      if (brake.doubts()) throw namesInDoubt();
+      this.#assertConditions();
       const gone: Cid[] = [];
       // Removals that begin together share a commit.
       await Promise.all(
@@ -368,6 +357,16 @@ export class Collector {
       await undefinedIf("unavailable", references.commit(gone.map(dropUnused)));
     }
     return { blocks, freedBytes, keptBytes };
+  }
+
+  /** @throws {SkyringError} unavailable while the catalog is rebuilt; read_only */
+  #assertConditions(): void {
+    const missing = this.#options.conditions.missing(needs);
+    if (missing === undefined) return;
+    const code = missing.name === "isCatalogComplete" ? "unavailable" : "read_only";
+    // collectAll() puts the node's name in place of "this node".
+    const text = `Cannot collect: this node is waiting, because ${missing.reason}`;
+    throw new SkyringError(code, text, { retriable: true });
   }
 
   #mayRemove(cid: Cid): boolean {
@@ -394,9 +393,4 @@ export class Collector {
 function namesInDoubt(): SkyringError {
   const text = "Cannot collect: this node must verify its list of files first; try again later";
   return new SkyringError("unavailable", text, { retriable: true });
-}
-
-function notWritable(): SkyringError {
-  const text = "Cannot collect: this node is read-only right now";
-  return new SkyringError("read_only", text, { retriable: true });
 }

@@ -11,21 +11,20 @@ import type { BlockFiles } from "../../blocks/store/block_files.ts";
 import { getVerified } from "../../blocks/store/verified_store.ts";
 import type { Activity } from "../../files/activity.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 
-export interface CompactorOptions {
+interface CompactorOptions {
   /** Must report quarantined blocks (repair_service.ts), so that repair fetches them again. */
   readonly blocks: BlockFiles;
   readonly activity: Pick<Activity, "busy">;
-  readonly workers: Pick<Workers, "start">;
   readonly clock: Clock;
 }
 
 const everyMs = 10_000;
 
-/** Starts the loop. @throws never */
-export function startCompactor(options: CompactorOptions): void {
-  const { blocks, activity, workers, clock } = options;
+/** Creates the worker. @throws never */
+export function createCompactor(options: CompactorOptions): WorkerOptions {
+  const { blocks, activity, clock } = options;
   let moved = 0;
   const step = async (signal: AbortSignal): Promise<StepReport> => {
     const bytes = await blocks.compact((cid) => undefinedIf("corrupt", getVerified(blocks, cid)));
@@ -36,5 +35,5 @@ export function startCompactor(options: CompactorOptions): void {
     const progress = `${Math.round(moved / MiB)} MiB compacted to reclaim disk space`;
     return { more: bytes !== undefined && !signal.aborted, progress };
   };
-  workers.start({ name: "compactor", everyMs, step });
+  return { name: "compactor", needs: ["isDatabaseChecked"], everyMs, step };
 }

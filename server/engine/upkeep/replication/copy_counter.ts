@@ -27,7 +27,7 @@ import { heldBy, type HoldersPorts, type HoldersQuery, zonesToLose } from "../..
 import type { SlotTally, Use } from "./references/reference_rows.ts";
 import type { References } from "./references/references.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 import type { RepairTalk } from "./repair_talk.ts";
 import type { RepairReply } from "../../../../shared/upkeep/replication/repair_message.ts";
 
@@ -40,7 +40,6 @@ export interface CopyCounterOptions extends HoldersPorts {
   /** Whether a member says that it holds all blocks that it owns under the present roster. */
   readonly lacksNothing: (id: NodeId) => boolean;
   readonly talk: Pick<RepairTalk, "ask">;
-  readonly workers: Pick<Workers, "start">;
 }
 
 interface Counted extends Form {
@@ -119,9 +118,9 @@ export class CopyCounter {
     return { kind: "gaps", slots: isUseful ? references.incompleteSlots() : null };
   }
 
-  start(): void {
+  worker(): WorkerOptions {
     const step = (signal: AbortSignal) => this.#step(signal);
-    this.#options.workers.start({ name: "copies", everyMs, step });
+    return { name: "copies", needs: [], everyMs, step };
   }
 
   async #step(signal: AbortSignal): Promise<StepReport> {

@@ -11,14 +11,13 @@ import { decodeCurrent } from "../../../../shared/files/file_entry.ts";
 import type { Providers } from "../../../platform/net/providers.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { RingView } from "../../blocks/place.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 
 export interface ProvideOptions {
   readonly catalog: Catalog;
   readonly providers: Pick<Providers, "provide">;
   readonly ring: RingView;
-  readonly workers: Workers;
   readonly now: () => number;
   /** Whether announcements are needed: in a small group each node answers for itself. */
   readonly needed: () => boolean;
@@ -37,8 +36,8 @@ const newRootsMax = 10_000;
 /** Three announcements cost some hundred messages: more than a file of this size costs to store. */
 const announcedBytesMin = 64 * MiB;
 
-/** Starts the loop. */
-export function startProviding(options: ProvideOptions): void {
+/** Creates the worker. */
+export function createProvider(options: ProvideOptions): WorkerOptions {
   const fresh = new Set<Cid>();
   let after: string | undefined;
   let passAt = 0;
@@ -83,17 +82,18 @@ export function startProviding(options: ProvideOptions): void {
     }
     return { more: after !== undefined, progress: "announcing files in the DHT" };
   };
-  const { wake } = options.workers.start({ name: "provide", everyMs, step });
-  options.catalog.onChange((changes) => {
-    if (!options.needed()) {
-      [passAt, after] = [0, undefined]; // a whole pass announces them when that is needed
-      return;
-    }
-    const files = changes.filter(({ entry }) => entry.key.kind === "file");
-    for (const { entry } of files) {
-      const root = rootOf(entry.value.body);
-      if (root !== undefined && fresh.size < newRootsMax) fresh.add(root);
-    }
-    if (fresh.size > 0) wake();
-  });
+  const onStart = (wake: () => void) =>
+    options.catalog.onChange((changes) => {
+      if (!options.needed()) {
+        [passAt, after] = [0, undefined]; // a whole pass announces them when that is needed
+        return;
+      }
+      const files = changes.filter(({ entry }) => entry.key.kind === "file");
+      for (const { entry } of files) {
+        const root = rootOf(entry.value.body);
+        if (root !== undefined && fresh.size < newRootsMax) fresh.add(root);
+      }
+      if (fresh.size > 0) wake();
+    });
+  return { name: "provide", needs: [], everyMs, step, onStart };
 }

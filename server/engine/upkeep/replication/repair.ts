@@ -42,16 +42,16 @@ import { holdingOf } from "./references/stored_forms.ts";
 import type { References } from "./references/references.ts";
 import type { WantedBlock } from "./references/wanted.ts";
 import { forEachConcurrent, Semaphore } from "../../../platform/work/semaphore.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 import type { FileOrder } from "./references/file_order.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
+import type { Conditions } from "../../../../shared/upkeep/worker_conditions.ts";
 
 export interface RepairOptions extends HoldersPorts {
   readonly references: References;
   readonly order: FileOrder;
   readonly talk: RepairTalk;
   readonly activity: Pick<Activity, "busy">;
-  readonly workers: Pick<Workers, "start">;
   /** Bytes a second; Infinity for no limit. */
   readonly bytesPerSecond: number;
   /** The pool-wide repair limit. The lower of it and this node's own limit applies. */
@@ -59,8 +59,7 @@ export interface RepairOptions extends HoldersPorts {
   readonly incoming?: Pick<IncomingCopies, "settled">;
   /** Searches for a block that no member has. */
   readonly extra?: ExtraCopies;
-  /** Whether this node reaches the council and is not paused. Otherwise repair waits. */
-  readonly writable: () => boolean;
+  readonly conditions: Conditions;
 }
 
 /** Blocks and bytes that repair has fetched since the start. */
@@ -88,6 +87,7 @@ const fetchesMax = { total: 32, perPeer: 12 } as const;
 const busyBytesMax = 2 * blockBytesMax;
 /** Concurrent searches for other forms of a block, or for a copy in a tab. */
 const searchesMax = 2;
+const needs = ["isWritable", "isDatabaseChecked", "keepsBlocks"] as const;
 const everyMs = 2_000;
 /** While nothing is wanted. The next wanted block wakes the loop. */
 const restMs = 60_000;
@@ -129,10 +129,13 @@ export class Repair {
     });
   }
 
-  start(): void {
+  worker(): WorkerOptions {
     const step = (signal: AbortSignal) => this.#step(signal);
-    this.#wake = this.#options.workers.start({ name: "repair", everyMs, step }).wake;
-    this.#options.references.onWanted(() => this.#wake());
+    const onStart = (wake: () => void): void => {
+      this.#wake = wake;
+      this.#options.references.onWanted(wake);
+    };
+    return { name: "repair", needs, everyMs, step, onStart };
   }
 
   /** Searches for every wanted block again now, for example when a member came back. */
@@ -159,8 +162,7 @@ export class Repair {
   }
 
   async #step(signal: AbortSignal): Promise<StepReport> {
-    const { references: { wanted, stoodFor }, clock, writable } = this.#options;
-    if (!writable()) return { more: false, progress: "waiting until the node is writable" };
+    const { references: { wanted, stoodFor }, clock } = this.#options;
     const own = await this.#options.order.next(this.#windowBlocks, signal);
     const due = own.length > 0 ? own : stoodFor.due(clock.now(), this.#windowBlocks);
     if (due.length === 0) {
@@ -214,13 +216,13 @@ export class Repair {
 
   /** Runs jobs until the window's time is over or the store is full. */
   async #fetchJobs(jobs: readonly RepairJob[], run: WindowRun): Promise<void> {
-    const { activity, writable, clock, talk } = this.#options;
+    const { activity, conditions, clock, talk } = this.#options;
     const { signal } = run;
     const endsAt = clock.now() + windowMsMax;
     const bytesInFlight = new Semaphore(() => activity.busy ? busyBytesMax : Infinity);
     let hasSpace = true;
     const shouldContinue = (): boolean =>
-      hasSpace && !signal.aborted && writable() && clock.now() <= endsAt;
+      hasSpace && !signal.aborted && conditions.hold(needs) && clock.now() <= endsAt;
     for (const equallyRare of rarestFirst(jobs)) {
       if (!shouldContinue()) return;
       const remaining = await fetchSmallBlocks(equallyRare, {
@@ -275,7 +277,9 @@ export class Repair {
     const orphans: WantedBlock[] = [];
     let room = true;
     await forEachConcurrent(blocks.entries(), searchesMax, async ([index, block]) => {
-      if (!room || signal.aborted || !this.#options.writable() || !this.#isMissing(block)) return;
+      if (
+        !room || signal.aborted || !this.#options.conditions.hold(needs) || !this.#isMissing(block)
+      ) return;
       const found = await leafOfForms(this.#options, forms[index] ?? [], signal);
       if (found.kind === "none") return void orphans.push(block);
       if (
@@ -311,7 +315,7 @@ export class Repair {
 
   /** Asks tabs for blocks that no member holds. If no tab has one, it counts as lost for now. */
   async #rescue(orphans: readonly WantedBlock[], signal: AbortSignal): Promise<void> {
-    const { extra, writable, clock } = this.#options;
+    const { extra, conditions, clock } = this.#options;
     if (clock.now() - this.#inVainSince >= rescueAgainMs) {
       this.#inVainSince = clock.now();
       this.#inVain.clear();
@@ -328,7 +332,7 @@ export class Repair {
     void clock.sleep(rescueMs, searching).then(() => over.abort());
     try {
       await forEachConcurrent(waiting.entries(), searchesMax, async ([index, next]) => {
-        if (!room || signal.aborted || !writable()) return;
+        if (!room || signal.aborted || !conditions.hold(needs)) return;
         const others = waiting.slice(index + 1, index + haveCidsMax)
           .map(({ cid }) => wholeCidOf(cid));
         const bytes = searching.aborted

@@ -34,6 +34,7 @@ import type { ReferenceRows, SlotTally } from "./references/reference_rows.ts";
 import { FileOrder } from "./references/file_order.ts";
 import { ContentLeases } from "./content_leases.ts";
 import { createReplicaPresumer, type PresumedBlocksPorts } from "./presumed_blocks.ts";
+import type { WorkerOptions } from "../../../platform/work/workers.ts";
 
 type PartOptions =
   & CollectOptions
@@ -54,17 +55,13 @@ type Inner =
   | "talk"
   | "holds"
   | "known"
-  | "ready"
   | "members"
   | "undecodable";
 
 /** What the parts need from outside. */
-export interface RepairServiceOptions
-  extends Omit<PartOptions, Inner | "self" | "others" | "rebuilding"> {
+export interface RepairServiceOptions extends Omit<PartOptions, Inner | "self" | "others"> {
   /** Opened with repairChannelLimits. */
   readonly channel: Channel;
-  /** Whether the catalog was compared with another node since the start. */
-  readonly synced: () => boolean;
   readonly nameOf: (id: NodeId) => string;
   /** Blocks whose bytes were gone at the start. */
   readonly missingAtStart?: number;
@@ -73,7 +70,9 @@ export interface RepairServiceOptions
 
 export interface RepairService {
   readonly view: WantedView;
-  start(): void;
+  readonly workers: Readonly<
+    Record<"references" | "repair" | "trim" | "collector" | "scrubber" | "copies", WorkerOptions>
+  >;
   /** Saves what the next start needs. Call it after the loops have stopped. Never rejects. */
   stop(): Promise<void>;
   /** The roster has changed, and with it the owners. */
@@ -120,11 +119,10 @@ export interface RepairService {
   readonly measureUnused: Collector["measureUnused"];
 }
 
-/** Creates the service without starting it. */
+/** Creates the service. The caller starts its workers. */
 export function createRepairService(options: RepairServiceOptions): RepairService {
   const references = new References(options);
-  const ready = () => options.roster() !== undefined && options.synced();
-  const sweep = new ReferenceSweep({ ...options, references, ready });
+  const sweep = new ReferenceSweep({ ...options, references });
   const talk = createRepairTalk(options.channel);
   const order = new FileOrder({ ...options, references });
   const repair = new Repair({ ...options, references, talk, order });
@@ -134,9 +132,8 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
   const { self } = options.ring;
   const members = () => (options.roster()?.members ?? []).map(({ id }) => id);
   const others = () => members().filter((id) => id !== self);
-  const rebuilding = () => options.catalog.rebuilding;
   const leases = new ContentLeases(upkeep);
-  const collector = new Collector({ ...upkeep, leases, others, rebuilding });
+  const collector = new Collector({ ...upkeep, leases, others });
   const shards = new ShardCheck({ ...options, talk, onWrong: (id) => lost(id) });
   const undecodable = () => [...shards.undecodable].filter((id) => references.replicasOf(id) > 0);
   const heal = new Heal({ ...upkeep, self, members, undecodable });
@@ -152,13 +149,13 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
   talk.answer((asked) => answer(asked, { options, trim, heal, scrub, shards, copies, leases }));
   return {
     view: sweep,
-    start: () => {
-      sweep.start();
-      repair.start();
-      trim.start();
-      collector.start();
-      scrub.start();
-      copies.start();
+    workers: {
+      references: sweep.worker(),
+      repair: repair.worker(),
+      trim: trim.worker(),
+      collector: collector.worker(),
+      scrubber: scrub.worker(),
+      copies: copies.worker(),
     },
     stop: () => sweep.stop(),
     rosterChanged: () => sweep.rosterChanged(),

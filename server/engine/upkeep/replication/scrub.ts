@@ -35,7 +35,7 @@ import type { BufferPool } from "../../blocks/buffer_pool.ts";
 import { isIntact } from "../../blocks/store/verified_store.ts";
 import type { Activity } from "../../files/activity.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
-import type { StepReport, WorkerOptions, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 import type { TimeFile } from "../../../platform/disk/time_file.ts";
 import { loadPageByPlace } from "./held_blocks.ts";
 
@@ -47,7 +47,6 @@ export interface ScrubOptions {
   /** Compares an intact shard with the others of its leaf, if that is this node's task. */
   readonly checkShards?: (id: Cid) => Promise<{ readonly bad: number; readonly bytes: number }>;
   readonly activity: Pick<Activity, "busy">;
-  readonly workers: Pick<Workers, "start">;
   readonly clock: Clock;
 }
 
@@ -80,14 +79,14 @@ export class Scrub {
     this.#options = options;
   }
 
-  start(): void {
+  worker(): WorkerOptions {
     const step: WorkerOptions["step"] = async (signal, isDiskResting, task) => {
       this.#uptimeShare = task?.uptimeShare ?? 1;
       const report = await this.#step(signal, isDiskResting ?? false);
       return { ...report, completedAt: this.#state?.endedAt };
     };
     const overdueMs = (): number => scrubOverdueMs(this.report().periodDays);
-    this.#options.workers.start({ name: "scrubber", everyMs, overdueMs, step });
+    return { name: "scrubber", needs: [], everyMs, overdueMs, step };
   }
 
   /** When the last check of all blocks ended, and within how many days each block is verified. */

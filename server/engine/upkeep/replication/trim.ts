@@ -41,8 +41,9 @@ import type { RingView } from "../../blocks/place.ts";
 import type { References } from "./references/references.ts";
 import type { RepairTalk } from "./repair_talk.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
-import type { StepReport, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
+import type { Conditions } from "../../../../shared/upkeep/worker_conditions.ts";
 
 export interface TrimOptions {
   readonly store: VerifiableStore;
@@ -52,12 +53,11 @@ export interface TrimOptions {
   readonly talk: RepairTalk;
   readonly activity: Pick<Activity, "busy">;
   readonly holds: SlotHolds;
-  readonly workers: Pick<Workers, "start">;
   readonly clock: Clock;
   /** A clock in milliseconds that never goes back, for promises. */
   readonly monotonic: () => number;
   readonly roster: () => Roster | undefined;
-  readonly writable: () => boolean;
+  readonly conditions: Conditions;
   /** Whether all files were walked under the present roster. */
   readonly known: () => boolean;
 }
@@ -69,6 +69,9 @@ interface Candidate {
   readonly owners: readonly NodeId[];
 }
 
+const needs = ["mayDelete", "keepsBlocks"] as const;
+/** A promise to keep a block is timed by the monotonic clock, so the wall clock may be wrong. */
+const neededToVouch = ["isWritable", "isDatabaseChecked", "keepsBlocks"] as const;
 const everyMs = 5_000;
 /** If an owner does not confirm a block, trim waits this long before it asks again. */
 const againMs = 30_000;
@@ -90,24 +93,24 @@ export class Trim {
     this.#options = options;
   }
 
-  start(): void {
+  worker(): WorkerOptions {
     const step = (signal: AbortSignal) => this.#step(signal);
-    this.#options.workers.start({ name: "trim", everyMs, step });
+    return { name: "trim", needs, everyMs, step };
   }
 
   /** Tells which of these blocks this node owns and holds, after verifying them. */
   async vouch(asked: Extract<RepairRequest, { kind: "vouch" }>): Promise<RepairReply> {
-    const { references, holds, monotonic, ring } = this.#options;
+    const { references, holds, monotonic, ring, conditions } = this.#options;
     const mine: boolean[] = asked.blocks.map(() => false);
     // A single block may be one whose copy another node doubts, so it is always read.
     const isBatch = asked.blocks.length > 1;
-    if (isBatch && !this.#options.writable()) return { kind: "vouched", mine };
+    if (isBatch && !conditions.hold(neededToVouch)) return { kind: "vouched", mine };
     await references.preloadFacts(asked.blocks.map(({ cid }) => cid));
     const blocks = asked.blocks.entries();
     await forEachConcurrent(blocks, verifyAtOnce, async ([index, { cid, replicas }]) => {
       const verified = await (isBatch ? this.#verifiedOnce(cid) : this.#verified(cid));
       // These checks come after the read, and the promise follows without any await between them.
-      const sameEpoch = this.#isEpoch(asked) && this.#options.writable();
+      const sameEpoch = this.#isEpoch(asked) && conditions.hold(neededToVouch);
       const slot = slotOfCid(cid);
       const place = { slot, replicas: holdersWanted(cid, replicas) };
       const ownedAsAsked = sameEpoch && ring.placement().isOwner(ring.self, place);
@@ -151,8 +154,7 @@ export class Trim {
   }
 
   async #step(signal: AbortSignal): Promise<StepReport> {
-    const { references, writable, known, monotonic, activity } = this.#options;
-    if (!writable()) return { more: false, progress: "waiting until the node is writable" };
+    const { references, known, monotonic, activity } = this.#options;
     if (!known()) return { more: false, progress: "waiting until all files are scanned" };
     const batch = await this.#candidates();
     const before = this.#dropped;
@@ -249,11 +251,11 @@ export class Trim {
 
   /** Does the last check and removes the copy, with no await between them. */
   async #drop(one: Candidate): Promise<void> {
-    const { references, store, clock, writable } = this.#options;
+    const { references, store, clock, conditions } = this.#options;
     const { cid } = one;
     const facts = references.factsOf(cid);
     const bytes = store.sizeOf(cid) ?? 0;
-    const may = writable() && this.#verdict(one) === "drop" && this.#mayDrop(cid) &&
+    const may = conditions.hold(needs) && this.#verdict(one) === "drop" && this.#mayDrop(cid) &&
       judgeBlock(facts) === "surplus" && facts.replicas <= one.replicas;
     if (may && await store.removeUntouched(cid, clock.now() - trimLeaseMs)) {
       references.recheck(cid); // a roster that came during the commit may want it again

@@ -19,7 +19,7 @@ import { freeBytes } from "../../../platform/disk/disk_space.ts";
 import { removeIfThere } from "../../../platform/disk/durable_file.ts";
 import { endRenewal } from "../../../platform/disk/renewal.ts";
 import type { Log } from "../../../platform/work/log.ts";
-import type { StepReport, TaskState, Workers } from "../../../platform/work/workers.ts";
+import type { StepReport, TaskState, WorkerOptions } from "../../../platform/work/workers.ts";
 import { readLastRegisterNumber } from "../../cluster/consensus/committed_rows.ts";
 import { loadChain } from "../../cluster/consensus/roster_table.ts";
 import { readAddresses } from "../../cluster/membership/mesh.ts";
@@ -39,6 +39,7 @@ import { sizeOfPool } from "./salvage.ts";
 import type { SavedRecord } from "./saved_record.ts";
 import { cursorShape, readSnapshotPages } from "./snapshot_pages.ts";
 import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
+import type { Conditions } from "../../../../shared/upkeep/worker_conditions.ts";
 
 /** Where a snapshot comes from, and where it goes. */
 export interface SnapshotSource {
@@ -51,10 +52,16 @@ export interface SnapshotSource {
 
 export interface SnapshotOptions extends SnapshotSource {
   readonly catalog: Pick<Catalog, "onChange" | "settled" | "fingerprint" | "cleared">;
-  readonly workers: Pick<Workers, "start">;
-  /** The members of this node's pool; undefined while its catalog may lack names. */
+  readonly conditions: Conditions;
+  /** The number of members of this node's pool. */
   readonly members: () => number | undefined;
   readonly log: Pick<Log, "warn">;
+}
+
+export interface Snapshots {
+  readonly worker: WorkerOptions;
+  /** Call it when the workers have stopped. @throws as a snapshot */
+  takeLast(): Promise<void>;
 }
 
 /** What the loop adds to a snapshot, so that it can stop and resume. */
@@ -95,9 +102,17 @@ const usualShare = 1 / 4;
 /** A snapshot that finishes within this time saves no checkpoint, unless its node stops. */
 const checkpointMs = 10_000;
 const noRoom = "the disk has too little free space for a snapshot";
+/** A snapshot replaces an older one, so the catalog must not lack any names. */
+const needs = [
+  "isMember",
+  "isCatalogSynced",
+  "isMergeFinished",
+  "isCatalogComplete",
+  "isDatabaseChecked",
+] as const;
 
-/** Starts the loop. @returns what to call when the loops have stopped; it throws as a snapshot */
-export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
+/** Creates the worker that takes snapshots. */
+export function createSnapshots(options: SnapshotOptions): Snapshots {
   const { folder, database, now, members } = options;
   const [newest] = recordFilesIn(folder);
   let takenAt = Math.min(now(), newest?.at ?? -Infinity);
@@ -145,7 +160,6 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
     isDiskResting?: boolean,
     task?: TaskState,
   ): Promise<StepReport> {
-    if (members() === undefined) return { more: false, progress: "waiting for a complete catalog" };
     // Whether a renewed node may found a pool follows from this, so it is saved at once.
     const isAlone = members() === 1 || readAddresses(database).size === 0;
     if (!hasBegun) {
@@ -176,10 +190,12 @@ export function startSnapshots(options: SnapshotOptions): () => Promise<void> {
     };
   }
 
-  options.workers.start({ name: "snapshots", everyMs, overdueMs: () => dailyTaskOverdueMs, step });
-  return async () => {
-    await options.catalog.settled();
-    if (hasChanged && isSmall() && members() !== undefined) await take();
+  return {
+    worker: { name: "snapshots", needs, everyMs, overdueMs: () => dailyTaskOverdueMs, step },
+    async takeLast() {
+      await options.catalog.settled();
+      if (hasChanged && isSmall() && options.conditions.hold(needs)) await take();
+    },
   };
 }
 

@@ -26,7 +26,7 @@ import {
 import { checkRestMs } from "../../../../../shared/upkeep/replication/upkeep_rates.ts";
 import { parseJsonAs } from "../../../../platform/work/json.ts";
 import type { Log } from "../../../../platform/work/log.ts";
-import type { StepReport, Workers } from "../../../../platform/work/workers.ts";
+import type { StepReport, WorkerOptions } from "../../../../platform/work/workers.ts";
 import type { Catalog } from "../../../names/catalog.ts";
 import { concernsBlocks } from "./content_walk.ts";
 import {
@@ -48,7 +48,6 @@ export interface ReferenceSweepOptions extends Omit<FeedPorts, "catalog" | "stor
     & Pick<Catalog, "page" | "whenCached" | "onChange" | "cleared">;
   readonly store: VerifiableStore;
   readonly references: References;
-  readonly workers: Pick<Workers, "start">;
   readonly log: Pick<Log, "warn">;
   /** This node's id, and the number of this start. Every release counts its starts. */
   readonly identity: { readonly id: string; readonly boot: number };
@@ -56,8 +55,6 @@ export interface ReferenceSweepOptions extends Omit<FeedPorts, "catalog" | "stor
   readonly missingAtStart?: number;
   /** How long unused blocks stay, in milliseconds. */
   readonly keepMs: number;
-  /** Whether the node has a roster and has compared its catalog. */
-  readonly ready: () => boolean;
 }
 
 const stateSchema = v.object({
@@ -144,11 +141,20 @@ export class ReferenceSweep implements WantedView {
     this.#state = this.#newState();
   }
 
-  start(): void {
-    const { catalog, workers, clock } = this.#options;
-    const step = (signal: AbortSignal, isDiskResting = false) => this.#step(signal, isDiskResting);
-    this.#wake =
-      workers.start({ name: "references", everyMs, overdueMs: () => checkOverdueMs, step }).wake;
+  worker(): WorkerOptions {
+    return {
+      name: "references",
+      needs: ["hasRoster", "isCatalogSynced"],
+      everyMs,
+      overdueMs: () => checkOverdueMs,
+      step: (signal, isDiskResting = false) => this.#step(signal, isDiskResting),
+      onStart: (wake) => this.#followCatalog(wake),
+    };
+  }
+
+  #followCatalog(wake: () => void): void {
+    const { catalog, clock } = this.#options;
+    this.#wake = wake;
     catalog.onChange((changes) => {
       this.#unsaved += changes.length;
       for (const change of changes.filter(concernsBlocks)) {
@@ -262,10 +268,7 @@ export class ReferenceSweep implements WantedView {
   }
 
   async #step(signal: AbortSignal, isDiskResting: boolean): Promise<StepReport> {
-    const { ready, references, clock } = this.#options;
-    if (!ready()) {
-      return { more: false, progress: "waiting for the lists of nodes and files" };
-    }
+    const { references, clock } = this.#options;
     const waiting = this.#waiting.length;
     this.#isDiskResting = isDiskResting && waiting === 0;
     try {

@@ -17,12 +17,11 @@ import { searchFolders } from "../../../../../server/engine/upkeep/rescue/folder
 import { FoundBlocks } from "../../../../../server/engine/upkeep/rescue/found_blocks.ts";
 import { LatestRecords } from "../../../../../server/engine/upkeep/rescue/latest_records.ts";
 import {
+  createSnapshots,
   type SnapshotSource,
-  startSnapshots,
   takeSnapshot,
 } from "../../../../../server/engine/upkeep/rescue/snapshots.ts";
 import { disownDatabase } from "../../../../../server/platform/disk/identity.ts";
-import type { WorkerOptions } from "../../../../../server/platform/work/workers.ts";
 import { asNodeId, type NodeId } from "../../../../../shared/base/ids.ts";
 import { latestOf } from "../../../../../shared/cluster/consensus/offer.ts";
 import { foundingRoster } from "../../../../../shared/cluster/consensus/roster_change.ts";
@@ -192,10 +191,9 @@ Deno.test("the names outlive a renewal into a pool that lacks them", () =>
     assert.deepEqual(await rescued(folder, join(folder, "damaged")), ["value of a"]);
   }));
 
-/** Starts the loop. @returns what runs one step, and counts the snapshots */
+/** Creates the worker. @returns what runs one step, and counts the snapshots */
 function snapshotLoop(source: SnapshotSource, sum = new Uint8Array(16)): () => Promise<number> {
-  const steps: WorkerOptions["step"][] = [];
-  startSnapshots({
+  const { worker } = createSnapshots({
     ...source,
     log: unreadLog,
     members: () => 2,
@@ -204,15 +202,9 @@ function snapshotLoop(source: SnapshotSource, sum = new Uint8Array(16)): () => P
       settled: () => Promise.resolve(),
       fingerprint: () => ({ count: 1, sum }),
     },
-    workers: {
-      start: ({ step }) => {
-        steps.push(step);
-        return { wake: () => undefined };
-      },
-    },
   });
   return async () => {
-    await steps[0]?.(new AbortController().signal);
+    await worker.step(new AbortController().signal);
     return recordFilesIn(source.folder).length;
   };
 }

@@ -6,8 +6,7 @@ import { asNodeId } from "../../../../../shared/base/ids.ts";
 import { cidOfDigest } from "../../../../../shared/blocks/cid.ts";
 import type { CatalogChange } from "../../../../../server/engine/names/catalog.ts";
 import { type CatalogEntry, markOf } from "../../../../../shared/names/catalog_entry.ts";
-import { startVersionLimit } from "../../../../../server/engine/files/version_limit.ts";
-import type { WorkerOptions } from "../../../../../server/platform/work/workers.ts";
+import { createVersionLimit } from "../../../../../server/engine/files/version_limit.ts";
 import { recordBody } from "../../../../record_bytes.ts";
 
 const defaults = {
@@ -37,11 +36,9 @@ Deno.test("a full pool gives up no more than it needs, and waits until the space
   let [now, collected, isAway, isConverting] = [0, 0, false, false];
   let reads = 0;
   let tell: (changes: readonly CatalogChange[]) => void = () => undefined;
-  let step: WorkerOptions["step"] = () => Promise.reject();
-  startVersionLimit({
+  const { step } = createVersionLimit({
     ...defaults,
     share: () => 0.6,
-    isOnDuty: () => true,
     space: () => space,
     isConverting: () => isConverting,
     catalog: {
@@ -53,12 +50,6 @@ Deno.test("a full pool gives up no more than it needs, and waits until the space
       },
     },
     pool: { giveUp: (name) => Promise.resolve(void gone.add(name)) },
-    workers: {
-      start: (options) => {
-        step = options.step;
-        return { wake: () => undefined };
-      },
-    },
     clock: { now: () => now, sleep: () => Promise.resolve() },
     collect: () => {
       collected++;
@@ -113,11 +104,9 @@ Deno.test("a pool without versions is scanned once, and slowly while it has spac
   }));
   for (const [used, restMs] of [[95, 0], [70, 200]] as const) {
     let [now, scans, sleptMs] = [0, 0, 0];
-    let step: WorkerOptions["step"] = () => Promise.reject();
-    startVersionLimit({
+    const { step } = createVersionLimit({
       ...defaults,
       share: () => 0.5,
-      isOnDuty: () => true,
       space: () => ({ capacity: 100, used }),
       isConverting: () => false,
       catalog: {
@@ -130,12 +119,6 @@ Deno.test("a pool without versions is scanned once, and slowly while it has spac
         },
       },
       pool: { giveUp: () => assert.fail("nothing to give up") },
-      workers: {
-        start: (options) => {
-          step = options.step;
-          return { wake: () => undefined };
-        },
-      },
       clock: { now: () => now, sleep: (ms) => Promise.resolve(void (sleptMs += ms)) },
       collect: () => Promise.resolve(),
     });
@@ -147,25 +130,17 @@ Deno.test("a pool without versions is scanned once, and slowly while it has spac
 Deno.test("a pool that fills during a slow scan collects before it gives up versions", async () => {
   const space = { capacity: 100, used: 70 };
   let [now, givenUp] = [0, 0];
-  let step: WorkerOptions["step"] = () => Promise.reject();
   const page = () => {
     if (space.used < 95) [now, space.used] = [now + 60 * minuteMs, 95];
     return [entryOf("a", 0)];
   };
-  startVersionLimit({
+  const { step } = createVersionLimit({
     ...defaults,
     share: () => 0.5,
-    isOnDuty: () => true,
     space: () => space,
     isConverting: () => false,
     catalog: { onChange: () => undefined, whenCached: (reads) => reads(), page },
     pool: { giveUp: () => Promise.resolve(void givenUp++) },
-    workers: {
-      start: (options) => {
-        step = options.step;
-        return { wake: () => undefined };
-      },
-    },
     clock: { now: () => now, sleep: () => Promise.resolve() },
     collect: () => Promise.resolve(),
   });
@@ -180,13 +155,11 @@ Deno.test("a pool that fills during a slow scan collects before it gives up vers
 /** A limit whose member has been on duty for long. */
 async function onDuty(entries: CatalogEntry[], space: { capacity: number; used: number }) {
   const state = { now: 0, collected: 0, gone: [] as string[], tell: (_: CatalogChange[]) => {} };
-  let step: WorkerOptions["step"] = () => Promise.reject();
   const { used } = space;
   space.used = 0;
-  startVersionLimit({
+  const { step } = createVersionLimit({
     ...defaults,
     share: () => 0.9,
-    isOnDuty: () => true,
     space: () => space,
     isConverting: () => false,
     catalog: {
@@ -195,7 +168,6 @@ async function onDuty(entries: CatalogEntry[], space: { capacity: number; used: 
       page: ({ after }) => entries.filter(({ key }) => key.name > (after?.name ?? "")),
     },
     pool: { giveUp: (name) => Promise.resolve(void state.gone.push(name)) },
-    workers: { start: (options) => (step = options.step, { wake: () => undefined }) },
     clock: { now: () => state.now, sleep: () => Promise.resolve() },
     collect: () => Promise.resolve(void state.collected++),
   });
@@ -231,14 +203,11 @@ Deno.test("a nearly full pool rests between slow collections, until space is urg
   const space = { capacity: 100, used: 92 };
   let now = 0;
   let collectingMinutes = 0;
-  let step;
-  startVersionLimit({
+  const { step } = createVersionLimit({
     ...defaults,
-    isOnDuty: () => true,
     space: () => space,
     isConverting: () => true,
     catalog: { onChange: () => undefined },
-    workers: { start: (options) => step = options.step },
     clock: { now: () => now },
     collect: () => {
       now += 10 * minuteMs;
@@ -263,22 +232,19 @@ function restartingLimit(share: number) {
   const state = { now: 0, entries, task, pagesAfter: [], purged: 0 };
   function boot(pagesMax = Infinity) {
     const stop = new AbortController();
-    let step;
     const page = ({ after, limit }) => {
       state.now += minuteMs;
       state.pagesAfter.push(after.name);
       if (--pagesMax === 0) stop.abort();
       return entries.filter(({ key }) => key.name > after.name).slice(0, limit);
     };
-    startVersionLimit({
+    const { step } = createVersionLimit({
       ...defaults,
       share: () => share,
-      isOnDuty: () => true,
       space: () => ({ capacity: 100_000, used: 70_000 }),
       isConverting: () => false,
       catalog: { onChange: () => undefined, whenCached: (reads) => reads(), page },
       pool: { giveUp: () => Promise.resolve(state.purged++) },
-      workers: { start: (options) => step = options.step },
       clock: { now: () => state.now, sleep: () => Promise.resolve() },
       collect: () => Promise.resolve(),
     });

@@ -17,7 +17,7 @@ Deno.test("a comparison that was noted by a wrong clock is noted again", async (
   try {
     await a.markCompared();
     time.at = right;
-    await a.sync.start();
+    await a.start();
     await until(() => a.sync.synced);
     await until(() => a.comparedAt() === right);
   } finally {
@@ -59,7 +59,7 @@ async function afterLongStop(test, { lagMs = 1 } = {}) {
     time.at += lagMs;
     await a.markCompared();
     time.at += 300 * 86_400_000;
-    await a.sync.start();
+    await a.start();
     await until(() => !a.sync.isOld());
     await test({ a, b, time });
   } finally {
@@ -69,7 +69,7 @@ async function afterLongStop(test, { lagMs = 1 } = {}) {
 
 Deno.test("catalogs that stopped together are merged, with their expired tombstones", () =>
   afterLongStop(async ({ a, b }) => {
-    await b.sync.start();
+    await b.start();
     await until(inStep(a, b));
     assert.equal(a.catalog.get({ kind: "file", name: "gone" }), undefined);
     assert.ok(a.catalog.get({ kind: "file", name: "new" }));

@@ -21,6 +21,7 @@ import type { CatalogGossip } from "../../../../../server/engine/names/catalog_n
 import { CatalogSync } from "../../../../../server/engine/names/catalog_sync.ts";
 import { Workers } from "../../../../../server/platform/work/workers.ts";
 import type { Channel, ChannelHandler } from "../../../../../server/platform/net/network.ts";
+import { conditionsWith } from "../../../../worker_conditions.ts";
 
 /** The lineage of nodes without another one. */
 export const lineage = asLineage("cd".repeat(32));
@@ -86,6 +87,8 @@ export interface TestNode {
   markCompared(): Promise<void>;
   /** Runs a statement in its database. */
   execute(sql: string): Promise<void>;
+  /** Starts a node that was opened with `start: false`. */
+  start(): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -122,14 +125,16 @@ export async function openNode(
   const failures: unknown[] = [];
   const { onFailed = (error: unknown) => failures.push(error), lineageOf = () => lineage } = more;
   const { inTouch = () => true, offered = () => undefined } = more;
-  const workers = new Workers((_, error) => onFailed(error));
+  const workers = new Workers({
+    conditions: conditionsWith(),
+    onFailed: (_, error) => onFailed(error),
+  });
   const self = asNodeId(name);
   const sync = new CatalogSync({
     catalog,
     database,
     channel: wire.channel(self),
     gossip: wire.gossip(self, { deaf }),
-    workers,
     prng: createPrng(1),
     now,
     peers: () =>
@@ -145,7 +150,11 @@ export async function openNode(
     alone: isAlone,
     nameOf: (id) => id,
   });
-  if (start) await sync.start();
+  const startSync = async () => {
+    await sync.start();
+    workers.start(sync.worker());
+  };
+  if (start) await startSync();
   const stop = async () => {
     sync.stop();
     await workers.stop();
@@ -158,6 +167,7 @@ export async function openNode(
     catalog,
     sync,
     workers,
+    start: startSync,
     stop,
     execute: (sql) => database.write([{ sql, params: [] }]),
     comparedAt: () => readComparedAt(database) ?? 0,

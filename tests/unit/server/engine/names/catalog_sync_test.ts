@@ -218,7 +218,7 @@ Deno.test("a comparison during which the machine slept for a month does not coun
       a.workers.setPaused("catalog sync", true);
       return reply;
     });
-    await a.sync.start();
+    await a.start();
     await until(() => a.comparedAt() > 0);
     assert.deepEqual([a.comparedAt(), a.sync.isOld()], [began, true]);
   } finally {
@@ -449,7 +449,7 @@ Deno.test("an answer to a request from before the catalog was emptied is ignored
         a.catalog.clear().then(emptied.resolve, emptied.reject);
         return reply;
       });
-      await a.sync.start();
+      await a.start();
       await emptied.promise;
       await until(() => wire.bytes > 0);
       await a.catalog.settled();

@@ -15,7 +15,6 @@ import {
 import { openDatabase } from "../../../../../server/platform/disk/database.ts";
 import { putOffer, setAside } from "../../../../../server/engine/cluster/consensus/offer_table.ts";
 import { registerStatements } from "../../../../../server/engine/cluster/consensus/register_rows.ts";
-import type { StepReport, WorkerOptions } from "../../../../../server/platform/work/workers.ts";
 
 const ballot = [1, 1, asNodeId("n"), 1] as const;
 const [old, present] = ["a", "b"].map((digit) => asLineage(digit.repeat(64)));
@@ -61,7 +60,6 @@ Deno.test("Offers offers each record until its outcome is known, unless the pool
       if (verdict.next !== null) registers.set(key.name, verdict.next);
       return Promise.resolve(verdict.outcome);
     };
-    let step = (_: AbortSignal): Promise<StepReport> => Promise.reject();
     const offers = new Offers({
       database,
       operate,
@@ -77,14 +75,8 @@ Deno.test("Offers offers each record until its outcome is known, unless the pool
       catalog: {
         getAny: (key) => key.name === "copied" ? { key, value: valueOf(5) } : undefined,
       },
-      workers: {
-        start: (options: WorkerOptions) => {
-          step = options.step;
-          return { wake: () => undefined };
-        },
-      },
     });
-    offers.start();
+    const { step } = offers.worker();
     const turn = async () => {
       for (let more = true; more;) ({ more } = await step(AbortSignal.timeout(60_000)));
     };
@@ -144,7 +136,6 @@ Deno.test("no name is missing while a member that may offer it does not answer",
         return Promise.resolve({ kind: "ok", value: found, version: undefined });
       },
       catalog: { getAny: () => undefined },
-      workers: { start: () => ({ wake: () => undefined }) },
     });
     const get = () => offers.operate(keyOf("a"), { kind: "get" });
     assert.equal((await get()).kind, "no_quorum");
@@ -190,7 +181,6 @@ Deno.test("an offer from the future gets today's stamp, and replaces nothing", a
         return Promise.resolve(verdict.outcome);
       },
       catalog: { getAny: () => undefined },
-      workers: { start: () => ({ wake: () => undefined }) },
     });
     for (const key of keys) await offers.operate(key, { kind: "get" });
     assert.deepEqual(registers.get("absent")?.stamp, [today, 0]);
@@ -215,7 +205,6 @@ Deno.test("a secret is offered only once the pool keeps out the nodes that serve
     });
     await database.write([...stored, ...setAside({ late: false })]);
     const [written, features] = [new Set<string>(), new Set<string>()];
-    let step = (_: AbortSignal): Promise<StepReport> => Promise.reject();
     const offers = new Offers({
       database,
       operate(key, change) {
@@ -234,9 +223,8 @@ Deno.test("a secret is offered only once the pool keeps out the nodes that serve
       hasFeature: (name) => features.has(name),
       onSecondName: () => undefined,
       catalog: { getAny: () => undefined },
-      workers: { start: (options) => (step = options.step, { wake: () => undefined }) },
     });
-    offers.start();
+    const { step } = offers.worker();
     const turns = async () => {
       for (let turn = 0; turn < 6; turn++) await step(AbortSignal.timeout(60_000));
     };

@@ -83,16 +83,9 @@ async function withSweep(names: number, use: (sweep: Sweep) => Promise<void>): P
         isDiskFull: () => sweep.isDiskFull === true,
         catalog: opened,
         ...saved && { saved },
-        ready: () => true,
         now: () => now,
         settledIn: () => sweep.settledIn,
         takeWritten: async () => await sweep.written(),
-        workers: {
-          start: (options: { readonly step: typeof step }) => {
-            step = options.step;
-            return { wake: () => undefined };
-          },
-        } as unknown as ConstructorParameters<typeof RecordSweep>[0]["workers"],
         read: async (key: RecordKey, { settle }: { readonly settle: boolean }) => {
           if (settle) sweep.settledKeys.push(key.name);
           if (failing.has(key.name)) {
@@ -103,6 +96,7 @@ async function withSweep(names: number, use: (sweep: Sweep) => Promise<void>): P
           await opened.merge([{ key, value }]);
         },
       });
+      step = running.worker().step;
       return opened;
     },
     async pass(failingNow = new Set()) {

@@ -10,8 +10,8 @@ import {
   hasContents,
 } from "../../../../../server/engine/names/catalog_table.ts";
 import {
+  createSecondContents,
   type SecondContents,
-  startSecondContents,
 } from "../../../../../server/engine/names/second_contents.ts";
 import { type Database, openDatabase } from "../../../../../server/platform/disk/database.ts";
 import type { StepReport } from "../../../../../server/platform/work/workers.ts";
@@ -68,8 +68,7 @@ async function withLoop(
   const catalog = await Catalog.open({ database, tombstoneAgeMs: Infinity, now: Date.now });
   const pool: Pool = { roster: rosterOf(4, [elder, self]), read: () => assert.fail("not read") };
   const whole: number[] = [];
-  let step: (signal: AbortSignal) => Promise<StepReport> = () => assert.fail("not started");
-  const contents = startSecondContents({
+  const contents = createSecondContents({
     database,
     catalog,
     self,
@@ -86,16 +85,17 @@ async function withLoop(
       const { value, stale = false } = await pool.read(name);
       return { value, last: value, stale, requests: [] };
     },
-    workers: {
-      start: (options) => {
-        step = options.step;
-        return { wake: () => undefined };
-      },
-    },
   });
   try {
     const { signal } = new AbortController();
-    await play({ database, catalog, contents, pool, whole, step: () => step(signal) });
+    await play({
+      database,
+      catalog,
+      contents,
+      pool,
+      whole,
+      step: () => contents.worker.step(signal),
+    });
   } finally {
     await database.stop();
     await Deno.remove(folder, { recursive: true });

@@ -10,6 +10,7 @@ import {
 import { Workers } from "../../../../../server/platform/work/workers.ts";
 import { waitFor } from "../../../../../shared/peer/wait.ts";
 import { simulatedTest } from "../../../../sim/world/simulate.ts";
+import { conditionsWith } from "../../../../worker_conditions.ts";
 
 async function idleScheduler(): Promise<IdleScheduler> {
   const scheduler = new IdleScheduler();
@@ -20,11 +21,15 @@ async function idleScheduler(): Promise<IdleScheduler> {
 
 simulatedTest("idle loops poll rarely, keep deadlines, and resume on activity", async () => {
   const scheduler = await idleScheduler();
-  const workers = new Workers((name) => assert.fail(name), scheduler);
+  const workers = new Workers({
+    conditions: conditionsWith(),
+    onFailed: (name) => assert.fail(name),
+    scheduler,
+  });
   const steps = { poll: 0, deadline: 0 };
   for (const [name, restMs] of [["poll", undefined], ["deadline", 2_000]] as const) {
     const step = () => Promise.resolve({ more: false, restMs, progress: `${++steps[name]}` });
-    workers.start({ name, everyMs: 1_000, step });
+    workers.start({ name, needs: [], everyMs: 1_000, step });
   }
   await waitFor(3.5 * idlePollMs);
   assert.deepEqual(steps, { poll: 4, deadline: 18 });

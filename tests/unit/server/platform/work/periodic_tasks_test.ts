@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { type WorkerOptions, Workers } from "../../../../../server/platform/work/workers.ts";
 import { waitFor } from "../../../../../shared/peer/wait.ts";
 import { simulatedTest } from "../../../../sim/world/simulate.ts";
+import { conditionsWith } from "../../../../worker_conditions.ts";
 
 const minute = 60_000;
 const day = 86_400_000;
@@ -18,8 +19,12 @@ function createNode(step: WorkerOptions["step"]) {
         if (hasPower) node.saves++;
         return Promise.resolve();
       };
-      const workers = new Workers(() => undefined, undefined, { saved: node.saved, save });
-      workers.start({ name: "task", everyMs: minute, overdueMs: () => 7 * day, step });
+      const workers = new Workers({
+        conditions: conditionsWith(),
+        onFailed: () => undefined,
+        storage: { saved: node.saved, save },
+      });
+      workers.start({ name: "task", needs: [], everyMs: minute, overdueMs: () => 7 * day, step });
       workers.setPaused("task", isPaused);
       for (let left = minutes; left >= 0; left--) {
         workers.reviewTasks(performance.now());

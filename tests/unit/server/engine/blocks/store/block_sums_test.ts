@@ -15,7 +15,7 @@ import {
   matchesSums,
   pieceBytes,
 } from "../../../../../../server/engine/blocks/store/block_sums.ts";
-import { startDroppingOldSums } from "../../../../../../server/engine/blocks/store/old_sums.ts";
+import { createOldSumsWorker } from "../../../../../../server/engine/blocks/store/old_sums.ts";
 import { systemClock } from "../../../../../../server/platform/work/clock.ts";
 import { getVerified } from "../../../../../../server/engine/blocks/store/verified_store.ts";
 import { type Database, openDatabase } from "../../../../../../server/platform/disk/database.ts";
@@ -189,14 +189,13 @@ Deno.test("the sums of 0.8.0 are deleted in steps, and a scrub adds new ones", (
     ];
     for (const { isDiskFull = false, left, says } of runs) {
       await during(folder, async (_, database) => {
-        let report = Promise.resolve({ progress: "not started" });
-        startDroppingOldSums({
+        const worker = createOldSumsWorker({
           database,
           isDiskFull: () => isDiskFull,
-          workers: { start: ({ step }) => report = step(new AbortController().signal) },
           clock: systemClock,
         });
-        assert.match((await report).progress, says);
+        const report = await worker?.step(new AbortController().signal);
+        assert.match(report?.progress ?? "not started", says);
         assert.equal(database.read("SELECT 1 FROM block_sums").length, left);
       });
     }

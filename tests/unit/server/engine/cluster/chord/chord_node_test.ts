@@ -60,13 +60,6 @@ class Net {
           }
         },
       },
-      workers: {
-        start: ({ step }) => {
-          this.#steps.set(id, () => step(new AbortController().signal));
-          wake();
-          return { wake };
-        },
-      },
       log: createLog({ format: "text", level: "error", now: () => 0, write: assert.fail }),
       after: (_, run) => {
         run();
@@ -77,7 +70,10 @@ class Net {
     });
     this.nodes.set(id, node);
     if (join !== undefined) void this.#connect(id, join);
-    node.start();
+    const { step, onStart } = node.worker();
+    this.#steps.set(id, () => step(new AbortController().signal));
+    onStart?.(wake);
+    wake();
     return node;
   }
 

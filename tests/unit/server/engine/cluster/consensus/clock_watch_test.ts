@@ -3,14 +3,12 @@
 import assert from "node:assert/strict";
 import { HybridClock } from "../../../../../../shared/cluster/consensus/clock.ts";
 import { ClockWatch } from "../../../../../../server/engine/cluster/consensus/clock_watch.ts";
-import type { StepReport } from "../../../../../../server/platform/work/workers.ts";
 import { asNodeId } from "../../../../../../shared/base/ids.ts";
 
 const hour = 3_600_000;
 
 function watchOf(others: readonly (number | undefined)[]) {
   const time = { wall: 1_700_000_000_000, steady: 0 };
-  let step: (signal: AbortSignal) => Promise<StepReport> = () => Promise.reject(new Error("none"));
   let woken = 0;
   const ids = others.map((_, at) => asNodeId(`node-${at}`));
   const clock = new HybridClock({ wall: () => time.wall, monotonic: () => time.steady });
@@ -22,16 +20,11 @@ function watchOf(others: readonly (number | undefined)[]) {
       const ahead = others[ids.indexOf(peer)];
       return Promise.resolve(ahead === undefined ? undefined : time.wall + ahead);
     },
-    workers: {
-      start: (options) => {
-        step = options.step;
-        return { wake: () => void woken++ };
-      },
-    },
     now: () => time.wall,
     monotonic: () => time.steady,
   });
-  watch.start();
+  const { step, onStart } = watch.worker();
+  onStart?.(() => void woken++);
   const compare = () => step(new AbortController().signal);
   return { watch, clock, time, compare, woken: () => woken };
 }

@@ -23,6 +23,7 @@ import type {
   ChannelHandler,
   Network,
 } from "../../../../../../server/platform/net/network.ts";
+import { conditionsWith } from "../../../../../worker_conditions.ts";
 
 /** Virtual time. The longest wait is a merge: a few greetings and roster changes, a second each. */
 const untilMsMax = 8_000;
@@ -112,12 +113,14 @@ export function createTestCluster(folder: string): TestCluster {
           next: null,
         }))),
     });
-    const workers = new Workers((name, error) => {
-      throw new Error(`worker ${name} failed`, { cause: error });
+    const workers = new Workers({
+      conditions: conditionsWith(),
+      onFailed(name, error) {
+        throw new Error(`worker ${name} failed`, { cause: error });
+      },
     });
     const offers = new Offers({
       database,
-      workers,
       catalog: { getAny: () => undefined },
       part: 0,
       wallNow: () => undefined,
@@ -142,7 +145,7 @@ export function createTestCluster(folder: string): TestCluster {
       },
       now: () => performance.now(),
     });
-    offers.start();
+    workers.start(offers.worker());
     const node = { id, driver, database, workers, offers };
     nodes.set(id, node);
     const offer = { capacity: 10 * 2 ** 30, zone: name };

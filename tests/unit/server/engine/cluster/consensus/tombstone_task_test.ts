@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { consensusMigrations } from "../../../../../../server/engine/cluster/consensus/consensus_tables.ts";
 import { createRegisterTable } from "../../../../../../server/engine/cluster/consensus/register_rows.ts";
-import { startTombstoneTask } from "../../../../../../server/engine/cluster/consensus/tombstone_task.ts";
+import { createTombstoneTask } from "../../../../../../server/engine/cluster/consensus/tombstone_task.ts";
 import { openDatabase } from "../../../../../../server/platform/disk/database.ts";
 import { catalogMigrations } from "../../../../../../server/engine/names/catalog_table.ts";
 import { tombstoneRestMs } from "../../../../../../shared/base/limits.ts";
@@ -24,9 +24,7 @@ function withTask(test): Promise<void> {
     try {
       const time = { now: 0 };
       const task = { position: undefined, savePosition: (position) => task.position = position };
-      let loop;
-      const workers = { start: (options) => loop = options };
-      startTombstoneTask({ database, workers, netmap, now: () => time.now });
+      const loop = createTombstoneTask({ database, netmap, now: () => time.now });
       const step = () => loop.step(new AbortController().signal, false, task);
       const write = (sql) => database.write([{ sql, params: [] }]);
       await test({ database, time, task, loop, step, write });

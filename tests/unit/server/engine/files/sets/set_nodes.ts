@@ -14,7 +14,6 @@ import { createSets, type Sets } from "../../../../../../server/engine/files/set
 import { openDatabase } from "../../../../../../server/platform/disk/database.ts";
 import type { Channel, ChannelHandler } from "../../../../../../server/platform/net/network.ts";
 import { type Clock, systemClock } from "../../../../../../server/platform/work/clock.ts";
-import type { StepReport } from "../../../../../../server/platform/work/workers.ts";
 import type { Form } from "../../../../../../shared/upkeep/policies/form.ts";
 import { createTestPool, type TestPool } from "../../blocks/test_pool.ts";
 
@@ -114,9 +113,6 @@ export async function openSetNodes(count: number, options: SetOptions = {}): Pro
         sync: { announce: () => undefined } as unknown as CatalogSync,
         second: () => Promise.resolve(),
       });
-      let step: (signal: AbortSignal) => Promise<StepReport> = () => {
-        throw new Error("the loop was not started");
-      };
       const sets = createSets({
         ...pool.ports(at),
         clock,
@@ -125,7 +121,6 @@ export async function openSetNodes(count: number, options: SetOptions = {}): Pro
         replicas: () => 3,
         policyReplicas: () => policy?.replicas,
         activity: new Activity(now),
-        writable: () => true,
         assertReadable: () => Promise.resolve(),
         freshCatalog: async () => {
           await spread();
@@ -134,14 +129,8 @@ export async function openSetNodes(count: number, options: SetOptions = {}): Pro
         assertWritable: () => undefined,
         assertRoom: () => undefined,
         channel: channelOf(id),
-        workers: {
-          start: (options) => {
-            step = options.step;
-            return { wake: () => undefined };
-          },
-        },
       });
-      sets.start();
+      const { step } = sets.worker();
       const sweep = async () => {
         while ((await step(AbortSignal.timeout(60_000))).more);
       };

@@ -12,7 +12,7 @@ import {
 import { TokenTalk } from "../../../../../../server/engine/upkeep/admin/token_talk.ts";
 import { readSecret, writeSecret } from "../../../../../../server/platform/disk/secret_file.ts";
 import type { ChannelHandler } from "../../../../../../server/platform/net/network.ts";
-import type { WorkerOptions, Workers } from "../../../../../../server/platform/work/workers.ts";
+import type { WorkerOptions } from "../../../../../../server/platform/work/workers.ts";
 import { unreadLog } from "../../../../../http/test_logs.ts";
 
 function poolIn(root: string) {
@@ -52,8 +52,7 @@ function poolIn(root: string) {
         },
       },
     });
-    const run = ({ step }: WorkerOptions) => void nodes.set(name, { tokens, step });
-    talk.start({ start: run } as unknown as Workers);
+    nodes.set(name, { tokens, step: talk.worker().step });
     return talk;
   }
   /** The tokens that each node accepts after all have talked, that of its folder first. */

@@ -19,7 +19,7 @@ Deno.test("expiry resumes inside a bucket after a restart, and does not repeat a
         return page;
       };
       const pool = { ...ports.pool, kept: { list } };
-      const step = createExpiryTask({ ...ports, pool, now: Date.now, isOnDuty: () => true });
+      const { step } = createExpiryTask({ ...ports, pool, now: Date.now });
       await step(stop.signal, false, task).catch((error) => assert.equal(error.name, "AbortError"));
       return names;
     };

@@ -63,7 +63,6 @@ function policyPoolOver(single: Ports, clock: { time: number }) {
     pool: () => ({ members, nameOf: String, freeBytes: Infinity, full: [] }),
     fresh: () => Promise.resolve(true),
     hasErasure: () => hooks.hasErasure,
-    isOnDuty: () => true,
     isGone: (node: string) => node === hooks.gone,
     cancel: () => abort.abort(new Error("cancelled")),
     job: (id: string) => {

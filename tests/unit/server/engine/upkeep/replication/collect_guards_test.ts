@@ -3,15 +3,19 @@
 
 import assert from "node:assert/strict";
 import { isSkyringError, undefinedIf } from "../../../../../../shared/base/errors.ts";
+import { conditionsWith } from "../../../../../worker_conditions.ts";
 import { hour, ReferenceWorld } from "./references/reference_world.ts";
 
 const noObstacles = {
   isReadOnly: false,
   isRebuilding: false,
+  hasWrongClock: false,
   hasDoubt: false,
   hasJustRestarted: false,
   hasVouched: false,
 };
+
+const missingConditions = ["isReadOnly", "isRebuilding", "hasWrongClock"];
 
 /** A node with the three blocks of a file that was deleted two keep times ago. */
 async function startWithGarbage() {
@@ -19,8 +23,11 @@ async function startWithGarbage() {
   const state = { ...noObstacles, onCount() {}, beforeDeletion() {} };
   world.start({
     identity: { boot: 2 },
-    writable: () => !state.isReadOnly,
-    rebuilding: () => state.isRebuilding,
+    conditions: conditionsWith((trouble) =>
+      trouble === "no quorum" && state.isReadOnly ||
+      trouble === "rebuilding" && state.isRebuilding ||
+      trouble === "wrong clock" && state.hasWrongClock
+    ),
     holds: { holdsAll: () => state.hasJustRestarted, isHeld: () => state.hasVouched },
     brake: {
       doubts: () => state.hasDoubt,
@@ -56,7 +63,7 @@ const collections = {
 for (const [name, collect] of Object.entries(collections)) {
   Deno.test(`the collector's ${name} does not begin while there is an obstacle`, async () => {
     assert.equal(await collect((await startWithGarbage()).world), 0);
-    for (const obstacle of ["isReadOnly", "isRebuilding", "hasDoubt", "hasJustRestarted"]) {
+    for (const obstacle of [...missingConditions, "hasDoubt", "hasJustRestarted"]) {
       const { world, state } = await startWithGarbage();
       // The obstacle ends once the collection has begun, but a doubt must reach the brake.
       const end = () => void Object.assign(state, noObstacles);
@@ -70,7 +77,7 @@ for (const [name, collect] of Object.entries(collections)) {
   });
 
   Deno.test(`the collector's ${name} deletes nothing after an obstacle has appeared`, async () => {
-    for (const obstacle of ["isReadOnly", "isRebuilding", "hasDoubt", "hasVouched"]) {
+    for (const obstacle of [...missingConditions, "hasDoubt", "hasVouched"]) {
       const { world, state } = await startWithGarbage();
       state.beforeDeletion = () => void (state[obstacle] = true);
       assert.equal(await collect(world), 3, obstacle);

@@ -2,18 +2,16 @@
 
 import assert from "node:assert/strict";
 import {
+  createProvider,
   type ProvideOptions,
-  startProviding,
 } from "../../../../../../server/engine/upkeep/replication/provide.ts";
-import type { WorkerOptions } from "../../../../../../server/platform/work/workers.ts";
 
 const hour = 3_600_000;
 
-Deno.test("startProviding() rests between pages, and repeats a pass 22 h after it began", async () => {
+Deno.test("createProvider() rests between pages, and repeats a pass 22 h after it began", async () => {
   const file = { key: { name: "a" }, value: { body: new Uint8Array() } };
   let [now, pages] = [0, 0];
-  let step: WorkerOptions["step"] = () => Promise.reject();
-  startProviding({
+  const { step } = createProvider({
     needed: () => true,
     now: () => now,
     catalog: {
@@ -21,12 +19,6 @@ Deno.test("startProviding() rests between pages, and repeats a pass 22 h after i
       count: () => 100,
       whenCached: <Result>(reads: () => Result) => reads(),
       names: () => Array(pages++ === 0 ? 100 : 0).fill(file),
-    },
-    workers: {
-      start: (options: WorkerOptions) => {
-        step = options.step;
-        return {};
-      },
     },
   } as unknown as ProvideOptions);
   const { signal } = new AbortController();

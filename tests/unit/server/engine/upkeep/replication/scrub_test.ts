@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { Scrub } from "../../../../../../server/engine/upkeep/replication/scrub.ts";
-import type { WorkerOptions } from "../../../../../../server/platform/work/workers.ts";
 import { GiB } from "../../../../../../shared/base/limits.ts";
 import type {
   BlockAtPlace,
@@ -58,22 +57,13 @@ function createNode(times: readonly number[], bytes = 1, blocks = times.length) 
 
   /** Starts the node, and stops it after this time. @returns its last report */
   async function runFor(ms: number) {
-    let step: WorkerOptions["step"] = () => Promise.reject();
-    let overdueMs = () => Infinity;
     const scrub = new Scrub({
       store: store as unknown as VerifiableStore,
       checkMark: { lastAt: () => null, note: () => Promise.resolve() },
       activity: { busy: false },
       clock: { now: () => node.now, sleep: (pause) => Promise.resolve(void (node.now += pause)) },
-      workers: {
-        start: (options) => {
-          step = options.step;
-          overdueMs = options.overdueMs ?? assert.fail();
-          return { wake: () => undefined };
-        },
-      },
     });
-    scrub.start();
+    const { step, overdueMs = assert.fail() } = scrub.worker();
     for (const end = node.now + ms; node.now < end;) {
       const stepAt = node.now;
       const task = { uptimeShare: ledger.uptimeShare };

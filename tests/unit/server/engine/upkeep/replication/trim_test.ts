@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { Trim } from "../../../../../../server/engine/upkeep/replication/trim.ts";
-import type { WorkerOptions } from "../../../../../../server/platform/work/workers.ts";
+import { guardedStep } from "../../../../../../server/platform/work/workers.ts";
 import { SkyringError } from "../../../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../../../shared/base/ids.ts";
 import { trimFreshMs, trimHoldMs } from "../../../../../../shared/base/limits.ts";
@@ -12,6 +12,7 @@ import { slotOfCid } from "../../../../../../shared/cluster/ring/slot.ts";
 import { SlotHolds } from "../../../../../../shared/upkeep/replication/trim_rule.ts";
 import { testBlock } from "../../../../../contract/block_fixture.ts";
 import { createMemoryStore } from "../../../../shared/blocks/memory_store.ts";
+import { conditionsWith } from "../../../../../worker_conditions.ts";
 
 const blocks = [testBlock(1, 100), testBlock(2, 100)];
 
@@ -35,8 +36,9 @@ class Node {
   readonly stop = new AbortController();
   readonly holds = new SlotHolds(0);
   readonly store = createMemoryStore({ capacityBytes: 2 ** 20, now: () => this.now });
+  readonly #conditions = conditionsWith((trouble) => trouble === "no quorum" && !this.isWritable);
   readonly #trim = new Trim(this.#ports());
-  #step!: WorkerOptions["step"];
+  readonly #step = guardedStep(this.#trim.worker(), this.#conditions);
 
   private constructor(ring: string[], need: number) {
     this.ring = ring;
@@ -49,7 +51,6 @@ class Node {
       await node.store.put(cid, blocks[at].bytes, "leaf");
     }
     node.now = 2 * trimHoldMs;
-    node.#trim.start();
     return node;
   }
 
@@ -103,11 +104,10 @@ class Node {
       },
       activity: { busy: false },
       holds: this.holds,
-      workers: { start: ({ step }: WorkerOptions) => void (this.#step = step) },
       clock: { now: () => this.now, sleep: (ms: number) => Promise.resolve(this.now += ms) },
       monotonic: () => this.now,
       roster: () => this.roster,
-      writable: () => this.isWritable,
+      conditions: this.#conditions,
       known: () => this.hasScannedFiles,
     };
   }

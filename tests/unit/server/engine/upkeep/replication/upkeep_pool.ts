@@ -33,6 +33,8 @@ import type { Clock } from "../../../../../../server/platform/work/clock.ts";
 import { MemoryCatalog, referencesInMemory } from "./references/memory_references.ts";
 import { recordBody, recordOfHistory } from "../../../../../record_bytes.ts";
 import { fixedRetention } from "../../../../../fixed_retention.ts";
+import { conditionsWith, type Trouble } from "../../../../../worker_conditions.ts";
+import { guardedStep } from "../../../../../../server/platform/work/workers.ts";
 
 export interface UpkeepNode {
   readonly node: TestNode;
@@ -40,6 +42,8 @@ export interface UpkeepNode {
   readonly service: RepairService;
   readonly activity: Activity;
   writable: boolean;
+  /** Makes one more condition of its workers false. */
+  trouble: Trouble | undefined;
   /** Age of its last quiet pass over its registers. */
   quietMs: number | undefined;
   /** Whether others can compare their catalogs with its. */
@@ -213,7 +217,6 @@ function makeNode(
   },
 ): UpkeepNode {
   const { pool, node, clock, roster, channels } = parts;
-  const workers = new Map<string, WorkerOptions>();
   const activity = new Activity(() => clock.now());
   const store = watchLosses(node.store as VerifiableStore, (cid) => service.lost(cid));
   const base = pool.ports(parts.at);
@@ -221,10 +224,15 @@ function makeNode(
   const state = {
     cutFrom,
     writable: true,
+    trouble: undefined as Trouble | undefined,
     quietMs: 0 as number | undefined,
     compares: true,
     brake: idleBrake(),
   };
+  const conditions = conditionsWith((trouble) =>
+    trouble === state.trouble || trouble === "no quorum" && !state.writable ||
+    trouble === "rebuilding" && parts.catalog.rebuilding
+  );
   let checkedAt: number | null = null;
   const service = createRepairService({
     store,
@@ -238,12 +246,6 @@ function makeNode(
     exchange: base.exchange,
     catalog: parts.catalog,
     ...referencesInMemory(node.id),
-    workers: {
-      start: (options) => {
-        workers.set(options.name, options);
-        return { wake: () => undefined };
-      },
-    },
     channel: channelOf(node.id, { pool, channels }),
     monotonic: () => clock.now(),
     brake: state.brake,
@@ -255,26 +257,23 @@ function makeNode(
     compareWith: (peer) => parts.compare(peer),
     compare: () => undefined,
     bytesPerSecond: Infinity,
-    synced: () => true,
     nameOf: (id) => id,
     checkMark: { lastAt: () => checkedAt, note: (at) => Promise.resolve(void (checkedAt = at)) },
     lastCheckOf: () => checkedAt,
-    writable: () => state.writable,
+    conditions,
     fetchInner: (cid, signal) => fetchBlock({ ...base, ring }, cid, { signal }),
   });
-  service.start();
+  const workers = Object.values(service.workers);
+  for (const { onStart } of workers) onStart?.(() => undefined);
   return Object.assign(state, {
     node,
     store,
     service,
     activity,
     run: async (name: string) => {
-      const worker = workers.get(name);
+      const worker = workers.find((one) => one.name === name);
       if (worker === undefined) throw new Error(`no worker ${name}`);
-      for (;;) {
-        const report = await worker.step(new AbortController().signal);
-        if (!report.more) return report;
-      }
+      return await runUntilIdle(guardedStep(worker, conditions));
     },
   });
 }
@@ -338,4 +337,11 @@ function idleBrake(): Brake {
   const note = () => Promise.resolve();
   const methods = { countNames: note, counted: note, waits: nothing, release: nothing, note };
   return { ...methods, doubts: () => false, judge: () => false };
+}
+
+async function runUntilIdle(step: WorkerOptions["step"]): Promise<StepReport> {
+  for (;;) {
+    const report = await step(new AbortController().signal);
+    if (!report.more) return report;
+  }
 }

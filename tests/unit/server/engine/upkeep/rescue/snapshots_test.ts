@@ -9,7 +9,7 @@ import {
   readRecordFile,
   recordFilesIn,
 } from "../../../../../../server/engine/upkeep/rescue/record_file.ts";
-import { startSnapshots } from "../../../../../../server/engine/upkeep/rescue/snapshots.ts";
+import { createSnapshots } from "../../../../../../server/engine/upkeep/rescue/snapshots.ts";
 import { registerKey } from "../../../../../../shared/cluster/consensus/register_key.ts";
 import { encodeValue } from "../../../../../../shared/cluster/consensus/value_codec.ts";
 import { markOf } from "../../../../../../shared/names/catalog_entry.ts";
@@ -47,8 +47,7 @@ function withNode(use) {
     const sum = new Uint8Array(16);
     async function boot({ stopsAfterOnePage = false, readCleared = () => 0 } = {}) {
       day++;
-      let step;
-      startSnapshots({
+      const { worker: { step } } = createSnapshots({
         ...options,
         database: disk.database,
         members: () => 1,
@@ -59,7 +58,6 @@ function withNode(use) {
             return readCleared();
           },
         },
-        workers: { start: (worker) => step = worker.step },
       });
       task.position &&= JSON.parse(JSON.stringify(task.position));
       if (!stopsAfterOnePage) await step(new AbortController().signal, false, task);

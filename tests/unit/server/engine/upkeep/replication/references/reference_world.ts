@@ -26,13 +26,17 @@ import type {
 import { ReferenceSweep } from "../../../../../../../server/engine/upkeep/replication/references/reference_sweep.ts";
 import { References } from "../../../../../../../server/engine/upkeep/replication/references/references.ts";
 import type { Tables } from "../../../../../../../server/platform/disk/memory_tables.ts";
-import type { WorkerOptions } from "../../../../../../../server/platform/work/workers.ts";
+import {
+  guardedStep,
+  type WorkerOptions,
+} from "../../../../../../../server/platform/work/workers.ts";
 import { createMemoryStore } from "../../../../../shared/blocks/memory_store.ts";
 import { MemoryCatalog, referenceFileInMemory } from "./memory_references.ts";
 import { recordBody } from "../../../../../../record_bytes.ts";
 import { fixedRetention } from "../../../../../../fixed_retention.ts";
 import { FileOrder } from "../../../../../../../server/engine/upkeep/replication/references/file_order.ts";
 import { ContentLeases } from "../../../../../../../server/engine/upkeep/replication/content_leases.ts";
+import { conditionsWith } from "../../../../../../worker_conditions.ts";
 
 export const hour = 3_600_000;
 const keepVersionsMs = 10 * hour;
@@ -163,9 +167,12 @@ export class ReferenceWorld {
     const sweep = new ReferenceSweep({ ...ports, references });
     this.leases = new ContentLeases(ports);
     const parts = { leases: this.leases, references, sweep };
-    const collector = new Collector({ ...ports, ...parts, ...collectorPorts });
-    sweep.start();
-    collector.start();
+    const options = { ...ports, ...parts, ...collectorPorts };
+    const collector = new Collector(options);
+    const sweeper = sweep.worker();
+    this.#steps.set("references", guardedStep(sweeper, ports.conditions));
+    this.#steps.set("collector", guardedStep(collector.worker(), options.conditions));
+    sweeper.onStart?.(nothing);
     this.node = { references, sweep, collector, order: new FileOrder({ ...ports, references }) };
   }
 
@@ -219,16 +226,11 @@ export class ReferenceWorld {
       log: { warn: nothing },
       keepMs: hour,
       retention: fixedRetention(keepVersionsMs),
-      workers: {
-        start: ({ name, step }: WorkerOptions) => (this.#steps.set(name, step), { wake: nothing }),
-      },
       fetchInner: (cid: Cid) =>
         this.hasInner
           ? Promise.resolve(this.inner.get(cid) as Uint8Array)
           : Promise.reject(new SkyringError("unavailable", `Cannot get ${cid}: nobody has it`)),
-      ready: () => true,
-      writable: () => true,
-      rebuilding: () => this.catalog.rebuilding,
+      conditions: conditionsWith((trouble) => trouble === "rebuilding" && this.catalog.rebuilding),
       records: () => this.catalog.count(),
       holds: new SlotHolds(this.startedAt),
       brake: { ...brake, doubts: () => false, judge: () => false, note: () => Promise.resolve() },

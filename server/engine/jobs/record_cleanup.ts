@@ -9,20 +9,16 @@ import { addRunningDay, safelyPassedTime } from "../../../shared/base/running_da
 import { isClockSet } from "../../../shared/cluster/consensus/clock.ts";
 import { isRefusal, messageOf } from "../../../shared/base/errors.ts";
 import { dailyTaskOverdueMs } from "../../../shared/base/task_ledger.ts";
-import { removeExpiredLinks } from "../../engine/access/links/new_links.ts";
-import { dropOldEntries } from "../../engine/access/people/audit.ts";
-import type { OwnRecords } from "../../engine/files/own/own_records.ts";
-import { removeOldUndoRecords } from "../../engine/jobs/bulk/job_records.ts";
-import { removeOldRenames } from "../../engine/jobs/folders/rename_records.ts";
-import { removeOldRestores } from "../../engine/jobs/undo/restore_records.ts";
-import type { WorkerOptions, Workers } from "../../platform/work/workers.ts";
+import { removeExpiredLinks } from "../access/links/new_links.ts";
+import { dropOldEntries } from "../access/people/audit.ts";
+import type { OwnRecords } from "../files/own/own_records.ts";
+import { removeOldUndoRecords } from "./bulk/job_records.ts";
+import { removeOldRenames } from "./folders/rename_records.ts";
+import { removeOldRestores } from "./undo/restore_records.ts";
+import type { TaskState, WorkerOptions } from "../../platform/work/workers.ts";
 
 export interface RecordCleanupOptions {
   readonly own: OwnRecords;
-  readonly workers: Pick<Workers, "start">;
-  readonly isOnDuty: () => boolean;
-  /** False while this node refuses changes because of its clock. */
-  readonly clockIsRight: () => boolean;
   /** Whether a member on another machine has the same time. */
   readonly isClockConfirmed: () => boolean;
   /** How long the pool keeps earlier versions. */
@@ -34,18 +30,14 @@ const everyMs = 30_000;
 const periodMs = 12 * 3_600_000;
 const daysShape = v.fallback(v.array(v.number()), []);
 
-/** Starts the task. */
-export function startRecordCleanup(options: RecordCleanupOptions): void {
+/** Creates the task. */
+export function createRecordCleanup(options: RecordCleanupOptions): WorkerOptions {
   const step: WorkerOptions["step"] = async (_, isDiskResting, task) => {
     const now = Date.now();
     const idle = { more: false, progress: "up to date", completedAt: task?.completedAt ?? now };
     if (isDiskResting || !isClockSet(now)) return idle;
-    const savedDays = v.parse(daysShape, task?.position);
-    const days = addRunningDay(savedDays, now);
-    if (days !== savedDays) task?.savePosition(days);
+    const days = noteRunningDay(task);
     if (Math.abs(now - idle.completedAt) < periodMs) return idle;
-    if (!options.isOnDuty()) return { more: false, progress: "left to another node" };
-    if (!options.clockIsRight()) return { more: false, progress: "waiting for a correct clock" };
     try {
       const passed = options.isClockConfirmed() ? now : safelyPassedTime(days);
       const removed = passed === undefined ? 0 : await removeBatch(options, passed);
@@ -56,12 +48,25 @@ export function startRecordCleanup(options: RecordCleanupOptions): void {
       return { more: false, progress: messageOf(error) };
     }
   };
-  options.workers.start({
+  return {
     name: "old records",
+    needs: ["isOnDuty", "mayDelete"],
     everyMs,
     overdueMs: () => dailyTaskOverdueMs,
     step,
-  });
+    // This node may be on duty later, and then needs its list of days.
+    whileWaiting(isDiskResting, task) {
+      if (!isDiskResting && isClockSet(Date.now())) noteRunningDay(task);
+    },
+  };
+}
+
+/** Adds today to the saved list of running days. @returns that list */
+function noteRunningDay(task: TaskState | undefined): readonly number[] {
+  const savedDays = v.parse(daysShape, task?.position);
+  const days = addRunningDay(savedDays, Date.now());
+  if (days !== savedDays) task?.savePosition(days);
+  return days;
 }
 
 /** Deletes a limited number of each kind. @returns how many it deleted */

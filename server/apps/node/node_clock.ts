@@ -1,0 +1,48 @@
+// Connects the check of the clock with the other members.
+
+import { isSkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import type { NodeId } from "../../../shared/base/ids.ts";
+import { ClockWatch } from "../../engine/cluster/consensus/clock_watch.ts";
+import type { Control } from "../../engine/upkeep/admin/control.ts";
+import type { NodeNetwork } from "./node_network.ts";
+
+const askMs = 2_000;
+/** After a member reconnects, file writes wait at most this long for its latest timestamp. */
+const stampAskMs = 1_000;
+
+/** The watch of this node's clock. The caller starts its worker. */
+export function makeClock({ host, netmap, clock }: NodeNetwork, control: Control): ClockWatch {
+  const askTime = async (...request: Parameters<Control["ask"]>): Promise<number | undefined> => {
+    const reply = await undefinedIf(isSkyringError, control.ask(...request));
+    return reply?.kind === "time" ? reply.at : undefined;
+  };
+  const watch = new ClockWatch({
+    clock,
+    peers: () => netmap.aliveOthers(),
+    ask: (peer, signal) => askTime(peer, { kind: "time" }, { timeoutMs: askMs, signal }),
+    askLastStamp: (peer) => askTime(peer, { kind: "stamp" }, { timeoutMs: stampAskMs }),
+    now: Date.now,
+    monotonic: () => performance.now(),
+  });
+  host.onPeer((event) => {
+    if (event.kind !== "admitted" || event.role !== "member") return;
+    watch.catchUpWith(event.id);
+    watch.wake(event.id);
+  });
+  netmap.onEvent((event) => {
+    if (event.kind !== "state" && event.kind !== "resumed") return;
+    const peers = netmap.aliveOthers().filter((id) => event.kind === "resumed" || id === event.id);
+    for (const id of peers) if (host.connected().includes(id)) watch.catchUpWith(id);
+    watch.wake(event.kind === "state" ? event.id : undefined);
+  });
+  return watch;
+}
+
+/** Whether a member on another machine has the same time. */
+export function isClockConfirmed(clock: ClockWatch, { self, netmap }: NodeNetwork): boolean {
+  const zoneOf = (node: NodeId): string | undefined =>
+    netmap.roster()?.members.find(({ id }) => id === node)?.zone;
+  return clock.confirmedBy().flatMap((id) => zoneOf(id) ?? []).some((zone) =>
+    zone !== zoneOf(self)
+  );
+}

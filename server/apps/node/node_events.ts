@@ -1,0 +1,135 @@
+// Connects the events of a running node's parts, and holds the rules for them: what counts as
+// activity, what the other nodes are told, and when the node restarts itself.
+
+import type { Roster } from "../../../shared/cluster/ring/roster.ts";
+import { refusalHelp, yieldToOtherPool } from "./beginning.ts";
+import { createSetBackCheck } from "../../platform/work/clock.ts";
+import { idleBeatMs } from "../../platform/work/idle_scheduler.ts";
+import { copied } from "./node_refusals.ts";
+import { auditRoster } from "./node_accounts.ts";
+import { isBarred } from "../../engine/access/people/seeders.ts";
+import { publishFileChange } from "./file_activity.ts";
+import type { NodeParts } from "./node_parts.ts";
+
+/** How often refresh() runs. */
+export const refreshDelay = { ms: 500, idleMs: 5_000 };
+
+/** Connects the events of one part with the actions of others. */
+export function connect(parts: NodeParts): void {
+  const { engines, workers, events, history, tokens, log, fail } = parts;
+  const { host, swim, netmap, consensus, features, scheduler } = parts.network;
+  const trouble = (event: string) => (error: unknown) => log.warn(event, { error });
+  reportFacts(parts);
+  host.barTabs((id) => isBarred({ accounts: engines.accounts, tokens }, { id }));
+  consensus.onRoster((roster) => void adopt(parts, roster).catch(trouble("roster_not_followed")));
+  consensus.onDecided((key, value) =>
+    void engines.records.decided(key, value)?.catch(trouble("catalog_merge_failed"))
+  );
+  host.onDiscovered((found) => engines.mesh.discovered(found));
+  host.onPeer((event) => {
+    scheduler.noteActivity();
+    if (event.kind === "gone") {
+      swim.lost(event.id);
+      // It may have answered clients just before, without telling the other catalogs.
+      engines.settle([event.id]).catch((error) => log.debug("votes_not_settled", { error }));
+    }
+    if (event.kind === "refused") log.warn("peer_refused", { ...event, ...refusalHelp(event) });
+    if (event.kind === "refused") yieldToOtherPool(parts);
+    if (event.kind === "copied_identity") fail(copied(parts.seat, event.address));
+    if (event.kind === "restored_disk") parts.restored.shownBy(event.id);
+    if (event.kind === "admitted") consensus.wake();
+    if (event.kind === "admitted") engines.sync.wake();
+  });
+  netmap.onEvent((event) => {
+    scheduler.noteActivity();
+    if (event.kind === "profile") {
+      engines.mesh.wake();
+      engines.repair.profilesChanged();
+    }
+    if (event.kind !== "state") return;
+    if (event.state === "alive") engines.repair.memberBack();
+    const level = event.state === "suspect" ? "debug" : "info";
+    log[level]("member_state", { id: event.id, state: event.state });
+    events.publish("member", { id: event.id, state: event.state });
+  });
+  engines.catalog.onChange((changes) => {
+    scheduler.noteActivity();
+    workers.noteDiskUse();
+    const hasAuthors = features.isOn("accounts");
+    for (const change of changes) publishFileChange(change, { events, history, hasAuthors });
+  });
+}
+
+/** Tells the pool about this node's blocks, disk and clock. */
+function reportFacts({ network, engines, disk, clock, control }: NodeParts): void {
+  network.report.add(() => ({
+    ...engines.repair.report(),
+    diskFull: disk.blocks.isDiskFull() || undefined,
+    cannotVote: network.consensus.stuck() || undefined,
+    indexFailed: engines.catalog.index.hasFailed || undefined,
+    slowDatabase: disk.database.isSlow() || undefined,
+    slowDisk: disk.database.syncs.slowness(),
+    clock: clock.report(),
+    collectorWaits: disk.brake.waits(),
+  }));
+  network.report.add(control.growth.report);
+}
+
+/** Makes the parts follow a roster. */
+export async function adopt(
+  { network, engines, log, events }: NodeParts,
+  roster: Roster,
+): Promise<void> {
+  auditRoster(roster, { network, accounts: engines.accounts })
+    .catch((error) => log.warn("audit_not_stored", { error }));
+  network.netmap.setRoster(roster);
+  const members = roster.members.length;
+  log.info("roster_adopted", { epoch: roster.epoch, members });
+  events.publish("member", { epoch: roster.epoch, members });
+  engines.mesh.wake();
+  engines.repair.rosterChanged();
+  await engines.sync.follow(roster);
+  engines.offers.rosterChanged();
+}
+
+/** Updates the phase and the profile that other nodes see. */
+export function refresh(parts: NodeParts): void {
+  const { view, network, engines, events, log, again, address } = parts;
+  parts.workers.reviewTasks(parts.disk.awake.now());
+  engines.repair.profilesChanged();
+  if (network.consensus.status().forgotten) again();
+  if (view.update()) {
+    const { phase, because } = view.profile().phase;
+    log.info("phase", { phase, because });
+    events.publish("phase", { phase, because });
+  }
+  const [profile, others] = [view.profile(), network.swim.others()];
+  address.update(profile.addresses);
+  network.swim.setProfile({ ...profile, report: network.report.read() });
+  network.goodbyes.follow(others);
+  network.absences.follow(others);
+  // Outages, repair and handovers advance by timeouts and retries, without any event.
+  const isSettled = profile.ready && profile.arriving + profile.blocks.surplus === 0 &&
+    network.netmap.alive().filter(network.netmap.lacksNothing).length === others.length + 1;
+  if (!isSettled) network.scheduler.noteActivity();
+  network.features.carryOver();
+  network.voters.follow();
+}
+
+/**
+ * Many loops and caches remember times of the wall clock. After it was set back, each of them would
+ * wait until that time comes again. A new start forgets them all. After a jump forward, some of
+ * their deadlines may have passed. @returns its stop function
+ */
+export function watchClock({ log, network }: NodeParts, startAgain: () => void): () => void {
+  const setBackMs = createSetBackCheck({ wall: Date.now, monotonic: () => performance.now() });
+  let sleptMs = 0;
+  return network.scheduler.every({ ms: refreshDelay.ms, idleMs: idleBeatMs }, () => {
+    if (network.sleptMs() > sleptMs) network.scheduler.noteActivity();
+    sleptMs = network.sleptMs();
+    const byMs = setBackMs();
+    if (byMs === undefined) return;
+    log.warn("clock_set_back", { byMs, next: "the node is restarting" });
+    startAgain();
+  });
+}
