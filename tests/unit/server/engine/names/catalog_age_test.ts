@@ -89,6 +89,62 @@ Deno.test("a catalog that stopped earlier or returns later than the pool is empt
   }
 });
 
+Deno.test("a catalog is kept if it is current, or if the other one is incomplete", async () => {
+  const time = { at: Date.now() };
+  const pool = { wire: new Wire(), now: () => time.at };
+  const a = await openNode("a", { ...pool, peers: [], isAlone: () => true });
+  const b = await openNode("b", { ...pool, peers: ["a"], start: false });
+  const { signal } = new AbortController();
+  try {
+    await b.catalog.merge([entry("kept", 1)]);
+    await b.markCompared();
+    assert.ok(await b.sync.renewOld(signal));
+    assert.equal(b.catalog.count("file"), 1, "it is current");
+    time.at += 300 * 86_400_000;
+    await a.catalog.clear();
+    await a.markCompared();
+    assert.ok(await b.sync.renewOld(signal));
+    assert.equal(b.catalog.count("file"), 1, "the other one is being rebuilt");
+  } finally {
+    await Promise.all([a.stop(), b.stop()]);
+  }
+});
+
+Deno.test("a catalog is emptied for another pool, and must then be compared again", async () => {
+  const wire = new Wire();
+  let current = lineage;
+  const a = await openNode("a", { wire, peers: [] });
+  const options = { wire, peers: ["a"], lineageOf: () => current, formerLineage: lineage };
+  const b = await openNode("b", options);
+  try {
+    await b.sync.follow({ lineage });
+    await b.catalog.merge([entry("file", 1)]);
+    await until(() => b.sync.synced);
+    await b.workers.stop();
+    await b.sync.follow({ lineage: current = "01".repeat(32) });
+    assert.equal(b.catalog.count("file"), 1, "the same pool has a new lineage");
+    await b.sync.follow({ lineage: current = "02".repeat(32) });
+    assert.deepEqual([b.catalog.count("file"), b.sync.synced], [0, false]);
+  } finally {
+    await Promise.all([a.stop(), b.stop()]);
+  }
+});
+
+Deno.test("a catalog that is emptied again during its rebuild stays incomplete", async () => {
+  const { catalog, stop } = await openNode("a", { wire: new Wire(), peers: [], start: false });
+  try {
+    await catalog.clear();
+    const { cleared } = catalog;
+    await catalog.clear();
+    await catalog.rebuilt(cleared);
+    assert.equal(catalog.rebuilding, true);
+    await catalog.rebuilt(catalog.cleared);
+    assert.equal(catalog.rebuilding, false);
+  } finally {
+    await stop();
+  }
+});
+
 Deno.test("after a long stop, an expired tombstone is kept until the file's entry arrives", () =>
   afterLongStop(async ({ a, time }) => {
     await a.catalog.merge([entry("late", 2, true)]);

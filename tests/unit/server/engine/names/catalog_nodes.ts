@@ -104,6 +104,8 @@ export async function openNode(
     isAlone?: () => boolean;
     /** The present lineage of its roster; undefined before its first one. */
     lineageOf?: () => Lineage | undefined;
+    /** An earlier lineage of the same pool. */
+    formerLineage?: Lineage;
     /** Whether it reaches a majority of the council. */
     inTouch?: () => boolean;
     /** What it still offers from an ended pool. */
@@ -146,7 +148,7 @@ export async function openNode(
     settle: () => Promise.resolve(),
     offered,
     lineage: lineageOf,
-    isOurs: (of) => of === lineageOf(),
+    isOurs: (of) => of === lineageOf() || of === more.formerLineage,
     alone: isAlone,
     nameOf: (id) => id,
   });

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { mock } from "node:test";
 import {
   diskReserveBytes,
   quarantinedBlocksMax,
@@ -17,6 +18,7 @@ import {
   touchBlocks,
 } from "../../../../../../server/engine/blocks/store/block_index.ts";
 import { createBlockPaths } from "../../../../../../server/engine/blocks/store/block_paths.ts";
+import { BlockReader } from "../../../../../../server/engine/blocks/store/block_reader.ts";
 import { dropMissingBlocks } from "../../../../../../server/engine/blocks/store/missing_segments.ts";
 import { type Database, openDatabase } from "../../../../../../server/platform/disk/database.ts";
 import {
@@ -180,10 +182,62 @@ Deno.test("openBlockFiles() removes a segment that has only a torn record after 
     await loseRows(folder, async ({ store }) => void await put(store, large(1)));
     await Deno.truncate(`${folder}/blocks/segments/1`, 4 * KiB);
     await loseRows(folder, async ({ store }) => void await put(store, large(2)));
+    assert.deepEqual(await names(`${folder}/blocks/segments`), ["1", "2"], "it was the newest");
     await during(folder, async ({ store }) => {
       assert.deepEqual(await store.get(large(2).cid), large(2).bytes);
       assert.deepEqual(await names(`${folder}/blocks/segments`), ["2"]);
     });
+  }));
+
+Deno.test("openBlockFiles() keeps a segment whose only block a full disk made it skip", () =>
+  inFolder(async (folder) => {
+    const path = `${folder}/blocks/segments/1`;
+    const opened = await open(folder, 100 * KiB);
+    for (const seed of [1, 2]) await put(opened.store, large(seed));
+    await close(opened);
+    await Deno.remove(`${folder}/skyring.db`);
+    const intact = await Deno.readFile(path);
+    await Deno.writeFile(path, intact.with(KiB, intact[KiB] ^ 1));
+    const full = Object.assign(new Error("No space left on device"), { code: "ENOSPC" });
+    const hooks = [
+      mock.method(Deno.FsFile.prototype, "write", () => Promise.reject(full)),
+      mock.method(DirectWriter.prototype, "append", () => Promise.reject(full)),
+    ];
+    await during(folder, async () => {}).finally(() => hooks.forEach((one) => one.mock.restore()));
+    await Deno.writeFile(path, intact, { create: false });
+    await during(folder, async ({ store }) => {
+      assert.deepEqual(await store.get(large(1).cid), large(1).bytes);
+    });
+  }));
+
+Deno.test("a block is not quarantined because its segment cannot be opened for a while", () =>
+  inFolder(async (folder) => {
+    const [path, { cid, bytes }] = [`${folder}/blocks/segments/1`, large(1)];
+    await during(folder, async ({ store }) => {
+      await put(store, large(1));
+      await Deno.rename(path, `${folder}/away`);
+      await Deno.mkdir(path);
+      await assert.rejects(isIntact({ store }, cid), { code: "disk_failed" });
+      await Deno.remove(path);
+      await Deno.rename(`${folder}/away`, path);
+      assert.deepEqual(await store.get(cid), bytes);
+    });
+  }));
+
+Deno.test("a block that compaction moves during a read does not count as damaged", () =>
+  inFolder(async (folder) => {
+    const opened = await open(folder, 200 * KiB);
+    await using _ = { [Symbol.asyncDispose]: () => close(opened) };
+    const { store } = opened;
+    for (const seed of [1, 2, 3, 4]) await put(store, large(seed));
+    for (const seed of [2, 3]) await store.remove(large(seed).cid);
+    const hook = mock.method(BlockReader.prototype, "read", async function (...range) {
+      hook.mock.restore();
+      while (await store.compact((cid) => store.get(cid)) !== undefined);
+      assert.ok(!(await names(`${folder}/blocks/segments`)).includes("1"));
+      return await this.read(...range);
+    });
+    assert.deepEqual(await getVerified(store, large(1).cid), large(1).bytes);
   }));
 
 Deno.test("openBlockFiles() takes up every block again when the database is lost", () =>

@@ -101,6 +101,28 @@ async function allThere(store: BlockFiles, blocks: readonly TestBlock[]): Promis
   assert.deepEqual([store.use().blocks, store.use().blockBytes], [blocks.length, sum]);
 }
 
+Deno.test("compact() leaves the segment alone that new blocks are appended to", () =>
+  inFolder((folder) =>
+    during(folder, async ({ store }) => {
+      await put(store, testBlock(1, blockBytes));
+      assert.equal(await store.compact(() => assert.fail("a block was read")), undefined);
+    })
+  ));
+
+Deno.test("compact() does not bring back a block that is removed after it was read", () =>
+  inFolder((folder) =>
+    during(folder, async ({ store }) => {
+      const [first, ...others] = await fill(store, 2);
+      for (const { cid } of others.slice(0, perSegment - 1)) await store.remove(cid);
+      await store.compact(async (cid) => {
+        const bytes = await store.get(cid);
+        await store.remove(cid);
+        return bytes;
+      });
+      assert.equal(store.has(first.cid), false);
+    })
+  ));
+
 Deno.test("compact() gives back the room of removed blocks and keeps the others", () =>
   inFolder(async (folder) => {
     let kept: TestBlock[] = [];

@@ -143,3 +143,13 @@ Deno.test("compact() removes no loose file whose block was never entered", () =>
       assert.equal(store.use().blocks, files.length + small.length);
     })
   ));
+
+Deno.test("compact() removes no loose file that was listed for removal and is in use again", () =>
+  inFolder((folder) =>
+    during(folder, async (store, database) => {
+      const sql = "INSERT INTO doomed_files SELECT cid, place FROM blocks WHERE place > 0";
+      await database.write([{ sql, params: [] }]);
+      await store.compact((cid) => store.get(cid));
+      await allThere(store, [...files, ...small]);
+    })
+  ));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { storedIdOf } from "../../../../../../shared/blocks/shard_id.ts";
+import { SkyringError } from "../../../../../../shared/base/errors.ts";
+import { isShardId, storedIdOf } from "../../../../../../shared/blocks/shard_id.ts";
 import { bucketRecords } from "../../../../../../shared/files/buckets/bucket_settings.ts";
 import { formOfFile } from "../../../../../../server/engine/files/file_info.ts";
 import { decodeEntry } from "../../../../../../shared/files/file_entry.ts";
@@ -157,6 +158,68 @@ Deno.test("a conversion renews its leases after a pause, and then gets a full de
     nextPauseMs = 60_000;
     await createPool(ports).setReplicas("a", 3, { need: 2 });
     assert.deepEqual(since, [60_000, 120_000]);
+  }));
+
+/** The shards on all nodes, each with its store. */
+function shardsIn({ nodes }: PolicyPool) {
+  return nodes.flatMap(({ store }) =>
+    store.list(undefined, 100).filter(({ cid }) => isShardId(cid)).map(({ cid }) => ({
+      cid,
+      store,
+    }))
+  );
+}
+
+Deno.test("a conversion needs a writable node, and holds off the collector until it commits", () =>
+  withPolicyPool(async (test) => {
+    const { put, order, files, ports: { converter } } = test;
+    await put("a");
+    await order("", "4+2");
+    const [pending] = await converter.pending("a");
+    const assertWritable = () => {
+      throw new SkyringError("read_only", "Cannot write: no quorum");
+    };
+    const readOnly = new Converter({ ...files, assertWritable });
+    await assert.rejects(readOnly.convert("a", pending, signal), { code: "read_only" });
+    assert.deepEqual(shardsIn(test), []);
+    const seen: unknown[] = [];
+    const countPush = async (work: () => Promise<void>) => {
+      seen.push(shardsIn(test).length);
+      await work();
+      seen.push(await formsOf(test, "a"));
+    };
+    await new Converter({ ...files, activity: { countPush } }).convert("a", pending, signal);
+    assert.deepEqual(seen, [0, "4+2"]);
+  }));
+
+Deno.test("a conversion stores its shards again if they were collected while it was paused", () =>
+  withPolicyPool(async (test) => {
+    const { put, order, files, pool } = test;
+    await put("a");
+    await order("", "4+2");
+    let slept = 0;
+    const sleptMs = () => {
+      if (slept > 0 || shardsIn(test).length === 0) return slept;
+      for (const { store, cid } of shardsIn(test)) void store.remove(cid);
+      return slept = 86_400_000;
+    };
+    const converter = new Converter({ ...files, sleptMs });
+    for (const one of await converter.pending("a")) await converter.convert("a", one, signal);
+    const { need, replicas } = await pool.stat("a");
+    assert.deepEqual([slept > 0, need, replicas.least], [true, 4, 3]);
+  }));
+
+Deno.test("a file that replaces one during its conversion does not get the new form", () =>
+  withPolicyPool(async (test) => {
+    const { put, files } = test;
+    await put("a");
+    const change: typeof files.records.change = async (...args) => {
+      await put("a", { seed: 2 });
+      return await files.records.change(...args);
+    };
+    const pool = createPool({ ...files, records: { ...files.records, change } });
+    await assert.rejects(pool.setReplicas("a", 3, { need: 4 }), { code: "precondition_failed" });
+    assert.equal(await formsOf(test, "a"), "3");
   }));
 
 Deno.test("a full pool can get fewer copies, but no code", () =>
