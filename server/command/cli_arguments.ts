@@ -41,7 +41,7 @@ export const commonFlagHelp: Readonly<Record<string, string>> = {
     "node URLs or a data folder (default: SKYRING_NODE, saved login, local node)",
   "--token TOKEN": "admin token or user key (default: SKYRING_TOKEN, saved login, local node)",
   "--json": "prints JSON, for scripts",
-  "--quiet": "suppresses progress and notes",
+  "--quiet": "suppresses progress and notes, but not new secrets",
   "--hide-names": "encrypts file names with a passphrase (SKYRING_PASSPHRASE or a prompt)",
 };
 

@@ -32,7 +32,7 @@ export interface Terminal {
   say(line: string): void;
   /** The result as data; left out without --json. */
   give(value: unknown): void;
-  /** What was done: a line, left out with --quiet, and the same as data. */
+  /** What was done, as a line and as data. --quiet omits the line, so use say() for a secret. */
   report(line: string, value: unknown): void;
   /** Rows as aligned columns, and the same as data. */
   table(rows: ReadonlyArray<readonly string[]>, value: unknown): void;

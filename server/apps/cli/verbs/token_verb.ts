@@ -36,7 +36,9 @@ async function changeToken(command: Command): Promise<void> {
   const token = flags.has("new") ? randomSecret() : checkedToken(await readInputText());
   const answer = await client.json("PUT", "/api/token", { json: { token } });
   const { unconfirmed } = readShape(fieldsOf(tokenChangeAnswer, ["unconfirmed"]), answer);
-  terminal.report(token, { token, unconfirmed });
+  // A generated token is printed even with --quiet, since the user has no other copy.
+  if (flags.has("new") || !terminal.quiet) terminal.say(token);
+  terminal.give({ token, unconfirmed });
   const login = readLogin(homeFolder());
   const state = login && readLearned(homeFolder(), login);
   // A retired address may be a stranger's, who must not receive the new token.
@@ -48,8 +50,10 @@ async function changeToken(command: Command): Promise<void> {
     await writeLogin(homeFolder(), { ...login, tokens });
     saveLearned(homeFolder(), { login: { ...login, tokens }, state });
   }
-  if (flags.has("json") || flags.has("quiet")) return;
-  console.error("Give this token to your programs, and to gateways and edge nodes that need it.");
+  if (terminal.json) return;
+  if (!terminal.quiet) {
+    console.error("Give this token to your programs, and to gateways and edge nodes that need it.");
+  }
   if (unconfirmed.length === 0) return;
   console.error(
     `The old token still works at ${listed(unconfirmed, "and")}. Offline nodes get the new one ` +

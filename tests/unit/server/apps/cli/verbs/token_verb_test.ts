@@ -12,19 +12,24 @@ function serve(refuses: (request: Request) => boolean) {
   });
 }
 
-Deno.test("token --new names an address that refuses the order and the new token", () =>
+Deno.test("token --new --quiet prints the token, and names an address that refuses it", () =>
   inFolder(async (folder) => {
+    const sent = new Set<string | null>();
     await using first = serve(() => false);
-    await using told = serve(({ headers }) =>
-      [null, "Bearer earlier"].includes(headers.get("authorization"))
-    );
+    await using told = serve(({ headers }) => {
+      sent.add(headers.get("authorization"));
+      return [null, "Bearer earlier"].includes(headers.get("authorization"));
+    });
     await using gateway = serve(() => true);
     const urls = [first, told, gateway].map(({ addr }) => `http://127.0.0.1:${addr.port}`);
-    const { stderr } = await new Deno.Command(Deno.execPath(), {
-      args: ["run", "--quiet", "--no-check", "-A", "server/apps/cli/main.ts", "token", "--new"],
+    const program = ["run", "--quiet", "--no-check", "-A", "server/apps/cli/main.ts"];
+    const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+      args: [...program, "token", "--new", "--quiet"],
       cwd: checkout,
       env: { SKYRING_HOME: folder, SKYRING_NODE: urls.join(), SKYRING_TOKEN: "earlier" },
     }).output();
     const text = new TextDecoder().decode(stderr);
     assert.deepEqual(text.match(/\S+(?= was not updated)/g), [urls[2]], text);
+    const token = new TextDecoder().decode(stdout).trim();
+    assert.ok(token !== "earlier" && sent.has(`Bearer ${token}`), `it printed "${token}"`);
   }));
