@@ -83,7 +83,21 @@ export function sizeDoubt(text: string): string | undefined {
   return /\d,\d/.test(text) ? commaAdvice : undefined;
 }
 
-/** The same for a rate. */
+/**
+ * Why a typed size or rate is probably a slip; undefined if it is not. Only forms ask this, because
+ * scripts rely on `50` for 50 bytes, and on `1.500GB` for 1.5 GB.
+ */
+export function sizeSlip(text: string): string | undefined {
+  const size = text.trim().replace(/\/s(?:ec)?$/i, "").trimEnd();
+  if (Number(size) > 0) return "the unit is missing. Add one, such as MB or GB, or B for bytes";
+  // Many languages group thousands with a point.
+  const [number] = /^[1-9]\d{0,2}\.\d{3}(?![\d.])/.exec(size) ?? [];
+  if (number === undefined) return sizeDoubt(size);
+  const fraction = number.endsWith("0") ? Number(number) : `${number}0`;
+  return `${number} is ambiguous; write ${fraction} or ${number.replace(".", "")}`;
+}
+
+/** Why a rate has two meanings; undefined when that is not its fault. */
 export function rateDoubt(text: string): string | undefined {
   const [, letter] = /([KMG])b(?:\/s(?:ec)?)?\s*$/.exec(text) ?? [];
   if (letter === undefined) return sizeDoubt(text);

@@ -99,13 +99,47 @@ Deno.test("forms ask before a limit deletes data, but scripts need no confirmati
     for (const [path, name, field, value, warning] of cases) {
       const saved = async () => (await order(`GET /api/buckets/${name}`))[field];
       const before = await saved();
-      const { text } = await submit(path, { name, takes: `${name}/`, [field]: `${value}` });
+      const typed = field === "quota" ? `${value} B` : `${value}`;
+      const { text } = await submit(path, { name, takes: `${name}/`, [field]: typed });
       assert.match(text, warning);
       assert.equal(await saved(), before);
       await send(path, hiddenFields(text, path));
       assert.equal(await saved(), value);
     }
-    const raised = { name: "team", quota: "600", expireDays: "10", trashDays: "" };
+    const raised = { name: "team", quota: "600B", expireDays: "10", trashDays: "" };
     assert.equal((await submit("/ui/buckets", raised)).status, 303);
     assert.equal((await post(office, "/ui/buckets", { trashDays: "1", quota: "1" })).status, 303);
+  }));
+
+Deno.test("forms refuse a size that is probably a slip, but scripts keep its meaning", () =>
+  withOffice(async ({ admin, order }) => {
+    const slips = [["50000000", /unit is missing/], ["1.500 GB", /write 1\.5 or 1500/]] as const;
+    const forms = [
+      ["/ui/buckets?name=team", "/ui/buckets", { name: "team" }, "quota"],
+      ["/ui/person?name=anna", "/ui/person", { name: "anna" }, "quota"],
+      ["/ui/people", "/ui/people", { name: "dora" }, "quota"],
+      ["/ui/node/add", "/ui/invite", {}, "capacity"],
+      ["/ui/settings", "/ui/settings/repair", {}, "rate"],
+    ] as const;
+    for (const [page, action, others, field] of forms) {
+      const hidden = hiddenFields((await admin(`GET ${page}`)).text, action);
+      for (const [size, advice] of slips) {
+        const body = new URLSearchParams([...hidden, ...Object.entries(others), [field, size]]);
+        const { status, text } = await admin(`POST ${action}`, { body });
+        assert.equal(status, 422, action);
+        assert.match(text, advice);
+      }
+    }
+    const [{ id }] = (await order("GET /api/nodes")).items;
+    for (const page of ["/ui/node/disk?folder=/disk", "/ui/node?order=resize"]) {
+      for (const [size, advice] of slips) {
+        const query = new URLSearchParams({ node: id, size });
+        const headers = { "hx-target": "div#plan" };
+        assert.match((await admin(`GET ${page}&${query}`, { headers })).text, advice);
+      }
+    }
+    for (const [quota, bytes] of [["50", 50], ["1.500GB", 1.5e9]] as const) {
+      await admin("POST /ui/person", { body: new URLSearchParams({ name: "anna", quota }) });
+      assert.equal((await order("GET /api/users/anna")).quota, bytes);
+    }
   }));

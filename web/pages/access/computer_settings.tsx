@@ -5,7 +5,7 @@ import { bare, foldersAbove, parentFolder } from "../../../shared/sync/sides.ts"
 import { shareKey } from "../../../shared/team/computers/shares.ts";
 import type { SyncDetails } from "../../../shared/team/computers/sync_report.ts";
 import type { FolderChoice } from "../../../shared/team/computers/sync_settings.ts";
-import { Hidden, TextField } from "../base/fields.tsx";
+import { Hidden, SizeField } from "../base/fields.tsx";
 import { computerHref } from "../base/frame.tsx";
 import { Section } from "../base/picture.tsx";
 import type { ShownComputer } from "./computers.tsx";
@@ -57,7 +57,7 @@ export function ComputerSettings(props: SettingsProps) {
           </form>
           <form method="post" action="/ui/computer/settings" class="folder-choice">
             <Hidden name={id} action="limit" />
-            <TextField
+            <SizeField
               label="Rate limit in each direction, such as 2 MB/s"
               name="rate"
               value={rate > 0 ? formatRate(rate) : ""}

@@ -2,7 +2,7 @@
 
 import type { Grant } from "../../../shared/access/people/rights.ts";
 import { accessWords } from "../../../shared/words/people_words.ts";
-import { Hidden, InputField, SelectField } from "../base/fields.tsx";
+import { Hidden, InputField, SelectField, SizeField } from "../base/fields.tsx";
 import { filesHref } from "../files/file_list.tsx";
 import { Table } from "../base/table.tsx";
 
@@ -93,12 +93,6 @@ export function RoleField({ role }: { readonly role: string }) {
 /** The size that a user's own folder may have. */
 export function QuotaField({ value }: { readonly value: string }) {
   return (
-    <InputField
-      label="Quota, such as 50 GB"
-      name="quota"
-      value={value}
-      placeholder="No limit"
-      autocomplete="off"
-    />
+    <SizeField label="Quota, such as 50 GB" name="quota" value={value} placeholder="No limit" />
   );
 }

@@ -35,6 +35,19 @@ export function TextField(props: FieldProps) {
   return <InputField {...verbatim} {...props} />;
 }
 
+/** The hidden field that names a form's size fields. Scripts do not send it. */
+export const sizeMarker = "typed-size";
+
+/** A labelled input for a size or a rate. formPage() refuses a value that is probably a slip. */
+export function SizeField(props: FieldProps & { readonly grows?: true }) {
+  return (
+    <>
+      <InputField {...verbatim} {...props} />
+      <input type="hidden" name={sizeMarker} value={props.name} />
+    </>
+  );
+}
+
 /** A search input whose label only screen readers announce. */
 export function SearchField({ label, ...input }: InputAttributes & { readonly label: string }) {
   return (

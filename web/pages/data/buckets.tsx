@@ -6,7 +6,7 @@ import { settingOptions } from "../../../shared/files/buckets/bucket_settings.ts
 import { publicWords } from "../../../shared/files/buckets/public_access.ts";
 import type { FormField } from "../../../shared/files/buckets/setting_declaration.ts";
 import { settingsLine } from "../../../shared/words/bucket_words.ts";
-import { Checkbox, InputField } from "../base/fields.tsx";
+import { Checkbox, InputField, SizeField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { versionsHref } from "../files/kept_versions.tsx";
 import { policiesHref } from "../pool/policies.tsx";
@@ -140,6 +140,12 @@ function SettingField(
     case "days":
       return <Days {...props} />;
     case "size":
+      return (
+        <>
+          <SizeField label={field.label} name={field.name} value={value} placeholder="not set" />
+          <Shown field={field.name} value={value} />
+        </>
+      );
     case "text":
       return <Text {...props} />;
   }

@@ -4,7 +4,7 @@
 import { npmInstallCommands } from "../../../shared/base/npm_install.ts";
 import { shellWord } from "../../../shared/base/shell.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
-import { SelectField, TextField } from "../base/fields.tsx";
+import { SelectField, SizeField, TextField } from "../base/fields.tsx";
 import { Crumbs, Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Command, OnlyHere, TextNotice } from "../base/picture.tsx";
@@ -65,7 +65,7 @@ export function AddMachinePage({ view, frame }: PageProps<MachineView>) {
                 value={system}
                 options={Object.entries(systems)}
               />
-              <TextField
+              <SizeField
                 label="Space to use"
                 name="capacity"
                 value={capacity}

@@ -3,7 +3,7 @@
 import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { describeKeep, intervals } from "../../../shared/backup/backup_plan.ts";
 import { recoveryFileName } from "../../../shared/backup/recovery_key.ts";
-import { Hidden, PasteOrUpload, SelectField, TextField } from "../base/fields.tsx";
+import { Hidden, PasteOrUpload, SelectField, SizeField, TextField } from "../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Command, Section, TextNotice } from "../base/picture.tsx";
@@ -142,7 +142,7 @@ function ScheduleFields(
     <>
       <div class="fields">
         <SelectField label="Schedule" name="everyMs" value={everyMs} options={intervals} />
-        <TextField
+        <SizeField
           label="Bandwidth limit, such as 10Mbit/s"
           name="rate"
           value={rate}

@@ -2,7 +2,7 @@
 
 import type { AddressStatus } from "../../../shared/api/address_answers.ts";
 import { formatRate } from "../../../shared/base/units.ts";
-import { Checkbox, InputField } from "../base/fields.tsx";
+import { Checkbox, InputField, SizeField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { CopyField, Section } from "../base/picture.tsx";
@@ -164,11 +164,10 @@ function RepairLimit({ pool, own, node }: SettingsView["repair"] & { readonly no
         </p>
       )}
       <form method="post" action="/ui/settings/repair" class="tools">
-        <InputField
+        <SizeField
           label="Download rate per node"
           name="rate"
           placeholder="5Mbit/s"
-          autocomplete="off"
           required
           grows
         />

@@ -1,6 +1,8 @@
 // A page whose forms lead back to it: with a word on what was done, or on why it was refused.
 
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
+import { sizeSlip } from "../../../../shared/base/units.ts";
+import { sizeMarker } from "../../../../web/pages/base/fields.tsx";
 import type { FrameView } from "../../../../web/pages/base/frame.tsx";
 import {
   type FormOutcome,
@@ -73,6 +75,7 @@ export function formPage<Secret = never>(
     void openTo(app, access).post(action, async ({ req, env: connection }) => {
       const asked = { request: req.raw, connection, fields: await readForm(req.raw) };
       try {
+        for (const name of asked.fields.getAll(sizeMarker)) refuseSizeSlip(fieldOf(asked, name));
         const next = await run(asked);
         return typeof next === "string" ? seeOther(next) : next;
       } catch (error) {
@@ -92,6 +95,12 @@ function pendingChangeOf(
   const confirmed = new URLSearchParams(fields);
   confirmed.delete(reviewField);
   return { warning, action: new URL(request.url).pathname, fields: confirmed, back };
+}
+
+/** Checks a size or a rate that a person has typed. @throws {SkyringError} bad_setting */
+export function refuseSizeSlip(text: string): void {
+  const slip = sizeSlip(text);
+  if (slip !== undefined) throw new SkyringError("bad_setting", `Cannot use ${text}: ${slip}`);
 }
 
 /** A field without the spaces around it; "" if it is missing. */

@@ -32,7 +32,7 @@ import { netmapRow } from "../../../../shared/cluster/membership/netmap.ts";
 import { drillBody } from "../../../../shared/upkeep/admin/drill.ts";
 import { checkForm } from "../../http/requests.ts";
 import { StartPage, startPath } from "../../../../web/pages/pool/start_help.tsx";
-import { formPage } from "../base/form_page.ts";
+import { formPage, refuseSizeSlip } from "../base/form_page.ts";
 
 const kinds = ["leave", "stop", "kill", "resize", "forget"] as const;
 /** How long a page waits for the job of `forget` before it shows the job's progress instead. */
@@ -175,6 +175,7 @@ async function preview(ui: Ui, asked: Asked): Promise<OrderView> {
     if (kind === "resize" && !isPlanOnly) {
       view = { ...base, steps: await possibleSizes(node, { nodes, actions }) };
     }
+    refuseSizeSlip(size);
     const bytes = kind === "resize" && size !== "" ? bytesOf(size, node) : node.capacity;
     if (kind === "resize" && bytes === node.capacity) return view;
     const ordered = kind === "resize"

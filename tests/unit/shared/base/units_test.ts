@@ -11,6 +11,7 @@ import {
   parseDuration,
   parseRate,
   parseSize,
+  sizeSlip,
 } from "../../../../shared/base/units.ts";
 import { spellDuration, splitDuration } from "../../../../shared/base/duration_words.ts";
 
@@ -122,6 +123,20 @@ Deno.test("parseDuration() reads back spelled and split durations exactly", () =
     assert.equal(parseDuration(spellDuration(ms)), ms);
     assert.equal(parseDuration(`${count} ${unit}`), ms);
   }));
+});
+
+Deno.test("sizeSlip() finds a missing unit and an ambiguous separator", () => {
+  for (const text of ["50", " 0.4 ", "2000000/s"]) {
+    assert.match(`${sizeSlip(text)}`, /unit is miss/);
+  }
+  assert.match(`${sizeSlip("1.500 GB")}`, /write 1\.5 or 1500$/);
+  assert.match(`${sizeSlip("12.345Mbit/s")}`, /write 12\.3450 or 12345$/);
+  assert.match(`${sizeSlip("1,500 GB")}`, /a comma is ambiguous/);
+  for (const text of ["", "0", "none", "50 B", "1.5GB", "0.125 TB", "1.2340GB", "1234.500 MB"]) {
+    assert.equal(sizeSlip(text), undefined, text);
+  }
+  // Forms show sizes like this, and send them back.
+  fc.assert(fc.property(fc.maxSafeNat(), (bytes) => sizeSlip(formatSize(bytes)) === undefined));
 });
 
 // A quadratic expression would need hours for these.
