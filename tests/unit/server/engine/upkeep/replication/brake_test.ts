@@ -158,6 +158,7 @@ Deno.test("the brake protects a few large files, and many small ones", () =>
     for (const unreferenced of [{ blocks: 1, bytes: 11 }, { blocks: 11, bytes: 1 }]) {
       assert.equal(brake.judge({ ...found(0), unreferenced }), true);
     }
+    await brake.note(0); // waits until the verdict is saved
   }));
 
 Deno.test("collect --force does not release the brake for a later loss", () =>
@@ -167,4 +168,5 @@ Deno.test("collect --force does not release the brake for a later loss", () =>
     await database.write([{ sql: "DELETE FROM catalog", params: [] }]);
     await brake.countNames();
     assert.equal(brake.judge(found(100)), true);
+    await brake.note(0); // waits until the verdict is saved
   }));
