@@ -94,7 +94,8 @@ export function sizeSlip(text: string): string | undefined {
   const [number] = /^[1-9]\d{0,2}\.\d{3}(?![\d.])/.exec(size) ?? [];
   if (number === undefined) return sizeDoubt(size);
   const fraction = number.endsWith("0") ? Number(number) : `${number}0`;
-  return `${number} is ambiguous; write ${fraction} or ${number.replace(".", "")}`;
+  const unit = text.trim().slice(number.length);
+  return `the point is ambiguous; write ${fraction}${unit} or ${number.replace(".", "")}${unit}`;
 }
 
 /** Why a rate has two meanings; undefined when that is not its fault. */

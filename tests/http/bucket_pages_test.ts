@@ -35,6 +35,19 @@ Deno.test("a bucket has one Save, which changes only what was edited", () =>
     assert.equal((await order("GET /api/buckets/team")).website.error, "404.html");
   }));
 
+Deno.test("a refused form keeps what was edited", () =>
+  withOffice(async (office) => {
+    const edits = { quota: "0", versioning: "Enabled", trashDays: "9" };
+    const { text } = await post(office, "/ui/buckets", { ...await shownFields(office), ...edits });
+    assert.match(text, /<option value="Enabled" selected.*name="quota" value="0"/s);
+    assert.match(text, /name="trashDays" value="9".*name="shown-trashDays" value=""/s);
+    const body = new URLSearchParams({ name: "anna", role: "admin", quota: "0" });
+    const person = (await office.admin("POST /ui/person", { body })).text;
+    assert.match(person, /<option value="admin" selected.*name="quota" value="0"/s);
+    assert.doesNotMatch(person, /value="office" checked/);
+    assert.match((await office.admin("GET /ui/person?name=anna")).text, /value="office" checked/);
+  }));
+
 Deno.test("the form sets the hold, even for a folder that is no bucket", () =>
   withOffice(async (office) => {
     await office.order("PUT /api/files/My%20Logs/a", "a");
@@ -113,7 +126,7 @@ Deno.test("forms ask before a limit deletes data, but scripts need no confirmati
 
 Deno.test("forms refuse a size that is probably a slip, but scripts keep its meaning", () =>
   withOffice(async ({ admin, order }) => {
-    const slips = [["50000000", /unit is missing/], ["1.500 GB", /write 1\.5 or 1500/]] as const;
+    const slips = [["50000000", /unit is missing/], ["1.500 GB", /1\.5 GB or 1500 GB/]] as const;
     const forms = [
       ["/ui/buckets?name=team", "/ui/buckets", { name: "team" }, "quota"],
       ["/ui/person?name=anna", "/ui/person", { name: "anna" }, "quota"],

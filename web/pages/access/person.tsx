@@ -39,6 +39,8 @@ export interface PersonView extends FormOutcome {
   readonly others: readonly string[];
   /** What is attached to the user's folder. */
   readonly attached: FolderView["attached"];
+  /** The fields of a refused "Settings" form, so that correcting one does not lose the others. */
+  readonly typed: URLSearchParams | null;
   /** An invitation that was created just now. */
   readonly invitation:
     | Pick<ShareLink, "url" | "fallbackUrl" | "reach" | "isConfigured" | "isAdmin" | "expires">
@@ -147,28 +149,36 @@ function SsoLink(
   );
 }
 
-function Settings({ view: { user, groups } }: { readonly view: PersonView }) {
+function Settings({ view: { user, groups, typed } }: { readonly view: PersonView }) {
+  const chosenGroups = typed?.getAll("in");
   return (
     <Section id="settings" title="Settings">
       <form method="post" action="/ui/person" class="form">
         <input type="hidden" name={reviewField} value="1" />
         <input type="hidden" name="name" value={user.name} />
         <div class="tools">
-          <DisplayNameField label="Display name" value={user.displayName} />
-          <RoleField role={user.role} />
-          <QuotaField value={quotaText(user)} />
+          <DisplayNameField
+            label="Display name"
+            value={typed?.get("displayName") ?? user.displayName}
+          />
+          <RoleField role={typed?.get("role") ?? user.role} />
+          <QuotaField value={typed?.get("quota") ?? quotaText(user)} />
         </div>
         {groups.length > 0 && (
           <fieldset>
             <legend>Groups</legend>
             {groups.map(({ name, members }) => (
-              <Checkbox name="in" value={name} checked={members.includes(user.name)}>
+              <Checkbox
+                name="in"
+                value={name}
+                checked={chosenGroups?.includes(name) ?? members.includes(user.name)}
+              >
                 {name}
               </Checkbox>
             ))}
           </fieldset>
         )}
-        <Checkbox name="seeds" checked={user.maySeed}>
+        <Checkbox name="seeds" checked={typed?.has("seeds") ?? user.maySeed}>
           May seed from a browser tab. Such a tab can read all files of the pool.
         </Checkbox>
         <button type="submit" class="btn">Save</button>

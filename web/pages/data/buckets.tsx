@@ -81,7 +81,11 @@ export function BucketsPage(
 
 /** The page with the settings of one bucket. */
 export function BucketPage(
-  { view, frame, outcome }: PageProps<SizedBucket> & { readonly outcome: FormOutcome },
+  { view, frame, outcome, edits }: PageProps<SizedBucket> & {
+    readonly outcome: FormOutcome;
+    /** The edited fields of a refused form, so that correcting one does not lose the others. */
+    readonly edits: ReadonlyMap<string, string>;
+  },
 ) {
   const { name, used, versioning } = view;
   const fields = settingOptions.filter(({ isForAnyFolder }) => isForAnyFolder || isBucketName(name))
@@ -105,7 +109,9 @@ export function BucketPage(
         <input type="hidden" name={reviewField} value="1" />
         <input type="hidden" name="name" value={name} />
         <div class="fields">
-          {fields.map((field) => <SettingField field={field} view={view} />)}
+          {fields.map((field) => (
+            <SettingField field={field} view={view} edit={edits.get(field.name)} />
+          ))}
         </div>
         {!isBucketName(name) && (
           <p class="soft">
@@ -129,11 +135,16 @@ export function BucketPage(
 }
 
 function SettingField(
-  { field, view }: { readonly field: FormField<BucketView>; readonly view: BucketView },
+  { field, view, edit }: {
+    readonly field: FormField<BucketView>;
+    readonly view: BucketView;
+    readonly edit: string | undefined;
+  },
 ) {
-  const value = field.show(view);
-  if (value === undefined) return null;
-  const props = { label: field.label, field: field.name, value };
+  const stored = field.show(view);
+  if (stored === undefined) return null;
+  const value = edit ?? stored;
+  const props = { label: field.label, field: field.name, value, stored };
   switch (field.kind) {
     case "choice":
       return <Choice {...props} choices={field.choices(view)} />;
@@ -143,7 +154,7 @@ function SettingField(
       return (
         <>
           <SizeField label={field.label} name={field.name} value={value} placeholder="not set" />
-          <Shown field={field.name} value={value} />
+          <Shown field={field.name} value={stored} />
         </>
       );
     case "text":
@@ -198,6 +209,8 @@ interface FieldProps {
   readonly label: string;
   readonly field: string;
   readonly value: string;
+  /** The saved value, if `value` may be an unsaved edit. */
+  readonly stored?: string;
 }
 
 /** What a field showed goes along with it, so that "Save" changes only what was edited. */
@@ -210,19 +223,19 @@ function Days(field: FieldProps) {
 }
 
 function Text(
-  { label, field, value, ...kind }: FieldProps & { type?: "number"; min?: string },
+  { label, field, value, stored = value, ...kind }: FieldProps & { type?: "number"; min?: string },
 ) {
   return (
     <label class="field">
       <span>{label}</span>
       <input class="input" {...kind} name={field} value={value} placeholder="not set" />
-      <Shown field={field} value={value} />
+      <Shown field={field} value={stored} />
     </label>
   );
 }
 
 function Choice(
-  { label, field, value, choices }: FieldProps & {
+  { label, field, value, stored = value, choices }: FieldProps & {
     readonly choices: readonly (readonly [value: string, words: string])[];
   },
 ) {
@@ -233,7 +246,7 @@ function Choice(
         {choices.map(([one, words]) => <option value={one} selected={one === value}>{words}
         </option>)}
       </select>
-      <Shown field={field} value={value} />
+      <Shown field={field} value={stored} />
     </label>
   );
 }

@@ -143,10 +143,9 @@ function routePerson(app: App, ui: Ui): (asked: Asked) => Promise<Response> {
       const view = { ...outcome, now: services.now(), user, groups, keys, others, invitation };
       const logins = await listLogins(services, name);
       const madeKeys = await keysCreatedBy(services, name);
-      return PersonPage({
-        frame,
-        view: { ...view, attached, logins, madeKeys, sso: (await services.accounts.waysIn()).sso },
-      });
+      const { sso } = await services.accounts.waysIn();
+      const typed = asked.error && asked.fields.has("role") ? asked.fields : null;
+      return PersonPage({ frame, view: { ...view, attached, logins, madeKeys, sso, typed } });
     },
   });
   const invite = async (asked: Asked) => {

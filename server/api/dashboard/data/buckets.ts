@@ -33,7 +33,8 @@ export function routeBucketPages(app: App, ui: Ui): void {
     async render({ request, fields, frame, outcome, error }) {
       const name = fields.get("name")?.normalize("NFC");
       if (name !== undefined && new URL(request.url).pathname !== `${path}/create`) {
-        return BucketPage({ view: await bucketView(services, name), frame, outcome });
+        const edits = new Map(error ? [...fields].filter(([one]) => isEdited(fields, one)) : []);
+        return BucketPage({ view: await bucketView(services, name), frame, outcome, edits });
       }
       const asksForAccess = error?.data["formerAccess"] !== undefined;
       const list = { view: await sizedViews(request.signal), outcome, name, asksForAccess };
@@ -78,13 +79,17 @@ function lockIn(asked: Asked): object {
   return { lock: mode === "" ? {} : { retention: { mode, days: Number(days) } } };
 }
 
+function isEdited(fields: URLSearchParams, name: string): boolean {
+  return fields.get(name) !== fields.get(`shown-${name}`);
+}
+
 /** The settings whose fields were edited. */
 function changeIn(fields: URLSearchParams): object {
-  const isEdited = (name: string) => fields.get(name) !== fields.get(`shown-${name}`);
   const change: Record<string, unknown> = {};
   for (const { field, form } of settingOptions) {
     const names = form?.fields.map(({ name }) => name) ?? [];
-    if (form === null || !fields.has(names[0] ?? "") || !names.some(isEdited)) continue;
+    if (form === null || !fields.has(names[0] ?? "")) continue;
+    if (!names.some((name) => isEdited(fields, name))) continue;
     const texts = names.map((name) => fieldOf({ fields }, name));
     const reading = form.read(...texts);
     if ("advice" in reading) {

@@ -129,8 +129,8 @@ Deno.test("sizeSlip() finds a missing unit and an ambiguous separator", () => {
   for (const text of ["50", " 0.4 ", "2000000/s"]) {
     assert.match(`${sizeSlip(text)}`, /unit is miss/);
   }
-  assert.match(`${sizeSlip("1.500 GB")}`, /write 1\.5 or 1500$/);
-  assert.match(`${sizeSlip("12.345Mbit/s")}`, /write 12\.3450 or 12345$/);
+  assert.match(`${sizeSlip("1.500 GB")}`, /write 1\.5 GB or 1500 GB$/);
+  assert.match(`${sizeSlip("12.345Mbit/s")}`, /write 12\.3450Mbit\/s or 12345Mbit\/s$/);
   assert.match(`${sizeSlip("1,500 GB")}`, /a comma is ambiguous/);
   for (const text of ["", "0", "none", "50 B", "1.5GB", "0.125 TB", "1.2340GB", "1234.500 MB"]) {
     assert.equal(sizeSlip(text), undefined, text);
