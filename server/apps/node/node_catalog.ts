@@ -24,6 +24,7 @@ import { createSecondCatalog } from "../../engine/names/second_catalog.ts";
 import { SummaryFile } from "../../engine/names/summary_file.ts";
 import type { Channel } from "../../platform/net/network.ts";
 import { isOnlyMember } from "../../../shared/cluster/ring/roster.ts";
+import { isGone } from "../../../shared/cluster/membership/status.ts";
 import { timed } from "./node_timings.ts";
 import type { EngineParts } from "./engine_parts.ts";
 import { CatalogRecovery } from "../../engine/names/catalog_recovery.ts";
@@ -148,10 +149,10 @@ function makeSync(
     },
     peers: () => host.connected().filter((id) => netmap.isUsable(id)),
     living: () => netmap.aliveOthers(),
-    inTouch: () => {
-      const { member, readOnly } = consensus.status();
-      return member && !readOnly;
-    },
+    expected: () =>
+      (netmap.roster()?.members ?? []).map(({ id }) => id)
+        .filter((id) => id !== netmap.self && !isGone(netmap.stateOf(id))),
+    inTouch: () => options.conditions.hold(["hasQuorum"]),
     lineage: () => netmap.roster()?.lineage,
     isOurs: (lineage) => consensus.descendsFrom(lineage),
     alone: () => isOnlyMember(netmap.roster(), options.network.self),
@@ -165,7 +166,6 @@ function makeOffers(
 ): Offers {
   const { self, netmap, consensus, host, features } = network;
   let renamed = 0;
-  const isGone = (id: NodeId) => ["dead", "left"].includes(netmap.stateOf(id) ?? "alive");
   return new Offers({
     database,
     catalog,
@@ -186,7 +186,7 @@ function makeOffers(
       const offering: NodeId[] = [];
       for (const { id, offers } of consensus.roster()?.members ?? []) {
         if (id === self) isMember = true;
-        else if (offers === true && !isGone(id)) offering.push(id);
+        else if (offers === true && !isGone(netmap.stateOf(id))) offering.push(id);
       }
       const toCome = consensus.membersToCome().filter((id) => host.connected().includes(id));
       return isMember ? [...offering, ...toCome] : undefined;

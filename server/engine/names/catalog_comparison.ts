@@ -343,6 +343,11 @@ function notReady(peer: NodeId, lineage: Lineage | null): SkyringError {
   });
 }
 
+/** Whether a peer refused a request because its catalog does not have our lineage. */
+export function isOtherLineage(error: unknown): boolean {
+  return error instanceof SkyringError && error.code === "not_ready" && "lineage" in error.data;
+}
+
 function tooOld(peer: NodeId, comparedAt: number): SkyringError {
   const message = `Cannot synchronize the file catalog: the copy on ${peer} is outdated`;
   return new SkyringError("not_ready", message, { data: { peer, comparedAt }, retriable: true });

@@ -40,7 +40,11 @@ import {
   type Renewal,
 } from "./catalog_table.ts";
 import type { Database } from "../../platform/disk/database.ts";
-import { CatalogComparison, type CatalogComparisonOptions } from "./catalog_comparison.ts";
+import {
+  CatalogComparison,
+  type CatalogComparisonOptions,
+  isOtherLineage,
+} from "./catalog_comparison.ts";
 import { type CatalogGossip, CatalogNews, newsQueueMax } from "./catalog_news.ts";
 import type { StepReport, WorkerOptions } from "../../platform/work/workers.ts";
 import { type CatalogRecovery, stillRecovering } from "./catalog_recovery.ts";
@@ -58,6 +62,8 @@ export interface CatalogSyncOptions extends CatalogComparisonOptions {
   readonly offered: (key: RecordKey) => OfferedValue | undefined;
   /** Other members that seem alive, connected or not. */
   readonly living: () => readonly NodeId[];
+  /** Other members that are not known to be dead or stopped. */
+  readonly expected: () => readonly NodeId[];
   /** Whether this node is a member and reaches a majority of the council. */
   readonly inTouch: () => boolean;
   /** Whether the present chain has this lineage, or left it by force: its copies stay valid. */
@@ -106,7 +112,9 @@ export class CatalogSync {
   /** For each peer, when a comparison with its catalog last found nothing new. */
   readonly #equalAt = new Map<NodeId, number>();
   readonly #startedAt: number;
-  #following: Pick<Roster, "lineage"> | undefined;
+  /** The lineage that the catalog must change to, and the change that is running. */
+  #following: Lineage | undefined;
+  #change: Promise<void> | undefined;
   #suggested: NodeId | undefined;
   /** The lineage of the catalog's entries. Each operation on a register asks for it. */
   #copied: Lineage | undefined;
@@ -230,19 +238,32 @@ export class CatalogSync {
    * done, this node neither asks nor answers. After an error the next turn tries again.
    */
   async follow(roster: Pick<Roster, "lineage">): Promise<void> {
-    const { database } = this.#options;
-    const before = this.#copied;
-    if (before === roster.lineage) {
-      // A pool's first node needs a comparison as soon as it has other members. The worker's own
-      // call must not wake it: it would spin, and starve the write that ends the change of lineage.
-      if (!this.isCompared && roster !== this.#following) this.wake();
+    if (this.#following === undefined && this.#copied === roster.lineage) {
+      // A pool's first node needs a comparison as soon as it has other members.
+      if (!this.isCompared) this.wake();
       return;
     }
-    this.#following = roster;
-    if (before !== undefined && !this.#options.isOurs(before)) await this.#emptyCatalog();
-    await database.write([putCatalogLineage(roster.lineage)]);
-    this.#copied = roster.lineage;
-    if (this.#following === roster) this.#following = undefined;
+    this.#following = roster.lineage;
+    await this.#finishFollowing();
+  }
+
+  /** Changes the lineage, one change at a time, until it is that of the latest roster. */
+  async #finishFollowing(): Promise<void> {
+    while (this.#following !== undefined) {
+      this.#change ??= this.#changeLineage(this.#following).finally(() => this.#change = undefined);
+      await this.#change;
+    }
+  }
+
+  async #changeLineage(lineage: Lineage): Promise<void> {
+    const { database, isOurs } = this.#options;
+    const before = this.#copied;
+    if (before !== lineage) {
+      if (before !== undefined && !isOurs(before)) await this.#emptyCatalog();
+      await database.write([putCatalogLineage(lineage)]);
+      this.#copied = lineage;
+    }
+    if (this.#following === lineage) this.#following = undefined;
     this.wake();
   }
 
@@ -398,7 +419,7 @@ export class CatalogSync {
 
   async #step(signal: AbortSignal): Promise<StepReport> {
     const { catalog, peers, prng, now } = this.#options;
-    if (this.#following !== undefined) await this.follow(this.#following);
+    await this.#finishFollowing();
     await this.#noteAlone();
     // A machine may sleep for weeks during a step. What it has then is as old as the step's start.
     const beganAt = now();
@@ -418,26 +439,59 @@ export class CatalogSync {
     if (order.length === 0 && usable.length > 0) return { more: false, progress: "up to date" };
     order.sort((one, other) => Number(other === suggested) - Number(one === suggested));
     const { era } = catalog;
-    for (const peer of order) {
-      const took = await this.#compareIfReady(peer, signal);
-      if (era !== catalog.era) {
-        return { more: true, progress: "restarting: the file catalog was reset" };
-      }
-      if (took === undefined) continue;
-      this.#synced = true;
-      if (this.#options.inTouch()) this.#verifiedAt = beganAt;
-      if (took === 0) this.#equalAt.set(peer, now());
-      const noteMs = `${catalog.mark}` === this.#lastMark ? comparedNoteMs : busyNoteMs;
-      this.#lastMark = `${catalog.mark}`;
-      // Members that are cut off from the council may all lack the same deletions.
-      if (this.#options.inTouch()) await this.#noteCompared(beganAt, noteMs);
-      const name = this.#options.nameOf(peer);
-      return { more: false, progress: `compared with ${name}, ${counted(took, "entry")} received` };
+    const compared = await this.#compareWithAny(order, signal);
+    if (era !== catalog.era) {
+      return { more: true, progress: "restarting: the file catalog was reset" };
     }
-    return {
-      more: false,
-      progress: `waiting: no peer is ready to synchronize the file catalog (tried ${order.length})`,
-    };
+    if (compared === undefined) {
+      const reason = `no peer is ready to synchronize the file catalog (tried ${order.length})`;
+      return { more: false, progress: `waiting: ${reason}` };
+    }
+    const { peer, took } = compared;
+    this.#synced = true;
+    if (this.#options.inTouch()) this.#verifiedAt = beganAt;
+    if (took === 0) this.#equalAt.set(peer, now());
+    const noteMs = `${catalog.mark}` === this.#lastMark ? comparedNoteMs : busyNoteMs;
+    this.#lastMark = `${catalog.mark}`;
+    // Members that are cut off from the council may all lack the same deletions.
+    if (this.#options.inTouch()) await this.#noteCompared(beganAt, noteMs);
+    const name = this.#options.nameOf(peer);
+    return { more: false, progress: `compared with ${name}, ${counted(took, "entry")} received` };
+  }
+
+  /**
+   * Compares with the first of these peers that is ready. The catalog of a peer that has just
+   * joined may still be empty, so a node that is not synced yet relies on it only if no other
+   * member can have more. @returns undefined if no comparison was enough
+   */
+  async #compareWithAny(
+    peers: readonly NodeId[],
+    signal: AbortSignal,
+  ): Promise<{ readonly peer: NodeId; readonly took: number } | undefined> {
+    const { catalog, expected } = this.#options;
+    const { era } = catalog;
+    const exhausted = new Set<NodeId>();
+    let last;
+    for (const peer of peers) {
+      const isEnough = this.#synced || expected().every((id) => id === peer || exhausted.has(id));
+      const state = isEnough ? "complete" : await this.#ifReady(this.#askState(peer, signal));
+      if (state === "foreign") exhausted.add(peer);
+      if (state === "foreign" || state === undefined) continue;
+      const took = await this.#ifReady(this.compareWith(peer, signal));
+      if (era !== catalog.era) return undefined;
+      if (took === undefined) continue;
+      last = { peer, took };
+      if (state === "complete") return last;
+      exhausted.add(peer);
+    }
+    return expected().every((id) => exhausted.has(id)) ? last : undefined;
+  }
+
+  /** Asks what a peer's catalog has of this lineage; "foreign" means nothing. */
+  async #askState(peer: NodeId, signal: AbortSignal): Promise<"complete" | "partial" | "foreign"> {
+    const age = await undefinedIf(isOtherLineage, this.#comparison.ageOf(peer, signal));
+    if (age === undefined) return "foreign";
+    return age.comparedAt > 0 ? "complete" : "partial";
   }
 
   #isDue(peer: NodeId): boolean {
@@ -447,15 +501,15 @@ export class CatalogSync {
   }
 
   /**
-   * Compares with a peer. One that does not know our lineage yet, since it is joining, is no
+   * Awaits a request to a peer. One that does not know our lineage yet, since it is joining, is no
    * failure. Neither is a busy or unreachable one during the quick retries at startup.
-   * @returns the number of entries taken, undefined when the peer is not ready
+   * @returns undefined when the peer is not ready
    */
-  #compareIfReady(peer: NodeId, signal: AbortSignal): Promise<number | undefined> {
+  #ifReady<Result>(request: Promise<Result>): Promise<Result | undefined> {
     const isEarly = !this.#synced && backoffMs(this.#earlyRetries, firstComparison) < everyMs;
     const isExpected = (error: unknown): boolean =>
       hasCode(error, "not_ready") || isEarly && hasCode(error, ...silentPeerCodes);
-    return undefinedIf(isExpected, this.compareWith(peer, signal));
+    return undefinedIf(isExpected, request);
   }
 
   /** Asks a peer to look for changes of members that do not answer. @throws as compareWith() */

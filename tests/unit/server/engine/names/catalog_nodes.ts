@@ -132,6 +132,7 @@ export async function openNode(
     onFailed: (_, error) => onFailed(error),
   });
   const self = asNodeId(name);
+  const others = () => (typeof peers === "function" ? peers() : peers).map(asNodeId);
   const sync = new CatalogSync({
     catalog,
     database,
@@ -139,11 +140,9 @@ export async function openNode(
     gossip: wire.gossip(self, { deaf }),
     prng: createPrng(1),
     now,
-    peers: () =>
-      (typeof peers === "function" ? peers() : peers).map(asNodeId).filter((peer) =>
-        wire.handlers.has(peer)
-      ),
-    living: () => (typeof peers === "function" ? peers() : peers).map(asNodeId),
+    peers: () => others().filter((peer) => wire.handlers.has(peer)),
+    living: others,
+    expected: others,
     inTouch,
     settle: () => Promise.resolve(),
     offered,
