@@ -156,6 +156,7 @@ async function untilAtRest({ url }: FleetNode): Promise<void> {
     const workers: { name: string; state: string; progress: string }[] = status.workers;
     const isBusy = workers.some(({ name, state, progress }) =>
       state === "running" && name !== "scrubber" ||
+      name === "collector" && progress.startsWith("waiting: ") ||
       /^0 passes|^waiting until all|^looking for blocks/.test(progress)
     );
     calm = isBusy ? 0 : calm + 1;

@@ -18,8 +18,8 @@ Deno.test({
   async fn() {
     using patches = new DisposableStack();
     // Without repair, blocks stay on the first node after others have become their owners.
-    patches.adopt(Repair.prototype.start, (start) => Repair.prototype.start = start);
-    Repair.prototype.start = () => {};
+    patches.adopt(Repair.prototype.worker, (worker) => Repair.prototype.worker = worker);
+    Repair.prototype.worker = () => undefined;
     let broadcasts = 0;
     const { find } = KnownHolders.prototype;
     patches.defer(() => KnownHolders.prototype.find = find);

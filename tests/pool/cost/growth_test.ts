@@ -32,8 +32,8 @@ Deno.test("an action and its background work cost at most double at ten times th
   // The count of copies reads a row for each slot in use. That stops growing at 16,384 rows, which
   // these pools are too small to show.
   using cleanup = new DisposableStack();
-  cleanup.adopt(CopyCounter.prototype.start, (start) => CopyCounter.prototype.start = start);
-  CopyCounter.prototype.start = () => {};
+  cleanup.adopt(CopyCounter.prototype.worker, (worker) => CopyCounter.prototype.worker = worker);
+  CopyCounter.prototype.worker = () => undefined;
   using calls = new CallCounter();
   const small = await measureActions(smallPoolFiles, calls);
   const large = await measureActions(10 * smallPoolFiles, calls);
