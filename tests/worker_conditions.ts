@@ -3,25 +3,25 @@
 import { asNodeId } from "../shared/base/ids.ts";
 import { type Conditions, createConditions } from "../shared/upkeep/worker_conditions.ts";
 
-/** Everything that can keep a worker from running. */
-export const troubles = [
-  "no roster",
-  "no member",
-  "no quorum",
-  "paused",
-  "restored",
-  "not synced",
-  "rebuilding",
-  "merging",
-  "wrong clock",
-  "unchecked",
-  "handing off",
-  "not ready",
-  "cannot vote",
-  "off duty",
-] as const;
+/** Everything that can keep a worker from running, with the condition that it makes false. */
+export const troubles = {
+  "no roster": "hasRoster",
+  "no member": "isMember",
+  "no quorum": "hasQuorum",
+  "paused": "isCaughtUp",
+  "restored": "isDiskCurrent",
+  "not synced": "isCatalogSynced",
+  "rebuilding": "isCatalogComplete",
+  "merging": "isMergeFinished",
+  "wrong clock": "isClockRight",
+  "unchecked": "isDatabaseChecked",
+  "handing off": "keepsBlocks",
+  "not ready": "isReady",
+  "cannot vote": "canVote",
+  "off duty": "isOnDuty",
+} as const;
 
-export type Trouble = typeof troubles[number];
+export type Trouble = keyof typeof troubles;
 
 const [self, other] = [asNodeId("self"), asNodeId("other")];
 

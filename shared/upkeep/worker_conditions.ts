@@ -66,7 +66,7 @@ export type BasicCondition = keyof typeof checks;
 export type Condition = BasicCondition | "isWritable" | "mayDelete";
 
 /** What a condition requires first, in the order in which a missing one is reported. */
-const requirements: Partial<Record<Condition, readonly Condition[]>> = {
+export const requirements: Partial<Record<Condition, readonly Condition[]>> = {
   hasQuorum: ["isMember"],
   // Without a quorum, every node that is cut off would consider itself on duty.
   isOnDuty: ["hasQuorum"],

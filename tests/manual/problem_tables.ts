@@ -2,14 +2,12 @@
 // a problem or worker cannot be added or removed without updating the manual.
 
 import assert from "node:assert/strict";
-import { readdirSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import {
   type ProblemCode,
   problemCodes,
   problemKinds,
 } from "../../shared/upkeep/health/problem.ts";
-import { root } from "./pages.ts";
+import { declaredWorkers } from "./worker_tables.ts";
 
 const problemMeanings: Readonly<Record<ProblemCode, string>> = {
   no_quorum:
@@ -129,15 +127,9 @@ export function problemRows(): string[][] {
   ) => [`\`${code}\``, problemKinds[code].severity, problemMeanings[code]]);
 }
 
-/** The name and task of each worker. Reads the source, because no node starts every worker. */
+/** The name and task of each worker. */
 export function workerRows(): string[][] {
-  const server = join(root, "server");
-  const names = readdirSync(server, { recursive: true, encoding: "utf8" })
-    .filter((path) => path.endsWith(".ts"))
-    .map((path) => readFileSync(join(server, path), "utf8"))
-    .flatMap((text) => [...text.matchAll(/\bname: "([^"]+)",\s+(?:\/\/.*\s+)?needs\b/g)])
-    .map(([, name = ""]) => name)
-    .toSorted();
+  const names = declaredWorkers().map(({ name }) => name);
   assert.deepEqual(Object.keys(workerTasks).toSorted(), names);
   return names.map((name) => [`\`${name}\``, workerTasks[name] ?? ""]);
 }

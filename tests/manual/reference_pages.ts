@@ -13,6 +13,7 @@ import { type Setting, settingTable } from "../../server/apps/launch/setting_tab
 import { capital } from "../../shared/base/words.ts";
 import { type Page, root } from "./pages.ts";
 import { problemRows, workerRows } from "./problem_tables.ts";
+import { conditionRows, needRows } from "./worker_tables.ts";
 
 const exitMeanings: Readonly<Record<keyof typeof exitCodes, string>> = {
   done: "success",
@@ -34,6 +35,7 @@ export function makeReferencePages(): Promise<Page[]> {
     commandsPage().then((text) => finished("docs/commands.md", text)),
     finished("docs/settings.md", settingsPage()),
     finished("docs/problems.md", problemsPage()),
+    finished("docs/internals/workers.md", workersPage()),
   ]);
 }
 
@@ -174,9 +176,46 @@ ${table(["code", "severity", "meaning"], problemRows())}
 
 ## Workers
 
-\`skyring workers\` shows the state of a node's background tasks.
+\`skyring workers\` shows the state of a node's background tasks. A worker that cannot run shows
+what it is waiting for, such as \`waiting: the node cannot reach a quorum\`, and continues by itself
+once that [condition](internals/workers.md) holds.
 
 ${table(["worker", "task"], workerRows())}
+`;
+}
+
+function workersPage(): string {
+  return `# Workers and their conditions
+
+A [worker](../../ARCHITECTURE.md#workers) runs only while all conditions that it needs hold.
+Otherwise \`skyring workers\` shows the reason for the first missing one, and \`/api/workers\` has
+its name in \`waitsFor\`. Health gives the same reason once a
+[periodic task](upkeep.md#periodic-tasks) is overdue.
+
+## Conditions
+
+They are defined in \`shared/upkeep/worker_conditions.ts\`.
+
+${table(["condition", "requires first", "reason while it is missing"], conditionRows())}
+
+## What each worker needs
+
+[Problems and workers](../problems.md#workers) says what each one does. Paths are relative to
+\`server/engine/\`.
+
+${table(["worker", "needs", "defined in"], needRows())}
+
+Some steps check conditions themselves as well:
+
+- \`collector\` checks its conditions again before each page of blocks that it deletes, \`trim\` before
+  each block, and \`repair\` before each fetch.
+- \`accounts\` deletes expired tickets only with \`isOnDuty\` and \`mayDelete\`.
+- \`jobs\` and \`access keys\` run on every member, and leave part of their work to the one on duty.
+- An owner vouches for a block under the conditions of \`repair\`. Its wall clock may be wrong,
+  because the monotonic clock times that promise.
+
+A condition is never enough to delete something. [Irreversible steps](irreversible.md) lists the
+evidence that each deletion also requires.
 `;
 }
 

@@ -33,7 +33,7 @@ import type { Clock } from "../../../../../../server/platform/work/clock.ts";
 import { MemoryCatalog, referencesInMemory } from "./references/memory_references.ts";
 import { recordBody, recordOfHistory } from "../../../../../record_bytes.ts";
 import { fixedRetention } from "../../../../../fixed_retention.ts";
-import { conditionsWith, type Trouble } from "../../../../../worker_conditions.ts";
+import { conditionsWith } from "../../../../../worker_conditions.ts";
 import { guardedStep } from "../../../../../../server/platform/work/workers.ts";
 
 export interface UpkeepNode {
@@ -42,8 +42,6 @@ export interface UpkeepNode {
   readonly service: RepairService;
   readonly activity: Activity;
   writable: boolean;
-  /** Makes one more condition of its workers false. */
-  trouble: Trouble | undefined;
   /** Age of its last quiet pass over its registers. */
   quietMs: number | undefined;
   /** Whether others can compare their catalogs with its. */
@@ -224,13 +222,12 @@ function makeNode(
   const state = {
     cutFrom,
     writable: true,
-    trouble: undefined as Trouble | undefined,
     quietMs: 0 as number | undefined,
     compares: true,
     brake: idleBrake(),
   };
   const conditions = conditionsWith((trouble) =>
-    trouble === state.trouble || trouble === "no quorum" && !state.writable ||
+    trouble === "no quorum" && !state.writable ||
     trouble === "rebuilding" && parts.catalog.rebuilding
   );
   let checkedAt: number | null = null;
