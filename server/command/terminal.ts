@@ -3,6 +3,7 @@
 
 import { printable } from "../../shared/base/visible.ts";
 import { isoTime, shownDate } from "../../shared/base/times.ts";
+import { jsonText } from "../../shared/base/well_formed.ts";
 import { withPriority } from "../platform/work/journal.ts";
 import { askLine } from "../platform/work/question.ts";
 import { wasTyped } from "./typed_command.ts";
@@ -68,7 +69,7 @@ export function createTerminal(options: { json: boolean; quiet: boolean }): Term
     if (!options.json) print(`${printable(line)}\n`);
   };
   const give = (value: unknown) => {
-    if (options.json) print(`${JSON.stringify(value)}\n`);
+    if (options.json) print(`${jsonText(value)}\n`);
   };
   const tell = (level: "info" | "warn", line: string) => {
     eraseBar();

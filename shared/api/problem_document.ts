@@ -3,6 +3,7 @@
 // sees only `internal`, and the log has the details.
 
 import { type ErrorCode, SkyringError } from "../base/errors.ts";
+import { jsonText } from "../base/well_formed.ts";
 
 interface ProblemKind {
   readonly status: number;
@@ -90,5 +91,5 @@ export function problemOf(thrown: unknown, status?: number): Problem {
   if (used === 401) {
     headers["www-authenticate"] = `${error.data["scheme"] ?? "Bearer"} realm="skyring"`;
   }
-  return { status: used, headers, json: JSON.stringify(problem), detail: error.message };
+  return { status: used, headers, json: jsonText(problem), detail: error.message };
 }

@@ -3,6 +3,7 @@
 // Source: RFC 6266 and RFC 8187 (file names in headers), Fetch (nosniff), CSP 3 (sandbox)
 
 import mime from "mime";
+import { urlComponent } from "../base/well_formed.ts";
 
 /** Where `mime` has no type, or not the registered one; and `ts`, which it takes for a video. */
 const ownTypes: ReadonlyMap<string, string> = new Map([
@@ -49,7 +50,7 @@ export function dispositionOf(kind: "inline" | "attachment", name: string): stri
   const plain = base.replace(/[^\x20-\x7e]|["\\%]/g, "_");
   const simple = `${kind}; filename="${plain}"`;
   if (plain === base) return simple;
-  const encoded = encodeURIComponent(base.toWellFormed()).replace(
+  const encoded = urlComponent(base).replace(
     /['()*]/g,
     (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
   );

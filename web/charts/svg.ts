@@ -2,9 +2,11 @@
 // break the policy, and ids would collide when a picture is repeated.
 // Angles are radians, clockwise from the top; the ring's centre is the origin.
 
+import { xmlCharacters } from "../../shared/base/well_formed.ts";
+
 /** Text for markup and quoted attributes. @throws never */
 export function escapeMarkup(text: string): string {
-  return text.replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
+  return xmlCharacters(text).replace(/[&<>"']/g, (character) => `&#${character.charCodeAt(0)};`);
 }
 
 /** A coordinate with one decimal, in the shortest form that SVG reads. @throws never */

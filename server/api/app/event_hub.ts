@@ -7,6 +7,7 @@
 
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { eventListenersMax, eventsKeptMax, eventsWaitingMax } from "../../../shared/base/limits.ts";
+import { jsonText } from "../../../shared/base/well_formed.ts";
 
 export type EventKind = "member" | "file" | "block" | "phase" | "job";
 
@@ -65,7 +66,7 @@ export function createEventHub(options: {
   const resync = (): SentEvent => ({
     id: idOf(sequence),
     kind: "resync",
-    data: JSON.stringify({ at: options.now() }),
+    data: jsonText({ at: options.now() }),
   });
   return {
     get stopped() {
@@ -74,7 +75,7 @@ export function createEventHub(options: {
     publish(kind, data) {
       if (stopped) return;
       sequence += 1;
-      const text = JSON.stringify({ ...data, at: options.now() });
+      const text = jsonText({ ...data, at: options.now() });
       const event: SentEvent = { id: idOf(sequence), kind, data: text };
       kept.push(event);
       if (kept.length > eventsKeptMax) kept.shift();

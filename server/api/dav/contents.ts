@@ -16,6 +16,7 @@ import { guarded } from "../../engine/jobs/bulk/work.ts";
 import { etagOf, isNotModified } from "../http/conditions.ts";
 import { requestDigests } from "../http/digests.ts";
 import { contentHeaders } from "../../../shared/files/media_types.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { callerOf, contentLength, refuseServiceWorker } from "../http/requests.ts";
 import { chunksOf, urlOf } from "../http/plain_request.ts";
 import { datesOf, sendFile } from "../rest/file_pull.ts";
@@ -40,7 +41,7 @@ export async function getFile(request: DavRequest, ports: DavPorts): Promise<Res
       const status = isNotModified(raw.headers, validatorsOf(folder)) ? 304 : 200;
       return new Response(null, { status, headers: { "content-type": "httpd/unix-directory" } });
     }
-    const query = folder.name === "" ? "" : `?prefix=${encodeURIComponent(`${folder.name}/`)}`;
+    const query = folder.name === "" ? "" : `?prefix=${urlComponent(`${folder.name}/`)}`;
     const { pathname, search } = urlOf(raw);
     // Gateways take no other redirect for the answer, so the path stays as the client wrote it.
     const location = path.hasSlash ? `/ui/files${query}` : `${pathname}/${search}`;

@@ -10,7 +10,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { filePages, openIfThere, requireCurrent } from "../../engine/files/pool_reads.ts";
 import { locksHeader } from "../../../shared/files/file_labels.ts";
 import type { KnownFile } from "../../engine/files/pool.ts";
-import { element, text } from "../http/xml.ts";
+import { element, repairedXml, text } from "../http/xml.ts";
 import { DavError, failureOf } from "./dav_answers.ts";
 import { type DavPorts, hrefOf, parentOf } from "./dav_request.ts";
 
@@ -128,7 +128,7 @@ export function lockXml({ token, scope, isDeep, owner, until, record }: Lock, no
     element("D:locktype", "<D:write/>"),
     element("D:lockscope", `<D:${scope}/>`),
     text("D:depth", isDeep ? "infinity" : "0"),
-    owner,
+    repairedXml(owner),
     text("D:timeout", `Second-${Math.max(0, Math.round((until - now) / 1_000))}`),
     element("D:locktoken", text("D:href", token)),
     element("D:lockroot", text("D:href", hrefOfRecord(record))),

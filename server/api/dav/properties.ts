@@ -5,7 +5,7 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { typeOfName } from "../../../shared/files/media_types.ts";
 import { httpDate, isoTime } from "../../../shared/base/times.ts";
-import { element, text, type XmlName, xmlOf } from "../http/xml.ts";
+import { element, repairedXml, text, type XmlName, xmlOf } from "../http/xml.ts";
 import { isDateProperty } from "./client_dates.ts";
 import { statusText } from "./dav_answers.ts";
 import { hrefOf } from "./dav_request.ts";
@@ -87,7 +87,7 @@ export function keptProperties(
   const stored = headers?.[propertiesHeader];
   if (stored === undefined) return [];
   const rows: readonly (readonly [string, string, string])[] = JSON.parse(stored);
-  return rows.map(([space, name, xml]) => ({ space, name, xml }));
+  return rows.map(([space, name, xml]) => ({ space, name, xml: repairedXml(xml) }));
 }
 
 /** Headers with other properties. @throws {SkyringError} full: there are too many */

@@ -3,6 +3,7 @@
 
 import { utf8Of } from "../../../shared/base/bytes.ts";
 import { streamOf } from "../../../shared/peer/byte_stream.ts";
+import { jsonText } from "../../../shared/base/well_formed.ts";
 import { plainHeaders } from "./plain_headers.ts";
 
 /** Status and headers of an answer. The names are in lower case. */
@@ -130,7 +131,7 @@ export function jsonResponse<const Body>(
   value: Body,
   options: { readonly status?: number; readonly headers?: Readonly<Record<string, string>> } = {},
 ): JsonResponse<Body> {
-  return bytesResponse(utf8Of(JSON.stringify(value)), {
+  return bytesResponse(utf8Of(jsonText(value)), {
     status: options.status ?? 200,
     headers: {
       "content-type": "application/json",
@@ -158,5 +159,5 @@ export function textResponse(
 /** An NDJSON body, with one value per line. If the source fails, the body is interrupted. */
 export async function* jsonLines<Line>(lines: AsyncIterable<Line>): AsyncGenerator<Uint8Array> {
   const encoder = new TextEncoder();
-  for await (const line of lines) yield encoder.encode(`${JSON.stringify(line)}\n`);
+  for await (const line of lines) yield encoder.encode(`${jsonText(line)}\n`);
 }

@@ -16,6 +16,7 @@ import {
   xmlDepthMax,
   xmlElementsMax,
 } from "../../../shared/base/request_limits.ts";
+import { xmlCharacters } from "../../../shared/base/well_formed.ts";
 
 /** What a refusal says about a document that parseXml() does not read. */
 export const unreadXmlReason = "it is malformed, has a DTD, or exceeds a limit " +
@@ -24,6 +25,9 @@ export const unreadXmlReason = "it is malformed, has a DTD, or exceeds a limit "
 /** Answers repeat the namespace of each element. */
 const spaceCharactersMax = 256;
 const xmlSpace = "http://www.w3.org/XML/1998/namespace";
+const xmlnsSpace = "http://www.w3.org/2000/xmlns/";
+/** The letters, marks and digits that parseXml() accepts in a name, but XML does not. */
+const notInName = /[\xaa\xb2\xb3\xb5\xb9\xba\xbc-\xbe\u2190-\u2bff]/g;
 const entities = Object.entries({ amp: "&", lt: "<", gt: ">", quot: '"', apos: "'" });
 
 /** An element with text; nothing when the value is undefined. @throws never */
@@ -43,11 +47,8 @@ export function documentOf(name: string, inner: string, namespace?: string): Uin
   return new TextEncoder().encode(`<?xml version="1.0" encoding="UTF-8"?>\n${root}`);
 }
 
-/** XML has no way to write these characters, and one of them would spoil a whole list. */
-const unwritable = /[^\t\n\r\x20-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu;
-
 function escaped(value: string): string {
-  return value.replace(unwritable, "\ufffd").replace(
+  return xmlCharacters(value).replace(
     /[&<>"\r]/g,
     (character) => `&#${character.charCodeAt(0)};`,
   );
@@ -75,6 +76,7 @@ interface Spaces {
   readonly outer: Spaces | undefined;
   /** Different prefixes here and outside. */
   readonly size: number;
+  readonly sizeMax: number;
 }
 
 interface OpenElement extends Element {
@@ -90,13 +92,14 @@ const localName = String.raw`${nameStart}[\p{L}\p{M}\p{N}_.\-]*`;
 const tagName = `(?:${localName}:)?${localName}`;
 const quoted = `"[^"<]*"|'[^'<]*'`;
 /** Declarations and comments; sections of text; tags with their attributes; text. No DTD. */
-const tokens = [
-  String.raw`<\?[^]*?\?>|<!--[^]*?-->`,
-  String.raw`<!\[CDATA\[([^]*?)\]\]>`,
-  String
-    .raw`<(\/?)(${tagName})((?:\s+${tagName}\s*=\s*(?:${quoted})){0,${xmlAttributesMax}})\s*(\/?)>`,
-  "[^<]+",
-].join("|");
+const tokens = (attributesMax: number): string =>
+  [
+    String.raw`<\?[^]*?\?>|<!--[^]*?-->`,
+    String.raw`<!\[CDATA\[([^]*?)\]\]>`,
+    String
+      .raw`<(\/?)(${tagName})((?:\s+${tagName}\s*=\s*(?:${quoted})){0,${attributesMax}})\s*(\/?)>`,
+    "[^<]+",
+  ].join("|");
 /** An element that has only text. A listing of a large bucket consists of millions of these. */
 const leafToken = /<([A-Za-z]+)>([^<]+)<\/\1>/y;
 const none: readonly never[] = [];
@@ -105,11 +108,12 @@ const quotedText = /^&(?:quot|#34);([^&]*)&(?:quot|#34);$/;
 const attributeToken = new RegExp(String.raw`(${tagName})\s*=\s*(${quoted})`, "gu");
 
 /** Reads a document. @returns its root; undefined when it is malformed @throws never */
-export function parseXml(source: string): Element | undefined {
+export function parseXml(source: string, attributesMax = xmlAttributesMax): Element | undefined {
   const own = new Map([["", ""], ["xml", xmlSpace]]);
-  const top = emptyElement({ tag: "", spaces: { own, outer: undefined, size: own.size } });
+  const spaces = { own, outer: undefined, size: own.size, sizeMax: attributesMax };
+  const top = emptyElement({ tag: "", spaces });
   const open = [top];
-  const token = new RegExp(tokens, "gyu");
+  const token = new RegExp(tokens(attributesMax), "gyu");
   let read = 0;
   let count = 0;
   const append = (inside: OpenElement, child: Element): boolean => {
@@ -207,7 +211,7 @@ function spacesWith(
   }
   const added = [...own.keys()].filter((prefix) => spaceOf(prefix, outer) === undefined);
   const size = outer.size + added.length;
-  return size > xmlAttributesMax ? undefined : { own, outer, size };
+  return size > outer.sizeMax ? undefined : { own, outer, size, sizeMax: outer.sizeMax };
 }
 
 function spaceOf(prefix: string, { own, outer }: Spaces): string | undefined {
@@ -259,19 +263,42 @@ function entityCodeAt(value: string, at: number): number {
   return code;
 }
 
-/** An element as text that is valid inside any document. @throws never */
+/** An element as text that is well-formed inside any document. @throws never */
 export function xmlOf(
   { space, name, attributes, nodes }: Omit<Element, "children" | "text">,
 ): string {
-  const declared = attributes.map((attribute, index) => {
-    const value = `="${escaped(attribute.value)}"`;
-    if (attribute.space === "") return ` ${attribute.name}${value}`;
-    if (attribute.space === xmlSpace) return ` xml:${attribute.name}${value}`;
-    return ` xmlns:a${index}="${escaped(attribute.space)}" a${index}:${attribute.name}${value}`;
-  });
   const inner = nodes.map((node) => typeof node === "string" ? escaped(node) : xmlOf(node));
-  const open = `${name} xmlns="${escaped(space)}"${declared.join("")}`;
-  return `<${open}>${inner.join("")}</${name}>`;
+  // The two reserved namespaces must not be declared.
+  const tag = (space === xmlSpace ? "xml:" : "") + validName(name);
+  const declared = space === xmlSpace || space === xmlnsSpace ? "" : space;
+  const open = `${tag} xmlns="${escaped(declared)}"${attributesXml(attributes)}`;
+  return `<${open}>${inner.join("")}</${tag}>`;
+}
+
+/** Of several attributes with one name, only the last is written. */
+function attributesXml(attributes: Element["attributes"]): string {
+  const written = new Map<string, string>();
+  for (const [index, { space, name, value }] of attributes.entries()) {
+    if (space === xmlnsSpace) continue;
+    const [uri, local] = [escaped(space), validName(name)];
+    const prefix = space === xmlSpace ? "xml:" : space && `xmlns:a${index}="${uri}" a${index}:`;
+    written.set(`${uri} ${local}`, ` ${prefix}${local}="${escaped(value)}"`);
+  }
+  return [...written.values()].join("");
+}
+
+function validName(name: string): string {
+  return name.replace(notInName, "_");
+}
+
+/**
+ * A stored result of xmlOf(), made well-formed: releases up to 0.9.0 stored invalid names and
+ * repeated attributes. @returns "" if it is not an element @throws never
+ */
+export function repairedXml(stored: string): string {
+  // xmlOf() adds a declaration for the element, and one for each attribute.
+  const root = parseXml(stored, 2 * xmlAttributesMax + 2);
+  return root === undefined ? "" : xmlOf(root);
 }
 
 /** The children that have one of these names; none without a parent. @throws never */

@@ -16,6 +16,7 @@ import { nodeAnswer, statusAnswer } from "../../../shared/api/node_answers.ts";
 import { fieldsOf, listOf } from "../../../shared/api/fields.ts";
 import { healReportShape } from "../../../shared/api/job_answers.ts";
 import { fileAnswer } from "../../../shared/api/file_answers.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { piecesOf } from "../../engine/blocks/dag_blocks.ts";
 import { requireCurrent } from "../../engine/files/pool_reads.ts";
 
@@ -113,7 +114,7 @@ export function createLineService(options: LineServiceOptions) {
         const firstOwner = leaf === undefined ? null : firstOwners[slotOfCid(leaf)] ?? null;
         yield { name, size, firstOwner };
       }
-      query = next && `&cursor=${encodeURIComponent(next)}`;
+      query = next && `&cursor=${urlComponent(next)}`;
     }
   }
 

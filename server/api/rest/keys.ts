@@ -10,6 +10,7 @@ import type { KeyInfo, Keys } from "../../engine/files/keys/keys.ts";
 import { etagOf, isNotModified, keyCondition, keyValidators } from "../http/conditions.ts";
 import { contentHeaders } from "../../../shared/files/media_types.ts";
 import { httpDate } from "../../../shared/base/times.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { callerOf, encodeCursor, pageOf, prefixIn, readJson, readSmall } from "../http/requests.ts";
 import { refuseServiceWorker } from "../http/requests.ts";
 import { bytesResponse, type JsonResponse, jsonResponse } from "../http/responses.ts";
@@ -127,7 +128,7 @@ async function readKey(request: Request, keys: Keys): Promise<Response> {
 function written(info: KeyInfo, status: 200 | 201): JsonResponse<ShownKey> {
   const headers: Record<string, string> = {};
   if (info.version !== undefined) headers["etag"] = etagOf(info.version);
-  if (status === 201) headers["location"] = prefixPath + encodeURIComponent(info.key);
+  if (status === 201) headers["location"] = prefixPath + urlComponent(info.key);
   return jsonResponse(shown(info), { status, headers });
 }
 

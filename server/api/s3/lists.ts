@@ -15,6 +15,7 @@ import { countOf, type S3Ports, type S3Request } from "./s3_request.ts";
 import { element, text } from "../http/xml.ts";
 import { folderIsSplit } from "../../../shared/jobs/folders/folder_split.ts";
 import { isoTime } from "../../../shared/base/times.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { isSplit } from "../../engine/jobs/folders/split_folders.ts";
 
 const keysMax = 1_000;
@@ -193,7 +194,7 @@ export function encodingOf({ query }: S3Request): string | undefined {
 /** How keys are written: percent-encoded when the client asked for it. */
 export function encoderOf({ encoding }: Pick<ListQuery, "encoding">): (key: string) => string {
   if (encoding === undefined) return (key) => key;
-  return (key) => encodeURIComponent(key.toWellFormed()).replaceAll("%2F", "/");
+  return (key) => urlComponent(key).replaceAll("%2F", "/");
 }
 
 function headXml({ bucket }: S3Request, { query, next }: Pick<Page, "query" | "next">): string[] {

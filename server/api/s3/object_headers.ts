@@ -13,6 +13,7 @@ import type { UncheckedRequest } from "./s3_request.ts";
 import { asHeaderBytes, trimmed, type WireRequest } from "./signature.ts";
 import { mtimeMetadata } from "../../../shared/files/buckets/metadata_dates.ts";
 import { httpDate } from "../../../shared/base/times.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 
 const kept: ReadonlySet<string> = new Set([
   "cache-control",
@@ -133,7 +134,7 @@ export function expiryHeader(
   if (expiry === undefined) return {};
   const [date, id] = [
     httpDate(expiry.at),
-    encodeURIComponent(expiry.id.toWellFormed()),
+    urlComponent(expiry.id),
   ];
   return { "x-amz-expiration": `expiry-date="${date}", rule-id="${id}"` };
 }

@@ -5,6 +5,7 @@ import { hasCode } from "../../../shared/base/errors.ts";
 import type { BucketSettings } from "../../../shared/files/buckets/bucket_settings.ts";
 import { readPolicy } from "../../../shared/files/buckets/policy.ts";
 import { grantsOf } from "../../../shared/files/buckets/public_access.ts";
+import { repairedJson } from "../../../shared/base/well_formed.ts";
 import { bytesResponse } from "../http/responses.ts";
 import { childrenOf, element, parseXml, text, textOf } from "../http/xml.ts";
 import { aclAskedBy, checkedOwnership, ownerXml, requireBucket } from "./buckets.ts";
@@ -42,7 +43,7 @@ export const policyOperations: readonly Operation[] = [
     status: 204,
     read: policyIn,
     show: (policy) =>
-      bytesResponse(new TextEncoder().encode(policy), {
+      bytesResponse(new TextEncoder().encode(repairedJson(policy)), {
         status: 200,
         headers: { "content-type": "application/json" },
       }),

@@ -2,6 +2,7 @@
 // query, so nodes that know no tags keep them.
 
 import * as v from "valibot";
+import { urlComponent } from "../../base/well_formed.ts";
 
 /** The header of a file that has its tags. */
 export const tagsHeader = "skyring-tags";
@@ -22,7 +23,7 @@ export function readTags(query: string): Tags {
 
 /** Tags as a query. */
 export function tagsText(tags: Tags): string {
-  return tags.map((tag) => tag.map((text) => encodeURIComponent(text.toWellFormed())).join("="))
+  return tags.map((tag) => tag.map((text) => urlComponent(text)).join("="))
     .join("&");
 }
 

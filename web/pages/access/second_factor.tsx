@@ -6,6 +6,7 @@ import { raw } from "hono/html";
 import type { UserRow } from "../../../shared/api/people_answers.ts";
 import type { Challenge } from "../../../shared/access/people/login_policy.ts";
 import { secondFactorText } from "../../../shared/words/people_words.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { qrCode } from "../../charts/qr_code.ts";
 import { Hidden, InputField } from "../base/fields.tsx";
 import { LoneBox } from "../base/lone_page.tsx";
@@ -74,7 +75,7 @@ export function RecoveryCodesPage({ codes, next, refusal = null }: {
       <div class="acts">
         <a
           class="btn"
-          href={`data:text/plain,${encodeURIComponent(text)}`}
+          href={`data:text/plain,${urlComponent(text)}`}
           download="skyring-recovery-codes.txt"
         >
           Download

@@ -16,6 +16,7 @@ export {
 import { shellCommand } from "../../../shared/base/shell.ts";
 import { authorName } from "../../../shared/jobs/undo/authors.ts";
 import { isoTime, shownDate } from "../../../shared/base/times.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 
 // Locale formatting costs 0.1 ms per time, and a page has hundreds of them.
 const months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(" ");
@@ -63,7 +64,7 @@ export function dashboardOf(http: string | null): string | undefined {
 
 /** Address of a file's page. @throws never */
 export function fileHref(name: string): string {
-  return `/ui/file?name=${encodeURIComponent(name)}`;
+  return `/ui/file?name=${urlComponent(name)}`;
 }
 
 /** The last part of a file's or folder's name, without a slash. @throws never */

@@ -1,6 +1,7 @@
 // One key: its value, with a form to change a short text, and a form to delete it.
 
 import { formatSize } from "../../../shared/base/units.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { Hidden } from "../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import type { KeyView } from "./key_view.ts";
@@ -21,7 +22,7 @@ export function KeyPage({ view, frame }: PageProps<KeyView>) {
       {view.stale && <MaybeOld what="value" />}
       <ValueForm view={view} />
       <div class="acts block">
-        <a class="btn" href={`/api/kv/${encodeURIComponent(key)}`} download>Download</a>
+        <a class="btn" href={`/api/kv/${urlComponent(key)}`} download>Download</a>
         <a class="btn btn-risk" href="#delete" data-sheet="delete">Delete…</a>
       </div>
       <Sheet

@@ -1,6 +1,7 @@
 // The data that the pages of file sets show.
 
 import type { ListView } from "../base/pool_view.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 
 /** A set in the list. */
 export interface SetRow {
@@ -43,5 +44,5 @@ export function setHref(id: string): string {
 
 /** Address of a member's bytes. @throws never */
 export function memberHref(id: string, index: number): string {
-  return `/api/sets/${encodeURIComponent(id)}/files/${index}`;
+  return `/api/sets/${urlComponent(id)}/files/${index}`;
 }

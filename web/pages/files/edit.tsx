@@ -1,6 +1,7 @@
 // Edits a small text. When saving fails, the page comes back with the visitor's text.
 
 import { folderOf } from "../../../shared/base/name.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { Hidden } from "../base/fields.tsx";
 import { filesHref, Folders } from "./file_list.tsx";
 import { Head, Page, pageOfName, type PageProps } from "../base/frame.tsx";
@@ -26,7 +27,7 @@ export const newTextName = "Notes.md";
 
 /** The address of the page. */
 export function editHref(name: string): string {
-  return `/ui/edit?name=${encodeURIComponent(name)}`;
+  return `/ui/edit?name=${urlComponent(name)}`;
 }
 
 /** The whole page. */

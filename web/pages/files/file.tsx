@@ -5,6 +5,7 @@ import { raw } from "hono/html";
 import { folderOf } from "../../../shared/base/name.ts";
 import { formatBinarySize, formatSize } from "../../../shared/base/units.ts";
 import { agreeing } from "../../../shared/base/plurals.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { dag, dagLevels } from "../../charts/dag.ts";
 import { type FrameView, Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { editHref } from "./edit.tsx";
@@ -109,7 +110,7 @@ function KeepInTab({ name, frame }: { readonly name: string; readonly frame: Fra
           Keep in this browser
         </button>
         {canSeed && (
-          <a class="btn" href={`/ui/tab?keep=${encodeURIComponent(name)}`}>Seed it from this tab</a>
+          <a class="btn" href={`/ui/tab?keep=${urlComponent(name)}`}>Seed it from this tab</a>
         )}
       </p>
     </Fact>

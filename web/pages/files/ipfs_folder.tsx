@@ -2,6 +2,7 @@
 // shows nothing of the pool.
 
 import { formatSize } from "../../../shared/base/units.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { LonePage } from "../base/lone_page.tsx";
 
 const style = "body{font:16px/1.5 system-ui,sans-serif;margin:2rem auto;max-width:60rem;" +
@@ -33,7 +34,7 @@ export function FolderPage({ title, items, cut, hasParent }: FolderView) {
         {items.map(({ name, totalBytes }) => (
           <tr>
             <td>
-              <a href={`./${encodeURIComponent(name)}`}>{name}</a>
+              <a href={`./${urlComponent(name)}`}>{name}</a>
             </td>
             <td>{formatSize(totalBytes)}</td>
           </tr>

@@ -13,6 +13,7 @@ import {
   keptAuthorWords,
   keptFolderWords,
 } from "../../../shared/words/restore_words.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { Checkbox, Hidden } from "../base/fields.tsx";
 import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { Section, TextNotice } from "../base/picture.tsx";
@@ -61,7 +62,7 @@ export function UndoPage({ view, frame }: PageProps<UndoView>) {
 function Authors({ plan, devices }: Pick<UndoView, "plan" | "devices">) {
   const { folder, at, by, authors = [] } = plan;
   if (authors.length === 0 && by === undefined) return null;
-  const href = (author: string) => `${undoHref(folder, at)}&by=${encodeURIComponent(author)}`;
+  const href = (author: string) => `${undoHref(folder, at)}&by=${urlComponent(author)}`;
   const choices = authors.flatMap((one) => one.keyIds.length > 1 ? [one.by, ...one.keyIds] : one.by)
     .filter((one, _, all) => one !== by && (all.length > 1 || by !== undefined));
   return (

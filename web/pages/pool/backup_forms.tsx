@@ -3,6 +3,7 @@
 import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { describeKeep, intervals } from "../../../shared/backup/backup_plan.ts";
 import { recoveryFileName } from "../../../shared/backup/recovery_key.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { Hidden, PasteOrUpload, SelectField, SizeField, TextField } from "../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
@@ -187,7 +188,7 @@ export function RecoveryKeyPage(
           <a
             class="btn"
             download={recoveryFileName}
-            href={`data:text/plain;charset=utf-8,${encodeURIComponent(recoveryFile)}`}
+            href={`data:text/plain;charset=utf-8,${urlComponent(recoveryFile)}`}
           >
             Download the key and steps
           </a>

@@ -6,6 +6,7 @@
 import { type Sign, signOf } from "../../charts/glyph.ts";
 import { isNamed } from "../../../shared/cluster/membership/netmap.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
+import { urlComponent } from "../../../shared/base/well_formed.ts";
 import type { ClusterProcess, PoolView } from "../base/pool_view.ts";
 import { sinceText } from "../base/words.ts";
 
@@ -49,7 +50,7 @@ export function nodeHref(
   nodes: readonly Pick<NodeSnapshot, "name">[],
 ): string {
   const isOnly = nodes.filter((other) => other.name === name).length === 1;
-  return `/ui/nodes/${encodeURIComponent(isOnly ? name : id)}`;
+  return `/ui/nodes/${urlComponent(isOnly ? name : id)}`;
 }
 
 /** The node's sign. @throws never */

@@ -6,6 +6,7 @@ import { AuditPage } from "../../../../web/pages/access/audit.tsx";
 import { auditPage } from "../../../engine/access/people/audit.ts";
 import { dispositionOf } from "../../../../shared/files/media_types.ts";
 import { isoTime } from "../../../../shared/base/times.ts";
+import { csvLine } from "../../../../shared/base/well_formed.ts";
 import { encodeCursor, pageLimitMax, pageOf } from "../../http/requests.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
@@ -34,13 +35,8 @@ async function* csvOf(services: Services): AsyncGenerator<Uint8Array> {
   const read = (after: string | undefined) => auditPage(services, { after, limit: pageLimitMax });
   for await (const { items } of allPages(read)) {
     const lines = items.map(({ at, by, node, action, subject, detail }) =>
-      `${[isoTime(at), by ?? "", node, action, subject, detail].map(cellOf)}\r\n`
+      csvLine([isoTime(at), by ?? "", node, action, subject, detail])
     );
     if (lines.length > 0) yield encoder.encode(lines.join(""));
   }
-}
-
-/** A spreadsheet would run a cell that begins like a formula. */
-function cellOf(text: string): string {
-  return `"${text.replace(/^(?=[=+\-@\t\r])/, "'").replaceAll('"', '""')}"`;
 }

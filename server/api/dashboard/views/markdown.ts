@@ -5,6 +5,7 @@
 import type { MarkdownIt, Token } from "markdown-it";
 import { bytesHref, filesHref } from "../../../../web/pages/files/file_list.tsx";
 import { fileHref } from "../../../../web/pages/base/words.ts";
+import { urlComponent } from "../../../../shared/base/well_formed.ts";
 
 /** Short rows of a table are filled up, so a text of 128 KiB can have five million cells. */
 const tokensMax = 100_000;
@@ -121,7 +122,7 @@ function pointPicture(token: Token, from: string): void {
 
 /** The name in the pool that a relative address means; undefined for other addresses. */
 function nameAt(address: string, from: string): string | undefined {
-  const base = `https://pool.invalid/${from.split("/").map(encodeURIComponent).join("/")}`;
+  const base = `https://pool.invalid/${from.split("/").map(urlComponent).join("/")}`;
   const url = URL.parse(address, base);
   if (url?.origin !== "https://pool.invalid") return undefined;
   try {

@@ -7,7 +7,7 @@ import {
   xmlDepthMax,
   xmlElementsMax,
 } from "../../../../../shared/base/request_limits.ts";
-import { type Element, parseXml, xmlOf } from "../../../../../server/api/http/xml.ts";
+import { type Element, parseXml, repairedXml, xmlOf } from "../../../../../server/api/http/xml.ts";
 import { damaged, seeded } from "../../../../hostile_input.ts";
 
 type Tree = Parameters<typeof xmlOf>[0];
@@ -102,4 +102,18 @@ Deno.test("parseXml() refuses megabytes of entities in little memory", () => {
     const grown = Deno.memoryUsage().heapUsed - before;
     assert.ok(grown < 100_000_000, `${unit}: ${grown} bytes`);
   }
+});
+
+Deno.test("repairedXml() changes only what 0.9.0 stored ill-formed", () => {
+  fc.assert(fc.property(tree, (root) => assert.equal(repairedXml(xmlOf(root)), xmlOf(root))));
+  const attributes = Array.from({ length: xmlAttributesMax }, (_, index) => ({
+    space: "urn:a",
+    name: `a${index}`,
+    value: "",
+  }));
+  const widest = xmlOf({ space: "urn:b", name: "a", attributes, nodes: [] });
+  assert.equal(repairedXml(widest), widest);
+  const stored = '<\xaab xmlns="urn:a" c="1" c="2">d</\xaab>';
+  assert.equal(repairedXml(stored), '<_b xmlns="urn:a" c="2">d</_b>');
+  assert.equal(repairedXml(""), "");
 });
