@@ -75,6 +75,11 @@ export function isUnreadable(thrown: unknown): boolean {
   return hasCode(thrown, ["EIO"]);
 }
 
+/** Whether an empty folder could not be removed because something is mounted on it. */
+export function isMountPoint(thrown: unknown): boolean {
+  return hasCode(thrown, ["EBUSY"]);
+}
+
 function hasCode(thrown: unknown, codes: readonly string[]): boolean {
   if (!(thrown instanceof Error) || !("code" in thrown)) return false;
   return codes.some((code) => code === thrown.code);

@@ -18,12 +18,14 @@ import {
   statIfThere,
   writeDurably,
 } from "../../../platform/disk/durable_file.ts";
+import { isMountPoint } from "../../../platform/disk/disk_errors.ts";
 import { diskFailure } from "../../../platform/disk/disk_failure.ts";
 import { syncFolder } from "../../../platform/work/system.ts";
 import { parseJsonAs } from "../../../platform/work/json.ts";
 import type { Log } from "../../../platform/work/log.ts";
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { parseCid } from "../../../../shared/blocks/cid.ts";
+import { isBlockId } from "../../../../shared/blocks/shard_id.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import { previewSides } from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
 
@@ -75,7 +77,7 @@ const keptFolder = /^(?:backups|damaged(?:-\d+)?)$/;
 /** The folders and files that a node creates in `blocks/`. */
 const blockFolder = /^(?:segments|lists|quarantine|staging|\d{6,})$/;
 const blockMark = /^(?:reserve|checked|imported)$/;
-const segmentFile = /^\d+(?:\.list)?$/;
+const numberedFile = /^\d+(?:\.list)?$/;
 const snapshotFile = /^(?:[\dT.-]+Z\.records|unfinished)$/;
 
 /**
@@ -158,11 +160,6 @@ async function eraseFolder(folder: string): Promise<void> {
   // One file that cannot be deleted must not leave all the others readable.
   const failures: unknown[] = [];
   for (const name of names) {
-    if (name === "blocks" && await statIfThere(join(folder, name)) === undefined) {
-      const text = `Cannot erase ${join(folder, name)}: it links to a folder that is missing. ` +
-        "Mount its disk, and start the node again";
-      throw new SkyringError("disk_failed", text);
-    }
     await removeDurably(folder, name).catch((error) => failures.push(error));
   }
   if (failures.length > 0) throw failures[0];
@@ -179,8 +176,13 @@ function describeKept(folder: string): string {
 
 async function removeDurably(folder: string, name: string): Promise<void> {
   const path = join(folder, name);
+  if (name === "blocks" && namesIn(folder).includes(name) && !await statIfThere(path)) {
+    const text = `Cannot erase ${path}: it links to a folder that is missing. ` +
+      "Mount its disk, and start the node again";
+    throw new SkyringError("disk_failed", text);
+  }
   try {
-    if (name === "blocks" && await isElsewhere(path, folder)) await emptyBlocks(path);
+    if (name === "blocks") await removeBlocks(path);
     else if (name === "snapshots") await removeOwnFolder(path, (file) => snapshotFile.test(file));
     else if (name === "thumbnails") await removeThumbnails(path);
     else await removeIfThere(path, { recursive: true });
@@ -195,28 +197,31 @@ async function removeThumbnails(folder: string): Promise<void> {
   await removeOwnFolder(folder, isCid);
 }
 
-/** Whether a folder is a link or a mount point, which its owner has arranged and wants to keep. */
-async function isElsewhere(path: string, parent: string): Promise<boolean> {
-  const found = await statIfThere(path);
-  if (found?.isDirectory !== true) return false;
-  return (await Deno.lstat(path)).isSymlink || found.dev !== (await Deno.stat(parent)).dev;
-}
-
-/** Removes what a node has put there. The rest of that disk is not its own. */
-async function emptyBlocks(root: string): Promise<void> {
+/** Removes what a node has put there. The folder may be a disk of which the rest is not its own. */
+async function removeBlocks(root: string): Promise<void> {
   for (const name of namesIn(root).filter((one) => blockFolder.test(one))) {
-    const hasSegments = name === "segments" || name === "lists";
-    await removeOwnFolder(join(root, name), hasSegments ? (file) => segmentFile.test(file) : isCid);
+    const isNumbered = ["segments", "lists", "staging"].includes(name);
+    const isOwn = isNumbered ? (file: string) => numberedFile.test(file) : isBlockId;
+    await removeOwnFolder(join(root, name), isOwn);
   }
-  await removeOwnFiles(root, (file) => blockMark.test(file));
+  await removeOwnFolder(root, (file) => blockMark.test(file));
 }
 
-/** Keeps a folder that has other content: a disk may have had its own `snapshots/` or `202401/`. */
+/**
+ * Keeps a folder that has other content: a disk may have had its own `snapshots/` or `202401/`. It
+ * also keeps a link or a mount point, which its owner has arranged.
+ */
 async function removeOwnFolder(folder: string, isOwn: (name: string) => boolean): Promise<void> {
   if ((await statIfThere(folder))?.isDirectory !== true) return;
   await removeOwnFiles(folder, isOwn);
-  if (namesIn(folder).length > 0 || await isElsewhere(folder, dirname(folder))) return;
-  await removeIfThere(folder);
+  if (namesIn(folder).length > 0 || await isElsewhere(folder)) return;
+  // A mount of the same file system looks like a plain folder, until it cannot be removed.
+  await undefinedIf(isMountPoint, removeIfThere(folder));
+}
+
+async function isElsewhere(folder: string): Promise<boolean> {
+  const { isSymlink, dev } = await Deno.lstat(folder);
+  return isSymlink || dev !== (await Deno.stat(dirname(folder))).dev;
 }
 
 async function removeOwnFiles(folder: string, isOwn: (name: string) => boolean): Promise<void> {

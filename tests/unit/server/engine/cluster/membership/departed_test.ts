@@ -11,8 +11,11 @@ import {
 import { openDatabase } from "../../../../../../server/platform/disk/database.ts";
 import {
   emptyIfDeparted,
+  eraseIfMarked,
   markDeparted,
 } from "../../../../../../server/engine/cluster/membership/departed.ts";
+import { storedIdOf } from "../../../../../../shared/blocks/shard_id.ts";
+import { unreadLog } from "../../../../../http/test_logs.ts";
 import { inFolder } from "../../../../../temp_folder.ts";
 
 async function namesIn(folder: string): Promise<string[]> {
@@ -22,8 +25,8 @@ async function namesIn(folder: string): Promise<string[]> {
 }
 
 async function fill(folder: string): Promise<void> {
-  await Deno.mkdir(join(folder, "blocks", "1"), { recursive: true });
-  await Deno.writeTextFile(join(folder, "blocks", "1", "x"), "x");
+  await Deno.mkdir(join(folder, "blocks", "segments"), { recursive: true });
+  await Deno.writeTextFile(join(folder, "blocks", "segments", "1"), "x");
   for (const name of ["skyring.db", "skyring.db-wal", "identity", "secret", "token"]) {
     await Deno.writeTextFile(join(folder, name), name);
   }
@@ -54,6 +57,38 @@ Deno.test("emptyIfDeparted() goes on where a broken-off start left", () =>
     await Deno.remove(join(folder, "identity"));
     assert.equal(await emptyIfDeparted(folder), true);
     assert.deepEqual(await namesIn(folder), ["secret", "token"]);
+  }));
+
+Deno.test("emptyIfDeparted() keeps a mounted blocks/, and its owner's files", () =>
+  inFolder(async (folder) => {
+    const blocks = join(folder, "blocks");
+    await fill(folder);
+    const cid = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku";
+    await Deno.mkdir(join(blocks, "quarantine"));
+    for (const name of ["photo.jpg", `quarantine/${cid}`, `quarantine/${storedIdOf(cid, 2)}`]) {
+      await Deno.writeTextFile(join(blocks, name), name);
+    }
+    await markDeparted(folder, "12D3KooWA");
+    await emptyIfDeparted(folder);
+    assert.deepEqual(await namesIn(blocks), ["photo.jpg"]);
+
+    // Only this error tells a mount of the same file system from a plain folder.
+    await Deno.remove(join(blocks, "photo.jpg"));
+    await markDeparted(folder, "12D3KooWA");
+    const { remove } = Deno;
+    const busy = Object.assign(new Error("Device or resource busy"), { code: "EBUSY" });
+    Deno.remove = (path, options) => path === blocks ? Promise.reject(busy) : remove(path, options);
+    await emptyIfDeparted(folder).finally(() => Deno.remove = remove);
+    assert.deepEqual(await namesIn(folder), ["blocks", "secret", "token"]);
+  }));
+
+Deno.test("eraseIfMarked() keeps a folder unless its mark requests erasure", () =>
+  inFolder(async (folder) => {
+    await fill(folder);
+    await markDeparted(folder, "12D3KooWA");
+    const before = await namesIn(folder);
+    assert.equal(await eraseIfMarked(folder, unreadLog), false);
+    assert.deepEqual(await namesIn(folder), before);
   }));
 
 Deno.test("capacityAtStart() keeps a given capacity until the settings say otherwise", () =>
