@@ -1,7 +1,7 @@
 // The requests and responses of `skyring revoke`.
 
 import * as v from "valibot";
-import { answer, type Shaped, text, texts } from "./fields.ts";
+import { answer, count, type Shaped, text, texts } from "./fields.ts";
 
 /** The secrets and checks that a revocation leaves to an admin. */
 export const checklistItems = [
@@ -68,6 +68,10 @@ export const revocationPlanAnswer = answer(
     survivors: nodes,
     expelled: v.pipe(texts, v.description("Former members that will need a new invitation")),
     risks: v.pipe(texts, v.description("Why the request needs force")),
+    historiesLost: v.optional(
+      v.pipe(count, v.description("Files that may lose earlier versions or a copy in the trash")),
+    ),
+    histories: v.optional(v.pipe(texts, v.description("The first names of those files"))),
     paused: v.array(credential),
     kept: v.pipe(v.array(credential), v.description("These also work for whoever has the disk")),
     checklist,

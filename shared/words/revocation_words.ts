@@ -1,7 +1,7 @@
 // Describes a revocation, in the same words for the command line and the dashboard.
 
 import type { ChecklistItem, CredentialRow, RevocationPlan } from "../api/revocation_answers.ts";
-import { listed } from "../base/words.ts";
+import { counted, listed } from "../base/words.ts";
 
 /** What an admin must do for each item of the checklist. */
 export const checklistActions: Readonly<Record<ChecklistItem, string>> = {
@@ -28,7 +28,8 @@ export function describeCredential({ kind, label, owner }: CredentialRow): strin
 }
 
 /** The effects of a plan on nodes and logins, one paragraph each. */
-export function describeRevocation({ revoked, survivors, expelled }: RevocationPlan): string[] {
+export function describeRevocation(plan: RevocationPlan): string[] {
+  const { revoked, survivors, expelled, historiesLost = 0, histories = [] } = plan;
   const names = (nodes: typeof revoked): string => listed(nodes.map(({ name }) => name));
   const reachable = revoked.filter(({ isOnline }) => isOnline);
   const offline = survivors.filter(({ isOnline }) => !isOnline);
@@ -36,6 +37,9 @@ export function describeRevocation({ revoked, survivors, expelled }: RevocationP
     revoked.length === 0
       ? "No node is removed."
       : `Shuts out ${names(revoked)}. Nothing is erased, so the files stored there stay readable.`,
+    historiesLost > 0 &&
+    `${counted(historiesLost, "file")} may lose earlier versions or a copy in the trash, ` +
+      `such as ${histories[0]}.`,
     reachable.length > 0 &&
     `Still online: ${names(reachable)}. If you control the machine, ` +
       "use `skyring leave --erase` instead, which hands over its data first.",

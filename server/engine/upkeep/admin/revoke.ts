@@ -55,6 +55,8 @@ export interface RevokePorts extends Omit<ForgetPorts, "jobs"> {
   readonly isOnlyRelay: (id: NodeId) => boolean;
 }
 
+type LostHistories = Pick<RevocationPlan, "historiesLost" | "histories">;
+
 /** A theft is urgent, so a longer check of all files is abandoned, and counts as a risk. */
 const checkMsMax = 15_000;
 const decisionMsMax = 15_000;
@@ -126,10 +128,8 @@ async function planRevocation(
   const revoked = [...new Set([...chosen, ...absent])];
   // An offline node's version may be unknown. If it is too old, it is refused until it is upgraded.
   ports.features.assertKnownWithout(revocationFeature, [...revoked, ...offline]);
-  const risks = [
-    ...lacksQuorum ? ["the pool has no quorum, so every offline node is shut out"] : [],
-    ...await findRisks(ports, { roster, revoked }),
-  ];
+  const { risks, historiesLost, histories } = await findRisks(ports, { roster, revoked });
+  if (lacksQuorum) risks.unshift("the pool has no quorum, so every offline node is shut out");
   const rowOf = (id: NodeId) => ({ id, name: nameOf(id), isOnline: online.includes(id) });
   const plan: RevocationPlan = {
     state: "planned",
@@ -139,6 +139,8 @@ async function planRevocation(
       name
     ),
     risks,
+    historiesLost,
+    histories,
     ...await ports.credentials.preview(request.keepAccess),
     unconfirmed: [],
   };
@@ -162,22 +164,24 @@ function quorumOf({ consensus, online, nodes }: RevokePorts): "held" | "lost" | 
 async function findRisks(
   ports: RevokePorts,
   { roster, revoked }: { readonly roster: Roster; readonly revoked: readonly NodeId[] },
-): Promise<string[]> {
+): Promise<LostHistories & { readonly risks: string[] }> {
   // While a member is offline, no roster counts as settled, even if the others need nothing more.
   const isHandingOver = ports.nodes().some(({ state, arriving }) => !isGone(state) && arriving > 0);
   const rosters = isHandingOver ? unsettledRosters(ports.consensus) : [roster];
   const votes = { revoked: [...roster.lost, ...revoked], online: ports.online() };
   // `forget` has already checked the nodes that it has removed.
   const removesNodes = revoked.some((id) => !roster.lost.includes(id));
-  return [
+  const risks = [
     removesNodes && rosters.some((one) => holdsMajority(one, votes)) &&
     "a voting majority depends on these nodes, so their latest changes may be lost",
     rosters.some((one) => needsOfflineSurvivor(one, votes)) &&
     "some logins and writes will fail until the offline nodes return, and those nodes can still " +
       "accept changes from the lost machine",
     revoked.some(ports.isOnlyRelay) && "some nodes would lose their only relay",
-    removesNodes && await findCopyRisk(ports, { rosters, gone: new Set(votes.revoked) }),
   ].filter((risk) => risk !== false);
+  if (!removesNodes) return { risks };
+  const { risk, ...lost } = await checkCopies(ports, { rosters, gone: new Set(votes.revoked) });
+  return { ...lost, risks: risk === undefined ? risks : [...risks, risk] };
 }
 
 function requireRoster({ consensus, keyring, tokens }: RevokePorts): Roster {
@@ -220,23 +224,30 @@ function chooseNodes(ports: RevokePorts, request: RevokeRequest): NodeId[] {
   );
 }
 
-/** Says why the nodes may hold the last copy of a file. Returns false if they certainly do not. */
-async function findCopyRisk(
+/**
+ * `risk` says why the nodes may hold the last copy of a file, and is absent if they certainly do
+ * not. As with `forget`, lost trash and versions are reported, but need no force.
+ */
+async function checkCopies(
   { losses }: RevokePorts,
   query: Pick<LossQuery, "rosters" | "gone">,
-): Promise<string | false> {
+): Promise<LostHistories & { readonly risk?: string }> {
+  const unchecked = "not all files could be checked, so these nodes may hold a last copy";
   const signal = AbortSignal.timeout(checkMsMax);
   try {
-    const { filesLost, files, filesUnknown, complete } = await losses({ ...query, signal });
+    const found = await losses({ ...query, signal });
+    const { filesLost, files, historiesLost, histories } = found;
+    const lost = { historiesLost, histories };
     if (filesLost > 0) {
-      return `${counted(filesLost, "file")} would be incomplete, such as ${files[0]}`;
+      const risk = `${counted(filesLost, "file")} would be incomplete, such as ${files[0]}`;
+      return { ...lost, risk };
     }
-    if (complete && filesUnknown === 0) return false;
+    return found.complete && found.filesUnknown === 0 ? lost : { ...lost, risk: unchecked };
   } catch (error) {
     if (!signal.aborted && !isRefusal(error)) throw error;
   }
   const advice = signal.aborted ? " (skyring forget checks without a time limit)" : "";
-  return `not all files could be checked, so these nodes may hold a last copy${advice}`;
+  return { risk: `${unchecked}${advice}` };
 }
 
 async function forceOut(ports: RevokePorts, { lost, revocation }: RevokeChange): Promise<void> {

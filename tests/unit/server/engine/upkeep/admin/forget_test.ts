@@ -42,6 +42,7 @@ function setUp(check: (query: LossQuery) => Partial<Losses> | void, rows = []) {
     history: () => [{ ...roster }],
     propose: () => roster.lost.push(id),
   };
+  const clock = { now: () => 0, sleep: () => undefined };
   const forget = registerForget({
     jobs,
     consensus,
@@ -51,9 +52,10 @@ function setUp(check: (query: LossQuery) => Partial<Losses> | void, rows = []) {
       checked.push([...query.gone]);
       return Promise.resolve({ ...noLoss, ...check(query) });
     },
-    clock: { now: () => 0, sleep: () => undefined },
+    self: "self",
+    clock,
   } as unknown as ForgetPorts);
-  return { forget, roster, node, checked, jobs, consensus };
+  return { forget, roster, node, checked, jobs, consensus, clock };
 }
 
 Deno.test("forget needs force after a loss, a silent member or an incomplete check", async () => {
@@ -68,6 +70,32 @@ Deno.test("forget needs force after a loss, a silent member or an incomplete che
     assert.deepEqual(roster.lost, []);
     await forget({ ...plain, force: true });
     assert.deepEqual(roster.lost, [id]);
+  }
+});
+
+Deno.test("forget refuses itself and an online node, and needs force without a quorum", async () => {
+  const { forget, roster, node, consensus, checked } = setUp(() => undefined);
+  await assert.rejects(forget({ ...plain, id: "self", force: true }), /cannot forget itself/);
+  node.state = "alive";
+  await assert.rejects(forget({ ...plain, force: true }), /skyring leave/);
+  node.state = "dead";
+  const status = consensus.status();
+  consensus.status = () => ({ ...status, member: false });
+  await assert.rejects(forget(plain), /not a member/);
+  consensus.status = () => ({ ...status, readOnly: true });
+  await assert.rejects(forget(plain), { code: "read_only" });
+  assert.deepEqual(checked, []);
+  await forget({ ...plain, dryRun: true });
+  assert.deepEqual(roster.lost, []);
+});
+
+Deno.test("forget splits off a new pool only if it has no quorum", async () => {
+  for (const [readOnly, expected] of [[false, "forget"], [true, "force"]]) {
+    const { forget, consensus } = setUp(() => undefined);
+    const [status, { propose }] = [consensus.status(), consensus];
+    consensus.status = () => ({ ...status, readOnly });
+    consensus.propose = ({ kind }) => assert.equal(kind, expected) ?? propose();
+    await forget({ ...plain, force: true });
   }
 });
 
@@ -109,10 +137,11 @@ Deno.test("forget shows progress, and shares a check only with identical request
 
 Deno.test("forget resumes after a restart, unless it was forced or the node is back", async () => {
   const snapshot = JSON.stringify(newSnapshot({ id: "job", kind: "forget", startedAt: 0 }));
-  const lostAfter = async ({ force = false, state = "dead" }) => {
+  const lostAfter = async ({ force = false, state = "dead", laterState = state }) => {
     const params = JSON.stringify({ ...plain, key: "key", force });
-    const { jobs, roster, node } = setUp(() => undefined, [{ snapshot, params, mark: "" }]);
+    const { jobs, roster, node, clock } = setUp(() => undefined, [{ snapshot, params, mark: "" }]);
     node.state = state;
+    clock.sleep = () => void (node.state = laterState);
     jobs.resume();
     while (jobs.unfinished().length > 0) await nextTurn();
     return roster.lost;
@@ -120,4 +149,5 @@ Deno.test("forget resumes after a restart, unless it was forced or the node is b
   assert.deepEqual(await lostAfter({}), [id]);
   assert.deepEqual(await lostAfter({ force: true }), []);
   assert.deepEqual(await lostAfter({ state: "alive" }), []);
+  assert.deepEqual(await lostAfter({ laterState: "alive" }), [], "it was only starting");
 });
