@@ -375,6 +375,8 @@ export const samples = {
     { kind: "scan", after: `4294967296 ${leaf}` },
     { kind: "remake", cid: leaf },
     { kind: "locate", cids: [leaf] },
+    { kind: "verify", cids: [leaf] },
+    { kind: "sweep", after: `4294967296 ${leaf}` },
   ]),
   "repair reply": byKind([
     { kind: "vouched", mine: [true, false] },
@@ -385,6 +387,8 @@ export const samples = {
     { kind: "leased" },
     { kind: "gaps", slots: [7] },
     { kind: "located", positions: [-1, 2 ** 40] },
+    { kind: "verified", intact: [true, false] },
+    { kind: "swept", step: { next: `4294967296 ${leaf}`, read: 1, held: 2, damaged: [leaf] } },
     { kind: "pushing", oldestMs: 1, quietMs: 2 },
   ]),
   "set request": byKind([{ kind: "enter", name: "a", page: bytes(3) }, {

@@ -277,6 +277,8 @@ function portsOf(
     preloadReplicas: engines.repair.preloadReplicas,
     presumeReplicas: engines.repair.presumeReplicas,
     askIfComplete: engines.repair.askIfComplete,
+    remoteCopies: engines.repair.remoteCopies,
+    filesWith: engines.repair.filesWith,
     tallyPages: engines.repair.tallyPages,
     freeOf: (id: NodeId) => {
       const row = rowOf(id);
@@ -288,6 +290,7 @@ function portsOf(
   const leave: LeavePorts = {
     ...shared,
     offered: () => engines.offers.done(),
+    endCatalogRebuild: () => engines.sync.endRebuild(),
     replicas: () => options.live.get("replicas"),
     nameOf: (id) => rowOf(id)?.name ?? id,
     markDeparted: (how) => markDeparted(folder, self, how),

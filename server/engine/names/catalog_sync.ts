@@ -185,6 +185,15 @@ export class CatalogSync {
     return true;
   }
 
+  /**
+   * Ends a rebuild after a whole comparison. Only a node that has left the roster may call this:
+   * a member's registers may have records that no catalog has (record_sweep.ts).
+   */
+  async endRebuild(): Promise<void> {
+    const { catalog } = this.#options;
+    if (catalog.rebuilding && this.#synced) await catalog.rebuilt(catalog.cleared);
+  }
+
   #wasRenewedWithin(ms: number): boolean {
     return Math.abs(this.#options.now() - (this.#renewal?.at ?? Infinity)) < ms;
   }

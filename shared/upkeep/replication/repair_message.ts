@@ -11,12 +11,15 @@
 //   gaps    [6, lineage, epoch] which slots lack blocks    -> [6, [slot, ...] or null]
 //   lease   [7, cid, size, replicas, need]                 -> [7]
 //   scan    [8, place]          as read, in disk order     -> [8, next, read, held, bad]
+//   verify  [9, [cid, ...]]     read these back            -> [9, [intact, ...]]
+//   sweep   [10, place]         as scan, naming the bad    -> [10, next, read, held, [cid, ...]]
 
 import { encode } from "cborg";
 import * as v from "valibot";
 import { readMessage } from "../../base/cbor.ts";
 import { asLineage, type Cid, type Lineage } from "../../base/ids.ts";
 import {
+  collectPageBlocks,
   haveCidsMax,
   lostCidsMax,
   replicasMax,
@@ -54,6 +57,10 @@ export type RepairRequest =
   | { readonly kind: "read"; readonly after: Cid | null }
   /** The same in the order of the disk. */
   | { readonly kind: "scan"; readonly after: string | null }
+  /** Reads these blocks back in the given order, for about a second. 0.9.0 ignores it. */
+  | { readonly kind: "verify"; readonly cids: readonly Cid[] }
+  /** A scan whose response names the damaged blocks. 0.9.0 ignores it. */
+  | { readonly kind: "sweep"; readonly after: string | null }
   /** Compares the answerer's shard with the others of its leaf, and replaces a wrong one. */
   | { readonly kind: "remake"; readonly cid: Cid };
 
@@ -71,6 +78,14 @@ export interface ReadStep<Position = Cid> {
   readonly held: BlockAmount;
   /** Blocks of this step that were damaged. */
   readonly bad: number;
+}
+
+/** One step of a sweep. Counts are blocks. */
+export interface SweepStep extends Pick<ReadStep<string>, "next"> {
+  readonly read: number;
+  readonly held: number;
+  /** The blocks of this step that were damaged, and are now in quarantine. */
+  readonly damaged: readonly Cid[];
 }
 
 /** How far a node is with a healing. Counts are blocks. */
@@ -93,6 +108,9 @@ export type RepairReply =
   | { readonly kind: "healing"; readonly state: HealState }
   | { readonly kind: "read"; readonly step: ReadStep }
   | { readonly kind: "scanned"; readonly step: ReadStep<string> }
+  /** For the blocks that the answerer has read, whether it holds an intact copy. */
+  | { readonly kind: "verified"; readonly intact: readonly boolean[] }
+  | { readonly kind: "swept"; readonly step: SweepStep }
   | { readonly kind: "checked" }
   | { readonly kind: "leased" }
   /** The slots in which the answerer may lack blocks under that roster; null if it cannot tell. */
@@ -175,8 +193,33 @@ const request = v.union([
     v.strictTuple([v.literal(8), place]),
     v.transform(([, after]): RepairRequest => ({ kind: "scan", after })),
   ),
+  v.pipe(
+    v.strictTuple([v.literal(9), v.pipe(v.array(cid), v.maxLength(vouchBlocksMax))]),
+    v.transform(([, cids]): RepairRequest => ({ kind: "verify", cids })),
+  ),
+  v.pipe(
+    v.strictTuple([v.literal(10), place]),
+    v.transform(([, after]): RepairRequest => ({ kind: "sweep", after })),
+  ),
 ]);
 const reply = v.union([
+  v.pipe(
+    v.strictTuple([
+      v.literal(10),
+      place,
+      count,
+      count,
+      v.pipe(v.array(cid), v.maxLength(collectPageBlocks)),
+    ]),
+    v.transform(([, next, read, held, damaged]): RepairReply => ({
+      kind: "swept",
+      step: { next, read, held, damaged },
+    })),
+  ),
+  v.pipe(
+    v.strictTuple([v.literal(9), v.pipe(v.array(v.boolean()), v.maxLength(vouchBlocksMax))]),
+    v.transform(([, intact]): RepairReply => ({ kind: "verified", intact })),
+  ),
   v.pipe(
     v.strictTuple([v.literal(8), place, amount, amount, count]),
     v.transform(([, next, read, held, bad]): RepairReply => ({
@@ -239,6 +282,10 @@ export function encodeRepairRequest(asked: RepairRequest): Uint8Array {
       return encode([3, asked.after && cidToBytes(asked.after)]);
     case "scan":
       return encode([8, asked.after]);
+    case "sweep":
+      return encode([10, asked.after]);
+    case "verify":
+      return encode([9, asked.cids.map(cidToBytes)]);
     case "locate":
       return encode([5, asked.cids.map(cidToBytes)]);
     case "gaps":
@@ -266,6 +313,12 @@ export function encodeRepairReply(answer: RepairReply): Uint8Array {
       const { done, wanted, restored, lost } = answer.state;
       return encode([1, done, wanted, restored, lost.slice(0, lostCidsMax).map(cidToBytes)]);
     }
+    case "swept": {
+      const { next, read, held, damaged } = answer.step;
+      return encode([10, next, read, held, damaged.map(cidToBytes)]);
+    }
+    case "verified":
+      return encode([9, answer.intact]);
     case "located":
       return encode([5, answer.positions]);
     case "gaps":

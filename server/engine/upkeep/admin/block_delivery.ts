@@ -46,6 +46,10 @@ export interface Delivered {
   /** Blocks with too few copies, and how many of those were read back from another node. */
   short: number;
   verified: number;
+  /** Blocks of which only one copy, or k shards, will remain after this node has left. */
+  lastCopies: number;
+  /** Blocks that this node could not send because its copy, or too many shards, are damaged. */
+  readonly damaged: Set<Cid>;
   /** The members that must be added, because a code needs more than there are. */
   lackingNodes: number;
 }
@@ -59,7 +63,8 @@ export async function deliverPage(
   delivery: Delivery,
 ): Promise<Delivered> {
   const { signal, force, verify, onDelivered } = delivery;
-  const result: Delivered = { sent: new Set(), short: 0, verified: 0, lackingNodes: 0 };
+  const counts = { short: 0, verified: 0, lastCopies: 0, lackingNodes: 0 };
+  const result: Delivered = { ...counts, sent: new Set(), damaged: new Set() };
   await forEachConcurrent(page, handOffAtOnceMax, async (one) => {
     signal.throwIfAborted();
     const { cid } = one.block;
@@ -67,6 +72,12 @@ export async function deliverPage(
     const holders = new Set(one.holders);
     const lacking = await sendAll(ports, one, { ...delivery, holders });
     if (holders.size > one.holders.length) result.sent.add(cid);
+    // A node that stays gives up its copies by trimming, which has each remaining one read.
+    if (!one.parting.stays) {
+      if (holders.size === one.parting.need) result.lastCopies += 1;
+      // The plan has already reported a leaf with too few shards, and `force` accepts that.
+      if (lacking === "damaged" || lacking === "unreadable" && !force) result.damaged.add(cid);
+    }
     const isUnusedShard = lacking === "unreadable" && one.parting.replicas === 0;
     if (isUnusedShard || lacking === false && holders.size >= one.need) return onDelivered(cid);
     result.short += 1;
@@ -79,13 +90,14 @@ export async function deliverPage(
 
 /**
  * Sends a block to owners that lack it, then to stand-ins.
- * @returns whether an owner still lacks it; `unreadable`: too few shards are left to make one
+ * @returns whether an owner still lacks it; `unreadable`: too few shards are left to make one;
+ * `damaged`: this node's copy is now in quarantine, so the next attempt no longer finds it
  */
 async function sendAll(
   ports: HeldBlocksPorts,
   one: OutgoingBlock,
   { members, holders, full, signal }: Delivery & { readonly holders: Set<NodeId> },
-): Promise<boolean | "unreadable"> {
+): Promise<boolean | "unreadable" | "damaged"> {
   const { ring } = ports;
   const missing = one.owners.filter((id) => !holders.has(id));
   const { cid } = one.block;
@@ -95,7 +107,7 @@ async function sendAll(
   if (!candidates.some(takes)) return false;
   const bytes = await (isShardId(cid) ? readLeaf(ports, one, signal) : readHere(ports, one));
   if (bytes === "later") return true;
-  if (bytes === "unreadable") return bytes;
+  if (bytes === "unreadable" || bytes === "damaged") return bytes;
   if (bytes === undefined) return false; // trim dropped it: its owners have it
   const send = async (id: NodeId) => {
     if (!takes(id)) return;
@@ -131,15 +143,15 @@ async function readLeaf(
   return found.kind === "later" ? "later" : "unreadable";
 }
 
-/** A bad block is now in quarantine, so the next pass no longer finds it. */
 async function readHere(
   ports: HeldBlocksPorts,
   { block, readInPlace }: OutgoingBlock,
-): Promise<Uint8Array | undefined | "later"> {
+): Promise<Uint8Array | undefined | "later" | "damaged"> {
   try {
     return await readInPlace?.() ?? await ports.store.get(block.cid);
   } catch (error) {
-    if (hasCode(error, "corrupt", "busy")) return "later";
+    if (hasCode(error, "corrupt")) return "damaged";
+    if (hasCode(error, "busy")) return "later";
     throw error;
   }
 }

@@ -4,10 +4,11 @@
 //   check     in hash order, in which every node's index is cheap to read. It asks for each block,
 //             sends what the transfer missed, and repeats until nothing is missing
 //
-// Both resume after a restart (checkpoints.ts).
+// Both resume after a restart (checkpoints.ts). If this node leaves, and the check finds blocks of
+// which a single copy will remain, their holders read them (last_copies.ts), and the check repeats.
 //
 // Invariants: a hand-off removes nothing. A block is "safe" only if others confirmed it in the last
-// check; having sent it is not enough.
+// check; having sent it is not enough. A last copy must also have been read before that check.
 
 import * as v from "valibot";
 import { SkyringError } from "../../../../shared/base/errors.ts";
@@ -23,16 +24,12 @@ import {
   isStillValid,
   type PassRun,
 } from "../replication/checkpoints.ts";
-import {
-  createHolderLookup,
-  type HeldBlocksPorts,
-  loadHeldPages,
-  loadPageByPlace,
-} from "../replication/held_blocks.ts";
+import { createHolderLookup, loadHeldPages, loadPageByPlace } from "../replication/held_blocks.ts";
 import { type PresumedBlocksPorts, presumePlacings } from "../replication/presumed_blocks.ts";
 import { type Delivered, deliverPage, type OutgoingBlock } from "./block_delivery.ts";
+import { LastCopies, type LastCopiesPorts } from "./last_copies.ts";
 
-export interface HandOffPorts extends HeldBlocksPorts, PresumedBlocksPorts {
+export interface HandOffPorts extends LastCopiesPorts, PresumedBlocksPorts {
   readonly store: VerifiableStore;
   /** Asks a member whether it has all blocks that it owns. A node that has left gets no gossip. */
   readonly askIfComplete: (id: NodeId, signal: AbortSignal) => Promise<boolean>;
@@ -55,6 +52,7 @@ interface Pass extends HandOffOptions {
   /** Members that refused a block in this pass because they are full. */
   readonly full: Set<NodeId>;
   readonly verify: boolean;
+  readonly lastCopies: LastCopies;
 }
 
 /** One page of a pass. */
@@ -73,22 +71,26 @@ const transferSchema = v.object({
 
 /**
  * `unconfirmed` counts the blocks that require another pass, although they are not `short`. Blocks
- * that arrive during the check are stored after the place `arrivalsAfter`.
+ * that arrive during the check are stored after the place `arrivalsAfter`. `readAt` is the
+ * end of the read of the last copies, if that came before the check.
  */
 const checkSchema = v.object({
   after: v.optional(v.pipe(v.string(), v.transform(asCid))),
   arrivalsAfter: v.optional(v.string()),
   evidence: evidenceSchema,
+  readAt: v.optional(v.number()),
   verify: v.boolean(),
   safe: v.number(),
   short: v.number(),
   verified: v.number(),
   unconfirmed: v.number(),
+  lastCopies: v.number(),
   lackingNodes: v.number(),
 });
 
 type Check = Readonly<v.InferOutput<typeof checkSchema>>;
 
+const noCounts = { safe: 0, short: 0, verified: 0, unconfirmed: 0, lastCopies: 0, lackingNodes: 0 };
 const restMs = 1_000;
 const askAgainMs = 200;
 /** `force` accepts fewer copies after so many passes without progress, or after one long pass. */
@@ -105,21 +107,28 @@ export function hasBegunHandOff({ checkpoints }: PassRun): boolean {
 
 /**
  * Resolves when every block of this node is safe elsewhere; with `force`, one verified copy is
- * enough. It has no time limit. @throws the signal's reason; {SkyringError} disk_failed
+ * enough. It has no time limit.
+ * @throws the signal's reason; {SkyringError} disk_failed; corrupt: a block has no intact copy
  */
 export async function handOff(ports: HandOffPorts, options: HandOffOptions): Promise<void> {
+  const lastCopies = new LastCopies(ports, { ...options, resumes: isLarge(ports) });
   const arrivalsAfter = isLarge(ports)
-    ? await transfer(ports, { ...options, full: new Set(), verify: false })
+    ? await transfer(ports, { ...options, full: new Set(), verify: false, lastCopies })
     : undefined;
   let resumed = await loadCheck(ports, options);
   let best = Infinity;
   let stalledPasses = resumed?.verify ? stalledPassesMax : 0;
   for (;;) {
     const verify = options.force && stalledPasses >= stalledPassesMax;
-    const counts = { safe: 0, short: 0, verified: 0, unconfirmed: 0, lackingNodes: 0 };
-    const start = resumed ?? { ...counts, verify, arrivalsAfter, evidence: extendEvidence(ports) };
-    const pass: Pass = { ...options, full: new Set(), verify };
-    const { short, verified, unconfirmed, evidence } = await check(ports, pass, start);
+    const readAt = lastCopies.verifiedAt;
+    const start = resumed ??
+      { ...noCounts, verify, readAt, arrivalsAfter, evidence: extendEvidence(ports) };
+    const pass: Pass = { ...options, full: new Set(), verify, lastCopies };
+    const checked = await check(ports, pass, start);
+    const { short, verified, unconfirmed, evidence } = checked;
+    resumed = undefined;
+    await lastCopies.assertNothingLost();
+    if (await verifyLastCopies(pass, checked)) continue;
     if (unconfirmed === 0 && verified === short) {
       if (!isLarge(ports)) return;
       // A node that confirmed the first blocks may have failed in the hours since.
@@ -127,13 +136,23 @@ export async function handOff(ports: HandOffPorts, options: HandOffOptions): Pro
       await options.checkpoints?.save(checkNameOf(options), () => null);
       if (isValid) return;
     }
-    resumed = undefined;
     stalledPasses = unconfirmed > 0 || short < best ? 0 : stalledPasses + 1;
     if (ports.clock.now() - evidence.beganAt > longPassMs) stalledPasses = stalledPassesMax;
     best = Math.min(best, short);
     await ports.clock.sleep(short > 0 ? restMs : askAgainMs, options.signal);
     options.signal.throwIfAborted();
   }
+}
+
+/**
+ * Has the last copies read, once a check has found nothing more to send.
+ * @returns whether the check must repeat, because holders may have dropped bad copies since
+ */
+async function verifyLastCopies({ lastCopies, force }: Pass, checked: Check): Promise<boolean> {
+  const isDelivered = checked.unconfirmed === 0 && (force || checked.short === 0);
+  if (checked.lastCopies === 0 || !isDelivered) return false;
+  await lastCopies.verify(checked.lastCopies);
+  return checked.readAt === undefined || checked.readAt !== lastCopies.verifiedAt;
 }
 
 /** Neither the order nor a restart matters for a single page. */
@@ -200,6 +219,7 @@ async function check(ports: HandOffPorts, pass: Pass, start: Check): Promise<Che
       short: state.short + last.short,
       verified: state.verified + last.verified,
       unconfirmed: state.unconfirmed + unconfirmed.size,
+      lastCopies: state.lastCopies + last.lastCopies,
       lackingNodes: Math.max(state.lackingNodes, last.lackingNodes),
     };
     if (isLarge(ports)) await pass.checkpoints?.save(checkNameOf(pass), () => state);
@@ -250,6 +270,7 @@ async function handOffPage(
     const members = pass.members();
     const last = await deliverPage(ports, await locate(members), { ...pass, members, onDelivered });
     sent = sent.union(last.sent);
+    await pass.lastCopies.noteDamaged(last.damaged);
     // A page that needs no other node would otherwise never yield to requests.
     if (isLarge(ports)) await ports.clock.sleep(0, pass.signal);
     pass.signal.throwIfAborted();

@@ -7,11 +7,17 @@
 // Blocks move before the roster changes, so they always have enough copies. Until the mark
 // "proposed" the job can be cancelled. After it, a restarted node continues to leave.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import type { Member } from "../../../../shared/cluster/ring/roster.ts";
 import type { ConsensusDriver } from "../../cluster/consensus/consensus_driver.ts";
-import { assertDecidable, handOff, type HandOffPorts, hasBegunHandOff } from "./hand_off.ts";
+import {
+  assertDecidable,
+  handOff,
+  type HandOffOptions,
+  type HandOffPorts,
+  hasBegunHandOff,
+} from "./hand_off.ts";
 import type { JobRun } from "./jobs.ts";
 import { assertPlan, type MovePlanPorts, planMoves, type Planning } from "./move_plan.ts";
 import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
@@ -22,6 +28,8 @@ export interface LeavePorts extends HandOffPorts, Omit<MovePlanPorts, "store"> {
   readonly offered: () => boolean;
   /** Whether this node knows which blocks the files reference. */
   readonly referencesKnown: () => boolean;
+  /** Ends the rebuild of an emptied catalog, if it has since been compared with a member's. */
+  readonly endCatalogRebuild: () => Promise<void>;
   readonly nameOf: (id: string) => string;
   /** The copies that files normally have. */
   readonly replicas: () => number;
@@ -57,7 +65,7 @@ export async function planLeave(
 /** Runs a leave to the end. @throws {SkyringError} as planLeave() and assertPlan() */
 export async function runLeave(ports: LeavePorts, run: JobRun): Promise<void> {
   const force = run.params["force"] === true;
-  const { signal, report } = run;
+  const { report } = run;
   const replicas = ports.replicas();
   try {
     // If this node confirmed its copies, the receivers would drop theirs as surplus.
@@ -74,8 +82,7 @@ export async function runLeave(ports: LeavePorts, run: JobRun): Promise<void> {
     do {
       lineage = lineageOf();
       await leaveRoster(ports, run);
-      await awaitReferences(ports, { signal, withinMs: Infinity });
-      await handOff(ports, { ...run, members: () => membersOf(ports), force });
+      await handOffLast(ports, { ...run, members: () => membersOf(ports), force });
       await awaitSettled(ports, run);
     } while (lineage !== lineageOf());
     const remains = await ports.markDeparted({ erase: run.params["erase"] === true });
@@ -106,11 +113,46 @@ async function handOffFirst(ports: LeavePorts, run: JobRun): Promise<void> {
     await ports.clock.sleep(pollMs, signal);
     signal.throwIfAborted();
   }
-  if (hasBegunHandOff(run)) await awaitReferences(ports, { signal, withinMs: Infinity });
-  else assertPlan(await planLeave(ports, { ...run, withinMs: Infinity }), { force });
+  if (!hasBegunHandOff(run)) {
+    assertPlan(await planLeave(ports, { ...run, withinMs: Infinity }), { force });
+  }
   ports.setHandingOff(true);
   const others = () => membersOf(ports).filter(({ id }) => id !== ports.ring.self);
-  await handOff(ports, { ...run, members: others, force, stillOwns: true });
+  await handOffWhenKnown(ports, { ...run, members: others, force, stillOwns: true });
+}
+
+/** Has the members confirm every block, now that this node is out of the roster. */
+async function handOffLast(ports: LeavePorts, options: HandOffOptions): Promise<void> {
+  try {
+    await handOffWhenKnown(ports, options);
+  } catch (cause) {
+    if (!hasCode(cause, "corrupt")) throw cause;
+    const text = `${cause.message}. The node is no longer a member: restart it first, so that it ` +
+      "rejoins";
+    throw new SkyringError("corrupt", text, { data: cause.data, cause });
+  }
+}
+
+/**
+ * Hands off once the node knows which blocks are in use. After a long absence its catalog is
+ * emptied, which can also happen during a pass, if the machine was suspended.
+ */
+async function handOffWhenKnown(ports: LeavePorts, options: HandOffOptions): Promise<void> {
+  const { signal, report } = options;
+  for (;;) {
+    if (ports.referencesKnown()) {
+      try {
+        return await handOff(ports, options);
+      } catch (error) {
+        if (!hasCode(error, "not_ready")) throw error;
+      }
+    }
+    report?.({ state: "waiting", note: "waiting until this node knows which blocks are in use" });
+    // A member's rebuild ends with a sweep of its registers. A node that has left answers for none.
+    if (!options.stillOwns && !ports.consensus.status().member) await ports.endCatalogRebuild();
+    await ports.clock.sleep(pollMs, signal);
+    signal.throwIfAborted();
+  }
 }
 
 /** Whether the roster says that this node is the one that leaves. */

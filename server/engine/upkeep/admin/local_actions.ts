@@ -3,7 +3,7 @@
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
-import type { JobSnapshot, MovePlan } from "../../../../shared/upkeep/admin/job.ts";
+import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
 import type { ControlReply } from "../../../../shared/upkeep/admin/control_message.ts";
 import type { Order } from "./control.ts";
 import type { Jobs } from "./jobs.ts";
@@ -47,19 +47,17 @@ export function assertOrder(
 /** Creates the actions. Jobs.resume() continues unfinished jobs of an earlier process. */
 export function createLocalActions(options: LocalActionsOptions): LocalActions {
   const { jobs, name, leave, resize } = options;
-  jobs.register("leave", (run) => runLeave(leave, run));
+  // The node keeps running for a moment after its job, so that clients see the result.
+  let hasLeft = false;
+  jobs.register("leave", async (run) => {
+    await runLeave(leave, run);
+    hasLeft = true;
+  });
   jobs.register("capacity", (run) => runResize(resize, run));
 
-  const unfinished = (kind: string): JobSnapshot | undefined => jobs.unfinished(kind)[0]?.snapshot;
-
-  const assertFree = (doing: string) => {
-    for (const kind of ["leave", "capacity"]) {
-      const job = unfinished(kind);
-      if (job === undefined) continue;
-      throw new SkyringError("conflict", `Cannot ${doing}: "${job.what}" is in progress`, {
-        data: { job: job.id },
-      });
-    }
+  const assertFree = (doing: string): void => {
+    if (hasLeft) throw new SkyringError("conflict", `Cannot ${doing}: ${name} has left the pool`);
+    assertNoMove(jobs, doing);
   };
 
   async function obey(order: Order): Promise<ControlReply> {
@@ -80,10 +78,13 @@ export function createLocalActions(options: LocalActionsOptions): LocalActions {
         const [running] = jobs.unfinished("leave");
         const isRepeated = running !== undefined && (!erase || running.params["erase"] === true);
         if (isRepeated && !dryRun) return { kind: "job", job: running.snapshot };
-        if (!dryRun) assertFree(erase ? "leave and erase" : "leave");
+        const doing = erase ? "leave and erase" : "leave";
+        if (!dryRun) assertFree(doing);
         const plan = await planLeave(leave, { ...planning, withinMs: referencesWaitMs });
         if (dryRun) return { kind: "plan", plan };
         assertOrder(plan, order);
+        // Another request may have started a job during the plan.
+        assertFree(doing);
         const job = await jobs.start("leave", {
           what: `remove ${name} from the pool${erase ? " and erase it" : ""}`,
           params: { force, ...erase && { erase } },
@@ -110,6 +111,7 @@ export function createLocalActions(options: LocalActionsOptions): LocalActions {
         const plan = await planResize(resize, bytes, planning);
         if (dryRun) return { kind: "plan", plan };
         assertOrder(plan, order);
+        assertFree("resize");
         const params = { bytes, force, estimated: plan.estimated === true };
         const what = `resize ${name} to ${formatSize(bytes)}`;
         const job = await jobs.start("capacity", { what, params });
@@ -126,8 +128,18 @@ export function createLocalActions(options: LocalActionsOptions): LocalActions {
     obey,
     leaving: () => {
       const [job] = jobs.unfinished("leave");
-      if (job === undefined) return "no";
+      if (job === undefined) return hasLeft ? "proposed" : "no";
       return job.mark === proposedMark ? "proposed" : "begun";
     },
   };
+}
+
+/** A leave and a resize each plan where this node's blocks go, so only one may run. */
+function assertNoMove(jobs: Jobs, doing: string): void {
+  const [job] = [...jobs.unfinished("leave"), ...jobs.unfinished("capacity")];
+  if (job === undefined) return;
+  const { id, what } = job.snapshot;
+  throw new SkyringError("conflict", `Cannot ${doing}: "${what}" is in progress`, {
+    data: { job: id },
+  });
 }

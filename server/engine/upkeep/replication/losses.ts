@@ -194,18 +194,25 @@ export interface DamagedFiles {
   readonly complete: boolean;
 }
 
-/** Finds the files that have one of these blocks. @throws as the catalog */
+/** Finds the files that have one of these blocks. @throws as the catalog; the signal's reason */
 export async function filesWith(
   ports: Pick<LossesPorts, "loadInner"> & ScanPorts,
-  { cids, withinMs }: { readonly cids: ReadonlySet<Cid>; readonly withinMs: number },
+  { cids, withinMs, pastSince = Infinity, signal }: {
+    readonly cids: ReadonlySet<Cid>;
+    readonly withinMs: number;
+    /** Also searches the trash and the versions that were replaced after this time. */
+    readonly pastSince?: number;
+    readonly signal?: AbortSignal;
+  },
 ): Promise<DamagedFiles> {
   const { clock, loadInner } = ports;
   const until = clock.now() + withinMs;
   const files: string[] = [];
   let filesLost = 0;
-  for await (const entry of cids.size === 0 ? [] : entriesOf(ports)) {
+  for await (const entry of cids.size === 0 ? [] : entriesOf(ports, { signal })) {
     if (clock.now() > until) return { files, filesLost, complete: false };
-    if (!await hasAny(contentsOf(entry), { cids, loadInner })) continue;
+    const contents = [...contentsOf(entry), ...pastContentsOf(entry, pastSince)];
+    if (!await hasAny(contents, { cids, loadInner })) continue;
     if (++filesLost <= namesMax) files.push(entry.key.name);
   }
   return { files, filesLost, complete: true };
@@ -231,7 +238,7 @@ async function hasAny(
 /** All records that a report may name. `onRead` receives the number of live ones read so far. */
 async function* entriesOf(
   ports: ScanPorts,
-  { signal, onRead }: { signal?: AbortSignal; onRead?: (count: number) => void } = {},
+  { signal, onRead }: { signal?: AbortSignal | undefined; onRead?: (count: number) => void } = {},
 ): AsyncGenerator<CatalogEntry> {
   let count = 0;
   for await (const page of scanCatalog(ports, { signal })) {

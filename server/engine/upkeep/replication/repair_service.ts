@@ -33,6 +33,8 @@ import type { SoughtBlock, WantedView } from "./references/wanted.ts";
 import type { ReferenceRows, SlotTally } from "./references/reference_rows.ts";
 import { FileOrder } from "./references/file_order.ts";
 import { ContentLeases } from "./content_leases.ts";
+import { type DamagedFiles, filesWith } from "./losses.ts";
+import { RemoteCopies } from "./remote_copies.ts";
 import { createReplicaPresumer, type PresumedBlocksPorts } from "./presumed_blocks.ts";
 import type { WorkerOptions } from "../../../platform/work/workers.ts";
 
@@ -106,6 +108,9 @@ export interface RepairService {
   readonly presumeReplicas: PresumedBlocksPorts["presumeReplicas"];
   /** Whether a member responds that it has all blocks that it owns under this roster. */
   askIfComplete(peer: NodeId, signal: AbortSignal): Promise<boolean>;
+  readonly remoteCopies: RemoteCopies;
+  /** Finds the files that use these blocks, including in the trash and in earlier versions. */
+  filesWith(cids: ReadonlySet<Cid>, signal: AbortSignal): Promise<DamagedFiles>;
   readonly usePages: ReferenceRows["usePages"];
   /** Fetches what is missing in the whole pool; the last line is the report. */
   heal(signal: AbortSignal): AsyncIterable<HealLine>;
@@ -118,6 +123,9 @@ export interface RepairService {
   readonly collect: Collector["now"];
   readonly measureUnused: Collector["measureUnused"];
 }
+
+/** A job waits this long for the names of damaged files. */
+const fileSearchMsMax = 600_000;
 
 /** Creates the service. The caller starts its workers. */
 export function createRepairService(options: RepairServiceOptions): RepairService {
@@ -205,6 +213,8 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     preloadReplicas: (cids) => references.preloadReplicas(cids),
     leaseContent: (content, signal) => leases.acquire(content, signal),
     askIfComplete: (peer, signal) => askIfComplete(upkeep, peer, signal),
+    remoteCopies: new RemoteCopies(upkeep),
+    filesWith: (cids, signal) => findFiles(options, { cids, signal }),
     presumeReplicas: createReplicaPresumer(references.rows, options.clock),
     usePages: (firstSlot) => references.rows.usePages(firstSlot),
     tallyPages: () => references.rows.tallyPages(),
@@ -224,6 +234,15 @@ async function askIfComplete(
   const { lineage, epoch } = roster;
   const reply = await ports.talk.ask(peer, { kind: "gaps", lineage, epoch }, signal);
   return reply?.kind === "gaps" && reply.slots?.length === 0;
+}
+
+function findFiles(
+  { catalog, clock, retention, fetchInner }: RepairServiceOptions,
+  { cids, signal }: { readonly cids: ReadonlySet<Cid>; readonly signal: AbortSignal },
+): Promise<DamagedFiles> {
+  const ports = { catalog, clock, loadInner: (cid: Cid) => fetchInner(cid, signal) };
+  const pastSince = retention.cutoff(clock.now());
+  return filesWith(ports, { cids, pastSince, withinMs: fileSearchMsMax, signal });
 }
 
 /** Answers another member. */
@@ -248,6 +267,10 @@ async function answer(
       return { kind: "read", step: await scrub.readAfter(asked.after) };
     case "scan":
       return { kind: "scanned", step: await scrub.scanAfter(asked.after) };
+    case "sweep":
+      return { kind: "swept", step: await scrub.sweepAfter(asked.after) };
+    case "verify":
+      return { kind: "verified", intact: await scrub.verifyFirst(asked.cids) };
     case "locate": {
       const positionOf = (cid: Cid): number => options.store.positionOf?.(cid) ?? 0;
       await options.store.preload?.(asked.cids, positionOf);

@@ -25,7 +25,7 @@ import type {
   ScrubState,
   VerifiableStore,
 } from "../../../../shared/blocks/block_store.ts";
-import type { ReadStep } from "../../../../shared/upkeep/replication/repair_message.ts";
+import type { ReadStep, SweepStep } from "../../../../shared/upkeep/replication/repair_message.ts";
 import {
   scrubOverdueMs,
   scrubPauseMs,
@@ -107,21 +107,56 @@ export class Scrub {
   }
 
   /** The same in disk order, without a seek per block. It misses blocks stored a moment ago. */
-  async scanAfter(after: string | null): Promise<ReadStep<string>> {
+  async scanAfter(after: string | null, damaged?: Cid[]): Promise<ReadStep<string>> {
     const { store } = this.#options;
     const page = await loadPageByPlace(store, {
       after: after ?? undefined,
       limit: collectPageBlocks,
     });
-    const step = await this.#readStep(page, (block) => store.verifyInPlace?.(block));
+    const verifyInPlace = (block: BlockAtPlace) => store.verifyInPlace?.(block);
+    const step = await this.#readStep(page, { verifyInPlace, damaged });
     return { ...step, next: step.next?.place ?? null };
+  }
+
+  /** The same for a node that is about to give up its own copies. @throws as the store */
+  async sweepAfter(after: string | null): Promise<SweepStep> {
+    const damaged: Cid[] = [];
+    const { next, read, held } = await this.scanAfter(after, damaged);
+    return { next, read: read.blocks, held: held.blocks, damaged };
+  }
+
+  /**
+   * Reads blocks for a node that is about to give up its own copies, until the step's time is over.
+   * @returns for each block that was read, whether this node holds it intact @throws as the store
+   */
+  async verifyFirst(cids: readonly Cid[]): Promise<boolean[]> {
+    const { store, clock } = this.#options;
+    const began = clock.now();
+    const intact: boolean[] = [];
+    for (const cid of cids) {
+      intact.push(await this.#check(cid) === "good");
+      await this.#yieldAfter({ blocks: intact.length, size: store.sizeOf(cid) ?? 0 });
+      if (Math.abs(clock.now() - began) >= readStepMs) break;
+    }
+    return intact;
+  }
+
+  /** Hashing blocks the event loop, so this yields to requests after each large block. */
+  async #yieldAfter({ blocks, size }: Record<"blocks" | "size", number>): Promise<void> {
+    const { clock, activity } = this.#options;
+    if (size < chunkBytesDefault && blocks % stepBlocks !== 0) return;
+    await clock.sleep(activity.busy ? size / compactBusyBytesPerSecond * 1_000 : 0);
   }
 
   async #readStep<Block extends { readonly cid: Cid }>(
     page: readonly Block[],
-    verifyInPlace?: (block: Block) => Promise<number | undefined> | undefined,
+    { verifyInPlace, damaged }: {
+      readonly verifyInPlace?: (block: Block) => Promise<number | undefined> | undefined;
+      /** Collects the blocks that fail their check. */
+      readonly damaged?: Cid[] | undefined;
+    } = {},
   ): Promise<ReadStep<Block>> {
-    const { store, clock, activity, checkMark } = this.#options;
+    const { store, clock, checkMark } = this.#options;
     const began = clock.now();
     const read = { blocks: 0, bytes: 0 };
     let bad = 0;
@@ -131,15 +166,14 @@ export class Scrub {
       const size = intactBytes ?? store.sizeOf(block.cid) ?? 0;
       const verdict = intactBytes === undefined ? await this.#check(block.cid) : "good";
       if (verdict === "good" && intactBytes === undefined) verified.push(block.cid);
-      if (verdict === "bad") bad++;
+      if (verdict === "bad") {
+        bad++;
+        damaged?.push(block.cid);
+      }
       if (verdict === "good") bad += (await this.#options.checkShards?.(block.cid))?.bad ?? 0;
       read.blocks++;
       read.bytes += size;
-      // Hashing blocks the event loop, so yield to requests after each large block.
-      const pauseMs = activity.busy ? size / compactBusyBytesPerSecond * 1_000 : 0;
-      if (size >= chunkBytesDefault || read.blocks % stepBlocks === 0) {
-        await clock.sleep(pauseMs);
-      }
+      await this.#yieldAfter({ blocks: read.blocks, size });
       if (Math.abs(clock.now() - began) >= readStepMs) break;
     }
     // A full disk must not keep anybody from checking it.

@@ -3,7 +3,6 @@
 
 import assert from "node:assert/strict";
 import { fc } from "../../../../../property.ts";
-import type { Clock } from "../../../../../../server/platform/work/clock.ts";
 import { handOff } from "../../../../../../server/engine/upkeep/admin/hand_off.ts";
 import { assertPlan, planMoves } from "../../../../../../server/engine/upkeep/admin/move_plan.ts";
 import { assertFits, runResize } from "../../../../../../server/engine/upkeep/admin/resize.ts";
@@ -13,74 +12,26 @@ import { sha256 } from "../../../../../../shared/base/hash.ts";
 import { cidOfDigest } from "../../../../../../shared/blocks/cid.ts";
 import { createMemoryStore } from "../../../../shared/blocks/memory_store.ts";
 import { placement } from "../../../../../../shared/cluster/ring/placement.ts";
-import type { Member } from "../../../../../../shared/cluster/ring/roster.ts";
 import { slotOfCid } from "../../../../../../shared/cluster/ring/slot.ts";
-import { createTestPool, inVirtualTime, testBytes, type TestPool } from "../../blocks/test_pool.ts";
+import { inVirtualTime, testBytes } from "../../blocks/test_pool.ts";
 import type { JobReport } from "../../../../../../shared/upkeep/admin/job.ts";
 import { killRisks, mayLackCopies } from "../../../../../../shared/upkeep/admin/kill_risks.ts";
-import { JobCheckpoints } from "../../../../../../server/engine/upkeep/admin/job_checkpoints.ts";
-
-const blockBytes = 4_096;
-const GiB = 2 ** 30;
-
-interface Scene {
-  readonly pool: TestPool;
-  readonly members: readonly Member[];
-  /** Copies wanted of each block. */
-  readonly blocks: ReadonlyMap<Cid, number>;
-}
-
-/** Blocks at their owners, all but those of the nodes in `absent`. */
-async function sceneOf(clock: Clock, options: {
-  readonly nodes: number;
-  readonly replicas: readonly number[];
-  readonly storeOf?: Parameters<typeof createTestPool>[0]["storeOf"];
-}): Promise<Scene> {
-  const { nodes, storeOf } = options;
-  const pool = createTestPool({ nodes, clock, ...(storeOf === undefined ? {} : { storeOf }) });
-  const members = pool.ports(0).ring.placement().members;
-  const blocks = new Map<Cid, number>();
-  for (const [seed, replicas] of options.replicas.entries()) {
-    const bytes = testBytes(blockBytes, seed + 1);
-    const cid = cidOfDigest(sha256(bytes), "raw");
-    blocks.set(cid, replicas);
-    for (const id of placement({ members }).ownersOf(slotOfCid(cid), replicas)) {
-      await pool.nodes.find((node) => node.id === id)?.store.put(cid, bytes, "leaf");
-    }
-  }
-  return { pool, members, blocks };
-}
-
-function portsOf({ pool, blocks }: Scene, at = 0) {
-  return {
-    ...pool.ports(at),
-    replicasOf: (cid: Cid) => blocks.get(cid) ?? 0,
-    presumeReplicas: (cids) => cids.map((cid) => blocks.get(cid) ?? 0),
-    freeOf: () => GiB,
-    async *tallyPages() {
-      yield [...blocks].map(([cid, replicas]) => ({
-        slot: slotOfCid(cid),
-        need: 1,
-        replicas,
-        blocks: 1,
-      }));
-    },
-  };
-}
-
-const without = (scene: Scene, at: number) =>
-  scene.members.filter(({ id }) => id !== scene.pool.node(at).id);
+import {
+  blockBytes,
+  elsewhere,
+  GiB,
+  largeScene,
+  portsOf,
+  type Scene,
+  sceneOf,
+  without,
+} from "./hand_off_scene.ts";
 
 function leave(scene: Scene, force = false, signal = new AbortController().signal) {
   const reports: JobReport[] = [];
   const members = () => without(scene, 0);
   const report = (one: JobReport) => void reports.push(one);
   return { reports, done: handOff(portsOf(scene), { members, force, signal, report }) };
-}
-
-/** Copies of a block without the leaver's. */
-function elsewhere({ pool }: Scene, cid: Cid): number {
-  return pool.holdersOf(cid).filter((node) => node !== pool.node(0)).length;
 }
 
 Deno.test("handOff() leaves every block at its next owners, in any pool", async () => {
@@ -324,39 +275,6 @@ Deno.test("handOff() ends although uploads bring a new block during every pass",
 
 const isPastFirstPage = ({ note, blocks }) => /^checking/.test(note) && blocks.done > 600;
 
-/** Four nodes, of which the first has three pages of blocks. All report that they lack nothing. */
-async function largeScene(clock) {
-  const scene = await sceneOf(clock, { nodes: 4, replicas: Array(1_800).fill(3) });
-  const base = portsOf(scene);
-  const ports = {
-    ...base,
-    askIfComplete: () => true,
-    ring: { ...base.ring, lacksNothing: () => true },
-  };
-  const members = without(scene, 0);
-  const held = ports.store.listByPlace(undefined, Infinity).map(({ cid }) => cid);
-  assert.ok(held.length > 1_024);
-  let saved;
-  /** Runs a job from its checkpoints, and stops it at a report. Returns undefined if stopped. */
-  async function runUntil(stopsAt, work) {
-    const abort = new AbortController();
-    const write = () => void (saved = checkpoints.serialize());
-    const checkpoints = new JobCheckpoints(saved, { now: () => clock.now(), write });
-    const report = (one) => stopsAt(one) && abort.abort();
-    try {
-      return await work({ signal: abort.signal, report, checkpoints }) ?? "done";
-    } catch (error) {
-      if (error !== abort.signal.reason) throw error;
-    } finally {
-      await checkpoints.flush();
-    }
-  }
-  const handOffUntil = (stopsAt) =>
-    runUntil(stopsAt, (run) => handOff(ports, { ...run, members: () => members, force: false }));
-  const isSafe = () => held.every((cid) => elsewhere(scene, cid) === 3);
-  return { scene, ports, members, held, runUntil, handOffUntil, isSafe };
-}
-
 Deno.test("handOff() reads in disk order, and waits for a receiver that is offline", () =>
   inVirtualTime(async (clock) => {
     const { scene, ports, held, handOffUntil, isSafe } = await largeScene(clock);
@@ -438,4 +356,36 @@ Deno.test("handOff() does not end if a node fails after it has confirmed its blo
       return report.note === "waiting for 1 offline node";
     });
     assert.equal(outcome, undefined);
+  }));
+
+Deno.test("handOff() does not end while its first page has too few copies", () =>
+  inVirtualTime(async (clock) => {
+    const { scene, ports, handOffUntil, isSafe } = await largeScene(clock);
+    const [{ cid }] = ports.store.list(undefined, 1);
+    const { store } = scene.pool.node(1);
+    await store.remove(cid);
+    const { put } = store;
+    store.put = (id, ...rest) => id === cid ? { ok: false } : put(id, ...rest);
+    const until = clock.now() + 5_000;
+    assert.equal(await handOffUntil(() => clock.now() > until), undefined);
+    // A node that accepts the block and then loses it has not confirmed it.
+    store.put = (id, ...rest) => id === cid ? { ok: true } : put(id, ...rest);
+    assert.equal(await handOffUntil(() => clock.now() > until + 5_000), undefined);
+    store.put = put;
+    assert.equal(await handOffUntil(() => false), "done");
+    assert.ok(isSafe());
+  }));
+
+Deno.test("handOff() waits for an owner that cannot store a block, even if others have it", () =>
+  inVirtualTime(async (clock) => {
+    const scene = await sceneOf(clock, { nodes: 3, replicas: Array(20).fill(1) });
+    for (const { cid } of scene.pool.node(0).store.list(undefined, 100)) {
+      await scene.pool.node(2).store.put(cid, await scene.pool.node(0).store.get(cid), "leaf");
+    }
+    const ports = portsOf(scene);
+    ports.exchange = { ...ports.exchange, put: () => Promise.resolve({ ok: false, code: "busy" }) };
+    const abort = new AbortController();
+    void clock.sleep(10_000).then(() => abort.abort());
+    const options = { members: () => without(scene, 0), signal: abort.signal };
+    await assert.rejects(handOff(ports, options), { name: "AbortError" });
   }));

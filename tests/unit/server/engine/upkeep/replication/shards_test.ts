@@ -88,7 +88,8 @@ async function falsify({ node }: UpkeepNode, id: Cid, seed = 7): Promise<void> {
 
 function leaver(upkeep: UpkeepPool, staying: readonly number[]) {
   const base = upkeep.pool.ports(0);
-  const ports = { ...base, replicasOf: upkeep.at(0).service.replicasOf, freeOf: () => 2 ** 30 };
+  const { replicasOf, remoteCopies, filesWith } = upkeep.at(0).service;
+  const ports = { ...base, replicasOf, remoteCopies, filesWith, freeOf: () => 2 ** 30 };
   const members = base.ring.placement().members.filter((_, at) => staying.includes(at));
   return {
     plan: () => planMoves(ports, { action: "leave", members, signal }),
