@@ -8,6 +8,7 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Judgments } from "../../judgments.ts";
 import { simulate } from "../../sim/world/simulate.ts";
 import { Checks } from "./checks.ts";
+import { leaveAfterRot } from "./leave_after_rot.ts";
 import { Office } from "./office.ts";
 import { measureUsage, type Usage } from "./usage.ts";
 
@@ -43,6 +44,7 @@ export function runYears(seed: number, quarters: number): Promise<Judgments> {
     const usages: Usage[] = [];
     for (let quarter = 0; quarter < quarters; quarter++) {
       if (isLong && quarter === diskFailsIn) await office.replaceDisk();
+      if (quarter === levelFrom - 1) await leaveAfterRot(checks);
       if (isLong) await office.renameProject(quarter);
       await workQuarter(checks, quarter);
       await (quarter === neglectedIn ? neglect(checks) : audit(checks));

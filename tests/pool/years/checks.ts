@@ -17,6 +17,7 @@ const checkNames = [
   "laptop",
   "backup",
   "scrub",
+  "last copies",
   "blocks",
   "tombstones",
   "clean health",
@@ -82,6 +83,12 @@ export class Checks {
   async repaired(node: LocalNode, countDamaged: () => number): Promise<void> {
     await this.#eventually("scrub", countDamaged, 0);
     await this.warns("bad_blocks", new RegExp(`^${node.name} has found`));
+  }
+
+  /** The pool returns this content. */
+  async readable(name: string, content: string): Promise<void> {
+    const response = await this.office.server.fetch(`/api/files/${name}`);
+    this.#equal("last copies", await response.text(), content);
   }
 
   /** Positive if the nodes store blocks that have expired, and negative if they lack some. */
