@@ -16,11 +16,15 @@ Deno.test({
       leaves.program = presentProgram;
       await leaves.start();
       await pool.settled({ membersOnly: true });
-      await stays.json("/api/workers/scrubber/pause", { method: "POST" });
+      const send = async (path: string, init: RequestInit) => {
+        const response = await stays.request(path, init);
+        assert.ok(response.ok, await response.text());
+      };
+      await send("/api/workers/scrubber/pause", { method: "POST" });
       // The old node does not own all of the files with one copy before the roster changes.
       const texts = Array.from({ length: 12 }, (_, at) => `file ${at} `.padEnd(5_000, "text "));
       for (const [at, body] of texts.entries()) {
-        await stays.json(`/api/files/${at}?replicas=${at === 0 ? 2 : 1}`, { method: "PUT", body });
+        await send(`/api/files/${at}?replicas=${at === 0 ? 2 : 1}`, { method: "PUT", body });
       }
       const disk = { folder: stays.data };
       await until("the copy", () => storedOn(disk, [texts[0]]).length === 1);

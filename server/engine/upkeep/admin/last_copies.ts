@@ -191,7 +191,7 @@ export class LastCopies {
   }
 
   /**
-   * Finishes the sweep, unless its first step shows that it is slower or that the holder ignores it.
+   * Finishes the sweep, unless the holder ignores its first step, or has too many other blocks.
    * @returns false if the holder has stopped responding
    */
   async #sweep(

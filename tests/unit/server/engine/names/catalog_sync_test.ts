@@ -204,6 +204,23 @@ Deno.test("a catalog that was not compared for too long brings no deleted name b
   }
 });
 
+Deno.test("endRebuild() completes an emptied catalog only after a comparison", async () => {
+  const wire = new Wire();
+  const b = await openNode("b", { wire, peers: [] });
+  const a = await openNode("a", { wire, peers: ["b"], start: false });
+  try {
+    await a.catalog.clear();
+    await a.sync.endRebuild();
+    assert.ok(a.catalog.rebuilding);
+    await a.start();
+    await until(() => a.sync.synced);
+    await a.sync.endRebuild();
+    assert.ok(!a.catalog.rebuilding);
+  } finally {
+    await Promise.all([a.stop(), b.stop()]);
+  }
+});
+
 Deno.test("a comparison during which the machine slept for a month does not count as recent", async () => {
   const wire = new Wire();
   const began = Date.now();

@@ -360,17 +360,17 @@ Deno.test("handOff() does not end if a node fails after it has confirmed its blo
 
 Deno.test("handOff() does not end while its first page has too few copies", () =>
   inVirtualTime(async (clock) => {
-    const { scene, ports, handOffUntil, isSafe } = await largeScene(clock);
+    const { scene, ports, held, handOffUntil, isSafe } = await largeScene(clock);
     const [{ cid }] = ports.store.list(undefined, 1);
     const { store } = scene.pool.node(1);
     await store.remove(cid);
     const { put } = store;
     store.put = (id, ...rest) => id === cid ? { ok: false } : put(id, ...rest);
-    const until = clock.now() + 5_000;
-    assert.equal(await handOffUntil(() => clock.now() > until), undefined);
+    const forSomePasses = (reports = 0) => handOffUntil(() => ++reports > 4 * held.length);
+    assert.equal(await forSomePasses(), undefined);
     // A node that accepts the block and then loses it has not confirmed it.
     store.put = (id, ...rest) => id === cid ? { ok: true } : put(id, ...rest);
-    assert.equal(await handOffUntil(() => clock.now() > until + 5_000), undefined);
+    assert.equal(await forSomePasses(), undefined);
     store.put = put;
     assert.equal(await handOffUntil(() => false), "done");
     assert.ok(isSafe());

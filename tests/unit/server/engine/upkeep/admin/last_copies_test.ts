@@ -141,6 +141,16 @@ Deno.test("several holders read in disk order and resume, unless their results a
     assert.equal(disks.intactCopies(held[0]), 1);
   }));
 
+Deno.test("handOff() reads and checks again if the read becomes stale during its check", () =>
+  inVirtualTime(async (clock) => {
+    const { scene: { disks }, ports, held, handOffUntil } = await largeScene(clock, twoNodes);
+    await handOffUntil(() => false, { stillOwns: true });
+    disks.rot(1, held[0]);
+    ports.clock = { ...clock, now: () => clock.now() + 8 * 86_400_000 };
+    await handOffUntil(() => false);
+    assert.equal(disks.intactCopies(held[0]), 1);
+  }));
+
 Deno.test("handOff() finds a last copy on its first page alone", () =>
   inVirtualTime(async (clock) => {
     const { scene, ports, handOffUntil } = await largeScene(clock);
@@ -168,7 +178,7 @@ async function scriptedHolders(clock, cids, holds) {
     replicasOf: () => 1,
     store: {
       ...base.store,
-      list: (after = "", limit) => rows.filter(({ cid }) => cid > after).slice(0, limit),
+      list: (after, limit) => rows.filter(({ cid }) => cid > (after ?? "")).slice(0, limit),
     },
     exchange: {
       have: (peer, some) => {

@@ -61,10 +61,15 @@ async function setUp(clock, { nodes = 3, replicas = Array(20).fill(1) } = {}) {
     setHandingOff: (isOn) => hooks.isHandingOff = isOn,
     markDeparted: ({ erase }) => events.push(`${erase ? "erase" : "mark"}, ${isSafe()}`),
   };
-  /** Runs a job for at most ten seconds. @returns its last note if it is still waiting */
+  /** Runs a job until it ends or has polled 30 times. @returns its last note if it is waiting */
   async function run(runner, job = {}) {
     const abort = new AbortController();
-    void clock.sleep(10_000, abort.signal).then(() => abort.abort());
+    let polls = 0;
+    const sleep = (ms, signal) => {
+      if (ms > 0 && signal === abort.signal && ++polls > 30) abort.abort();
+      return clock.sleep(ms, signal);
+    };
+    ports.clock = { now: () => 0, sleep };
     let last = "";
     const report = ({ note }) => last = note;
     const { signal } = abort;
@@ -73,8 +78,6 @@ async function setUp(clock, { nodes = 3, replicas = Array(20).fill(1) } = {}) {
     } catch (error) {
       if (error !== signal.reason) throw error;
       return last;
-    } finally {
-      abort.abort();
     }
   }
   const upload = (seed) => {
@@ -155,6 +158,23 @@ Deno.test("a resumed job confirms no copies while it waits, and leaves a member'
     }
   }));
 
+Deno.test("runLeave() ends no rebuild on a node that is expelled, or admitted again", () =>
+  inVirtualTime(async (clock) => {
+    const expelled = await setUp(clock);
+    expelled.ports.referencesKnown = () => {
+      expelled.roster.members = expelled.scene.members.slice(1);
+      return false;
+    };
+    await expelled.run(runLeave, { checkpoints: { load: () => ({}) } });
+    const admitted = await setUp(clock);
+    admitted.ports.referencesKnown = () => {
+      admitted.roster.members = admitted.scene.members;
+      return false;
+    };
+    await admitted.run(runLeave, { mark: "proposed" });
+    assert.deepEqual([expelled.events, admitted.events], [[], ["leave, unsafe"]]);
+  }));
+
 Deno.test("runLeave() and runResize() refuse an unsafe plan, and the last node cannot leave", () =>
   inVirtualTime(async (clock) => {
     for (const runner of [runLeave, runResize]) {
@@ -176,8 +196,12 @@ Deno.test("runResize() hands off, and saves the capacity, before the roster chan
 
 Deno.test("runResize() hands off again until its blocks fit, and removes none itself", () =>
   inVirtualTime(async (clock) => {
-    const { run, scene, ports } = await setUp(clock, { replicas: Array(900).fill(1) });
+    const { run, scene, ports, state } = await setUp(clock, { replicas: Array(900).fill(1) });
     const held = ports.store.list(undefined, 900);
+    state.known = false;
+    await run(runResize, { ...shrink, mark: "proposed" });
+    assert.ok(held.every(({ cid }) => elsewhere(scene, cid) === 0));
+    state.known = true;
     assert.equal(await run(runResize, { ...shrink, mark: "proposed" }), "removing surplus copies");
     assert.equal(ports.store.use().blocks, held.length);
     assert.ok(held.filter(({ cid }) => elsewhere(scene, cid) === 0).length < 5);

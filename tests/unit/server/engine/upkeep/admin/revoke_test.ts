@@ -107,10 +107,12 @@ Deno.test("revoke() refuses some requests even with force", async () => {
   }
 });
 
-Deno.test("revoke() splits off no new pool if the quorum returns during its check", async () => {
-  const { ports, proposed, online } = setUp({ online: [self] });
-  ports.losses = () => online.push(other) && noLoss;
-  const forced = { ...request, nodes: [other, lost], force: true };
-  await assert.rejects(revoke(ports, forced), /nodes changed meanwhile/);
-  assert.deepEqual(proposed, []);
+Deno.test("revoke() splits off no new pool if nodes return or fail during its check", async () => {
+  for (const change of [(online) => online.push(other), (online) => online.pop()]) {
+    const { ports, proposed, online } = setUp({ online: [self] });
+    ports.losses = () => change(online) && noLoss;
+    const forced = { ...request, nodes: [other, lost], force: true };
+    await assert.rejects(revoke(ports, forced), /nodes changed meanwhile/);
+    assert.deepEqual(proposed, []);
+  }
 });

@@ -258,6 +258,16 @@ codedTest("handOff() encodes each leaf for its next owner", { nodes: 7 }, async 
   assert.deepEqual(await rightShards(upkeep.nodes.slice(1)), each(6));
 });
 
+codedTest("handOff() names a file whose leaf is unreadable", { nodes: 7 }, async (upkeep) => {
+  const id = ids.find((one) => upkeep.at(0).store.has(one));
+  for (const { store } of upkeep.nodes.slice(3)) await store.remove(id);
+  const impatient = new AbortController();
+  void upkeep.pool.clock.sleep(600_000, impatient.signal).then(() => impatient.abort());
+  const leaving = leaver(upkeep, [1, 2, 3, 4, 5, 6]);
+  await assert.rejects(leaving.handOff(false, impatient.signal), /Damaged files: a$/);
+  impatient.abort();
+});
+
 codedTest(
   "A leave below k+m members needs force, and one below k is refused",
   { nodes: 6 },
