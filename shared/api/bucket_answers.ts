@@ -4,8 +4,9 @@ import * as v from "valibot";
 import { mergeShapes } from "../files/buckets/setting_declaration.ts";
 import { settingTable } from "../files/buckets/setting_table.ts";
 import { answer, bytes, listOf, type Shaped, text, time } from "./fields.ts";
+import { isUnreadable } from "./record_answers.ts";
 
-const bucket = v.object({ name: text, ...mergeShapes(settingTable, "shown") });
+const bucket = v.object({ name: text, isUnreadable, ...mergeShapes(settingTable, "shown") });
 
 /** A bucket with its settings, and the bytes that count for its quota. */
 export const bucketAnswer = answer("Bucket", v.object({ ...bucket.entries, used: bytes }));

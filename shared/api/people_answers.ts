@@ -7,6 +7,7 @@ import { newQuota } from "../files/buckets/quota_values.ts";
 import { answer, bytes, link, listOf, type Shaped, text, texts, time } from "./fields.ts";
 import { revokeKeysField } from "./login_answers.ts";
 import { cappedTime } from "./inputs.ts";
+import { isUnreadable } from "./record_answers.ts";
 
 const access = v.picklist(accessLevels);
 const role = v.picklist(roles);
@@ -47,6 +48,8 @@ export const userAnswer = answer(
     invitedUntil: v.pipe(v.nullable(time), v.description("When a pending invitation expires")),
     madeAt: time,
     suspendedAt: v.optional(time),
+    isUnreadable,
+    isQuotaUnreadable: isUnreadable,
     requiresSecondFactor: v.pipe(
       v.optional(v.boolean()),
       v.description("Whether this user needs a second factor regardless of the login policy"),
@@ -143,7 +146,7 @@ const follows = v.optional(v.pipe(
 /** A group of users. */
 export const groupAnswer = answer(
   "Group",
-  v.object({ name: text, members: texts, grants, follows }),
+  v.object({ name: text, members: texts, grants, follows, isUnreadable }),
 );
 export type GroupRow = Shaped<typeof groupAnswer>;
 

@@ -8,6 +8,7 @@ export function settingRows(
   bucket: BucketView,
 ): readonly (readonly [label: string, value: string])[] {
   const rows = settingTable.flatMap((setting) => Object.entries(setting.rows(bucket)));
+  if (bucket.isUnreadable) rows.splice(1, 0, ["settings", "unreadable"]);
   return rows.flatMap(([label, value]) => value ? [[label, value] as const] : []);
 }
 

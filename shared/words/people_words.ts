@@ -21,6 +21,7 @@ export function grantsText(grants: readonly UserRow["grants"][number][]): string
 /** Whether a user can log in. */
 export function loginText(user: UserRow): string {
   const { hasPassword, invitedUntil, sso, suspendedAt, secondFactor } = user;
+  if (user.isUnreadable) return "unreadable record";
   if (suspendedAt !== undefined) return "suspended";
   if (sso !== undefined) return "single sign-on";
   if (hasPassword) return secondFactor?.isEnabled ? "password and second factor" : "has a password";
@@ -55,7 +56,8 @@ export function loginPolicyText({ secondFactor, idleMinutes }: LoginPolicy): str
 }
 
 /** What a user's own folder holds. */
-export function usedText({ used, quota }: UserRow): string {
+export function usedText({ used, quota, isQuotaUnreadable }: UserRow): string {
+  if (isQuotaUnreadable) return `${formatSize(used)}, quota unreadable`;
   return quota === null ? formatSize(used) : sizeOf(used, quota);
 }
 

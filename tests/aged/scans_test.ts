@@ -170,6 +170,7 @@ async function measurePool(age: Age) {
         "/ui/trash",
         "/ui/space",
         "/api/buckets/office",
+        "/api/records/unreadable",
       ]
     ) {
       await team.admin(`GET ${path}`);

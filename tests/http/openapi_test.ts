@@ -9,6 +9,8 @@ import { openSetNodes } from "../unit/server/engine/files/sets/set_nodes.ts";
 import { ssoId, ssoRecords } from "../../server/engine/access/people/account_records.ts";
 import { createFixture, type Fixture, now } from "./app_fixture.ts";
 import { totpCode } from "./authenticator.ts";
+import { storeUnchecked } from "../unchecked_records.ts";
+import { repairLimitRecords } from "../../server/engine/upkeep/replication/repair_limit.ts";
 
 /** Requests in this order, with the operation that describes each. */
 const requests: readonly (readonly [operation: string, path: string, json?: unknown])[] = [
@@ -66,6 +68,8 @@ const requests: readonly (readonly [operation: string, path: string, json?: unkn
     headers: {},
     content: "",
   }],
+  ["GET /api/records/unreadable", "/api/records/unreadable"],
+  ["POST /api/records/unreadable/{id}/reset", "/api/records/unreadable/8022140d8505/reset"],
   ["POST /api/backup/keys", "/api/backup/keys"],
   ["GET /api/backups", "/api/backups"],
   ["GET /api/backup/records", "/api/backup/records"],
@@ -243,6 +247,7 @@ Deno.test("the description says exactly which fields the answers have", async ()
     const { ask, app, services } = createFixture({}, { sets: setNodes.node(0).sets });
     // A change of a setting that is there asks no provider.
     await services.own.change(ssoRecords, { id: ssoId, edit: () => ({ sso }) });
+    await storeUnchecked(services.own, { kind: repairLimitRecords, id: "old", edit: () => ({}) });
     const document = await (await ask("/api/openapi.json")).json();
     const asked = new Set<string>();
     const shapes = new Map(app.operations.map((one) => [nameOf(one), one.gives]));

@@ -1,15 +1,14 @@
 // A quota of 0 cannot be set, and one that release 0.9.0 stored neither breaks nor purges anything.
 
 import assert from "node:assert/strict";
-import * as v from "valibot";
 import { MiB } from "../../shared/base/limits.ts";
 import { bucketRecords } from "../../shared/files/buckets/bucket_settings.ts";
 import { type Office, rename, withCommandLine, withOffice } from "./office.ts";
+import { storeUnchecked } from "../unchecked_records.ts";
 
 /** Stores a quota without any check, as 0.9.0 did. */
 function storeQuota({ ports: { own } }: Office, id: string, quota: number): Promise<void> {
-  const kind = { ...bucketRecords, shape: v.looseObject({}) };
-  return own.change(kind, { id, edit: (settings) => ({ ...settings, quota }) });
+  return storeUnchecked(own, { kind: bucketRecords, id, edit: (old) => ({ ...old, quota }) });
 }
 
 Deno.test("every way to set a quota refuses 0, and leaves nothing behind", () =>

@@ -45,6 +45,7 @@ const problemMeanings: Readonly<Record<ProblemCode, string>> = {
   disk_slow: "a node's disk is slow to flush writes",
   backup_failed: "the last [backup](backup.md) or prune failed",
   backup_overdue: "a scheduled backup is late by half its interval",
+  record_unreadable: "an [internal record](disasters.md#a-record-is-unreadable) is unreadable",
   rename_unfinished:
     "a [folder rename](folders.md#if-a-rename-is-interrupted) was cancelled or has failed",
   collector_waits:

@@ -113,6 +113,8 @@ export interface Services {
     "undoOf" | "run" | "start" | "follow" | "withResumedAccess"
   >;
   readonly own: OwnRecords;
+  /** Whether this node was started with --allow-despite-lock. */
+  readonly allowsDespiteLock?: boolean;
   /** The access key of this node's settings. */
   readonly rootKey?: AccessKey | undefined;
   /** All other records, for a backup. */

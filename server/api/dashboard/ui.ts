@@ -56,6 +56,7 @@ import { routeNodeUpkeep } from "./pool/node_upkeep.ts";
 import { routeOfflineWorker } from "./files/offline_worker.ts";
 import { routeAddDisk } from "./pool/add_disk.ts";
 import { routeRevocationPages } from "./pool/revocation.ts";
+import { routeRecordsPage } from "./pool/records.ts";
 
 /**
  * Adds all routes of the dashboard.
@@ -88,6 +89,7 @@ export function routeUi(
   routeAddDisk(pages, ui);
   routeAddMachine(pages, ui);
   routeEdgePage(pages, ui);
+  routeRecordsPage(pages, ui);
   routeSetPages(pages, ui);
   routeKeyPages(pages, ui);
   routeLinkPage(pages, ui);

@@ -1,4 +1,4 @@
-// /api/records: the pool's own records for a backup, and their way back.
+// /api/records: the pool's own records for a backup and a restore, and the unreadable ones.
 
 import { restoredRecordAnswer, savedRecordListAnswer } from "../../../shared/api/access_answers.ts";
 import { MiB } from "../../../shared/base/limits.ts";
@@ -10,6 +10,8 @@ import { keyPortsOf } from "./access.ts";
 import { type App, pageQuery, route } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { maySeeLineage } from "../../../shared/access/people/rights.ts";
+import { unreadableAnswer, unreadableListAnswer } from "../../../shared/api/record_answers.ts";
+import { listUnreadable, resetRecord } from "../../engine/jobs/resets/record_resets.ts";
 
 /** The longest list of a share link fits. */
 const recordBytesMax = 8 * MiB;
@@ -38,5 +40,15 @@ export function routeOwnRecords(app: App, services: Services): void {
       const restored = await restoreRecord({ ...ports, retiredKeys: services.retiredKeys }, saved);
       return jsonResponse(restored, { status: restored.outcome === "added" ? 201 : 200 });
     },
+  });
+  route(app, "GET /api/records/unreadable", {
+    summary: "The internal records that this node cannot read, and what a reset would do",
+    gives: unreadableListAnswer,
+    handle: async () => jsonResponse({ items: await listUnreadable(services) }),
+  });
+  route(app, "POST /api/records/unreadable/:id/reset", {
+    summary: "Resets the unreadable fields of an internal record",
+    gives: unreadableAnswer,
+    handle: async ({ req }) => jsonResponse(await resetRecord(services, req.param("id"))),
   });
 }

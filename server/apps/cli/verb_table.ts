@@ -45,6 +45,7 @@ import { restoreVerb, trashVerb, versionsVerb } from "./verbs/version_verbs.ts";
 import { holdsVerb } from "./verbs/undo_verbs.ts";
 import { settingsVerb } from "./verbs/settings_verb.ts";
 import { revokeVerb } from "./verbs/revoke_verb.ts";
+import { recordsVerb } from "./verbs/records_verb.ts";
 
 /** All verbs by their names and aliases, in the order of the help text. */
 export const verbs: Readonly<Record<string, Verb>> = byName([
@@ -105,6 +106,7 @@ export const verbs: Readonly<Record<string, Verb>> = byName([
   inviteVerb,
   healthVerb,
   doctorVerb,
+  recordsVerb,
   completionVerb(() => verbs),
 ]);
 

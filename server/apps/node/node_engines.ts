@@ -113,7 +113,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     ...named,
     activity,
     replicas: () => options.live.get("replicas"),
-    policyReplicas: () => policies.policyFor("")?.replicas,
+    policyReplicas: () => policies.table().get("")?.replicas,
     async assertReadable() {
       await assertRoster(network.netmap, joinsUntil);
       await named.recovery.assertAttempted();

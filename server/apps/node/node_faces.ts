@@ -100,6 +100,7 @@ export function makeApp(
     operations,
     undoFor,
     poolSettings,
+    allowsDespiteLock: config.allowDespiteLock,
     findRemoteDevice: (code) => findRemoteDevice(options, code),
   };
   const app = createApp(

@@ -29,6 +29,7 @@ import { earlyPurgeRecords } from "../../../shared/upkeep/health/early_purge.ts"
 import { hideSecrets } from "../../platform/work/recent_log.ts";
 import type { CredentialUpkeep } from "../../engine/access/revocation/credential_upkeep.ts";
 import type { WorkerOptions, Workers } from "../../platform/work/workers.ts";
+import { recordKinds, subjectOf } from "../../engine/jobs/resets/record_kinds.ts";
 
 /** The health report of a node, with its loops. */
 export interface NodeHealth extends PoolHealth, Pick<HealthWatch, "roomChange"> {
@@ -58,6 +59,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   let settled = false;
   const backups = () => sortedById(engines.own.localIndex(backupRecords).all());
   const earlyPurges = () => sortedById(engines.own.localIndex(earlyPurgeRecords).all());
+  const unreadable = engines.own.watch(recordKinds);
   const jobs = followJobs(engines.catalog);
   const renames = followUnfinishedRenames(engines);
   const watch = new HealthWatch({
@@ -87,6 +89,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
       revocation: parts.credentials.status(),
       renames: renames(),
       hasFiles: view.fileCount() > 0,
+      unreadableRecords: unreadable.known().map(subjectOf),
       holds: engines.files.holds.all(),
       unreadableFiles: engines.repair.lostFiles(filesNamedMax),
     }),
@@ -109,6 +112,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     workers: { health: watch.worker(), notify: notifier.worker() },
     preload() {
       for (const load of [backups, earlyPurges, jobs, renames]) load();
+      unreadable.all().catch((error) => log.warn("records_not_checked", { error }));
     },
   };
 }

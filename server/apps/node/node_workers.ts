@@ -85,7 +85,7 @@ export function listWorkers(parts: NodeParts): WorkerOptions[] {
       share: () => live.get("versions-share"),
       nodeCount: () => view.nodes().filter(({ capacity }) => capacity > 0).length,
       space() {
-        const form = engines.policies.policyFor("") ?? { replicas: live.get("replicas") };
+        const form = engines.policies.table().get("") ?? { replicas: live.get("replicas") };
         // An offline member counts with its last figures, because purged versions never return.
         return poolSpaceOf(view.nodes(), nodesOfForm(form));
       },

@@ -97,7 +97,8 @@ export const heldWords =
   "earlier versions are held after a mass change, until the change is accepted";
 
 const dayMs = 86_400_000;
-const holdMs = 7 * dayMs;
+/** How long a hold lasts after the last change of its record. */
+export const holdMs = 7 * dayMs;
 const changesMax = 64;
 
 /** The id of a folder's record. A folder may be as long as a name. */

@@ -9,6 +9,7 @@ import { replicasMax } from "../../base/limits.ts";
 import { formatDuration } from "../../base/units.ts";
 import type { RetentionRule } from "../../files/version_retention.ts";
 import { settingsFolder } from "../../names/own_names.ts";
+import { readablePart, type UnreadableRecord } from "../../names/unreadable_record.ts";
 
 /** Their names, which are also the flags of a node. */
 export const poolFlags = ["keep-versions", "versions-share", "replicas", "grace", "away"] as const;
@@ -49,17 +50,31 @@ const entry = v.object({
   overrides: v.optional(v.array(v.string())),
 });
 
+const entries = v.record(v.string(), entry);
+
+const decadeMs = 3_650 * 86_400_000;
+/** Replace unreadable entries. They are high enough to delete no version, and to remove no node. */
+const safeValues = {
+  "keep-versions": { value: decadeMs },
+  "versions-share": { value: 1 },
+  grace: { value: decadeMs },
+  away: { value: decadeMs },
+};
+
 /** The internal records, each with one entry per flag. */
 export const settingRecords = {
   folder: settingsFolder,
-  shape: v.pipe(
-    v.record(v.string(), entry),
-    v.check(({ replicas: { value = 1 } = {} }) => Number.isInteger(value) && value <= replicasMax),
-  ),
+  shape: v.pipe(entries, v.check(hasValidReplicas)),
   isUrgent: true,
+  safeValue({ stored }: UnreadableRecord): SettingValues {
+    const { kept, isLost } = readablePart(entries, stored);
+    const raised = Object.entries(safeValues).filter(([flag]) => isLost(flag));
+    const values = { ...kept, ...Object.fromEntries(raised) } as SettingValues;
+    return hasValidReplicas(values) ? values : { ...values, replicas: {} };
+  },
 } as const;
 
-export type SettingValues = v.InferOutput<typeof settingRecords.shape>;
+export type SettingValues = v.InferOutput<typeof entries>;
 
 /** This pool's record, and those of other pools. */
 export interface StoredSettings {
@@ -110,4 +125,8 @@ export function formatSetting(flag: PoolFlag, value: number): string {
 /** Whether a typed value is the word with which the setting's default is displayed. */
 export function meansUnset(flag: string, text: string): boolean {
   return flag === "grace" && text.trim().toLowerCase() === "automatic";
+}
+
+function hasValidReplicas({ replicas: { value = 1 } = {} }: SettingValues): boolean {
+  return Number.isInteger(value) && value <= replicasMax;
 }

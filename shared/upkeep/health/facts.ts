@@ -84,6 +84,8 @@ export interface PoolFacts {
   readonly hasFiles: boolean;
   /** Files with a block that this node has looked for and found nowhere. */
   readonly unreadableFiles: readonly string[];
+  /** The subjects of the internal records that this node cannot read. */
+  readonly unreadableRecords?: readonly string[];
   readonly holds?: readonly Hold[];
   readonly earlyPurges?: readonly EarlyPurge[];
   /** How long earlier versions should be kept. */

@@ -23,6 +23,7 @@ import { earlyPurgeProblems, quotaPurgeAdvice } from "./early_purge.ts";
 import { overdueProblems, scrubPeriodsOf, sleepAdvice } from "./schedule_problems.ts";
 import { colocationAdvice } from "./disk_advice.ts";
 import { revocationProblems } from "./revocation_problems.ts";
+import { recordProblems } from "./record_problems.ts";
 
 /** Judges a pool. */
 export function healthOf(facts: PoolFacts): HealthReport {
@@ -48,6 +49,7 @@ export function healthOf(facts: PoolFacts): HealthReport {
     ...overdueProblems(pool),
     ...backupProblems(facts.backups ?? [], facts.now),
     ...jobProblems(facts),
+    ...recordProblems(facts.unreadableRecords ?? []),
     ...revocationProblems(facts.revocation),
     ...earlyPurgeProblems(facts),
     ...design.filter((one) => !accepted.includes(one)),

@@ -15,6 +15,7 @@ import { allowed, checkMark } from "../../base/name.ts";
 import type { FormChoice } from "../../files/file_record.ts";
 import { isOwnName, ownNameRefused, policyFolder } from "../../names/own_names.ts";
 import { checkedForm, type Form, type Formed, formOf, isForm, isSameForm } from "./form.ts";
+import { readablePart, type UnreadableRecord } from "../../names/unreadable_record.ts";
 
 /** Every node has all of them in memory. */
 export const policiesMax = 1_000;
@@ -47,7 +48,22 @@ const policyShape = v.pipe(
 export type Policy = Readonly<v.InferOutput<typeof policyShape>>;
 
 /** Policies as records of the pool itself. */
-export const policyRecords = { folder: policyFolder, shape: policyShape, isUrgent: true } as const;
+export const policyRecords = {
+  folder: policyFolder,
+  shape: policyShape,
+  isUrgent: true,
+  /** It keeps the form if that is readable, and converts nothing. */
+  safeValue({ stored, modifiedAt }: UnreadableRecord): Policy | undefined {
+    const { kept } = readablePart(policyShape, stored);
+    const read = v.safeParse(policyShape, {
+      setAt: modifiedAt,
+      isUnset: false,
+      ...kept,
+      conversion: null,
+    });
+    return read.success ? read.output : undefined;
+  },
+} as const;
 
 /** Policies by their folders. */
 export type PolicyTable = ReadonlyMap<string, Policy>;

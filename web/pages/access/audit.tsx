@@ -45,6 +45,7 @@ const deeds: Readonly<Record<string, string>> = {
   "folder.pause": "paused the links and shares of",
   "folder.resume": "resumed the links and shares of",
   "folder.detach": "removed the access and settings of",
+  "record.reset": "reset the unreadable record of",
   "pool.setting": "changed the pool setting",
   "edge-key.create": "created the edge key",
   "edge-key.revoke": "revoked the edge key",

@@ -8,6 +8,7 @@ import { Section } from "../base/picture.tsx";
 import { Rights } from "./rights.tsx";
 import { Sheet } from "../base/sheet.tsx";
 import { counted } from "../base/words.ts";
+import { UnreadableNotice } from "../base/unreadable_notice.tsx";
 
 interface GroupView extends FormOutcome {
   readonly group: GroupRow;
@@ -28,6 +29,7 @@ export function GroupPage({ view, frame }: PageProps<GroupView>) {
         <a class="btn btn-risk" href="#delete" data-sheet="delete">Delete…</a>
       </Head>
       <Outcome {...view} />
+      {view.group.isUnreadable && <UnreadableNotice />}
       <Section id="rights" title="Folders">
         <Rights grants={grants} action="/ui/group/rights" name={name} />
       </Section>

@@ -96,10 +96,11 @@ function UserTable({ users }: Pick<PeopleView, "users">) {
 function GroupTable({ groups }: Pick<PeopleView, "groups">) {
   return (
     <Table label="Groups" look="table-stack table-pairs" columns={["Name", "Members", "Folders"]}>
-      {groups.map(({ name, members, grants }) => (
+      {groups.map(({ name, members, grants, isUnreadable }) => (
         <tr>
           <td>
             <a href={groupHref(name)}>{name}</a>
+            {isUnreadable && " (unreadable record)"}
           </td>
           <td>{members.join(", ") || "no members"}</td>
           <td>{grantsText(grants)}</td>

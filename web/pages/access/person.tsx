@@ -25,6 +25,7 @@ import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import { LoginTable } from "./logins.tsx";
 import { exactTime } from "../base/words.ts";
 import { AccountSheets, SecondFactorControls } from "./login_controls.tsx";
+import { UnreadableNotice } from "../base/unreadable_notice.tsx";
 
 export interface PersonView extends FormOutcome {
   readonly now: number;
@@ -65,6 +66,7 @@ export function PersonPage({ view, frame }: PageProps<PersonView>) {
         <Actions user={user} />
       </Head>
       <Outcome {...view} />
+      {(user.isUnreadable || user.isQuotaUnreadable) && <UnreadableNotice />}
       {!isBucketName(name) && (
         <p class="soft block-end">
           Bucket names need at least 3 characters, so {user.folder}{" "}

@@ -15,6 +15,7 @@ import { Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { counted, sizeOf } from "../base/words.ts";
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
+import { UnreadableNotice } from "../base/unreadable_notice.tsx";
 
 /** A bucket with the bytes that count for its quota. */
 type SizedBucket = BucketView & { readonly used: number };
@@ -98,6 +99,7 @@ export function BucketPage(
         says={`${formatSize(used)} stored${more && `; ${more}`}.`}
       />
       <Outcome {...outcome} />
+      {view.isUnreadable && <UnreadableNotice />}
       <div class="tools block-s">
         <a class="btn" href={`/ui/files?${new URLSearchParams({ prefix: `${name}/` })}`}>
           Show files

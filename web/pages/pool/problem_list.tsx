@@ -16,6 +16,7 @@ import { counted, fileHref } from "../base/words.ts";
 import { quotaPurgeCode } from "../../../shared/upkeep/health/early_purge.ts";
 import { colocatedCode } from "../../../shared/upkeep/health/disk_advice.ts";
 import { startPath } from "./start_help.tsx";
+import { recordsPath } from "../base/unreadable_notice.tsx";
 
 const shownMax = 12;
 
@@ -127,10 +128,12 @@ export function Remedies({ problem, cluster }: ProblemProps) {
   const offline = !cluster && ["node_down", "node_expelled", "no_quorum"].includes(code)
     ? nodes
     : [];
-  if (code === "revocation_open") {
+  if (code === "revocation_open" || code === "record_unreadable") {
     return (
       <div class="acts">
-        <a class="btn" href="/ui/revocation">Review…</a>
+        <a class="btn" href={code === "revocation_open" ? "/ui/revocation" : recordsPath}>
+          Review…
+        </a>
       </div>
     );
   }

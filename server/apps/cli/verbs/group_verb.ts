@@ -86,7 +86,8 @@ async function change(
   command.terminal.table([head, rowOf(readShape(groupShape, answer))], answer);
 }
 
-function rowOf({ name, members, grants, follows }: GroupRow): string[] {
+function rowOf({ name, members, grants, follows, isUnreadable }: GroupRow): string[] {
   const source = follows ? ` (follows ${follows.join(", ") || "no provider group"})` : "";
-  return [name + source, members.join(", ") || "none", grantsText(grants)];
+  const state = isUnreadable ? " (unreadable record)" : "";
+  return [name + source + state, members.join(", ") || "none", grantsText(grants)];
 }

@@ -21,7 +21,8 @@ const shape = v.object({
   url: v.optional(v.pipe(v.string(), v.url())),
   lan: v.optional(v.object({ name: v.string(), port: v.number() })),
 });
-const records = { folder: addressFolder, shape, isUrgent: true } as const;
+/** The records, by the lineage of their pool. */
+export const addressRecords = { folder: addressFolder, shape, isUrgent: true } as const;
 
 type Stored = v.InferOutput<typeof shape>;
 export type LanAddress = NonNullable<Stored["lan"]>;
@@ -42,7 +43,7 @@ export class PoolAddress {
 
   /** This node's copy, from memory. */
   stored(): Stored {
-    const [roster, index] = [this.#ports.roster(), this.#ports.own.localIndex(records)];
+    const [roster, index] = [this.#ports.roster(), this.#ports.own.localIndex(addressRecords)];
     return [roster, roster?.parent, ...roster?.older ?? []]
       .flatMap((place) => index.all().find(({ id }) => id === place?.lineage)?.value ?? [])[0] ??
       {};
@@ -111,7 +112,10 @@ export class PoolAddress {
       throw new SkyringError("not_ready", "Cannot set the address: the node has not joined yet");
     }
     const inherited = this.stored();
-    await this.#ports.own.change(records, { id, edit: (stored) => edit(stored ?? inherited) });
+    await this.#ports.own.change(addressRecords, {
+      id,
+      edit: (stored) => edit(stored ?? inherited),
+    });
   }
 }
 

@@ -22,7 +22,7 @@ import {
   type Maker,
   makerOf,
 } from "../../../../shared/access/people/rights.ts";
-import { SkyringError } from "../../../../shared/base/errors.ts";
+import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import {
   chosenIdRule,
   chosenSecretRule,
@@ -82,7 +82,13 @@ export const madeKeys = {
     searchKeysOf({ ...rightsOf(id), maker }),
 };
 const indexedChosenKeys = { ...chosenKeys, keysOf: searchKeysOf };
-const revokedKeys = { folder: ownFolders.revoked, shape: v.object({}), isUrgent: true };
+/** A record here revokes the derived key with its ID, whatever its value is. */
+export const revokedKeys = {
+  folder: ownFolders.revoked,
+  shape: v.object({}),
+  isUrgent: true,
+  safeValue: () => ({}),
+};
 const allRights: AccessRights = {
   buckets: undefined,
   mayWrite: true,
@@ -196,14 +202,15 @@ export async function listKeys(
   { after, limit }: { readonly after: string | undefined; readonly limit: number },
 ): Promise<Omit<OwnPage<never>, "items"> & { readonly items: readonly MadeKey[] }> {
   // The folder of the derived keys comes first, so one cursor serves both.
-  const made = await ports.own.list(madeKeys, { after, limit });
+  const made = await ports.own.list(madeKeys, { after, limit, tolerate: true });
   const room = limit - made.items.length;
   const chosen = made.next === null
-    ? await ports.own.list(chosenKeys, { after, limit: Math.max(1, room) })
+    ? await ports.own.list(chosenKeys, { after, limit: Math.max(1, room), tolerate: true })
     : undefined;
   const isFull = room === 0 && chosen?.items.length !== 0;
   const items = await workingKeys(ports, [...made.items, ...isFull ? [] : chosen?.items ?? []]);
-  const next = isFull ? madeKeys.folder + made.items.at(-1)?.id : chosen?.next ?? null;
+  const next = made.next ??
+    (isFull ? madeKeys.folder + made.items.at(-1)?.id : chosen?.next ?? null);
   return { items, next, stale: made.stale || chosen?.stale === true };
 }
 
@@ -232,7 +239,11 @@ async function findKeys(
   ports: KeyPorts,
   query: (index: RecordIndex<unknown>) => Iterable<OwnRecord<unknown>>,
 ): Promise<MadeKey[]> {
-  const indexes = [await ports.own.index(madeKeys), await ports.own.index(indexedChosenKeys)];
+  // An unreadable key is refused, and its reset revokes it, so it has no access to follow.
+  const indexes = [
+    await ports.own.index(madeKeys, { tolerate: true }),
+    await ports.own.index(indexedChosenKeys, { tolerate: true }),
+  ];
   return await workingKeys(ports, indexes.flatMap((index) => sortedById(query(index))));
 }
 
@@ -301,7 +312,7 @@ async function findKey(
 ): Promise<FoundKey | undefined> {
   const rights = rightsOf(id);
   if (rights !== undefined) {
-    if (await own.peek(revokedKeys, id) !== undefined) return undefined;
+    if (await own.peek(revokedKeys, id, { tolerate: true }) !== undefined) return undefined;
     const { keyMark, ...noted } = (await own.peek(madeKeys, id))?.value ?? {};
     const facts = { ...noted, ...rights, isAdmin: rights.mayWrite && noted.isAdmin === true };
     const secrets = poolKeys().map((key) => secretOf(id, key));
@@ -333,9 +344,16 @@ export async function revokeUnaudited(
     await own.change(revokedKeys, { id, edit: () => ({}) });
     return await own.remove(madeKeys, id);
   }
-  if (isChosenId(id) && await own.get(chosenKeys, id)) return await own.remove(chosenKeys, id);
+  // An unreadable key can be revoked too.
+  if (isChosenId(id) && await undefinedIf("corrupt", isAbsent(own, id)) !== true) {
+    return await own.remove(chosenKeys, id);
+  }
   if (id === rootKey?.id) throw inSettings("revoke", id);
   throw new SkyringError("not_found", `Cannot revoke ${id}: it is not an access key`);
+}
+
+async function isAbsent(own: OwnRecords, id: string): Promise<boolean> {
+  return await own.get(chosenKeys, id) === undefined;
 }
 
 function inSettings(verb: string, id: string): SkyringError {

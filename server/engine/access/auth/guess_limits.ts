@@ -18,7 +18,7 @@ import { hashOf, sessionKeyMark, type SessionOwner } from "./credentials.ts";
  * The stored counts of failed logins, by user ID. Each count's `epoch` is a fingerprint of the
  * account's credentials (epochOf()). The count is ignored once that fingerprint changes.
  */
-const guessRecords = {
+export const guessRecords = {
   folder: `${ownFolders.secret}login-failures/`,
   shape: v.object({
     counters: v.record(

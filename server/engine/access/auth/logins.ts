@@ -13,6 +13,7 @@ import {
 import { isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
+import type { UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
 
 const shape = v.object({
   open: v.array(v.object({
@@ -30,7 +31,14 @@ const shape = v.object({
 type Stored = v.InferOutput<typeof shape>;
 
 /** The id of such a record is that of its user, or `tokenOwner`. */
-const loginRecords = { folder: `${ownFolders.secret}logins/`, shape } as const;
+export const loginRecords = {
+  folder: `${ownFolders.secret}logins/`,
+  shape,
+  /** Any session that began before the record's last change may have been revoked. */
+  safeValue: ({ modifiedAt }: UnreadableRecord): Stored => (
+    { ...none, endedUntil: modifiedAt + sessionMs }
+  ),
+} as const;
 
 /** The owner of the logins that were made with the admin token. */
 export const tokenOwner = "token";
@@ -84,7 +92,8 @@ export class Logins {
 
   /** The logins of a user that work, the newest first. */
   async of(user: SessionOwner): Promise<Stored["open"]> {
-    const { open } = (await this.#own.get(loginRecords, user.stored.id))?.value ?? none;
+    const record = await this.#own.get(loginRecords, user.stored.id, { tolerate: true });
+    const { open } = record?.value ?? none;
     return open.filter(({ id, keyMark }) =>
       keyMark === sessionKeyMark(user.stored) && expiryOfSession(id) > this.#now()
     ).reverse();
@@ -109,7 +118,7 @@ export class Logins {
   }
 
   async #known(owner: string): Promise<Stored> {
-    return (await this.#own.peek(loginRecords, owner))?.value ?? none;
+    return (await this.#own.peek(loginRecords, owner, { tolerate: true }))?.value ?? none;
   }
 }
 

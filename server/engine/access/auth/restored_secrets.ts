@@ -20,6 +20,6 @@ export async function restoredSecrets(
   { own, poolKeys }: { readonly own: OwnRecords; readonly poolKeys: () => readonly Uint8Array[] },
   id: string,
 ): Promise<readonly string[]> {
-  const stored = (await own.peek(restoredSecretRecords, id))?.value;
+  const stored = (await own.peek(restoredSecretRecords, id, { tolerate: true }))?.value;
   return (stored && openSecret({ id, ...stored }, poolKeys()))?.split(" ") ?? [];
 }

@@ -76,7 +76,7 @@ export async function keysOfOldSecrets(
   own: OwnRecords,
   poolKeys: readonly Uint8Array[],
 ): Promise<string[]> {
-  const all = await Array.fromAsync(own.all(chosenKeys));
+  const all = await Array.fromAsync(own.all(chosenKeys, { tolerate: true }));
   return all.filter(({ value }) => !hasMarkOf(marksIn(value.sealed), poolKeys)).map(({ id }) => id);
 }
 

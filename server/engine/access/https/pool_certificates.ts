@@ -57,8 +57,10 @@ interface CertificatePorts {
   readonly log: Log;
 }
 
-const caRecords = { folder: `${httpsFolder}ca/`, shape: tlsPairShape } as const;
-const accountRecords = {
+/** The pool CA. */
+export const caRecords = { folder: `${httpsFolder}ca/`, shape: tlsPairShape } as const;
+/** The key of the ACME account. */
+export const accountRecords = {
   folder: `${httpsFolder}account/`,
   shape: v.object({ key: v.string() }),
 } as const;
@@ -133,14 +135,14 @@ export class PoolCertificates {
   /** Describes the certificates in use, without their keys. */
   async list(): Promise<Shaped<typeof certificatesAnswer>> {
     const { own, now } = this.#ports;
-    const records = await Array.fromAsync(own.all(orderRecords, { fresh: true }));
+    const records = await Array.fromAsync(own.all(orderRecords, { fresh: true, tolerate: true }));
     const items = records.filter(({ value }) => this.#activeRequest(value)).map(({ value }) => ({
       names: value.pair ? domainsOf(value.pair.cert) : value.wanted?.request.names ?? [],
       expiresAt: value.pair && validityOf(value.pair.cert).to,
       isPending: value.claim !== null || value.finishedAt === 0 && (value.retryAt ?? 0) <= now(),
       failure: value.failure,
     }));
-    const ca = (await own.get(caRecords, singletonId))?.value;
+    const ca = (await own.get(caRecords, singletonId, { tolerate: true }))?.value;
     const root = ca && parseChain(ca.cert).at(-1);
     if (!ca || !root) return { items, ca: null };
     return { items, ca: { fingerprint: root.fingerprint256, isOutdated: isOutdated(ca) } };
@@ -175,7 +177,7 @@ export class PoolCertificates {
 
   async #renewAll(): Promise<void> {
     const { own } = this.#ports;
-    const records = await Array.fromAsync(own.all(orderRecords, { fresh: true }));
+    const records = await Array.fromAsync(own.all(orderRecords, { fresh: true, tolerate: true }));
     // Mark unused certificates too, because their server may only be offline.
     for (const { id } of records) {
       await own.changeIfThere(orderRecords, { id, edit: withRenewalForced });

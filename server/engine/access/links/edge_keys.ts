@@ -11,7 +11,8 @@ import { edgeKeyFolder } from "../../../../shared/names/own_names.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { isSame } from "../auth/signing.ts";
 
-const edgeKeyRecords = {
+/** The records, by key ID. An unreadable key is invalid. */
+export const edgeKeyRecords = {
   folder: edgeKeyFolder,
   shape: v.object({ name: v.string(), hash: v.string() }),
   isUrgent: true,
@@ -32,7 +33,7 @@ export async function addEdgeKey(
 
 /** Lists all keys, oldest first. @throws {SkyringError} no_quorum */
 export async function listEdgeKeys(own: OwnRecords): Promise<EdgeKey[]> {
-  const records = await Array.fromAsync(own.all(edgeKeyRecords, { fresh: true }));
+  const records = await Array.fromAsync(own.all(edgeKeyRecords, { fresh: true, tolerate: true }));
   return records.map(({ id, value, madeAt }) => ({ id, name: value.name, createdAt: madeAt }))
     .sort((one, other) => one.createdAt - other.createdAt);
 }
@@ -45,7 +46,8 @@ export function removeEdgeKey(own: OwnRecords, id: string): Promise<void> {
 /** Whether a key is valid. The check needs no quorum. */
 export async function isEdgeKey(own: OwnRecords, key: string): Promise<boolean> {
   const id = edgeKeyIdIn(key);
-  const record = id === undefined ? undefined : await own.peek(edgeKeyRecords, id);
+  if (id === undefined) return false;
+  const record = await own.peek(edgeKeyRecords, id, { tolerate: true });
   return record !== undefined && isSame(hashOf(key), record.value.hash);
 }
 

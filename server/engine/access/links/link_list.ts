@@ -15,6 +15,7 @@ import {
 import type { OwnPage } from "../../files/own/own_records.ts";
 import { isUnlisted, linkIdIn, linkPath } from "./link_grant.ts";
 import {
+  blankLink,
   expiryOf,
   folderOfLink,
   linkKeys,
@@ -70,7 +71,7 @@ export async function listLinks(
   },
 ): Promise<Omit<OwnPage<never>, "items"> & { readonly items: readonly ListedLink[] }> {
   const stale = after === undefined && !await ports.own.refresh();
-  const index = await ports.own.index(linkRecords);
+  const index = await ports.own.index(linkRecords, { tolerate: true });
   const owned = [`${caller.name}/`, ...caller.inherited ?? []].map((folder) => `${topOf(folder)}/`);
   const keys = caller.role === "admin"
     ? [linkKeys.all]
@@ -99,7 +100,7 @@ export async function linksToFiles(
   ports: LinkPorts,
   { caller, names }: LinkOwner & { readonly names: readonly string[] },
 ): Promise<ListedLink[]> {
-  const index = await ports.own.index(linkRecords);
+  const index = await ports.own.index(linkRecords, { tolerate: true });
   const records = names.filter((name) => may(caller, "read", name)).flatMap((name) => {
     if (name.endsWith("/")) return [...index.below(linkKeys.pick + name)];
     const fileId = ports.files.idOf(name);
@@ -222,8 +223,7 @@ async function requireRecord({ own, now }: RecordPorts, id: string): Promise<Lin
   const stored = (await own.get(linkRecords, id))?.value;
   if (stored !== undefined) return stored;
   if (!isUnlisted(id)) throw unknownLink();
-  const none = { subject: "", name: "", folder: "", names: [], files: 0, bytes: 0 };
-  return { kind: "files", ...none, createdAt: now() };
+  return { ...blankLink, createdAt: now() };
 }
 
 function markRevoked(

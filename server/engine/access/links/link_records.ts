@@ -15,6 +15,7 @@ import { topOf } from "../../../../shared/jobs/folders/attachment.ts";
 import { expiryOfId } from "./link_grant.ts";
 import type { FolderSplit } from "../../../../shared/jobs/folders/folder_split.ts";
 import { pauseShape } from "../../../../shared/jobs/folders/access_pause.ts";
+import { readablePart, type UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
 
 /** A record names at most this many of the picked files and folders. */
 export const linkNamesMax = 3;
@@ -95,7 +96,33 @@ export function folderOfLink(
 }
 
 /** The records, by the ids of their links. */
-export const linkRecords = { folder: linkFolder, shape, keysOf } as const;
+export const linkRecords = {
+  folder: linkFolder,
+  shape,
+  keysOf,
+  /** Any lost field may have restricted the link. Without a record, an unlisted link would open. */
+  safeValue: ({ stored, madeAt, modifiedAt }: UnreadableRecord): LinkRecord => ({
+    ...blankLink,
+    createdAt: madeAt,
+    ...readablePart(shape, stored).kept,
+    endedAt: modifiedAt,
+  }),
+  /** A full record must not prevent revoking, pausing or shortening its link. */
+  mayUseReserve: (before: LinkRecord, after: LinkRecord): boolean =>
+    before.endedAt !== after.endedAt || before.expiresAt !== after.expiresAt ||
+    before.pause !== after.pause,
+} as const;
+
+/** The fields of a link that opens nothing. */
+export const blankLink: Omit<LinkRecord, "createdAt"> = {
+  kind: "files",
+  subject: "",
+  name: "",
+  folder: "",
+  names: [],
+  files: 0,
+  bytes: 0,
+};
 
 /** The prefixes of the keys under which a link is indexed until it is revoked. */
 export const linkKeys = {

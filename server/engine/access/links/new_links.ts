@@ -5,7 +5,7 @@
 
 import { liveLinksFeature } from "../../../../shared/base/version.ts";
 import { expiryWithin, type Maker } from "../../../../shared/access/people/rights.ts";
-import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
 import { versionKey } from "../../../../shared/files/linked_versions.ts";
 import { isOwnName, isOwnRecord, ownNameRefused } from "../../../../shared/names/own_names.ts";
@@ -33,6 +33,8 @@ import {
   titleOf,
 } from "./picked_files.ts";
 import { restoredSecretRecords } from "../auth/restored_secrets.ts";
+import { assertStorable } from "../../../../shared/names/unreadable_record.ts";
+import { linkListShape } from "./open_link.ts";
 
 /** A wish for a link. A slash ends the names of folders. */
 export interface LinkWish {
@@ -161,7 +163,9 @@ async function sharedFiles(
       : { subject: only.cid, versions };
     return { ...what, name, folder, ...sum };
   }
-  const list = new Blob([JSON.stringify(files.map(({ fileId: _, ...file }) => file))]);
+  const json = JSON.stringify(files.map(({ fileId: _, ...file }) => file));
+  assertStorable(linkListShape, JSON.parse(json));
+  const list = new Blob([json]);
   const { info } = await own.files.push(list.stream(), {
     name: linkLists.folder + id,
     contentLength: list.size,
@@ -211,10 +215,13 @@ export async function removeExpiredLinks(
       after = item?.kind === "file" ? item.info.name : folder;
       const id = after.slice(folder.length);
       if (!(expiryOfId(id) < now())) break;
-      const isExpired = async (read: "peek" | "get") =>
-        expiryOf(id, (await undefinedIf("corrupt", own[read](linkRecords, id)))?.value) < now();
+      const isExpired = async (read: "peek" | "get") => {
+        const record = await own[read](linkRecords, id, { tolerate: true });
+        return !record?.isUnreadable && expiryOf(id, record?.value) < now();
+      };
       if (!await isExpired("peek") || !await isExpired("get")) continue;
-      if (await own.peek(restoredSecretRecords, id)) await own.remove(restoredSecretRecords, id);
+      const hasSecret = await own.files.peek(restoredSecretRecords.folder + id) !== undefined;
+      if (hasSecret) await own.remove(restoredSecretRecords, id);
       await own.remove({ folder }, id);
       removed++;
     }

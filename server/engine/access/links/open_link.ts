@@ -29,7 +29,8 @@ export interface OpenLink extends Grant {
   readonly expiresAt: number;
 }
 
-const listShape = v.array(v.object({
+/** The stored list of a link to several files. */
+export const linkListShape = v.array(v.object({
   name: v.string(),
   cid: v.pipe(v.string(), v.transform(asCid)),
   size: v.number(),
@@ -104,7 +105,7 @@ export async function filesOfLink(
 /** Reads the stored list of a link to several files. @throws {SkyringError} not_found */
 export async function readLinkList(opened: OpenFile, signal: AbortSignal): Promise<PickedFile[]> {
   const pieces = await Array.fromAsync(opened.read({ start: 0, end: opened.info.size }, signal));
-  const list = v.safeParse(listShape, JSON.parse(new TextDecoder().decode(joined(pieces))));
+  const list = v.safeParse(linkListShape, JSON.parse(new TextDecoder().decode(joined(pieces))));
   if (list.success) return list.output;
   throw new SkyringError("not_found", "Cannot open link: its list of files cannot be read");
 }

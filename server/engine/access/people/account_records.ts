@@ -11,12 +11,21 @@ import {
   sharingFolder,
   ssoFolder,
 } from "../../../../shared/names/own_names.ts";
-import { makerShape } from "../auth/credentials.ts";
+import { makerShape, randomId } from "../auth/credentials.ts";
 import { keyGrantShape } from "../../../../shared/access/people/key_grants.ts";
 import { syncReportShape } from "../../../../shared/team/computers/sync_report.ts";
 import { accessLevels, roles } from "../../../../shared/access/people/rights.ts";
-import { loginPolicyShape } from "../../../../shared/access/people/login_policy.ts";
+import {
+  idleMinutesRange,
+  loginPolicyShape,
+} from "../../../../shared/access/people/login_policy.ts";
 import { pauseShape } from "../../../../shared/jobs/folders/access_pause.ts";
+import {
+  readablePart,
+  storedField,
+  type UnreadableRecord,
+} from "../../../../shared/names/unreadable_record.ts";
+import { utf8Of } from "../../../../shared/base/bytes.ts";
 
 const access = v.picklist(accessLevels);
 const grants = v.array(v.looseObject({
@@ -110,6 +119,16 @@ const user = v.looseObject({
   revokedKeys: v.optional(v.array(v.object({ id: v.string(), label: v.string() }))),
 });
 
+/** Without one of these, a user could get in more easily than before. */
+const loginFields = [
+  "id",
+  "password",
+  "secondFactor",
+  "requiresSecondFactor",
+  "suspendedAt",
+  "sso",
+] as const;
+
 const group = v.looseObject({
   id: v.string(),
   grants,
@@ -135,6 +154,10 @@ export const userRecords = {
   folder: `${accountFolder}users/`,
   shape: v.object({ user: v.nullable(user) }),
   isUrgent: true,
+  safeValue: (record: UnreadableRecord) => ({ user: safeUser(record) }),
+  mayUseReserve: (before: { user: StoredUser | null }, after: { user: StoredUser | null }) =>
+    filledBytes(after.user) <= filledBytes(before.user),
+  adviceIfFull: "Revoke some of this user's keys or permissions first",
 } as const;
 
 /** The id of such a record is the name of its group. */
@@ -142,6 +165,10 @@ export const groupRecords = {
   folder: `${accountFolder}groups/`,
   shape: v.object({ group: v.nullable(group) }),
   isUrgent: true,
+  safeValue: (record: UnreadableRecord) => ({ group: safeGroup(record) }),
+  mayUseReserve: (before: { group: StoredGroup | null }, after: { group: StoredGroup | null }) =>
+    filledBytes(after.group) <= filledBytes(before.group),
+  adviceIfFull: "Revoke some of this group's permissions first",
 } as const;
 
 /** There is one such record, with the id `ssoId`. A removed setting keeps an empty one too. */
@@ -149,6 +176,7 @@ export const ssoRecords = {
   folder: ssoFolder,
   shape: v.object({ sso: v.nullable(sso) }),
   isUrgent: true,
+  safeValue: (record: UnreadableRecord) => ({ sso: safeSso(record) }),
 } as const;
 
 /** The id of that record, and of the secret in it. */
@@ -159,22 +187,31 @@ export const sharingRecords = {
   folder: sharingFolder,
   shape: v.object({ isOn: v.boolean() }),
   isUrgent: true,
+  safeValue: (): { isOn: boolean } => ({ isOn: false }),
 } as const;
 
 /** The id of that record. */
 export const sharingId = "members";
 
+const loginPolicy = v.object({
+  ...loginPolicyShape.entries,
+  /** When the session timeout was last enabled or shortened. Earlier inactivity is ignored. */
+  idleSince: v.number(),
+});
+
 /** The storage schema of the login policy, a single record with the ID `loginPolicyId`. */
 export const loginPolicyRecords = {
   folder: loginPolicyFolder,
-  shape: v.object({
-    ...loginPolicyShape.entries,
-    /** When the session timeout was last enabled or shortened. Earlier inactivity is ignored. */
-    idleSince: v.number(),
-  }),
+  shape: loginPolicy,
   isUrgent: true,
+  safeValue: ({ stored }: UnreadableRecord): StoredLoginPolicy => ({
+    secondFactor: "all",
+    idleMinutes: idleMinutesRange.min,
+    idleSince: 0,
+    ...readablePart(loginPolicy, stored).kept,
+  }),
 } as const;
-export type StoredLoginPolicy = v.InferOutput<typeof loginPolicyRecords.shape>;
+export type StoredLoginPolicy = v.InferOutput<typeof loginPolicy>;
 
 /** The id of the login policy's record. */
 export const loginPolicyId = "pool";
@@ -229,5 +266,71 @@ export function withKeyChanged(
   return {
     ...user,
     keys: user.keys.map((key) => key.id === id ? { ...key, ...change(key) } : key),
+  };
+}
+
+/**
+ * Measures what members can add to a record: keys, and the folders of permissions. All other fields
+ * are bounded, so changing them may use the record's reserve. So may an inheritance, which is part
+ * of a removal.
+ */
+function filledBytes(
+  holder: { readonly grants: StoredUser["grants"]; readonly keys?: StoredKey[] } | null,
+): number {
+  const { grants = [], keys = [] } = holder ?? {};
+  const folders = grants.flatMap(({ folder, isInherited }) => isInherited ? [] : folder);
+  const limits = keys.map((one) => [one.id, one.label, one.folder, one.grants]);
+  return utf8Of(JSON.stringify([folders, limits])).length;
+}
+
+/** Drops unreadable keys and permissions. Damage to how the user logs in suspends the account. */
+function safeUser({ id: name, stored, madeAt, modifiedAt }: UnreadableRecord): StoredUser {
+  const { kept, isLost } = readablePart(user, storedField(stored, "user"));
+  const isLoginLost = loginFields.some(isLost);
+  return {
+    id: `reset-${name}-${modifiedAt}`,
+    role: "member",
+    madeAt,
+    maySeed: false,
+    grants: [],
+    groups: [],
+    keys: [],
+    ...kept,
+    ...isLost("demotedAt") && { demotedAt: modifiedAt },
+    ...(isLost("secondFactor") || isLost("requiresSecondFactor")) && { requiresSecondFactor: true },
+    ...isLost("keysPaused") && { keysPaused: true },
+    ...isLost("inviter") && { invitation: undefined },
+    ...isLoginLost && { suspendedAt: kept.suspendedAt ?? modifiedAt },
+    sessionKey: randomId(), // A logout or a revocation may have failed on this record.
+  };
+}
+
+function safeGroup({ id: name, stored, modifiedAt }: UnreadableRecord): StoredGroup {
+  const { kept, isLost } = readablePart(group, storedField(stored, "group"));
+  // Without `follows`, a group admits the members of the provider's group of the same name.
+  const follows = isLost("follows") && { follows: kept.follows ?? [] };
+  return { id: `reset-${name}-${modifiedAt}`, grants: [], ...kept, ...follows };
+}
+
+/** Without a setting, passwords would work. A lost provider also loses its client secret. */
+function safeSso({ stored }: UnreadableRecord): StoredSso {
+  const { kept, isLost } = readablePart(sso, storedField(stored, "sso"));
+  const unknown = "https://unknown.invalid";
+  const isProviderLost = (["issuer", "client", "url", "groupsClaim"] as const).some(isLost);
+  return {
+    issuer: unknown,
+    client: "unknown",
+    url: unknown,
+    label: "Single sign-on",
+    allowGroups: [],
+    adminGroups: [],
+    everybody: false,
+    groupsClaim: "groups",
+    scope: "",
+    passwords: false,
+    keyDays: 1,
+    ...kept,
+    sealed: isProviderLost ? [] : kept.sealed ?? [],
+    stateKey: randomId(), // A revocation may have passed over this record.
   };
 }

@@ -10,7 +10,7 @@ import { RecentMap } from "../../../../shared/base/recent_map.ts";
 import { type LoginOrigin, Logins, tokenOwner } from "../auth/logins.ts";
 import { isSame } from "../auth/signing.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { accountFolder } from "../../../../shared/names/own_names.ts";
+import { accountFolder, ssoFolder } from "../../../../shared/names/own_names.ts";
 import { keyIdIn } from "../../../../shared/access/people/account_forms.ts";
 import type { Caller, Maker } from "../../../../shared/access/people/rights.ts";
 import type { Log } from "../../../platform/work/log.ts";
@@ -43,6 +43,7 @@ import { GuessLimits } from "../auth/guess_limits.ts";
 import { IdleSessions } from "./idle_sessions.ts";
 import type { ChallengeContext } from "../auth/challenges.ts";
 import { type TabLogin, TabLogins } from "./tab_logins.ts";
+import { unreadableError } from "../../../../shared/names/unreadable_record.ts";
 
 /** What a request shows: the secret of a user's key, or the sessions in its cookies. */
 export type Credential = { readonly key: string; readonly isHeartbeat?: boolean | undefined } | {
@@ -165,7 +166,9 @@ export class Accounts implements Visitors {
 
   /** @throws {SkyringError} unauthorized if people log in only through their provider */
   async assertPasswordsOn(): Promise<void> {
-    if ((await this.directory()).sso?.passwords !== false) return;
+    const { sso, isSsoUnreadable } = await this.directory();
+    if (isSsoUnreadable) throw unreadableError(ssoFolder);
+    if (sso?.passwords !== false) return;
     throw new SkyringError("unauthorized", "Cannot use a password: this pool uses single sign-on");
   }
 
@@ -274,7 +277,7 @@ export class Accounts implements Visitors {
     const directory = await (isHashed ? this.#synchronized() : this.current());
     const { user, key } = directory.keys.get(id) ?? {};
     const now = this.options.now();
-    if (key?.isPaused) return undefined;
+    if (key?.isPaused || directory.isSsoUnreadable && user?.stored.sso) return undefined;
     if (now >= (keysPauseAt(user?.stored ?? {}, directory.sso) ?? Infinity)) return undefined;
     if (user && isSuspended(directory, { name: user.name, key: id })) return undefined;
     const caller = callerOfKey(directory, { id, now });
@@ -293,7 +296,7 @@ export class Accounts implements Visitors {
 
   /** When a key was last used at any node, in ms; undefined if never. */
   async usedAt(id: string): Promise<number | undefined> {
-    const stored = (await this.options.own.peek(keyUseRecords, id))?.value.at;
+    const stored = (await this.options.own.peek(keyUseRecords, id, { tolerate: true }))?.value.at;
     return Math.max(stored ?? 0, this.#notedAt.get(id) ?? 0) || undefined;
   }
 

@@ -11,6 +11,7 @@ import type { OwnRecords } from "../../files/own/own_records.ts";
 import type { Accounts } from "./accounts.ts";
 import { assertAdmin, type PeoplePorts } from "./user_changes.ts";
 import { randomBytes } from "../../../platform/work/random.ts";
+import { readablePart, type UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
 
 /** What was done. */
 export type Deed = Pick<AuditEntry, "action" | "subject"> & { readonly detail?: string };
@@ -25,7 +26,16 @@ export const auditEntryShape = v.object({
   detail: v.string(),
 });
 
-const auditRecords = { folder: `${ownFolders.secret}audit/`, shape: auditEntryShape } as const;
+/** The entries. A reset keeps the readable fields of one, so that it cannot erase evidence. */
+export const auditRecords = {
+  folder: `${ownFolders.secret}audit/`,
+  shape: auditEntryShape,
+  safeValue({ stored, madeAt }: UnreadableRecord): PreparedEntry["entry"] {
+    const lost = "(unreadable)";
+    const { kept } = readablePart(auditEntryShape, stored);
+    return { at: madeAt, by: lost, node: lost, action: lost, subject: lost, detail: lost, ...kept };
+  },
+} as const;
 
 /** An entry and the id of its record. Storing it twice leaves one entry. */
 export interface PreparedEntry {
@@ -93,7 +103,7 @@ export async function hasAuditEntry(
   accounts: Accounts,
   { auditId }: PreparedEntry,
 ): Promise<boolean> {
-  return await accounts.options.own.get(auditRecords, auditId) !== undefined;
+  return await accounts.options.own.get(auditRecords, auditId, { tolerate: true }) !== undefined;
 }
 
 /** A page of entries, the newest first. @throws {SkyringError} forbidden */
@@ -103,7 +113,8 @@ export async function auditPage(
 ): Promise<{ readonly items: readonly AuditEntry[]; readonly next: string | null }> {
   assertAdmin(caller, "read");
   const { folder } = auditRecords;
-  const page = await own.list(auditRecords, { after: after && folder + after, limit });
+  const query = { after: after && folder + after, limit, tolerate: true };
+  const page = await own.list(auditRecords, query);
   const next = page.next?.slice(folder.length) ?? null;
   return { items: page.items.map(({ value }) => value), next };
 }
@@ -111,9 +122,10 @@ export async function auditPage(
 /** Deletes some expired entries. @returns how many @throws as OwnRecords.remove() */
 export async function dropOldEntries(own: OwnRecords, now: number): Promise<number> {
   const after = auditRecords.folder + idAt(now - keepMs);
-  const { items } = await own.list(auditRecords, { after, limit: 100 });
-  for (const { id } of items) await own.remove(auditRecords, id);
-  return items.length;
+  const { items } = await own.list(auditRecords, { after, limit: 100, tolerate: true });
+  const expired = items.filter(({ isUnreadable }) => !isUnreadable);
+  for (const { id } of expired) await own.remove(auditRecords, id);
+  return expired.length;
 }
 
 function idAt(ms: number): string {

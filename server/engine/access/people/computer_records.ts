@@ -55,7 +55,7 @@ export function storedComputer(own: OwnRecords, recordId: string): StoredCompute
 
 /** Deletes the records of a user who is being removed. */
 export async function removeComputersOf(own: OwnRecords, userId: string): Promise<void> {
-  for (const { id } of [...own.localIndex(computerRecords).at(userId)]) {
-    await own.remove(computerRecords, id);
-  }
+  const index = own.localIndex(computerRecords);
+  const unreadable = index.unreadable().values().filter(({ id }) => ownerIn(id) === userId);
+  for (const { id } of [...index.at(userId), ...unreadable]) await own.remove(computerRecords, id);
 }

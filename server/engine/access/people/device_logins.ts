@@ -26,7 +26,7 @@ const graceMs = 60_000;
 const codeLetters = "BCDFGHJKLMNPQRSTVWXZ";
 
 /** The decisions, by request ID. A denial has no `keyId`. */
-const decisionRecords = {
+export const decisionRecords = {
   folder: deviceLoginFolder,
   shape: v.object({ user: v.string(), keyId: v.optional(v.string()) }),
   isUrgent: true,
@@ -158,7 +158,7 @@ async function storeDecision(
   { id, computer, user, approves }: DeviceRequest & { user: string; approves: boolean },
 ): Promise<Decision> {
   const { own, now } = ports;
-  for await (const old of own.all(decisionRecords)) {
+  for await (const old of own.all(decisionRecords, { tolerate: true })) {
     if (parseInt(old.id, 36) < now() - lifetimeMs) await own.remove(decisionRecords, old.id);
   }
   // The key comes first. A crash then leaves a key that nobody has, and the code still works.

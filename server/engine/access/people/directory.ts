@@ -33,6 +33,8 @@ export interface KnownUser {
   readonly name: string;
   readonly stored: StoredUser;
   readonly caller: Caller;
+  /** If true, `stored` has the readable fields, and the user counts as suspended. */
+  readonly isUnreadable: boolean;
 }
 
 /** A user's name and record. */
@@ -45,6 +47,10 @@ export interface Directory {
   /** By id, also the expired ones. */
   readonly keys: ReadonlyMap<string, { readonly user: KnownUser; readonly key: StoredKey }>;
   readonly sso: StoredSso | undefined;
+  /** If true, nobody can tell whether passwords are allowed, or when linked users' keys pause. */
+  readonly isSsoUnreadable: boolean;
+  /** The groups whose records are unreadable. They have only their readable permissions. */
+  readonly unreadableGroups: ReadonlySet<string>;
   readonly membersShare: boolean;
   readonly loginPolicy: StoredLoginPolicy;
   /** Whether the pool has ever had a user. */
@@ -112,9 +118,10 @@ export function isSuspended(
   return maker !== undefined && isSuspended(directory, maker);
 }
 
-/** The login policy in this node's catalog. */
+/** The login policy in this node's catalog. An unreadable field has its strictest value. */
 export async function readLoginPolicy(own: OwnRecords): Promise<StoredLoginPolicy> {
-  return (await own.peek(loginPolicyRecords, loginPolicyId))?.value ?? defaultLoginPolicy;
+  const record = await own.peek(loginPolicyRecords, loginPolicyId, { tolerate: true });
+  return record?.value ?? defaultLoginPolicy;
 }
 
 /** Includes paused permissions, so that whoever revokes all listed ones leaves none to resume. */
@@ -133,15 +140,20 @@ function plainGrants(grants: StoredUser["grants"]): Pick<Grant, "folder" | "acce
 
 /** Reads all of it. @throws as OwnRecords.all() */
 export async function readDirectory(own: OwnRecords): Promise<Directory> {
-  const groups = new Map<string, StoredGroup>();
-  for await (const { id, value: { group } } of own.all(groupRecords)) {
+  const tolerant = { tolerate: true };
+  const [groups, unreadableGroups] = [new Map<string, StoredGroup>(), new Set<string>()];
+  for await (const { id, value: { group }, isUnreadable } of own.all(groupRecords, tolerant)) {
     if (group !== null) groups.set(id, group);
+    if (isUnreadable) unreadableGroups.add(id);
   }
-  const sso = (await own.peek(ssoRecords, ssoId))?.value.sso ?? undefined;
-  const records = await Array.fromAsync(own.all(userRecords));
+  const ssoRecord = await own.peek(ssoRecords, ssoId, tolerant);
+  const sso = ssoRecord?.isUnreadable ? undefined : ssoRecord?.value.sso ?? undefined;
+  const records = await Array.fromAsync(own.all(userRecords, tolerant));
   const homes = records.flatMap(({ id, value }) => value.user === null ? [] : `${id}/`);
-  const users = records.flatMap(({ id: name, value: { user: stored } }): KnownUser[] => {
-    if (stored === null) return [];
+  const users = records.flatMap(({ id: name, value: { user }, ...record }): KnownUser[] => {
+    if (user === null) return [];
+    const { isUnreadable = false, madeAt } = record;
+    const stored = isUnreadable ? { ...user, suspendedAt: user.suspendedAt ?? madeAt } : user;
     const { id, role, maySeed } = stored;
     const joined = [...groups.values()].filter((group) => stored.groups.includes(group.id));
     const grants = [stored, ...joined].flatMap((holder) => plainGrants(holder.grants));
@@ -151,15 +163,18 @@ export async function readDirectory(own: OwnRecords): Promise<Directory> {
       isInherited && !homes.some((home) => folder.startsWith(home))
     ).map(({ folder }) => folder);
     const heir = inherited.length > 0 && { inherited };
-    return [{ name, stored, caller: { kind: "user", name, id, ...rights, ...heir } }];
+    const caller: Caller = { kind: "user", name, id, ...rights, ...heir };
+    return [{ name, stored, caller, isUnreadable }];
   });
   return {
     users: new Map(users.map((user) => [user.name, user])),
     groups,
     keys: new Map(users.flatMap((user) => user.stored.keys.map((key) => [key.id, { user, key }]))),
     sso,
-    membersShare: (await own.peek(sharingRecords, sharingId))?.value.isOn ?? true,
+    isSsoUnreadable: ssoRecord?.isUnreadable === true,
+    unreadableGroups,
+    membersShare: (await own.peek(sharingRecords, sharingId, tolerant))?.value.isOn ?? true,
     loginPolicy: await readLoginPolicy(own),
-    isUsed: records.length > 0 || sso !== undefined,
+    isUsed: records.length > 0 || Boolean(ssoRecord?.value.sso),
   };
 }

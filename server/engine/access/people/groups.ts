@@ -162,9 +162,13 @@ async function rowOf(
   { accounts }: PeoplePorts,
   { name, group }: { readonly name: string; readonly group: StoredGroup },
 ): Promise<GroupRow> {
-  const users = [...(await accounts.directory()).users.values()];
-  const members = users.filter(({ stored }) => stored.groups.includes(group.id));
+  const { users, unreadableGroups } = await accounts.directory();
+  const members = [...users.values()].filter(({ stored }) => stored.groups.includes(group.id));
   const { grants, follows } = group;
   const names = members.map((user) => user.name);
-  return { name, members: names, grants: listedGrants(grants), ...follows && { follows } };
+  const more = {
+    ...follows && { follows },
+    ...unreadableGroups.has(name) && { isUnreadable: true },
+  };
+  return { name, members: names, grants: listedGrants(grants), ...more };
 }

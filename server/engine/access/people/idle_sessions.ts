@@ -10,7 +10,7 @@ import type { Log } from "../../../platform/work/log.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 
 /** Records of when each session was last active: one per user, and one for the admin token. */
-const useRecords = {
+export const sessionUseRecords = {
   folder: `${ownFolders.secret}session-uses/`,
   shape: v.object({ usedAt: v.record(v.string(), v.number()) }),
 } as const;
@@ -46,14 +46,16 @@ export class IdleSessions {
     const { own, log } = this.#ports;
     const { idleMinutes, idleSince } = await readLoginPolicy(own);
     if (idleMinutes === null) return false;
-    const stored = (await own.peek(useRecords, owner))?.value.usedAt[id] ?? 0;
+    // Without its record, a session can only time out sooner.
+    const stored =
+      (await own.peek(sessionUseRecords, owner, { tolerate: true }))?.value.usedAt[id] ?? 0;
     const [key, now, timeoutMs] = [`${owner} ${id}`, this.#ports.now(), idleMinutes * 60_000];
     const loginAt = expiryOfSession(id) - sessionMs;
     const idleMs = now - Math.max(loginAt, idleSince, stored, this.#usedAt.get(key) ?? 0);
     if (idleMs >= timeoutMs) return true;
     if (!isActivity || idleMs < timeoutMs / writesPerTimeout) return false;
     this.#usedAt.set(key, now);
-    own.change(useRecords, {
+    own.change(sessionUseRecords, {
       id: owner,
       edit(record) {
         const others = Object.entries(record?.usedAt ?? {})
@@ -66,6 +68,6 @@ export class IdleSessions {
 
   /** Deletes the session activity record of a user who has been removed. */
   forget(owner: string): Promise<void> {
-    return this.#ports.own.remove(useRecords, owner);
+    return this.#ports.own.remove(sessionUseRecords, owner);
   }
 }

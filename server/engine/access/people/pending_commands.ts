@@ -73,7 +73,8 @@ const shape = v.object({
   hasFailed: v.optional(v.boolean()),
 });
 
-const pendingRecords = { folder: commandFolder, shape } as const;
+/** The unfinished commands. The pool never finishes an unreadable one. */
+export const pendingRecords = { folder: commandFolder, shape } as const;
 
 /** A command that has started, with the audit entry to write when it has taken effect. */
 export type PendingCommand = v.InferOutput<typeof shape>;
@@ -110,7 +111,7 @@ export async function listCommands(
   action: string,
 ): Promise<PendingCommand[]> {
   const list = (fresh: boolean) =>
-    Array.fromAsync(accounts.options.own.all(pendingRecords, { fresh }));
+    Array.fromAsync(accounts.options.own.all(pendingRecords, { fresh, tolerate: true }));
   // A command must not fail because some node cannot confirm that the list is complete.
   const all = await undefinedIf("no_quorum", list(true)) ?? await list(false);
   return all.map(({ value }) => value).filter(({ entry }) => entry.action === action);
@@ -242,7 +243,7 @@ export async function takeOverCommands(
   const { own, now, log } = ports.accounts.options;
   const isIdle = ({ claimedAt }: PendingCommand) => Math.abs(now() - claimedAt) > claimMs;
   let finished = 0;
-  for (const { id, value } of await Array.fromAsync(own.all(pendingRecords))) {
+  for (const { id, value } of await Array.fromAsync(own.all(pendingRecords, { tolerate: true }))) {
     if (value.hasFailed && now() - value.claimedAt > keepMs) await own.remove(pendingRecords, id);
     if (value.hasFailed || !isIdle(value)) continue;
     const change = { claimedAt: now() };

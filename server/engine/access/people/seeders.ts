@@ -12,7 +12,7 @@ import { ownFolders } from "../../../../shared/names/own_names.ts";
 import type { KnownTokens } from "./tab_logins.ts";
 
 /** The id of such a record is the tab's peer id. */
-const seederRecords = {
+export const seederRecords = {
   folder: `${ownFolders.secret}seeders/`,
   shape: v.object({ maker: makerShape, at: v.number() }),
   isUrgent: true,
@@ -55,14 +55,14 @@ export async function isBarred(
     const maker = (await accounts.options.own.peek(seederRecords, peer))?.value.maker;
     return maker !== undefined && (await accounts.callerOf(maker))?.maySeed !== true;
   } catch (error) {
-    if (hasCode(error, "not_ready")) return true;
+    if (hasCode(error, "not_ready", "corrupt")) return true;
     throw error;
   }
 }
 
 /** Deletes the records of tabs that have not asked for long. @throws as OwnRecords.remove() */
 export async function dropOldSeeders({ options: { own, now } }: Accounts): Promise<void> {
-  for await (const { id, value } of own.all(seederRecords)) {
+  for await (const { id, value } of own.all(seederRecords, { tolerate: true })) {
     if (now() - value.at > keepMs) await own.remove(seederRecords, id);
   }
 }

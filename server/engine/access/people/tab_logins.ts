@@ -27,7 +27,7 @@ const shape = v.object({
   isRevoked: v.boolean(),
 });
 /** The ID of a record is the tab's peer ID. */
-const records = { folder: tabLoginFolder, shape, isUrgent: true } as const;
+export const tabLoginRecords = { folder: tabLoginFolder, shape, isUrgent: true } as const;
 
 /** A record is renewed after half of this time, so it always outlives its tickets. */
 const keepMs = 14 * ticketLifeMs;
@@ -72,7 +72,7 @@ export class TabLogins {
   }
 
   async find(peer: string): Promise<Stored | undefined> {
-    return this.#unsaved.get(peer) ?? (await this.#ports.own.peek(records, peer))?.value;
+    return this.#unsaved.get(peer) ?? (await this.#ports.own.peek(tabLoginRecords, peer))?.value;
   }
 
   /** Whether the admin token of a record has been replaced. */
@@ -96,8 +96,10 @@ export class TabLogins {
     const current = [tokens.own, ...tokens.others].join();
     if (current === this.#checkedTokens) return;
     const test = (record: Stored) => !record.isRevoked && this.isTokenRevoked(record, tokens);
-    for await (const { id, value } of own.all(records)) {
-      if (test(value)) await own.changeIf(records, { id, test, change: { isRevoked: true } });
+    for await (const { id, value } of own.all(tabLoginRecords, { tolerate: true })) {
+      if (test(value)) {
+        await own.changeIf(tabLoginRecords, { id, test, change: { isRevoked: true } });
+      }
     }
     this.#checkedTokens = current;
   }
@@ -106,13 +108,13 @@ export class TabLogins {
   async dropOld(): Promise<void> {
     const { own, now } = this.#ports;
     const test = ({ at }: Stored) => now() - at > keepMs;
-    for await (const { id, value } of own.all(records)) {
-      if (test(value)) await own.removeIf(records, { id, test });
+    for await (const { id, value } of own.all(tabLoginRecords, { tolerate: true })) {
+      if (test(value)) await own.removeIf(tabLoginRecords, { id, test });
     }
   }
 
   async #save(peer: string, record: Stored): Promise<void> {
-    await this.#ports.own.change(records, { id: peer, edit: () => record });
+    await this.#ports.own.change(tabLoginRecords, { id: peer, edit: () => record });
     if (this.#unsaved.get(peer) === record) this.#unsaved.delete(peer);
   }
 }

@@ -26,7 +26,8 @@ export const linkUploads: RecentQuery = { by: visitorName, isDetailed: true };
 
 /** The caller's record as this node has it. It is empty for a caller who is not a user. */
 export async function readActivity({ own, caller: { id } }: RecordPorts): Promise<Activity> {
-  return (id === undefined ? undefined : await own.peek(activityRecords, id))?.value ?? {};
+  if (id === undefined) return {};
+  return (await own.peek(activityRecords, id, { tolerate: true }))?.value ?? {};
 }
 
 async function changeActivity(

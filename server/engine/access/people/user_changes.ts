@@ -15,6 +15,7 @@ import type { OwnRecords } from "../../files/own/own_records.ts";
 import { keyUseRecords, type StoredUser, userRecords, withKeysRevoked } from "./account_records.ts";
 import type { Accounts } from "./accounts.ts";
 import type { Buckets } from "../../files/buckets/bucket_rules.ts";
+import type { NamedUser } from "./directory.ts";
 
 /** A node's accounts, and who asks. */
 export interface PeoplePorts {
@@ -69,6 +70,15 @@ export async function requireUser(own: OwnRecords, name: string): Promise<Stored
   const user = isAccountName(name) ? (await own.get(userRecords, name))?.value.user : undefined;
   if (user === undefined || user === null) throw noUser(name);
   return user;
+}
+
+/** Like requireUser(), for display: of an unreadable record, it returns the readable fields. */
+export async function userToShow(
+  { own, accounts }: Pick<PeoplePorts, "own" | "accounts">,
+  name: string,
+): Promise<NamedUser & { readonly isUnreadable?: boolean }> {
+  const known = (await accounts.directory()).users.get(name);
+  return known?.isUnreadable ? known : { name, stored: await requireUser(own, name) };
 }
 
 /**

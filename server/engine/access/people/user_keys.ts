@@ -37,16 +37,21 @@ import {
   makeFolders,
   type PeoplePorts,
   requireUser,
+  userToShow,
 } from "./user_changes.ts";
+import { utf8Of } from "../../../../shared/base/bytes.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
 
 /** All keys of a user must fit into one record. */
 const keysMax = 50;
+/** Leaves room for an admin's changes on a node of 0.9.0, whose records have no reserve. */
+const recordBytesMax = 60 * 1024;
 
 /** The keys of a user, for that user or an admin. @throws {SkyringError} not_found, forbidden */
 export async function listUserKeys(ports: PeoplePorts, name: string): Promise<readonly KeyRow[]> {
   assertSelfOrAdmin(ports.caller, name, "read");
   const keys = keptKeys(
-    await requireUser(ports.own, name),
+    (await userToShow(ports, name)).stored,
     await ports.accounts.directory(),
     ports,
   );
@@ -93,25 +98,38 @@ export async function makeUserKey(
     ? keyRightsText(grants)
     : `${key.access} on ${key.folder ?? "all own folders"}`;
   const detail = `${id} "${key.label}", ${rights}`;
-  await withAudit(ports, { action: "key.create", subject: name, detail }, () =>
-    editUser(own, {
-      name,
-      edit(user) {
-        const others = keptKeys(user, directory, ports).filter((other) => other.id !== id);
-        if (others.length < keysMax) return { ...user, keys: [...others, key] };
-        // Drop expired keys only at the key limit. Until then, users can see why such a key fails.
-        const working = others.filter(({ expiresAt = Infinity }) => expiresAt > now());
-        if (working.length < keysMax) return { ...user, keys: [...working, key] };
-        const text = `Cannot create a key: ${name} already has ${keysMax} keys. Revoke one first`;
-        throw new SkyringError("too_large", text, { data: { limit: keysMax } });
-      },
-    }));
+  const edit = (user: StoredUser): StoredUser => {
+    const keys = keptKeys(user, directory, ports).filter((other) => other.id !== id);
+    return withKeyAdded({ ...user, keys }, { name, key, now: now() });
+  };
+  const deed = { action: "key.create", subject: name, detail };
+  await withAudit(ports, deed, () => editUser(own, { name, edit }));
   const isFolder = ({ folder, isPattern }: Grant) => !isPattern && folder.endsWith("/");
   await makeFolders(
     ports.pool,
     grants.filter((grant) => isFolder(grant) && owner && may(owner, "write", grant.folder)),
   );
   return { ...await userKeyRow(key, accounts), secret };
+}
+
+/** Drops expired keys only at a limit. Until then, users can see why such a key fails. */
+function withKeyAdded(
+  user: StoredUser,
+  { name, key, now }: { readonly name: string; readonly key: StoredKey; readonly now: number },
+): StoredUser {
+  const working = user.keys.filter(({ expiresAt = Infinity }) => expiresAt > now);
+  for (const others of [user.keys, working]) {
+    const next = { ...user, keys: [...others, key] };
+    const fits = utf8Of(JSON.stringify(next)).length <= recordBytesMax;
+    if (fits && others.length < keysMax) return next;
+  }
+  if (working.length >= keysMax) {
+    const text = `Cannot create a key: ${name} already has ${keysMax} keys. Revoke one first`;
+    throw new SkyringError("too_large", text, { data: { limit: keysMax } });
+  }
+  const text = `Cannot create a key: the keys and permissions of ${name} would exceed ` +
+    `${formatSize(recordBytesMax)}. Revoke a key first, or use fewer or shorter grants`;
+  throw new SkyringError("too_large", text, { data: { limit: recordBytesMax } });
 }
 
 function limitsOf(

@@ -9,16 +9,14 @@ import {
   editUser,
   type PeoplePorts,
   requireUser,
+  userToShow,
 } from "./user_changes.ts";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 
 /** The newest first. @throws {SkyringError} not_found, forbidden */
 export async function listLogins(ports: PeoplePorts, name: string): Promise<LoginRow[]> {
   assertSelfOrAdmin(ports.caller, name, "read");
-  const logins = await ports.accounts.logins.of({
-    name,
-    stored: await requireUser(ports.own, name),
-  });
+  const logins = await ports.accounts.logins.of(await userToShow(ports, name));
   return logins.map(({ id, madeAt, address, browser }) => (
     { id, madeAt, expires: expiryOfSession(id), address, browser }
   ));
@@ -59,7 +57,10 @@ export async function endAllLogins(ports: PeoplePorts, name: string): Promise<vo
 /** Revokes the sessions of all users. @throws {SkyringError} forbidden */
 export async function logOutEveryone(ports: PeoplePorts): Promise<void> {
   assertAdmin(ports.caller);
-  for (const name of (await ports.accounts.current()).users.keys()) {
+  const users = [...(await ports.accounts.current()).users.values()];
+  // An unreadable record fails the command, so it comes last.
+  users.sort((one, other) => Number(one.isUnreadable) - Number(other.isUnreadable));
+  for (const { name } of users) {
     await undefinedIf("not_found", endAllLogins(ports, name));
   }
 }

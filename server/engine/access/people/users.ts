@@ -21,7 +21,7 @@ import { hasTopFolder } from "../../files/buckets/buckets.ts";
 import { changeSettings, knownSettings } from "../../files/buckets/settings.ts";
 import { activityRecords, keyUseRecords, type StoredUser, userRecords } from "./account_records.ts";
 import { storeAuditEntry } from "./audit.ts";
-import { listedGrants } from "./directory.ts";
+import { listedGrants, type NamedUser } from "./directory.ts";
 import { bequeath, dropEarlierHeirs, planBequest } from "./heirs.ts";
 import {
   beginCommand,
@@ -45,6 +45,7 @@ import {
   noUser,
   type PeoplePorts,
   requireUser,
+  userToShow,
   withGrants,
 } from "./user_changes.ts";
 import { requiresSecondFactor } from "../../../../shared/access/people/login_policy.ts";
@@ -63,7 +64,7 @@ export async function listUsers(ports: PeoplePorts): Promise<readonly UserRow[]>
 /** One user, for an admin or for that user. @throws {SkyringError} not_found, forbidden */
 export async function findUser(ports: PeoplePorts, name: string): Promise<UserRow> {
   assertSelfOrAdmin(ports.caller, name, "read");
-  return await rowOf(ports, { name, stored: await requireUser(ports.own, name) });
+  return await rowOf(ports, await userToShow(ports, name));
 }
 
 /**
@@ -298,19 +299,24 @@ async function setQuota(
 
 async function rowOf(
   { accounts, own, buckets, now }: PeoplePorts,
-  { name, stored }: { readonly name: string; readonly stored: StoredUser },
+  { name, stored, isUnreadable }: NamedUser & { readonly isUnreadable?: boolean },
 ): Promise<UserRow> {
   const { role, maySeed, grants, madeAt, invitation } = stored;
   const { groups, sso, loginPolicy } = await accounts.directory();
-  const failures = async (factor: "password" | "code") =>
-    (await accounts.guesses.stored({ user: { name, stored }, factor, source: "unknown" })).count;
+  const failures = async (factor: "password" | "code") => {
+    const guess = { user: { name, stored }, factor, source: "unknown" } as const;
+    return (await undefinedIf("corrupt", accounts.guesses.stored(guess)))?.count ?? 0;
+  };
+  const settings = await undefinedIf("corrupt", knownSettings(own, name));
   const used = await buckets.usedBy(name);
   return {
     name,
     ...stored.displayName && { displayName: stored.displayName },
     role,
     folder: `${name}/`,
-    quota: (await knownSettings(own, name)).quota ?? null,
+    quota: settings?.quota ?? null,
+    ...isUnreadable && { isUnreadable },
+    ...settings === undefined && { isQuotaUnreadable: true },
     used,
     maySeed,
     grants: listedGrants(grants),

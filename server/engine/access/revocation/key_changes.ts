@@ -87,15 +87,17 @@ export async function applyRevocation(
   const { id, retired } = revocation;
   const progress = (await own.get(revocationRecords, id))?.value;
   if (progress?.isFinished) return;
-  const users = await Array.fromAsync(own.all(userRecords, { fresh: true }));
+  const users = await Array.fromAsync(own.all(userRecords, { fresh: true, tolerate: true }));
   if (progress === undefined) {
-    await forEachConcurrent(users, writesAtOnce, async ({ id: name, value }) => {
+    await forEachConcurrent(users, writesAtOnce, async ({ id: name, value, isUnreadable }) => {
       signal.throwIfAborted();
-      if (value.user === null || value.user.revocation === id) return;
+      // An unreadable record admits nobody, and its reset replaces or pauses the same secrets.
+      if (isUnreadable || value.user === null || value.user.revocation === id) return;
       const edit = (user: StoredUser): StoredUser => revokedUser(ports, { user, revocation });
       await undefinedIf("not_found", editUser(own, { name, edit }));
     });
-    await updateSso(ports, retired);
+    const sso = await own.get(ssoRecords, ssoId, { tolerate: true });
+    if (!sso?.isUnreadable) await updateSso(ports, retired);
     const edgeKeys = (await listEdgeKeys(own)).map((key) => key.id);
     const open = await checklistOf(own);
     await own.change(revocationRecords, {
@@ -128,10 +130,16 @@ export async function checklistOf(own: OwnRecords): Promise<ChecklistItem[]> {
     edge: await hasRecords(edgeKeyFolder),
     backups: await hasRecords(backupFolder),
     https: await hasRecords(httpsFolder),
-    sso: Boolean((await own.peek(ssoRecords, ssoId))?.value.sso),
+    sso: Boolean((await own.peek(ssoRecords, ssoId, { tolerate: true }))?.value.sso),
     webhook: await hasRecords(notifyFolder),
   };
   return checklistItems.filter((item) => applies[item]);
+}
+
+/** Pauses a user's key that only a retired pool key decrypts. A hashed one only loses S3 access. */
+export function pausedIfExposed(key: StoredKey, poolKeys: readonly Uint8Array[]): StoredKey {
+  if (key.sealed.length === 0 || hasMarkOf(marksIn(key.sealed), poolKeys)) return key;
+  return key.isHashed ? { ...key, sealed: [] } : { ...key, isPaused: true };
 }
 
 function revokedUser(
@@ -139,14 +147,11 @@ function revokedUser(
   { user, revocation }: { readonly user: StoredUser; readonly revocation: KeyRevocation },
 ): StoredUser {
   if (user.revocation === revocation.id) return user;
-  const isExposed = (sealed: readonly string[]): boolean =>
-    sealed.length > 0 && !hasMarkOf(marksIn(sealed), ports.poolKeys());
   const keys = user.keys.map((key): StoredKey => {
     const sealed = revocation.keepsAccess && !key.isPaused && !isAdminKey(user, key)
       ? sealAgain(ports, { ...key, former: revocation.replaced })
       : key.sealed;
-    if (!isExposed(sealed)) return { ...key, sealed };
-    return key.isHashed ? { ...key, sealed: [] } : { ...key, isPaused: true };
+    return pausedIfExposed({ ...key, sealed }, ports.poolKeys());
   });
   return { ...user, keys, sessionKey: randomId(), revocation: revocation.id };
 }

@@ -16,9 +16,11 @@ export async function resealSecrets(
 ): Promise<void> {
   const reseal = (secret: SealedSecret): string[] | undefined => resealed(secret, poolKeys);
   for (const kind of kinds) {
-    for await (const { id, value } of own.all(kind)) {
-      if (mapSealed(value, { id, reseal }) === value) continue;
+    for await (const { id, value, isUnreadable } of own.all(kind, { tolerate: true })) {
+      if (isUnreadable || mapSealed(value, { id, reseal }) === value) continue;
       await own.changeIfThere(kind, { id, edit: (latest) => mapSealed(latest, { id, reseal }) });
     }
   }
+  // The work is unfinished while a record is unreadable. index() then throws.
+  for (const kind of kinds) await own.index(kind);
 }

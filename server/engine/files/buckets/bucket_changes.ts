@@ -3,13 +3,14 @@
 import type { BucketChange, BucketView } from "../../../../shared/api/bucket_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import {
+  bucketRecords,
   type BucketSettings,
   settingOptions,
 } from "../../../../shared/files/buckets/bucket_settings.ts";
 import { settingTable } from "../../../../shared/files/buckets/setting_table.ts";
 import { isBucketName, newBucketRule } from "../../../../shared/names/bucket_name.ts";
 import { allBuckets, type BucketPorts, hasTopFolder, makeBucket } from "./buckets.ts";
-import { changeSettings, knownSettings, type SettingsEdit } from "./settings.ts";
+import { changeSettings, type SettingsEdit } from "./settings.ts";
 import type { Buckets } from "./bucket_rules.ts";
 
 type Ports = BucketPorts & { readonly buckets: Buckets; readonly now: () => number };
@@ -21,7 +22,7 @@ export async function bucketViews(
 ): Promise<(BucketView & { readonly createdAt: number })[]> {
   const buckets = await allBuckets(ports, signal);
   return await Promise.all(buckets.map(async ({ name, createdAt }) => ({
-    ...viewOf(name, await knownSettings(ports.own, name)),
+    ...await viewOf(ports, name),
     createdAt,
   })));
 }
@@ -33,7 +34,7 @@ export async function bucketView(
 ): Promise<BucketView & { readonly used: number }> {
   if (!await hasTopFolder(ports, { bucket })) throw absent(bucket);
   const used = await ports.buckets.usedBy(bucket);
-  return { ...viewOf(bucket, await knownSettings(ports.own, bucket)), used };
+  return { ...await viewOf(ports, bucket), used };
 }
 
 /**
@@ -88,8 +89,11 @@ function changedBy(
   return changed;
 }
 
-function viewOf(name: string, settings: BucketSettings): BucketView {
-  return Object.assign({ name }, ...settingTable.map(({ view }) => view(settings, name)));
+async function viewOf({ own }: BucketPorts, name: string): Promise<BucketView> {
+  const { value = {}, isUnreadable } = await own.peek(bucketRecords, name, { tolerate: true }) ??
+    {};
+  const head = { name, ...isUnreadable && { isUnreadable } };
+  return Object.assign(head, ...settingTable.map(({ view }) => view(value, name)));
 }
 
 function absent(bucket: string): SkyringError {

@@ -20,6 +20,7 @@ import { BucketUsage } from "../quotas/bucket_usage.ts";
 import { Quotas } from "../quotas/quotas.ts";
 import { currentSettings, knownSettings } from "./settings.ts";
 import type { FreshCatalog } from "../../names/fresh_page.ts";
+import { undefinedIf } from "../../../../shared/base/errors.ts";
 
 export interface BucketRulesPorts {
   readonly catalog: Catalog;
@@ -41,7 +42,7 @@ export interface Buckets extends Pick<BucketRules, "lockMsMax"> {
   usedBy(bucket: string): Promise<number>;
   /** An upper bound for the bytes of earlier versions and the trash. */
   spareBytesOf(bucket: string): Promise<number>;
-  /** The bytes that are used and left of a quota; undefined without one. */
+  /** The bytes that are used and left of a quota, for display; undefined without a readable one. */
   quotaOf(bucket: string): Promise<{ readonly used: number; readonly left: number } | undefined>;
   /**
    * Checks new settings, and makes the pool ready for them. @returns the edit for changeSettings(),
@@ -78,7 +79,7 @@ export function createBucketRules(ports: BucketRulesPorts): BucketRules & Bucket
     usedBy: async (bucket) => (await usage.of(bucket)).bytes,
     spareBytesOf: async (bucket) => (await usage.of(bucket)).spareBytes,
     async quotaOf(bucket) {
-      const { quota } = await known(bucket);
+      const { quota } = await undefinedIf("corrupt", known(bucket)) ?? {};
       if (quota === undefined) return undefined;
       const { bytes: used } = await usage.of(bucket);
       return { used, left: Math.max(0, quota - used) };

@@ -38,7 +38,7 @@ export async function allBuckets(
       if (isBucketName(prefix.slice(0, -1))) found.set(prefix.slice(0, -1), first.modifiedAt);
     }
   }
-  for await (const { id, madeAt } of own.all(bucketRecords)) {
+  for await (const { id, madeAt } of own.all(bucketRecords, { tolerate: true })) {
     found.set(id, Math.min(found.get(id) ?? Infinity, madeAt));
   }
   return [...found].map(([name, createdAt]) => ({ name, createdAt }))
@@ -65,7 +65,7 @@ export async function hasTopFolder(
   const folder = `${bucket}/`;
   if (quotaFolderOf(folder) !== bucket) return false;
   if (await own.facts.existsLocally(folder, { isSure })) return true;
-  if (await own.peek(bucketRecords, bucket) !== undefined) return true;
+  if (await own.peek(bucketRecords, bucket, { tolerate: true }) !== undefined) return true;
   // Another node may have created it just now.
   return await own.facts.exists(folder);
 }
@@ -93,6 +93,7 @@ export async function removeBucket(
   const page = await pool.kept.list({ prefix: mark, after: { name: mark }, limit: 1, fresh: true });
   if (page.items.length > 0) return false;
   requireWhole(page);
+  await own.peek(bucketRecords, bucket); // Unreadable settings refuse the deletion.
   // The bucket exists until its settings and mark are gone, so an interrupted run can be repeated.
   await dropUploadsTo(own, bucket);
   await own.remove(bucketRecords, bucket);

@@ -36,6 +36,7 @@ import {
   type Upload,
   uploadsTo,
 } from "./uploads.ts";
+import { assertStorable } from "../../../../shared/names/unreadable_record.ts";
 
 /** An upload without a new part for so long gives way when its owner needs the space. */
 export const yieldsAfterMs = 15 * 60_000;
@@ -132,6 +133,7 @@ export class PartUploads {
     });
     if (known === undefined) {
       const terms = JSON.stringify(this.#termsOf(wish));
+      assertStorable(termsShape, terms);
       const key = where.bucket === noBucket ? name : name.slice(where.bucket.length + 1);
       await beginUpload(this.#ports, { ...where, key, headers: {}, terms, signal });
     }

@@ -21,7 +21,7 @@ import { ownFolders } from "../../../../shared/names/own_names.ts";
 const urgentRecords = { ...backupRecords, isUrgent: true } as const;
 
 /** Advice that an admin has dismissed for the whole pool. */
-const dismissals = {
+export const dismissals = {
   folder: `${ownFolders.records}dismissed/`,
   shape: v.object({}),
   isUrgent: true,
@@ -40,7 +40,7 @@ export async function noteBackup(
 
 /** All reports, in the order of their targets. @throws as OwnRecords.all() */
 export async function listBackups(own: OwnRecords): Promise<(BackupReport & { id: string })[]> {
-  const records = await Array.fromAsync(own.all(backupRecords));
+  const records = await Array.fromAsync(own.all(backupRecords, { tolerate: true }));
   return records.map(({ id, value }) => ({ id, ...value }))
     .sort((one, other) => one.target < other.target ? -1 : 1);
 }

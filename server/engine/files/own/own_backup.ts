@@ -157,7 +157,8 @@ export async function addRecord(
 
 /** Under another name, restored settings cannot lower the pool's (pool_settings.ts). */
 async function restoredSettingsName(own: OwnRecords, name: string): Promise<string> {
-  const present = (await own.index(settingRecords)).all().map(({ id }) => settingsFolder + id);
+  const index = await own.index(settingRecords, { tolerate: true });
+  const present = index.all().map(({ id }) => settingsFolder + id);
   return present.find((one) => shortenLineages(one) === shortenLineages(name)) ??
     `${name}-restored`;
 }

@@ -6,7 +6,6 @@
 // feature `secrets` on, which keeps such nodes out of the pool.
 
 import type { HybridClock } from "../../../../shared/cluster/consensus/clock.ts";
-import * as v from "valibot";
 import { nothing, utf8Of } from "../../../../shared/base/bytes.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../../shared/base/name.ts";
@@ -22,12 +21,27 @@ import {
   type FollowedCatalog,
   type IndexedKind,
   type OwnRecord,
+  type ReadRecord,
+  readRecord,
   RecordIndex,
   sortedById,
 } from "./record_index.ts";
+import {
+  assertStorable,
+  parseRecord,
+  unreadableError,
+  type UnreadableRecord,
+} from "../../../../shared/names/unreadable_record.ts";
+import { UnreadableWatch } from "./unreadable_watch.ts";
+import { allPages } from "../../../../shared/base/paging.ts";
 
 /** Every catalog has every value. */
 const valueBytesMax = 64 * 1024;
+/**
+ * Space above that limit, so that a full record can still be suspended, paused or revoked. Nodes of
+ * 0.9.0 read and replicate such a record, but store an edit of it only if the result fits.
+ */
+const reserveBytes = 64 * 1024;
 /** The JSON of the values that are kept parsed, since each request peeks at some. */
 const parsedCharactersMax = 2 ** 20;
 const removalBatchSize = 100;
@@ -41,9 +55,22 @@ export interface OwnKind<Value extends Fields> extends IndexedKind<Value> {
   readonly isUrgent?: boolean;
   /** It gives access. So its delete leaves a marker that never expires, which stops a restore. */
   readonly endsForGood?: boolean;
+  /** Whether a change may grow a record beyond the size limit. Never for one that can add up. */
+  mayUseReserve?(before: Value, after: Value): boolean;
+  /** How to free space in a record, for the error message. */
+  readonly adviceIfFull?: string;
 }
 
-type AnyKind = Omit<OwnKind<Fields>, "shape" | "keysOf">;
+type AnyKind = Pick<OwnKind<Fields>, "folder" | "isUrgent" | "endsForGood">;
+
+/** By default, a read throws `corrupt` for an unreadable record, as guards and deletions need. */
+export interface Tolerance {
+  /**
+   * Which unreadable records do not fail the read. Each is returned with its kind's safe value, or
+   * is treated as absent.
+   */
+  readonly tolerate?: boolean | ((record: UnreadableRecord) => boolean);
+}
 
 /** The fields to set in a record that passes a test. The test may run several times. */
 export interface ConditionalChange<Value> {
@@ -77,6 +104,7 @@ export class OwnRecords {
   readonly #pool: Pool;
   #refreshedAt = -Infinity;
   #indexes = new Map<object, RecordIndex<Fields>>();
+  #watches = new Map<object, UnreadableWatch>();
   #parsed = new RecentMap<
     string,
     { readonly json: string; readonly shape: unknown; readonly value: Fields }
@@ -99,6 +127,7 @@ export class OwnRecords {
   through(decorator: { wrap(pool: Pool): Pool }): OwnRecords {
     const records = new OwnRecords(decorator.wrap(this.#pool), this.#ports);
     [records.#indexes, records.#parsed] = [this.#indexes, this.#parsed];
+    records.#watches = this.#watches;
     return records;
   }
 
@@ -106,10 +135,11 @@ export class OwnRecords {
   async get<Value extends Fields>(
     kind: OwnKind<Value>,
     id: string,
+    options: Tolerance = {},
   ): Promise<OwnRecord<Value> | undefined> {
     const info = (await openIfThere(kind.folder + id, this.files))?.info;
     if (info !== undefined) requireCurrent(info);
-    return info && recordOf(kind, info);
+    return info && accepted(readRecord(kind, info), options);
   }
 
   /**
@@ -119,33 +149,40 @@ export class OwnRecords {
   async peek<Value extends Fields>(
     kind: OwnKind<Value>,
     id: string,
+    options: Tolerance = {},
   ): Promise<OwnRecord<Value> | undefined> {
     const info = await this.files.peek(kind.folder + id);
     if (info === undefined) return undefined;
     const json = info.headers?.[valueHeader] ?? "";
-    let parsed = this.#parsed.get(info.name);
-    if (parsed?.json !== json || parsed.shape !== kind.shape) {
-      parsed = { json, shape: kind.shape, value: valueIn(kind, info).value };
-      this.#parsed.set(info.name, parsed, info.name.length + json.length);
+    const parsed = this.#parsed.get(info.name);
+    if (parsed?.json === json && parsed.shape === kind.shape) {
+      return { id, value: parsed.value as Value, madeAt: dateOf(info) };
     }
-    return { id, value: parsed.value as Value, madeAt: dateOf(info) };
+    const read = readRecord(kind, info);
+    if (read.record !== undefined && read.unreadable === undefined) {
+      const known = { json, shape: kind.shape, value: read.record.value };
+      this.#parsed.set(info.name, known, info.name.length + json.length);
+    }
+    return accepted(read, options);
   }
 
   /** Records in the order of their ids. */
   async list<Value extends Fields>(
     kind: OwnKind<Value>,
-    { after, limit }: Pick<EntryQuery, "after" | "limit">,
+    { after, limit, ...options }: Pick<EntryQuery, "after" | "limit"> & Tolerance,
   ): Promise<OwnPage<Value>> {
     const query = { prefix: kind.folder, after, limit, fresh: after === undefined };
     const { items, next, stale } = await this.files.entries(query);
-    const records = items.flatMap((one) => one.kind === "file" ? [recordOf(kind, one.info)] : []);
+    const records = items.flatMap((one) =>
+      one.kind === "file" ? accepted(readRecord(kind, one.info), options) ?? [] : []
+    );
     return { items: records, next, stale };
   }
 
   /** Yields all records of one kind, sorted by ID. They are cached, so do not modify them. */
   async *all<Value extends Fields>(
     kind: OwnKind<Value>,
-    options: Pick<EntryQuery, "fresh"> = {},
+    options: Pick<EntryQuery, "fresh"> & Tolerance = {},
   ): AsyncGenerator<OwnRecord<Value>> {
     yield* sortedById((await this.index(kind, options)).all());
   }
@@ -157,18 +194,24 @@ export class OwnRecords {
    */
   async index<Value extends Fields>(
     kind: OwnKind<Value>,
-    { fresh = false }: Pick<EntryQuery, "fresh"> = {},
+    { fresh = false, ...options }: Pick<EntryQuery, "fresh"> & Tolerance = {},
   ): Promise<RecordIndex<Value>> {
     if (fresh) requireWhole({ stale: !await this.refresh() });
     else await this.files.peek(kind.folder); // This waits until the node can serve reads.
     const index = this.localIndex(kind);
     await index.preload();
-    const id = index.findUnreadable();
-    if (id !== undefined) throw unreadable(kind.folder + id);
+    for (const record of index.unreadable().values()) assertTolerated(record, options);
     return index;
   }
 
-  /** Like index(), but synchronous: it skips the readiness check and omits corrupt records. */
+  /** Follows the unreadable records of these kinds. The same list returns the same watch. */
+  watch(kinds: readonly IndexedKind<unknown>[]): UnreadableWatch {
+    const watch = this.#watches.get(kinds) ?? new UnreadableWatch(this.#ports.catalog, kinds);
+    this.#watches.set(kinds, watch);
+    return watch;
+  }
+
+  /** Like index(), but synchronous: it skips the readiness check, and tolerates every record. */
   localIndex<Value extends Fields>(kind: OwnKind<Value>): RecordIndex<Value> {
     const index = this.#indexes.get(kind) ?? new RecordIndex(this.#ports.catalog, kind);
     this.#indexes.set(kind, index);
@@ -212,7 +255,7 @@ export class OwnRecords {
     const name = allowed(checkOldName(kind.folder + id));
     await this.prepareFor(name);
     for (; isLikelyNew || !await this.changeIfThere(kind, { id, edit }); isLikelyNew = false) {
-      const headers = headersOf(kind, edit(undefined));
+      const headers = headersOf(kind, { value: edit(undefined) });
       const made = { name, contentLength: 0, condition: { kind: "absent" } } as const;
       try {
         await this.files.push(nothing(), {
@@ -253,7 +296,10 @@ export class OwnRecords {
       try {
         const { stored, value } = valueIn(kind, { name, headers });
         const unknown = Object.entries(stored).filter(([field]) => !(field in value));
-        return headersOf(kind, { ...Object.fromEntries(unknown), ...edit(value) });
+        const edited = edit(value);
+        const next = { ...Object.fromEntries(unknown), ...edited };
+        const hasReserve = kind.mayUseReserve?.(value, edited) || bytesOf(next) <= bytesOf(stored);
+        return headersOf(kind, { value: next, hasReserve });
       } catch (error) {
         refusal = error; // The edit runs inside of consensus, where nothing may throw.
         return undefined;
@@ -313,20 +359,48 @@ export class OwnRecords {
     return true;
   }
 
-  /** Deletes a limited number of the records that pass a test. @returns how many it deleted */
+  /**
+   * Replaces the value of an unreadable record, or deletes the record if `value` is undefined.
+   * @throws {SkyringError} conflict if it has changed since it was found unreadable
+   */
+  async reset(
+    kind: OwnKind<Fields>,
+    { record: { name, id, stored }, value }: {
+      readonly record: UnreadableRecord;
+      readonly value: Fields | undefined;
+    },
+  ): Promise<void> {
+    const allows = (file: KnownFile | undefined) => {
+      const found = file && readRecord(kind, file).unreadable;
+      return found !== undefined && JSON.stringify(found.stored) === JSON.stringify(stored);
+    };
+    const condition = { kind: "judged", allows } as const;
+    const headers = value && headersOf(kind, { value, hasReserve: true });
+    await this.prepareFor(name, headers);
+    try {
+      if (headers !== undefined) await this.files.setHeaders(name, () => headers, { condition });
+      else await this.files.remove(name, { isOwn: true, isForGood: kind.endsForGood, condition });
+    } catch (error) {
+      if (!hasCode(error, "not_found", "precondition_failed")) throw error;
+      throw new SkyringError("conflict", "Cannot reset the record: it has just been changed");
+    }
+    await this.#changed({ ...kind, isUrgent: true }, id);
+  }
+
+  /** Deletes some records that pass a test, but no unreadable one. @returns how many */
   async removeSome<Value extends Fields>(
     kind: OwnKind<Value>,
     test: (value: Value) => boolean,
   ): Promise<number> {
     let removed = 0;
-    let after: string | undefined;
-    do {
-      const page: OwnPage<Value> = await this.list(kind, { after, limit: removalBatchSize });
-      for (const { id, value } of page.items) {
-        if (test(value) && await this.removeIf(kind, { id, test })) removed++;
+    const read = (after: string | undefined) =>
+      this.list(kind, { after, limit: removalBatchSize, tolerate: true });
+    for await (const page of allPages(read)) {
+      for (const { id, value, isUnreadable } of page.items) {
+        if (!isUnreadable && test(value) && await this.removeIf(kind, { id, test })) removed++;
       }
-      after = page.next ?? undefined;
-    } while (after !== undefined && removed < removalBatchSize);
+      if (removed >= removalBatchSize) break;
+    }
     return removed;
   }
 
@@ -338,39 +412,43 @@ export class OwnRecords {
   }
 }
 
-function recordOf<Value extends Fields>(kind: OwnKind<Value>, info: KnownFile): OwnRecord<Value> {
-  const { value } = valueIn(kind, info);
-  return { id: info.name.slice(kind.folder.length), value, madeAt: dateOf(info) };
+function accepted<Value>(
+  { record, unreadable }: ReadRecord<Value>,
+  options: Tolerance,
+): OwnRecord<Value> | undefined {
+  if (unreadable !== undefined) assertTolerated(unreadable, options);
+  return record;
+}
+
+function assertTolerated(record: UnreadableRecord, { tolerate = false }: Tolerance): void {
+  if (typeof tolerate === "boolean" ? tolerate : tolerate(record)) return;
+  throw unreadableError(record.name);
 }
 
 function valueIn<Value extends Fields>(
   { shape }: OwnKind<Value>,
   { name, headers }: Pick<KnownFile, "name" | "headers">,
 ): { readonly stored: Fields; readonly value: Value } {
-  const json = v.safeParse(v.pipe(v.string(), v.parseJson()), headers?.[valueHeader] ?? "{}");
-  const read = v.safeParse(shape, json.output);
-  if (json.success && read.success) return { stored: json.output as Fields, value: read.output };
-  throw unreadable(name);
-}
-
-function unreadable(name: string): SkyringError {
-  return new SkyringError(
-    "corrupt",
-    `Cannot read internal record ${name}: it has an unknown format`,
-  );
+  const { stored, value } = parseRecord(shape, headers?.[valueHeader]);
+  if (value === undefined) throw unreadableError(name);
+  return { stored: stored as Fields, value };
 }
 
 /** Checks the serialized value, because JSON changes some values: NaN and Infinity become null. */
-function headersOf({ shape }: OwnKind<Fields>, value: Fields): Record<string, string> {
+function headersOf(
+  { shape, adviceIfFull }: Pick<OwnKind<Fields>, "shape" | "adviceIfFull">,
+  { value, hasReserve = false }: { readonly value: Fields; readonly hasReserve?: boolean },
+): Record<string, string> {
   const json = JSON.stringify(value);
-  const [issue] = v.safeParse(shape, JSON.parse(json)).issues ?? [];
-  if (issue !== undefined) {
-    const field = v.getDotPath(issue) ?? "value";
-    const text = `Cannot store this ${field}: it is out of range, or has the wrong type`;
-    throw new SkyringError("bad_setting", text, { data: { field } });
-  }
-  if (utf8Of(json).length <= valueBytesMax) return json === "{}" ? {} : { [valueHeader]: json };
-  throw new SkyringError("too_large", `Cannot store record: it exceeds ${valueBytesMax} bytes`, {
-    data: { limit: valueBytesMax },
+  assertStorable(shape, JSON.parse(json));
+  const limit = valueBytesMax + (hasReserve ? reserveBytes : 0);
+  if (utf8Of(json).length <= limit) return json === "{}" ? {} : { [valueHeader]: json };
+  const advice = adviceIfFull === undefined ? "" : `. ${adviceIfFull}`;
+  throw new SkyringError("too_large", `Cannot store record: it exceeds ${limit} bytes${advice}`, {
+    data: { limit },
   });
+}
+
+function bytesOf(value: Fields): number {
+  return utf8Of(JSON.stringify(value)).length;
 }

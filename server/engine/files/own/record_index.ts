@@ -8,15 +8,18 @@ import { decodeCurrent } from "../../../../shared/files/file_entry.ts";
 import type { CatalogEntry } from "../../../../shared/names/catalog_entry.ts";
 import { valueHeader } from "../../../../shared/names/own_names.ts";
 import { compareAsListed } from "../../../../shared/access/people/rights.ts";
-import { parseJsonAs } from "../../../platform/work/json.ts";
 import { knownOf } from "../file_info.ts";
 import type { Catalog } from "../../names/catalog.ts";
+import { parseRecord, type UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
+import { type KnownFile } from "../pool.ts";
 
 export interface OwnRecord<Value> {
   readonly id: string;
   readonly value: Value;
   /** When the record was created, in ms since the epoch. */
   readonly madeAt: number;
+  /** True if `value` is the safe value of an unreadable record. */
+  readonly isUnreadable?: true;
 }
 
 /** Where the records of a kind are stored, and how to find them. */
@@ -25,6 +28,18 @@ export interface IndexedKind<Value> {
   readonly shape: v.GenericSchema<unknown, Value>;
   /** The search keys of a record, such as the folders that it applies to. */
   keysOf?(value: Value, id: string): readonly string[];
+  /**
+   * The value that lists use for an unreadable record, and that a reset stores. It keeps what is
+   * readable, and must allow and delete no more than the lost fields could have. Without one,
+   * lists omit the record, and a reset deletes it.
+   */
+  safeValue?(record: UnreadableRecord): Value | undefined;
+}
+
+/** A stored record. If it is unreadable, `record` has its safe value or is undefined. */
+export interface ReadRecord<Value> {
+  readonly record: OwnRecord<Value> | undefined;
+  readonly unreadable?: UnreadableRecord;
 }
 
 /** The catalog methods with which a RecordIndex loads its records and follows their changes. */
@@ -45,7 +60,7 @@ export class RecordIndex<Value> {
   readonly #catalog: FollowedCatalog;
   readonly #kind: IndexedKind<Value>;
   readonly #records = new Map<string, OwnRecord<Value>>();
-  readonly #unreadable = new Set<string>();
+  readonly #unreadable = new Map<string, UnreadableRecord>();
   /** The index entries, sorted by search key and then by record ID. */
   #postings: Posting[] = [];
   /**
@@ -93,10 +108,10 @@ export class RecordIndex<Value> {
     }
   }
 
-  /** The id of any record that does not match the schema. Queries omit such records. */
-  findUnreadable(): string | undefined {
+  /** The unreadable records by ID. Queries return their safe values, or omit them. */
+  unreadable(): ReadonlyMap<string, UnreadableRecord> {
     this.load();
-    return this.#unreadable.values().next().value;
+    return this.#unreadable;
   }
 
   /** All records, in no particular order. */
@@ -143,14 +158,10 @@ export class RecordIndex<Value> {
     }
   }
 
-  #store({ key: { name }, value: stored }: CatalogEntry): void {
-    const file = decodeCurrent(stored.body);
-    if (file === undefined) return;
-    const id = name.slice(this.#kind.folder.length);
-    const value = parseOwnRecord(this.#kind, stored.body);
-    const madeAt = dateOf(knownOf(name, { file, value: stored }));
-    if (value === undefined) this.#unreadable.add(id);
-    else this.#records.set(id, { id, value, madeAt });
+  #store(entry: CatalogEntry): void {
+    const { record, unreadable } = readEntry(this.#kind, entry) ?? {};
+    if (record !== undefined) this.#records.set(record.id, record);
+    if (unreadable !== undefined) this.#unreadable.set(unreadable.id, unreadable);
   }
 
   #postingsOf(id: string): Posting[] {
@@ -175,12 +186,33 @@ export function sortedById<Value>(records: Iterable<OwnRecord<Value>>): OwnRecor
   return [...new Set(records)].sort((one, other) => compareAsListed(one.id, other.id));
 }
 
+/** Parses the record in a file. */
+export function readRecord<Value>(kind: IndexedKind<Value>, file: KnownFile): ReadRecord<Value> {
+  const { name, modifiedAt, headers } = file;
+  const [id, madeAt] = [name.slice(kind.folder.length), dateOf(file)];
+  const { value, ...damage } = parseRecord(kind.shape, headers?.[valueHeader]);
+  if (value !== undefined) return { record: { id, value, madeAt } };
+  const unreadable = { name, id, madeAt, modifiedAt, ...damage };
+  const safe = v.safeParse(kind.shape, kind.safeValue?.(unreadable));
+  if (!safe.success) return { record: undefined, unreadable };
+  return { record: { id, value: safe.output, madeAt, isUnreadable: true }, unreadable };
+}
+
+/** Parses the record in a catalog entry; undefined if the entry has no current file. */
+export function readEntry<Value>(
+  kind: IndexedKind<Value>,
+  { key, value }: CatalogEntry,
+): ReadRecord<Value> | undefined {
+  const file = decodeCurrent(value.body);
+  return file && readRecord(kind, knownOf(key.name, { file, value }));
+}
+
 /** The value in the body of a live record; undefined if it does not match the schema. */
 export function parseOwnRecord<Value>(
   { shape }: IndexedKind<Value>,
   body: Uint8Array,
 ): Value | undefined {
-  return parseJsonAs(shape, decodeCurrent(body)?.headers?.[valueHeader] ?? "{}");
+  return parseRecord(shape, decodeCurrent(body)?.headers?.[valueHeader]).value;
 }
 
 function compare(one: Posting, other: Posting): number {

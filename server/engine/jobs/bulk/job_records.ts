@@ -49,8 +49,13 @@ export type JobRecord = v.InferOutput<typeof recordShape>;
 /** The parameters of a job. */
 export type BulkParams = Readonly<Record<string, string>>;
 
-const records: OwnKind<JobRecord> = { folder: `${jobFolder}running/`, shape: recordShape };
-const undoRecords = {
+/** The running jobs. No node resumes an unreadable one. */
+export const jobRecords: OwnKind<JobRecord> = {
+  folder: `${jobFolder}running/`,
+  shape: recordShape,
+};
+/** What undoes a job, by its ID. */
+export const undoRecords = {
   folder: `${ownFolders.secret}job-undo/`,
   shape: v.pick(recordShape, ["user", "keyId", "startedAt", "undo"]),
 } as const;
@@ -65,14 +70,14 @@ export function removeOldUndoRecords(own: OwnRecords, now: number): Promise<numb
 
 /** Returns the unfinished jobs of all nodes, as this node's catalog has them. */
 export function followJobs(catalog: FollowedCatalog): () => PoolJob[] {
-  const index = new RecordIndex(catalog, records);
+  const index = new RecordIndex(catalog, jobRecords);
   return () =>
     sortedById(index.all()).flatMap(({ id, value }) => value.ended ? [] : [{ ...value, id }]);
 }
 
 /** The name under which the record of a job is stored. */
 export function jobRecordName(id: string): string {
-  return records.folder + id;
+  return jobRecords.folder + id;
 }
 
 /** The store of job records. Its methods throw as those of OwnRecords. */
@@ -88,7 +93,7 @@ export class JobRecords {
     const bytes = utf8Of(JSON.stringify(record.params));
     const isLarge = bytes.length > inlineBytesMax;
     const stored = isLarge ? { ...record, params: undefined } : record;
-    await this.#own.change(records, { id, edit: () => stored, isLikelyNew: true });
+    await this.#own.change(jobRecords, { id, edit: () => stored, isLikelyNew: true });
     if (!isLarge) return;
     const file = { name: paramsFolder + id, contentLength: bytes.length };
     await this.#own.files.push(ReadableStream.from([bytes]), file);
@@ -106,18 +111,18 @@ export class JobRecords {
 
   /** Returns the data needed to undo a job, if this caller started the job. */
   async undoOf(id: string, caller: Caller): Promise<string | undefined> {
-    const found = await this.#own.peek(undoRecords, id) ?? await this.#own.peek(records, id);
+    const found = await this.#own.peek(undoRecords, id) ?? await this.#own.peek(jobRecords, id);
     return found && isStartedBy(found.value, caller) ? found.value.undo : undefined;
   }
 
   /** Reads a record through a quorum. */
   async get(id: string): Promise<JobRecord | undefined> {
-    return (await this.#own.get(records, id))?.value;
+    return (await this.#own.get(jobRecords, id))?.value;
   }
 
   /** All records. With `fresh`, the list includes every job that any node has started. */
   all({ fresh = false } = {}): Promise<OwnRecord<JobRecord>[]> {
-    return Array.fromAsync(this.#own.all(records, { fresh }));
+    return Array.fromAsync(this.#own.all(jobRecords, { fresh, tolerate: true }));
   }
 
   /** The parameters of a job; undefined if its node failed before it had stored them. */
@@ -138,13 +143,13 @@ export class JobRecords {
     { node, change }: { readonly node?: string; readonly change: Partial<JobRecord> },
   ): Promise<JobRecord | undefined> {
     const test = (record: JobRecord) => node === undefined || record.node === node;
-    return this.#own.changeIf(records, { id, test, change });
+    return this.#own.changeIf(jobRecords, { id, test, change });
   }
 
   /** Ends a job from outside. @returns false if it has already ended */
   async end(id: string, ended: JobRecord["ended"]): Promise<boolean> {
     const test = (record: JobRecord) => record.ended === undefined;
-    return await this.#own.changeIf(records, { id, test, change: { ended } }) !== undefined;
+    return await this.#own.changeIf(jobRecords, { id, test, change: { ended } }) !== undefined;
   }
 
   /**
@@ -154,7 +159,7 @@ export class JobRecords {
   removeIfUnneeded(id: string, node: string): Promise<boolean> {
     const test = (record: JobRecord) =>
       record.node === node && !record.isPolled && record.params !== undefined;
-    return this.#own.removeIf(records, { id, test });
+    return this.#own.removeIf(jobRecords, { id, test });
   }
 
   /** Removes a record, which may be gone already. */
@@ -162,6 +167,6 @@ export class JobRecords {
     if (record.params === undefined) {
       await undefinedIf("not_found", this.#own.files.remove(paramsFolder + id, { isOwn: true }));
     }
-    await this.#own.remove(records, id);
+    await this.#own.remove(jobRecords, id);
   }
 }

@@ -53,14 +53,16 @@ export async function attachmentsOf(
   const { own, accounts, now } = ports;
   // Read the links first. With `isSure`, this read fetches the other nodes' latest changes, so the
   // lookups below see those changes too.
-  const index = await own.index(linkRecords, { fresh: isSure });
+  const index = await own.index(linkRecords, { fresh: isSure, tolerate: true });
   const directory = await accounts.directory();
   const bucket = topOf(folder);
-  const settings = bucket === "" ? undefined : await own.peek(bucketRecords, bucket);
+  const settings = bucket === ""
+    ? undefined
+    : await own.peek(bucketRecords, bucket, { tolerate: !isSure });
   // A record of 0.5.0 does not say when the bucket became public, but it was by its last change.
   const publicAt = settings?.value.accessChangedAt ??
     (settings && await own.files.peek(bucketRecords.folder + bucket))?.modifiedAt;
-  const policies = await Array.fromAsync(own.all(policyRecords));
+  const policies = await Array.fromAsync(own.all(policyRecords, { tolerate: true }));
   const links = new FolderLinks(index, { directory, now: now() });
   const selected = new Map(
     [...links.above(folder), ...selectLinks(links)].map((link) => [link.id, link]),
@@ -89,7 +91,7 @@ export async function pausedAttachments(
   { own, accounts, now }: FolderPorts,
   prefix: string,
 ): Promise<PausedAttachment[]> {
-  const index = await own.index(linkRecords);
+  const index = await own.index(linkRecords, { tolerate: true });
   const directory = await accounts.directory();
   const permissions = ofPeople(directory, { folder: prefix, now: now() })
     .flatMap(({ pause, ...item }) => pause ? [{ ...item, pause }] : []);

@@ -129,8 +129,10 @@ export async function attachmentsOfRows(
   const all = await attachmentsOf(ports, { folder, isSure: false, subtrees: folders, selectLinks });
   // Each top-level folder is a bucket with its own settings. Concurrent reads share one round trip
   // to the database thread.
-  const settingsOf = async (bucket: string) =>
-    settingAttachments((await ports.own.peek(bucketRecords, bucket))?.value ?? {}, bucket);
+  const settingsOf = async (bucket: string) => {
+    const record = await ports.own.peek(bucketRecords, bucket, { tolerate: true });
+    return settingAttachments(record?.value ?? {}, bucket);
+  };
   if (folder === "") all.push(...(await Promise.all(folders.map(topOf).map(settingsOf))).flat());
   // A link that follows a deleted file does not share a new file of the same name.
   const isOfOtherFile = await Promise.all(

@@ -35,6 +35,12 @@ import {
   type RecentPage,
   type RecentQuery,
 } from "../../../../shared/names/recent_changes.ts";
+import {
+  readablePart,
+  storedField,
+  unreadableError,
+  type UnreadableRecord,
+} from "../../../../shared/names/unreadable_record.ts";
 
 const shape = v.object({
   from: v.string(),
@@ -102,6 +108,13 @@ export const renameRecords = {
   shape,
   isUrgent: true,
   keysOf,
+  safeValue({ stored }: UnreadableRecord): RenameRecord | undefined {
+    const { kept, isLost } = readablePart(shape, stored);
+    const isPastLost = isLost("earlier") || isLost("forgottenUntil");
+    const past = isPastLost && { earlier: [], forgottenUntil: kept.begunAt };
+    const read = v.safeParse(shape, { ...kept, ...past });
+    return read.success && !isLost("movedAt") ? read.output : undefined;
+  },
 } as const;
 
 /** A computer that syncs a folder may be switched off for months. */
@@ -141,7 +154,9 @@ export class KnownRenames implements RenameRules {
   }
 
   intactLineage(): Lineage {
-    return lineageOf(this.#ports.own().localIndex(renameRecords), this.#horizon());
+    return lineageOf(this.#ports.own().localIndex(renameRecords), this.#horizon(), {
+      omitsUnreadable: true,
+    });
   }
 
   async pending(): Promise<readonly FolderMove[]> {
@@ -150,8 +165,11 @@ export class KnownRenames implements RenameRules {
 
   async originsOf(folder: string): Promise<string[]> {
     const { catalog, own } = this.#ports;
-    const records = await own().index(renameRecords);
-    const lineage = lineageOf(records, this.#horizon(), folder).concerning(folder, 0);
+    const records = await own().index(renameRecords, { tolerate: true });
+    const lineage = lineageOf(records, this.#horizon(), { opaqueFolder: folder }).concerning(
+      folder,
+      0,
+    );
     const formerNames = new FormerNames(lineage, await readSubfolders(catalog, lineage));
     return [...new Set(formerNames.below(folder).map(({ former }) => former))];
   }
@@ -172,7 +190,7 @@ export class KnownRenames implements RenameRules {
     const { catalog: { cleared }, own } = this.#ports;
     if (this.#known?.cleared === cleared) return this.#known;
     const [changes, since] = [this.#changes, this.#horizon()];
-    const records = await own().index(renameRecords);
+    const records = await own().index(renameRecords, { tolerate: true });
     const pending = [...records.at(pendingKey)].flatMap(({ value }) =>
       movesIn(value).filter(({ movedAt }) => movedAt > Math.max(since, value.trashMovedUntil ?? 0))
         .map((move) => ({ ...move, from: value.from }))
@@ -185,7 +203,7 @@ export class KnownRenames implements RenameRules {
 
 /** All recorded renames, including those older than the retention period of earlier versions. */
 export async function allRenames(own: OwnRecords, { fresh = false } = {}): Promise<Lineage> {
-  return lineageOf(await own.index(renameRecords, { fresh }), 0);
+  return lineageOf(await own.index(renameRecords, { fresh, tolerate: true }), 0);
 }
 
 /** Returns a page of the renames into a folder. */
@@ -193,7 +211,7 @@ export async function newestRenames(
   own: OwnRecords,
   { folder, ...query }: RecentQuery & { readonly folder: string },
 ): Promise<RecentPage<FolderMove & { readonly pageAt: number }>> {
-  const index = await own.index(renameRecords);
+  const index = await own.index(renameRecords, { tolerate: true });
   const key = recentKeyOf(query.by);
   const prefix = `${key}${folder}\0`;
   const start = query.before === undefined ? prefix : key + timeKey(folder, query.before - 1);
@@ -220,7 +238,10 @@ function recentKeyOf(author: string | undefined): string {
 function lineageOf(
   records: RecordIndex<RenameRecord>,
   since: number,
-  opaqueFolder?: string,
+  { opaqueFolder, omitsUnreadable = false }: {
+    readonly opaqueFolder?: string;
+    readonly omitsUnreadable?: boolean;
+  } = {},
 ): Lineage {
   const loaded = new Map<string, readonly FolderMove[]>();
   const movesOf = (found: Iterable<OwnRecord<RenameRecord>>) =>
@@ -239,9 +260,14 @@ function lineageOf(
       return moves;
     });
   return new Lineage({
-    from: (folder) =>
-      loaded.get(folder) ??
-        movesOf(records.at(folder).filter(({ value }) => value.from === folder)),
+    from(folder) {
+      const unreadable = records.unreadable();
+      // Without its renames, the next folder of this name would get the past of the earlier one.
+      const lost = !omitsUnreadable && unreadable.size > 0 && unreadable.get(idOf(folder));
+      if (lost) throw unreadableError(lost.name);
+      return loaded.get(folder) ??
+        movesOf(records.at(folder).filter(({ value }) => value.from === folder));
+    },
     to: (folder) =>
       inTimeOrder(movesOf(records.at(targetKey + folder)).filter(({ to }) => to === folder)),
     below(prefix, newerThan = 0) {
@@ -390,7 +416,10 @@ export async function otherNamesOf(
   folder: string,
 ): Promise<OtherName[]> {
   const names: OtherName[] = [];
-  const index = await own.index(renameRecords, { fresh: true });
+  const tolerate = ({ stored }: UnreadableRecord): boolean =>
+    [storedField(stored, "from"), storedField(stored, "to")]
+      .every((name) => typeof name === "string" && !folder.startsWith(name));
+  const index = await own.index(renameRecords, { fresh: true, tolerate });
   for (const { value } of sortedById([...index.above(folder), ...index.at(folder)])) {
     const { from, to, targetHeld, movedAt, job } = value;
     const isNew = folder.startsWith(from);
@@ -433,7 +462,8 @@ export function renamesSince(
   // The index by time omits the renames that are still running.
   const found = recordsBelow(index, { prefix, since: 0 });
   const records = [...new Map(found.map(({ id, value }) => [id, value])).values()];
-  const isForgotten = records.some(({ forgottenUntil = 0 }) => forgottenUntil >= since);
+  const isForgotten = records.some(({ forgottenUntil = 0 }) => forgottenUntil >= since) ||
+    index.unreadable().values().some(({ modifiedAt }) => modifiedAt >= since);
   if (isForgotten || since < now - keepMs || since > now) return undefined;
   return records.flatMap((record) =>
     eventsIn(record).filter(({ movedAt }) => (movedAt ?? record.begunAt) >= since)

@@ -22,9 +22,10 @@ import { type FolderPorts, revocableAttachments } from "./attachments.ts";
 import { endChosen } from "./folder_removal.ts";
 
 /** The deleted buckets for which access keys are left. The id of a record is the bucket's name. */
-const deletedBuckets = {
+export const deletedBuckets = {
   folder: `${ownFolders.records}deleted-buckets/`,
   shape: v.object({}),
+  safeValue: () => ({}),
 } as const;
 
 const namedMax = 5;
@@ -51,7 +52,9 @@ export async function claimBucket(
   },
   create: () => Promise<void>,
 ): Promise<void> {
-  if (await ports.own.peek(deletedBuckets, name) === undefined) return await create();
+  if (await ports.own.peek(deletedBuckets, name, { tolerate: true }) === undefined) {
+    return await create();
+  }
   await claim(ports, { name, formerAccess, what: "bucket" });
   // The record of the deleted bucket goes last, so that a retry asks about its keys again.
   await create();

@@ -84,6 +84,14 @@ interface Watched {
   scan?: Promise<void> | undefined;
 }
 
+interface KnownRecords {
+  readonly cleared: number;
+  /** By folder. */
+  readonly all: ReadonlyMap<string, HoldRecord>;
+  /** The IDs of unreadable records. Each holds all versions in its folder until it is reset. */
+  readonly unreadable: ReadonlySet<string>;
+}
+
 /** A mass change is noticed so soon. */
 const everyMs = 2_000;
 /** The watch rests so many times as long as its last scan of a folder took. */
@@ -106,7 +114,7 @@ export class Holds implements HoldRules {
   readonly #copies = new RecentCopies();
   /** The alarms that have already triggered a scan of the other folders that their user changed. */
   #spread = new Set<string>();
-  #records: { readonly cleared: number; readonly all: Map<string, HoldRecord> } | undefined;
+  #records: KnownRecords | undefined;
   #isRecounted = false;
 
   constructor(ports: HoldsPorts) {
@@ -118,24 +126,24 @@ export class Holds implements HoldRules {
   /** All held changes, by the name of their folder, and there as holdsOf() orders them. */
   all(): readonly Hold[] {
     const now = this.#ports.now();
-    return [...this.#allRecords().keys()].sort()
+    return [...this.#known().all.keys()].sort()
       .flatMap((folder) => holdsOf(this.#recordOf(folder), now));
   }
 
   isAny(): boolean {
-    return this.all().length > 0;
+    return this.all().length > 0 || this.#known().unreadable.size > 0;
   }
 
   since(name: string): number | undefined {
     const folder = watchedFolderOf(name);
-    return folder === undefined
-      ? undefined
-      : heldSinceOf(this.#recordOf(folder), this.#ports.now());
+    if (folder === undefined) return undefined;
+    return this.#isUnreadable(folder) ? 0 : heldSinceOf(this.#recordOf(folder), this.#ports.now());
   }
 
   async check(name: string): Promise<number | undefined> {
     const folder = watchedFolderOf(name);
     if (folder === undefined || this.#isExempt(folder)) return undefined;
+    if (this.#isUnreadable(folder)) return 0;
     const watched = this.#watch(folder);
     // A scan that is under way may have passed the last changes.
     if (this.since(name) === undefined) await watched.scan;
@@ -162,6 +170,7 @@ export class Holds implements HoldRules {
       for (const [folder, watched] of this.#watched) {
         const times = this.#isOnlyCounting(folder, watched) ? countingRestTimes : 1;
         if (!isRested(watched.last, this.#ports.now(), times) || this.#isExempt(folder)) continue;
+        if (this.#isUnreadable(folder)) continue;
         if (this.#mayBeMass(folder, watched)) await this.#scan(folder, signal);
       }
     } while (this.#spreadAlarms());
@@ -301,7 +310,7 @@ export class Holds implements HoldRules {
 
   /** Whether a new file by this author may turn their recent deletions into an alarm. */
   #awaitsCopies(folder: string, by: string | null): boolean {
-    const record = this.#allRecords().get(folder);
+    const record = this.#known().all.get(folder);
     if (record === undefined) return false;
     const now = this.#ports.now();
     const open = openChange(record, { by, now });
@@ -408,22 +417,27 @@ export class Holds implements HoldRules {
   }
 
   #recordOf(folder: string): HoldRecord | undefined {
-    const record = this.#allRecords().get(folder);
+    const record = this.#known().all.get(folder);
     return record?.changes.length && this.#isExempt(folder) ? undefined : record;
   }
 
+  #isUnreadable(folder: string): boolean {
+    const { unreadable } = this.#known();
+    return unreadable.size > 0 && unreadable.has(holdId(folder)) && !this.#isExempt(folder);
+  }
+
   /** From the catalog and at once, since the edit of a record cannot wait. */
-  #allRecords(): ReadonlyMap<string, HoldRecord> {
+  #known(): KnownRecords {
     const { catalog } = this.#ports;
-    if (this.#records?.cleared === catalog.cleared) return this.#records.all;
-    const all = new Map<string, HoldRecord>();
+    if (this.#records?.cleared === catalog.cleared) return this.#records;
+    const [all, unreadable] = [new Map<string, HoldRecord>(), new Set<string>()];
     const range = { prefix: holdRecords.folder, after: undefined, limit: Number.MAX_SAFE_INTEGER };
-    for (const { value } of catalog.names("file", range)) {
+    for (const { key, value } of catalog.names("file", range)) {
       const record = parseOwnRecord(holdRecords, value.body);
       if (record !== undefined) all.set(record.folder, record);
+      else unreadable.add(key.name.slice(holdRecords.folder.length));
     }
-    this.#records = { cleared: catalog.cleared, all };
-    return all;
+    return this.#records = { cleared: catalog.cleared, all, unreadable };
   }
 }
 

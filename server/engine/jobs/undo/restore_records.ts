@@ -11,6 +11,7 @@ import { ownFolders } from "../../../../shared/names/own_names.ts";
 import { keyAuthor } from "../../../../shared/jobs/undo/authors.ts";
 import { presentName } from "../folders/rename_records.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
+import { storedField, type UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
 
 const shape = v.object({
   folder: v.string(),
@@ -23,7 +24,12 @@ const shape = v.object({
 });
 type RestoreRecord = v.InferOutput<typeof shape>;
 
-const restoreRecords = { folder: `${ownFolders.records}restores/`, shape, isUrgent: true } as const;
+/** The recent restores of folders. */
+export const restoreRecords = {
+  folder: `${ownFolders.records}restores/`,
+  shape,
+  isUrgent: true,
+} as const;
 
 const refreshMs = 600_000;
 /** A restore stays in a client's list this long, which covers `refreshMs` and differing clocks. */
@@ -103,7 +109,12 @@ export async function listRestores(
     one === author || one === former ||
     former === undefined && [one, author].every((name) => name.startsWith(keyAuthor("")));
   let latest = 0;
-  for await (const { id, value } of own.all(restoreRecords)) {
+  // A computer that misses a restore could undo it, so its list fails rather than omit one.
+  const tolerate = ({ stored, modifiedAt }: UnreadableRecord): boolean => {
+    const restored = storedField(stored, "folder");
+    return modifiedAt < since || typeof restored === "string" && !overlaps(restored);
+  };
+  for await (const { id, value } of own.all(restoreRecords, { tolerate })) {
     const { at, startedAt, lastAt } = value;
     latest = Math.max(latest, lastAt + 1);
     if (lastAt < since) continue;
@@ -122,7 +133,7 @@ export async function listRestores(
 
 /** Deletes the oldest records if there are too many. Given `now`, it also deletes expired ones. */
 export async function removeOldRestores(own: OwnRecords, now = -Infinity): Promise<void> {
-  const all = await Array.fromAsync(own.all(restoreRecords));
+  const all = await Array.fromAsync(own.all(restoreRecords, { tolerate: true }));
   for (const [index, { id, value }] of all.entries()) {
     const isOld = index <= all.length - recordsMax || now - value.lastAt > keepMs;
     if (isOld) await own.remove(restoreRecords, id);

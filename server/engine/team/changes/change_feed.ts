@@ -191,7 +191,7 @@ export class ChangeFeed {
     const { own } = this.#ports;
     const prefix = asked.normalize("NFC");
     const now = own.clock.now();
-    const index = await own.index(renameRecords, { fresh: true });
+    const index = await own.index(renameRecords, { fresh: true, tolerate: true });
     const history = wantsCheckpoint
       ? { checkpoint: checkpointOf(index, { prefix, now, view }) }
       : {};

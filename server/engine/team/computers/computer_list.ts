@@ -38,7 +38,7 @@ export async function listComputers(ports: ComputerPorts, owner?: string): Promi
   const { own, caller, presence, accounts } = ports;
   assertUnrestricted(caller);
   if (caller.role !== "admin") owner = ownerOf(caller);
-  const index = await own.index(computerRecords);
+  const index = await own.index(computerRecords, { tolerate: true });
   const records = [...owner === undefined ? index.all() : index.at(owner)];
   const sightings = records.length > 0 ? await presence.collect(owner ?? "") : undefined;
   const found = new Map(records.map(({ id, value }): [string, StoredComputer] => {
@@ -49,7 +49,7 @@ export async function listComputers(ports: ComputerPorts, owner?: string): Promi
   }));
   // Also read the users' activity records, which is where 0.6.0 nodes store sync reports.
   const activities = owner === undefined
-    ? await Array.fromAsync(own.all(activityRecords))
+    ? await Array.fromAsync(own.all(activityRecords, { tolerate: true }))
     : [{ id: owner, value: await readActivity({ own, caller: { id: owner } }) }];
   for (const user of activities) {
     for (const { at: seenAt, ...report } of user.value.syncs ?? []) {

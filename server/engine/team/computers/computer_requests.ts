@@ -50,7 +50,7 @@ const changesPerPoll = 1_000;
 export async function receiveReport(ports: ComputerPorts, report: SyncReport): Promise<void> {
   const { own, caller, presence } = ports;
   const [id, at] = [recordIdOf(caller, report.id), ports.now()];
-  const owned = [...(await own.index(computerRecords)).at(ownerOf(caller))];
+  const owned = [...(await own.index(computerRecords, { tolerate: true })).at(ownerOf(caller))];
   const stored = storedComputer(own, id);
   // Do not register a one-off sync with the admin token as a computer: it is probably a script.
   if (!stored && caller.id === undefined && !report.isContinuous && !report.isWaiting) return;

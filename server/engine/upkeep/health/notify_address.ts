@@ -6,7 +6,8 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import { notifyFolder } from "../../../../shared/names/own_names.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 
-const records = {
+/** There is at most one such record. */
+export const notifyRecords = {
   folder: notifyFolder,
   shape: v.object({ url: v.string() }),
   isUrgent: true,
@@ -15,15 +16,15 @@ const id = "pool";
 
 /** The pool's address, as this node knows it; undefined without one. */
 export async function poolNotifyUrl(own: OwnRecords): Promise<string | undefined> {
-  return (await own.peek(records, id))?.value.url;
+  return (await own.peek(notifyRecords, id, { tolerate: true }))?.value.url;
 }
 
 /** Sets the pool's address, or removes it. @throws {SkyringError} bad_setting; as OwnRecords */
 export async function setPoolNotifyUrl(own: OwnRecords, url: string | undefined): Promise<void> {
-  if (url === undefined) return await own.remove(records, id);
+  if (url === undefined) return await own.remove(notifyRecords, id);
   if (!/^https?:\/\/\S+$/i.test(url) || !URL.canParse(url)) {
     const text = "Cannot use that address: expected a URL that begins with http:// or https://";
     throw new SkyringError("bad_setting", text);
   }
-  await own.change(records, { id, edit: () => ({ url }) });
+  await own.change(notifyRecords, { id, edit: () => ({ url }) });
 }

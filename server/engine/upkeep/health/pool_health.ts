@@ -79,6 +79,7 @@ export interface PoolHealthPorts {
     | "connected"
     | "hasFiles"
     | "unreadableFiles"
+    | "unreadableRecords"
     | "holds"
     | "backups"
     | "revocation"

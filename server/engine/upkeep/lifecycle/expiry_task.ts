@@ -11,6 +11,7 @@ import type { WorkerOptions } from "../../../platform/work/workers.ts";
 import { dropIdleUploads } from "../../files/buckets/uploads.ts";
 import { expireIn, type ExpiryPorts } from "./expiry.ts";
 import { dailyTaskOverdueMs } from "../../../../shared/base/task_ledger.ts";
+import { unreadableError } from "../../../../shared/names/unreadable_record.ts";
 
 /** The latest scan of a bucket. */
 const scanShape = v.object({
@@ -74,6 +75,9 @@ function createStep(ports: ExpiryPorts): WorkerOptions["step"] {
       }
     }
     if (failures.length > 0) throw failures[0];
+    // Nothing expires in a bucket with unreadable settings, so the task is not complete.
+    const [unreadable] = own.localIndex(bucketRecords).unreadable().values();
+    if (unreadable !== undefined) obstacle ??= unreadableError(unreadable.name).message;
     const completedAt = obstacle === undefined ? now() : undefined;
     return { more: false, progress: progress(), obstacle, completedAt };
   };
@@ -83,8 +87,9 @@ function createStep(ports: ExpiryPorts): WorkerOptions["step"] {
 async function listScans({ own }: ExpiryPorts, saved: readonly Scan[]): Promise<Scan[]> {
   const byBucket = new Map(saved.map((scan) => [scan.bucket, scan]));
   const scans: Scan[] = [];
-  for await (const { id: bucket, value: { lifecycle, trashDays } } of own.all(bucketRecords)) {
-    if (lifecycle === undefined && trashDays === undefined) continue;
+  for await (const record of own.all(bucketRecords, { tolerate: true })) {
+    const { id: bucket, value: { lifecycle, trashDays }, isUnreadable } = record;
+    if (isUnreadable || lifecycle === undefined && trashDays === undefined) continue;
     const rules = toHex(sha256(new TextEncoder().encode(JSON.stringify([lifecycle, trashDays]))));
     const last = byBucket.get(bucket);
     scans.push(last?.rules === rules ? last : { bucket, rules, at: 0 });

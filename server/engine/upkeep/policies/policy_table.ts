@@ -2,18 +2,19 @@
 // reads no record.
 
 import { erasureFeature } from "../../../../shared/base/version.ts";
-import { decodeCurrent } from "../../../../shared/files/file_entry.ts";
-import { valueHeader } from "../../../../shared/names/own_names.ts";
+import { isOwnName } from "../../../../shared/names/own_names.ts";
 import {
   policiesMax,
   type Policy,
   policyFor,
+  policyIdOf,
   policyRecords,
   type PolicyTable,
 } from "../../../../shared/upkeep/policies/policy.ts";
-import { parseJsonAs } from "../../../platform/work/json.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { FormRules } from "../../files/pool_ports.ts";
+import { unreadableError } from "../../../../shared/names/unreadable_record.ts";
+import { parseOwnRecord } from "../../files/own/record_index.ts";
 
 /** The policies of a node. */
 export interface KnownPolicies extends FormRules {
@@ -21,7 +22,14 @@ export interface KnownPolicies extends FormRules {
   table(): PolicyTable;
 }
 
-/** Follows the policies in a catalog. */
+interface Known {
+  readonly table: PolicyTable;
+  /** The names of the unreadable records. */
+  readonly unreadable: ReadonlySet<string>;
+  readonly cleared: number;
+}
+
+/** Follows the policies in a catalog. policyFor() throws `corrupt` below an unreadable one. */
 export function knownPolicies(
   { catalog, useFeature }: {
     readonly catalog: Pick<Catalog, "names" | "onChange" | "cleared">;
@@ -29,26 +37,35 @@ export function knownPolicies(
   },
 ): KnownPolicies {
   const { folder: prefix } = policyRecords;
-  let known: { readonly table: PolicyTable; readonly cleared: number } | undefined;
+  let known: Known | undefined;
   catalog.onChange((changes) => {
     if (changes.some(({ entry }) => entry.key.name.startsWith(prefix))) known = undefined;
   });
-  const read = (): PolicyTable => {
+  const read = (): Known => {
+    if (known?.cleared === catalog.cleared) return known;
+    const [table, unreadable] = [new Map<string, Policy>(), new Set<string>()];
     // Pools that have met may have more than one pool can set.
-    const entries = catalog.names("file", { prefix, after: undefined, limit: 10 * policiesMax });
-    return new Map(entries.flatMap(({ value }): [string, Policy][] => {
-      const json = decodeCurrent(value.body)?.headers?.[valueHeader];
-      const policy = parseJsonAs(policyRecords.shape, json);
-      return policy ? [[policy.folder, policy]] : [];
-    }));
-  };
-  const table = (): PolicyTable => {
-    if (known?.cleared !== catalog.cleared) known = { table: read(), cleared: catalog.cleared };
-    return known.table;
+    const range = { prefix, after: undefined, limit: 10 * policiesMax };
+    for (const { key, value } of catalog.names("file", range)) {
+      const policy = parseOwnRecord(policyRecords, value.body);
+      if (policy !== undefined) table.set(policy.folder, policy);
+      else unreadable.add(key.name);
+    }
+    return known = { table, unreadable, cleared: catalog.cleared };
   };
   return {
-    table,
-    policyFor: (name) => policyFor(table(), name),
+    table: () => read().table,
+    policyFor(name) {
+      const { table, unreadable } = read();
+      const policy = policyFor(table, name);
+      if (unreadable.size === 0 || isOwnName(name)) return policy;
+      // The policy of a parent folder could store or convert the file with fewer copies.
+      const lost = ["", ...name.matchAll(/\//g).map(({ index }) => name.slice(0, index + 1))]
+        .filter((folder) => policy?.isUnset !== false || folder.length > policy.folder.length)
+        .map((folder) => prefix + policyIdOf(folder)).find((one) => unreadable.has(one));
+      if (lost !== undefined) throw unreadableError(lost);
+      return policy;
+    },
     useCodes: (signal = new AbortController().signal) => useFeature(erasureFeature, signal),
   };
 }

@@ -9,7 +9,8 @@ import { repairFolder } from "../../../../shared/names/own_names.ts";
 import { type FollowedCatalog, RecordIndex } from "../../files/own/record_index.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 
-const records = {
+/** There is at most one such record. */
+export const repairLimitRecords = {
   folder: repairFolder,
   shape: v.object({ bytesPerSecond: v.number() }),
   isUrgent: true,
@@ -18,12 +19,12 @@ const id = "limit";
 
 /** The limit in bytes per second, as this node knows it; null if there is none. */
 export async function readRepairLimit(own: OwnRecords): Promise<number | null> {
-  return (await own.peek(records, id))?.value.bytesPerSecond ?? null;
+  return (await own.peek(repairLimitRecords, id, { tolerate: true }))?.value.bytesPerSecond ?? null;
 }
 
 /** Returns a function that gives the current limit without waiting; Infinity if there is none. */
 export function followRepairLimit(catalog: FollowedCatalog): () => number {
-  const index = new RecordIndex(catalog, records).load();
+  const index = new RecordIndex(catalog, repairLimitRecords).load();
   return () => index.all().find((record) => record.id === id)?.value.bytesPerSecond ?? Infinity;
 }
 
@@ -32,10 +33,10 @@ export async function writeRepairLimit(
   own: OwnRecords,
   bytesPerSecond: number | null,
 ): Promise<void> {
-  if (bytesPerSecond === null) return await own.remove(records, id);
+  if (bytesPerSecond === null) return await own.remove(repairLimitRecords, id);
   if (bytesPerSecond < repairRateMin) {
     const text = `Cannot limit repair to ${formatRate(bytesPerSecond)}: the minimum is 64KiB/s`;
     throw new SkyringError("bad_setting", text, { data: { minimum: repairRateMin } });
   }
-  await own.change(records, { id, edit: () => ({ bytesPerSecond }) });
+  await own.change(repairLimitRecords, { id, edit: () => ({ bytesPerSecond }) });
 }

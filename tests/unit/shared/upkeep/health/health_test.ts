@@ -74,6 +74,11 @@ function purged(change: object): PoolFacts {
 const table: readonly (readonly [PoolFacts, string, string])[] = [
   [poolOf(three), "", "Every block has 3 copies. Any one node can be offline."],
   [desk({ state: "suspect", lastSeenAt: now - 2_000 }), "", "Every block has 3 copies."],
+  [
+    { ...poolOf(three), unreadableRecords: ["bucket a", "user b", "a link", "a job"] },
+    "record_unreadable",
+    "The pool cannot read 4 internal records: bucket a, user b, a link, and 1 more.",
+  ],
   [{ ...poolOf(three), renames: [rename] }, "rename_unfinished", "The rename of a/ to b/"],
   [{ ...poolOf(three), renames: [rename], jobs: [jobOn("desk")] }, "", "Every block has 3"],
   [{ ...poolOf(three), renames: [rename], jobs: [jobOn("gone")] }, "job_waiting", 'The job "move'],

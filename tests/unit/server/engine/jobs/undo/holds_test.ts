@@ -9,6 +9,8 @@ import { Holds } from "../../../../../../server/engine/jobs/undo/holds.ts";
 import { plainPurger } from "../../files/real_pool.ts";
 import { dayMs, times, undoPool } from "./undo_pool.ts";
 import { ContentTally } from "../../../../../../shared/files/content_tally.ts";
+import { storeUnchecked } from "../../../../../unchecked_records.ts";
+import { holdId, holdRecords } from "../../../../../../shared/jobs/undo/hold.ts";
 
 type Given = ReturnType<typeof undoPool>;
 
@@ -348,4 +350,26 @@ Deno.test("a quota purges the oldest deleted file, even if an upload reuses its 
   await put("docs/w", "new");
   const counts = [..."wx"].map(async (name) => (await pool.versions(`docs/${name}`)).items.length);
   assert.deepEqual(await Promise.all(counts), [0, 1]);
+});
+
+Deno.test("an unreadable hold protects all versions in its folder, and no others", async () => {
+  const { own, ports, pool, put } = undoPool();
+  for (const name of ["docs/a", "other/a"]) {
+    await put(name, "old");
+    await pool.remove(name);
+  }
+  await storeUnchecked(own, { kind: holdRecords, id: holdId("docs/"), edit: () => ({}) });
+  const holds = new Holds({
+    ...ports,
+    own: () => own,
+    capacity: () => Infinity,
+    callerOf: () => Promise.resolve(undefined),
+    sample: () => Promise.resolve({ size: 0, head: "", middle: "", tail: "" }),
+  });
+  const trim = (folder: string) => {
+    const tally = new ContentTally({ cutoff: 0, bytesOf: () => 1 });
+    const request = { folder, allowed: 0, tally, now: ports.now(), giveUp: pool.giveUp };
+    return trimFolder({ ...ports, holds }, { ...request, beforePurge() {} });
+  };
+  assert.deepEqual([await trim("docs"), await trim("other")], [0, 1]);
 });

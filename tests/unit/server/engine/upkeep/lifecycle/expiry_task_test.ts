@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { createExpiryTask } from "../../../../../../server/engine/upkeep/lifecycle/expiry_task.ts";
 import { withS3Server } from "../../../../../http/s3_server.ts";
+import { storeUnchecked } from "../../../../../unchecked_records.ts";
+import { bucketRecords } from "../../../../../../shared/files/buckets/bucket_settings.ts";
 
 Deno.test("expiry resumes inside a bucket after a restart, and does not repeat a finished scan", () =>
   withS3Server(async ({ api, ports }) => {
@@ -29,4 +31,21 @@ Deno.test("expiry resumes inside a bucket after a restart, and does not repeat a
     assert.equal(await run(9), "");
     await api("PUT /api/buckets/media", { expireDays: 20 });
     assert.equal(await run(9), "abcdef");
+  }));
+
+Deno.test("expiry deletes nothing in a bucket with unreadable settings, and works in the others", () =>
+  withS3Server(async ({ api, ports }) => {
+    for (const bucket of ["bad", "good"]) {
+      await api(`PUT /api/buckets/${bucket}`, { expireDays: 1 });
+      await api(`PUT /api/files/${bucket}/a`, {});
+    }
+    const edit = (settings: object) => ({ ...settings, lock: "unknown" });
+    await storeUnchecked(ports.own, { kind: bucketRecords, id: "bad", edit });
+    const now = () => Date.now() + 3 * 86_400_000;
+    const step = createExpiryTask({ ...ports, now, isOnDuty: () => true });
+    const { obstacle, completedAt } = await step(new AbortController().signal, false);
+    assert.match(obstacle ?? "", /buckets\/bad/);
+    assert.equal(completedAt, undefined);
+    const { items } = (await api("GET /api/files")).json;
+    assert.deepEqual(items.map(({ name }: { name: string }) => name), ["bad/", "bad/a", "good/"]);
   }));

@@ -1,0 +1,43 @@
+// `records`: lists the internal records that a node cannot read, and resets them.
+
+import { unreadableAnswer, unreadableListAnswer } from "../../../../shared/api/record_answers.ts";
+import { printable } from "../../../../shared/base/visible.ts";
+import { readShape } from "../../../../web/client/answer_shape.ts";
+import { misuse } from "../../../command/cli_failure.ts";
+import type { Command, Verb } from "../../../command/command.ts";
+
+const path = "/api/records/unreadable";
+
+/** The verb `records`. */
+export const recordsVerb: Verb = {
+  group: "This computer",
+  usage: "records [reset ID]",
+  help: "lists unreadable internal records, or resets one",
+  details: "The list says what each reset would change.",
+  examples: ["records"],
+  operands: [0, 2],
+  run: records,
+};
+
+async function records(command: Command): Promise<void> {
+  const { client, terminal, args: { operands: [action, id] } } = command;
+  if (action === undefined) return await list(command);
+  if (action !== "reset" || id === undefined) {
+    throw misuse(`Cannot run records: usage is ${recordsVerb.usage}`);
+  }
+  const answer = await client.json("POST", `${path}/${encodeURIComponent(id)}/reset`);
+  const row = readShape(unreadableAnswer, answer);
+  terminal.report(`reset the record of ${printable(row.subject)}\n${row.effect}`, row);
+}
+
+async function list({ client, terminal }: Command): Promise<void> {
+  const { items } = readShape(unreadableListAnswer, await client.json("GET", path));
+  const texts = items.map(({ id, subject, fields, effect, obstacle }) =>
+    [
+      printable(`${subject}: cannot read ${fields.join(", ") || "any field"}`),
+      obstacle === null ? `  skyring records reset ${id}` : `  Cannot reset it: ${obstacle}.`,
+      `  ${effect}`,
+    ].join("\n")
+  );
+  terminal.report(texts.join("\n\n") || "all internal records are readable", { items });
+}

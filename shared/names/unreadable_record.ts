@@ -1,0 +1,92 @@
+// An internal record whose value does not match its schema: which fields are at fault, and what
+// can be kept. An earlier release may have stored such a value.
+
+import * as v from "valibot";
+import { SkyringError } from "../base/errors.ts";
+import { isUnlistedName } from "./own_names.ts";
+
+/** A record that its schema rejects. Times are in ms since the epoch. */
+export interface UnreadableRecord {
+  /** Its full name, and the part after the folder of its kind. */
+  readonly name: string;
+  readonly id: string;
+  readonly madeAt: number;
+  readonly modifiedAt: number;
+  /** The rejected fields, such as `user.keys.3.expiresAt`. Empty if the whole value is rejected. */
+  readonly fields: readonly string[];
+  /** The parsed JSON; undefined if it is malformed, or no object. It may contain secrets. */
+  readonly stored: unknown;
+}
+
+/** What is left of an object without the fields that a schema rejects. */
+export interface ReadablePart<Value> {
+  /** A list keeps its readable items. Fields that the schema does not know are kept too. */
+  readonly kept: Partial<Value>;
+  /** Whether a field, or an item of it, was rejected. True for all if the value is no object. */
+  isLost(field: keyof Value & string): boolean;
+}
+
+const fieldsMax = 10;
+const jsonShape = v.pipe(v.string(), v.parseJson());
+
+/** Parses a record's JSON. A record without any has the value `{}`. */
+export function parseRecord<Value>(
+  shape: v.GenericSchema<unknown, Value>,
+  json = "{}",
+): Pick<UnreadableRecord, "fields" | "stored"> & { readonly value: Value | undefined } {
+  const parsed = v.safeParse(jsonShape, json);
+  // Object schemas accept an array.
+  if (!parsed.success || !isObject(parsed.output)) {
+    return { value: undefined, stored: undefined, fields: [] };
+  }
+  const { success, output, issues = [] } = v.safeParse(shape, parsed.output);
+  const fields = [...new Set(issues.flatMap((issue) => v.getDotPath(issue) ?? []))];
+  const value = success ? output as Value : undefined;
+  return { value, stored: parsed.output, fields: fields.slice(0, fieldsMax) };
+}
+
+/**
+ * Checks a value, as its reader will see it, before it is stored.
+ * @throws {SkyringError} bad_setting if the reader's schema rejects it
+ */
+export function assertStorable(shape: v.GenericSchema, stored: unknown): void {
+  const [issue] = v.safeParse(shape, stored, { abortEarly: true }).issues ?? [];
+  if (issue === undefined) return;
+  const field = v.getDotPath(issue) ?? "value";
+  const text = `Cannot store this ${field}: it is out of range, or has the wrong type`;
+  throw new SkyringError("bad_setting", text, { data: { field } });
+}
+
+/** Splits a stored object into the fields that an object schema accepts and those it rejects. */
+export function readablePart<Value>(
+  shape: v.GenericSchema<unknown, Value>,
+  stored: unknown,
+): ReadablePart<Value> {
+  if (!isObject(stored)) return { kept: {}, isLost: () => true };
+  const paths = v.safeParse(shape, stored).issues?.map(({ path = [] }) => path) ?? [];
+  const lost = Map.groupBy(paths, ([first]) => first?.key);
+  const kept = Object.entries(stored).flatMap(([field, value]) => {
+    const places = lost.get(field)?.map(([, item]) => item?.type === "array" && item.key);
+    if (places === undefined) return [[field, value]];
+    if (!Array.isArray(value) || places.includes(false)) return [];
+    return [[field, value.filter((_, place) => !places.includes(place))]];
+  });
+  return { kept: Object.fromEntries(kept), isLost: (field) => lost.has(field) };
+}
+
+/** One field of a stored value, whatever its type; undefined if the value is no object. */
+export function storedField(stored: unknown, field: string): unknown {
+  return isObject(stored) ? stored[field] : undefined;
+}
+
+/** The error of every operation that depends on an unreadable record. It hides a secret ID. */
+export function unreadableError(name: string): SkyringError {
+  const shown = isUnlistedName(name) ? `in ${name.slice(0, name.lastIndexOf("/") + 1)}` : name;
+  const text = `Cannot read internal record ${shown}: it has an unknown format. ` +
+    "An admin can reset it with `skyring records`";
+  return new SkyringError("corrupt", text);
+}
+
+function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === "object" && value !== null && !Array.isArray(value);
+}
