@@ -27,6 +27,15 @@ async function rot(node, texts: readonly string[]): Promise<void> {
   corrupt(node, texts);
 }
 
+async function cutPowerInLastCheck(pool: LocalPool, leaver): Promise<void> {
+  const countMembers = () => leaver.report().status.roster.members;
+  const before = countMembers();
+  await run(pool, `leave --erase --detach ${leaver.name}`);
+  await until("its removal", () => countMembers() < before, { everyMs: 1 });
+  leaver.machine.cutPower();
+  assert.ok(!namesIn(leaver.folder).includes("left"));
+}
+
 for (const line of ["leave n1", "leave --erase n1"]) {
   simulatedTest(`${line} replaces a rotten last copy`, async () => {
     await using pool = await LocalPool.start({ nodes: 2 });
@@ -57,6 +66,25 @@ simulatedTest("leave stops and names the files if both copies are damaged", asyn
   await put(pool.node(0), "thesis", textOf("thesis"));
   assert.equal((await run(pool, "leave --erase n1")).code, 0);
   assert.equal(await read(pool.node(0), "thesis"), textOf("thesis"));
+});
+
+simulatedTest("a node whose last check finds a lost file rejoins after a restart", async () => {
+  await using pool = await LocalPool.start({ nodes: 2 });
+  const [stays, leaves] = pool.nodes;
+  await put(stays, "thesis", textOf("thesis"));
+  await rot(stays, []);
+  await cutPowerInLastCheck(pool, leaves);
+  for (const node of pool.nodes) corrupt(node, [textOf("thesis")]);
+  await leaves.start();
+  const { error } = await until(
+    "the failure",
+    async () => (await leaves.json("/api/jobs")).items.find(({ state }) => state === "failed"),
+  );
+  assert.match(error.detail, /Damaged files: thesis\. .* restart it first/);
+  await leaves.stop();
+  await leaves.start();
+  await pool.settled({ membersOnly: true });
+  assert.equal((await run(pool, "leave --erase n1")).code, 0);
 });
 
 simulatedTest("a sweep of the remaining disk repairs one block, and names a lost one", async () => {
@@ -110,12 +138,7 @@ simulatedTest("a node that is off for 20 days in its last check finishes", async
   await using pool = await LocalPool.start({ nodes: 3 });
   const [node, , leaver] = pool.nodes;
   for (const name of ["kept", "deleted"]) await put(node, name, textOf(name));
-  await run(pool, "leave --erase --detach n2");
-  const isMember = () =>
-    leaver.report().nodes.some(({ id, capacity }) => id === leaver.running.id && capacity > 0);
-  await until("its removal", () => !isMember(), { everyMs: 1 });
-  leaver.machine.cutPower();
-  assert.ok(!namesIn(leaver.folder).includes("left"));
+  await cutPowerInLastCheck(pool, leaver);
   await waitFor(20_000);
   await node.json("/api/files/deleted", { method: "DELETE" });
   for (let day = 0; day < 20; day++) {
