@@ -47,4 +47,8 @@ Deno.test("emptyIfDeparted() keeps the link to another disk, and what else lies 
     await markDeparted(root, "id");
     assert.ok(await emptyIfDeparted(root));
     assert.deepEqual(namesIn(join(root, "blocks")).sort(), ["lost+found", "photos"]);
+    for (const name of ["lost+found", "photos"]) await Deno.remove(join(root, "disk", name));
+    await markDeparted(root, "id");
+    await emptyIfDeparted(root);
+    assert.ok((await Deno.lstat(join(root, "blocks"))).isSymlink, "even if that disk is empty");
   }));

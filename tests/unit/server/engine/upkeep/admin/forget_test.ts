@@ -75,7 +75,7 @@ Deno.test("forget needs force after a loss, a silent member or an incomplete che
 
 Deno.test("forget refuses itself and an online node, and needs force without a quorum", async () => {
   const { forget, roster, node, consensus, checked } = setUp(() => undefined);
-  await assert.rejects(forget({ ...plain, id: "self", force: true }), /cannot forget itself/);
+  await assert.rejects(forget({ ...plain, id: "self", dryRun: true }), /cannot forget itself/);
   node.state = "alive";
   await assert.rejects(forget({ ...plain, force: true }), /skyring leave/);
   node.state = "dead";

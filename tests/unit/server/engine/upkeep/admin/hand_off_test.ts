@@ -156,6 +156,16 @@ Deno.test("handOff() by force is content with one verified copy, and with nothin
     assert.equal(await outcome, "given up", "a copy that cannot be read back is none");
   }));
 
+Deno.test("handOff() by force reads a block back even if two nodes report it", () =>
+  inVirtualTime(async (clock) => {
+    const scene = await sceneOf(clock, { nodes: 4, replicas: Array(5).fill(3) });
+    scene.pool.node(1).manner = "dead";
+    for (const at of [2, 3]) scene.pool.node(at).manner = "lying";
+    const abort = new AbortController();
+    void clock.sleep(60_000).then(() => abort.abort());
+    await assert.rejects(leave(scene, true, abort.signal).done, { name: "AbortError" });
+  }));
+
 Deno.test("planMoves() tells what would be thin or lost, and assertPlan() refuses it", () =>
   inVirtualTime(async (clock) => {
     const scene = await sceneOf(clock, { nodes: 3, replicas: [3, 3, 3] });
@@ -340,11 +350,13 @@ Deno.test("handOff() delivers blocks that arrive behind the position of its last
     const { scene, ports, handOffUntil } = await largeScene(clock);
     const contents = Array.from({ length: 20 }, (_, at) => testBytes(64, 5_000 + at));
     const cids = contents.map((bytes) => cidOfDigest(sha256(bytes), "raw"));
+    // Last copies would cause a further pass, which would find the blocks anyway.
+    for (const cid of cids) scene.blocks.set(cid, 3);
     await handOffUntil((report) => {
       if (!isPastFirstPage(report)) return;
       contents.splice(0).forEach((bytes, at) => ports.store.put(cids[at], bytes, "leaf"));
     });
-    assert.ok(cids.every((cid) => elsewhere(scene, cid) > 0));
+    assert.ok(cids.every((cid) => elsewhere(scene, cid) === 3));
   }));
 
 Deno.test("handOff() does not end if a node fails after it has confirmed its blocks", () =>

@@ -63,6 +63,25 @@ Deno.test("handOff() does not end while the holder of a last copy does not read 
     }
   }));
 
+Deno.test("handOff() does not end while 0.9.0 neither vouches for a copy nor returns it", () =>
+  inVirtualTime(async (clock) => {
+    const scene = await sceneOf(clock, { nodes: 2, replicas: [2] });
+    Object.assign(scene.disks, { ignores: isOld, isOwner: false });
+    scene.pool.ports(0).exchange.want = () => Promise.resolve({ ok: false, code: "busy" });
+    const abort = new AbortController();
+    void clock.sleep(40_000).then(() => abort.abort());
+    await assert.rejects(leave(scene, { signal: abort.signal }), { name: "AbortError" });
+  }));
+
+Deno.test("handOff() reports a lost block that the leaver's own repair has quarantined", () =>
+  inVirtualTime(async (clock) => {
+    const scene = await sceneOf(clock, { nodes: 2, replicas: [2] });
+    const [cid] = scene.blocks.keys();
+    scene.disks.rot(1, cid);
+    scene.disks.ignores = () => void scene.pool.node(0).store.remove(cid);
+    await assert.rejects(leave(scene), { code: "corrupt" });
+  }));
+
 Deno.test("handOff() names the files of a block without an intact copy, even with force", () =>
   inVirtualTime(async (clock) => {
     for (const [replicas, force] of [[2, false], [2, true], [1, false]]) {

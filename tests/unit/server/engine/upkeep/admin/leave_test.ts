@@ -23,7 +23,7 @@ async function setUp(clock, { nodes = 3, replicas = Array(20).fill(1) } = {}) {
     roster.members = roster.members.map((one) => one.id === self ? { ...one, ...fields } : one);
   const isSafe = () =>
     base.store.list(undefined, 999).every(({ cid }) => elsewhere(scene, cid) > 0);
-  const hooks = { onLeft() {}, onSettled() {}, isHandingOff: false };
+  const hooks = { onLeft() {}, onSettled() {}, isHandingOff: false, asked: 0 };
   const propose = ({ kind, leaving, capacity }) => {
     if (kind === state.ignored) return;
     if (kind === "turn") return change({ leaving });
@@ -51,7 +51,7 @@ async function setUp(clock, { nodes = 3, replicas = Array(20).fill(1) } = {}) {
     ...base,
     exchange: { ...base.exchange, put },
     consensus: { roster: () => roster, status, propose },
-    offered: () => state.offered,
+    offered: () => assert.ok(++hooks.asked < 1_000, "the job spins") ?? state.offered,
     referencesKnown: () => state.known,
     endCatalogRebuild: () => events.push("rebuilt"),
     nameOf: (id) => id,
@@ -97,6 +97,13 @@ Deno.test("runLeave() hands off before it leaves the roster, and again afterward
       await run(runLeave, { params: { erase } });
       assert.deepEqual(events, ["leave, safe", `${erase ? "erase" : "mark"}, true`]);
     }
+  }));
+
+Deno.test("runLeave() resumes after its mark with the last hand-off", () =>
+  inVirtualTime(async (clock) => {
+    const { run, events } = await setUp(clock);
+    await run(runLeave, { mark: "proposed" });
+    assert.deepEqual(events, ["leave, unsafe", "mark, true"]);
   }));
 
 Deno.test("runLeave() hands off again if the pool is replaced meanwhile", () =>

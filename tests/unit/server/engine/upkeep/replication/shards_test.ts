@@ -258,14 +258,27 @@ codedTest("handOff() encodes each leaf for its next owner", { nodes: 7 }, async 
   assert.deepEqual(await rightShards(upkeep.nodes.slice(1)), each(6));
 });
 
+function abortedAfter({ pool }: UpkeepPool, ms: number): AbortSignal {
+  const abort = new AbortController();
+  void pool.clock.sleep(ms).then(() => abort.abort());
+  return abort.signal;
+}
+
 codedTest("handOff() names a file whose leaf is unreadable", { nodes: 7 }, async (upkeep) => {
   const id = ids.find((one) => upkeep.at(0).store.has(one));
   for (const { store } of upkeep.nodes.slice(3)) await store.remove(id);
-  const impatient = new AbortController();
-  void upkeep.pool.clock.sleep(600_000, impatient.signal).then(() => impatient.abort());
   const leaving = leaver(upkeep, [1, 2, 3, 4, 5, 6]);
-  await assert.rejects(leaving.handOff(false, impatient.signal), /Damaged files: a$/);
-  impatient.abort();
+  await assert.rejects(leaving.handOff(false, abortedAfter(upkeep, 600_000)), /Damaged files: a$/);
+  // With an offline node's shard, this node's may make the leaf readable again.
+  upkeep.at(6).node.manner = "dead";
+  await assert.rejects(leaving.handOff(true, abortedAfter(upkeep, 60_000)), { name: "AbortError" });
+});
+
+codedTest("handOff() by force waits until k shards are right", { nodes: 6 }, async (upkeep) => {
+  await falsify(upkeep.at(2), first);
+  upkeep.pool.ports(0).exchange.put = () => Promise.resolve({ ok: false, code: "busy" });
+  const done = leaver(upkeep, [1, 2, 3, 4]).handOff(true, abortedAfter(upkeep, 60_000));
+  await assert.rejects(done, { name: "AbortError" });
 });
 
 codedTest(
