@@ -39,6 +39,19 @@ Deno.test("the sync engine uses neither flags nor a terminal", () =>
       path.startsWith("server/sync/") && /\b(Command|CliArguments|Terminal)\b/.test(text)
     ).map(({ path }) => ({ path, line: 1, message: "must use SyncContext instead" })),
   ));
+Deno.test("only the sources of trusted time turn a number into one", () => {
+  const casts = /\bas ?(Trusted|Strict)Time\b/;
+  const casting = sources.filter(({ path, text }) =>
+    !path.startsWith("tests/") && casts.test(text)
+  );
+  assert.deepEqual(casting.map(({ path }) => path).sort(), [
+    "server/apps/node/node_catalog.ts",
+    "server/engine/cluster/consensus/trusted_clock.ts",
+    "shared/base/trusted_time.ts",
+    "shared/cluster/consensus/clock.ts",
+    "shared/cluster/consensus/consensus_core.ts",
+  ]);
+});
 Deno.test("the tree has no import cycles", () => holds(importCycles(sources)));
 Deno.test("no two directories import each other", () => holds(directoryCycles(sources)));
 Deno.test("the tree has no dead files", () => holds(deadFiles(sources, entryPoints)));

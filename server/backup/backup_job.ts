@@ -42,6 +42,7 @@ import { NeededBlocks } from "./packs/needed_blocks.ts";
 import { repairLostIndexes } from "./packs/index_repair.ts";
 import { OwnSnapshot } from "./own_snapshot.ts";
 import { fileCountOf } from "../engine/upkeep/rescue/run_totals.ts";
+import type { MinAge } from "../../shared/backup/keep_rule.ts";
 
 /** What to do, and where. */
 export interface JobOrder {
@@ -56,7 +57,7 @@ export interface JobOrder {
   /** Whether to accept a target that has another pool's runs. */
   readonly isForced?: boolean;
   /** The minimum age at which a backup run may be pruned. */
-  readonly keptAgeMs?: number;
+  readonly minAge?: MinAge;
 }
 
 /** What a run needs to know of its pool. */
@@ -230,7 +231,7 @@ async function toTarget(job: Job): Promise<Written> {
 }
 
 async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): Promise<Written> {
-  const { output, target, signal, createsKey, keptAgeMs, latestTime: now } = job;
+  const { output, target, signal, createsKey, minAge, latestTime: now } = job;
   const keep = parseKeepRule(job.keep ?? "");
   const [repeatedRun] = job.addedRuns;
   const { cacheFolder, stopping } = target;
@@ -272,7 +273,7 @@ async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): 
   if (keep === undefined) return written;
   if (written.totals.failed > 0) output.warn("skipped pruning because this run is incomplete");
   else {
-    const request = { backup, lock, keep, now, keptAgeMs, repeatedRun, followsRun: true };
+    const request = { backup, lock, keep, now, minAge, repeatedRun, followsRun: true };
     const pruning = pruneBackup(job, request);
     written.pruneFault = await attempt(
       pruning.then((pruned) => written.pruned = pruned, (error) => {

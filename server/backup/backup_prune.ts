@@ -4,9 +4,11 @@
 import * as v from "valibot";
 import {
   doubtAbout,
+  droppedOldRuns,
   droppedRuns,
   type KeepRule,
   type KeptRun,
+  type MinAge,
 } from "../../shared/backup/keep_rule.ts";
 import { runsUpTo } from "../../shared/backup/run_times.ts";
 import { hasCode, messageOf } from "../../shared/base/errors.ts";
@@ -26,7 +28,7 @@ const healthShape = v.object({ problems: v.array(v.object({ code: v.string() }))
 
 interface PruneRequest extends Pick<LockedBackup, "backup" | "lock"> {
   readonly keep: KeepRule;
-  readonly keptAgeMs?: number | undefined;
+  readonly minAge?: MinAge | undefined;
   /** Whether to prune even if runs are damaged or the pool has shrunk. */
   readonly isForced?: boolean;
   /** Whether this prune is the last step of a backup run. */
@@ -45,7 +47,7 @@ export async function pruneBackup(
   { client, output, signal }: BackupPorts,
   request: PruneRequest,
 ): Promise<Pruned> {
-  const { backup, lock, keep, now, keptAgeMs = -Infinity, isForced = false, followsRun } = request;
+  const { backup, lock, keep, now, minAge, isForced = false, followsRun } = request;
   const refusal = (why: string) =>
     new CliFailure(exitCodes.failed, `Cannot prune ${backup.name}: ${why}`);
   const { problems } = readShape(healthShape, await client.json("GET", "/api/health"));
@@ -56,7 +58,7 @@ export async function pruneBackup(
   if (all.length === 0) throw refusal("it has no finished run");
   const dated = runsUpTo(backup.runs, now);
   const runs = all.filter(({ at }) => dated.includes(at) && at !== request.repeatedRun);
-  const dropped = droppedRuns(runs, keep).filter((at) => now - at >= keptAgeMs);
+  const dropped = minAge ? droppedOldRuns(runs, { keep, minAge }) : droppedRuns(runs, keep);
   if (problems.some(({ code }) => code === "mass_change")) {
     const text = `Pruning of ${backup.name} is postponed: the pool has a hold after a mass ` +
       "change. To review and release the hold, see skyring holds";

@@ -4,6 +4,7 @@
 import * as v from "valibot";
 import { listed } from "../base/words.ts";
 import { type KeepRule, parseKeepRule } from "./keep_rule.ts";
+import type { TrustedTime } from "../base/trusted_time.ts";
 
 const dayMs = 86_400_000;
 
@@ -74,7 +75,7 @@ export type Retention = v.InferOutput<typeof retentionShape>;
 export type BackupTask = v.InferOutput<typeof taskShape>;
 
 /** Returns the retention in effect at `now`: a pending rule replaces the current one once due. */
-export function retentionAt({ keep, pending }: Retention, now: number): Retention {
+export function retentionAt({ keep, pending }: Retention, now: TrustedTime): Retention {
   return pending && now >= pending.from
     ? { keep: pending.keep, pending: undefined }
     : { keep, pending };
@@ -85,9 +86,13 @@ export function retentionAt({ keep, pending }: Retention, now: number): Retentio
  */
 export function changeRetention(
   before: Retention,
-  { wanted, now }: { readonly wanted: string; readonly now: number },
+  { wanted, now, trusted }: {
+    readonly wanted: string;
+    readonly now: number;
+    readonly trusted: TrustedTime;
+  },
 ): Retention {
-  const current = retentionAt(before, now);
+  const current = retentionAt(before, trusted);
   if (wanted === current.pending?.keep) return current;
   const keep = unionOf([current.keep, wanted]);
   const isShorter = keep !== unionOf([wanted]);

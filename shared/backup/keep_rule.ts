@@ -1,6 +1,9 @@
 // Which runs of a backup stay. The rule `7d,4w,12mo` keeps the last run of each of the last 7 days,
 // 4 weeks and 12 months. Only days, weeks and months with a run count, so a pause loses nothing.
 
+import type { TrustedTime } from "../base/trusted_time.ts";
+import { clockToleranceMs } from "./run_times.ts";
+
 /** For each unit, how many of its periods keep a run. `runs` counts single runs. */
 export type KeepRule = Readonly<Partial<Record<keyof typeof periods, number>>>;
 
@@ -55,6 +58,21 @@ export function droppedRuns(runs: readonly KeptRun[], rule: KeepRule): number[] 
     }
   }
   return runs.filter((run) => !kept.has(run)).map(({ at }) => at);
+}
+
+/** The age that a run must have at the trusted time `now` before it may be dropped. */
+export interface MinAge {
+  readonly ms: number;
+  readonly now: TrustedTime;
+}
+
+/** The same as droppedRuns(), but young runs stay. A run from the future displaces no other. */
+export function droppedOldRuns(
+  runs: readonly KeptRun[],
+  { keep, minAge: { ms, now } }: { readonly keep: KeepRule; readonly minAge: MinAge },
+): number[] {
+  const dated = runs.filter(({ at }) => at <= now + clockToleranceMs);
+  return droppedRuns(dated, keep).filter((at) => now - at >= ms);
 }
 
 /** Why no run may be dropped now, in words. @param runs the newest first */

@@ -19,6 +19,7 @@ import type { ExpiringVersion, FileRecord, VersionLock } from "./file_record.ts"
 import { asExpiring, type ChangeTime, expiringAfter, mergeVersions } from "./file_versions.ts";
 import { isLocked } from "./object_lock.ts";
 import type { DeleteMarker, KeptFile, OpenPage } from "./kept_list.ts";
+import type { TrustedTime } from "../base/trusted_time.ts";
 
 /** What a new version or delete marker needs to find its place. */
 interface NewVersion extends ChangeTime {
@@ -30,6 +31,8 @@ interface NewVersion extends ChangeTime {
 /** New content for a name. */
 export interface Put extends NewVersion {
   readonly file: FileRecord;
+  /** The time by which locks are judged. */
+  readonly trusted: TrustedTime;
   /** Earlier versions that come from another name. */
   readonly brought?: readonly ExpiringVersion[] | undefined;
   /** Headers of the present file that the new one keeps. */
@@ -69,8 +72,8 @@ export interface WantedVersion {
 
 /** Puts a file on top. What it replaces becomes an earlier version. */
 export function putVersion(before: FileEntry, put: Put): FileEntry {
-  const { file, brought = [], inherits = [], now } = put;
-  const isVoid = isPlaceholder(before.current) && !isLocked(before.current ?? {}, now);
+  const { file, brought = [], inherits = [], now, trusted } = put;
+  const isVoid = isPlaceholder(before.current) && !isLocked(before.current ?? {}, trusted);
   const entry = isVoid ? { ...before, current: undefined } : before;
   // An implied folder marker is no version. It replaces none, and none keeps it.
   const history = historyOf(entry).filter((item) => item.kind !== "file" || !isImplied(item));

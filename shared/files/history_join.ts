@@ -9,7 +9,7 @@ import { hasVersions, type Written } from "../cluster/consensus/value.ts";
 import { decodeEntry, encodeEntry, historyOf, withHistory } from "./file_entry.ts";
 import { idOf, nullVersion } from "./file_history.ts";
 import type { HistoryItem, KeptFile, OpenPage, Version } from "./kept_list.ts";
-import { isLocked } from "./object_lock.ts";
+import { hasLock } from "./object_lock.ts";
 
 /** The record that counts, with the versions below it that only the other one has. */
 export function withHistoryOf(winner: Written, loser: Written | undefined): Written {
@@ -86,7 +86,7 @@ function withItems(winner: Written, others: readonly HistoryItem[]): Written {
     }
     // A marker above the present version was removed, and a replaced `null` is in the trash.
     const isOver = item.kind === "marker" ? place === 0 : item.kind === "file" &&
-      item.versionId === undefined && !isLocked(item, 0) &&
+      item.versionId === undefined && !hasLock(item) &&
       entry.expiring.some(({ cid }) => cid === item.cid);
     const below = Math.max(1, place);
     if (!isOver) above.set(below, [named, ...above.get(below) ?? []]);
@@ -118,7 +118,7 @@ function stronger(own: KeptFile, other: KeptFile, now: number): KeptFile {
   const isStrict = both.some(({ mode, until }) => mode === "COMPLIANCE" && until > now);
   const retention = longest && isStrict ? { ...longest, mode: "COMPLIANCE" } as const : longest;
   const legalHold = other.legalHold || own.legalHold;
-  const most = Math.max(own.replicas, isLocked(other, now) ? other.replicas : 0);
+  const most = Math.max(own.replicas, hasLock(other) ? other.replicas : 0);
   // No code has that many spare shards. The other record's copies do.
   const isBeyondCode = own.need !== undefined && most > spareMax + 1;
   const [replicas, need] = [most, isBeyondCode ? other.need : own.need];

@@ -9,6 +9,7 @@ import { idOf } from "./file_history.ts";
 import type { VersionLock } from "./file_record.ts";
 import type { HistoryItem, KeptFile, OpenPage, VersionPage } from "./kept_list.ts";
 import { isoTime } from "../base/times.ts";
+import type { TrustedTime } from "../base/trusted_time.ts";
 
 /** What a change may do about locks. */
 export interface LockRights {
@@ -20,17 +21,24 @@ export interface LockRights {
   readonly open?: OpenPage | undefined;
 }
 
-/** A change of one name's record. `now` in ms since the epoch. */
+/** A change of one name's record. */
 interface RecordChange extends LockRights {
   readonly name: string;
   readonly before: Written | undefined;
   readonly after: Omit<Written, "stamp">;
-  readonly now: number;
+  readonly now: TrustedTime;
+  /** The wall clock, only to explain a lock that seems to have ended. */
+  readonly wall?: () => number;
 }
 
 /** Whether a version cannot be removed at this time. */
-export function isLocked({ retention, legalHold }: VersionLock, now: number): boolean {
+export function isLocked({ retention, legalHold }: VersionLock, now: TrustedTime): boolean {
   return legalHold === true || (retention?.until ?? 0) > now;
+}
+
+/** Whether a version has a lock, even one that has ended. */
+export function hasLock({ retention, legalHold }: VersionLock): boolean {
+  return legalHold === true || retention !== undefined;
 }
 
 /** Refuses a change that breaks the rule. @throws {SkyringError} forbidden; what `open` throws */
@@ -72,7 +80,7 @@ export function assertLocksKept(change: RecordChange): void {
 
 function whyNot(
   { legalHold, retention, replicas }: KeptFile,
-  { successor, now, liftsHold, bypassesGovernance }: RecordChange & {
+  { successor, now, wall, liftsHold, bypassesGovernance }: RecordChange & {
     readonly successor: KeptFile | undefined;
   },
 ): string | undefined {
@@ -84,7 +92,9 @@ function whyNot(
   if (stays && successor.retention?.mode === mode && successor.retention.until >= until) {
     return undefined;
   }
-  return `it is locked until ${isoTime(until)} in ${mode.toLowerCase()} mode`;
+  const why = `it is locked until ${isoTime(until)} in ${mode.toLowerCase()} mode`;
+  if (wall === undefined || until > wall()) return why;
+  return `${why}, and this node's clock is not confirmed yet (see skyring health)`;
 }
 
 function hasPage(history: readonly HistoryItem[], page: VersionPage): boolean {

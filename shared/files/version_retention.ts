@@ -1,5 +1,7 @@
 // When earlier versions and deleted files expire. The retention can change while a node runs.
 
+import type { TrustedTime } from "../base/trusted_time.ts";
+
 /** A retention period in ms. */
 export interface RetentionRule {
   readonly value: number;
@@ -11,10 +13,12 @@ export interface RetentionRule {
 
 /** Times are in ms since the epoch. */
 export interface VersionRetention {
-  /** Versions whose retention began at or before the returned time have expired. */
+  /** Versions whose retention began at or before the returned time are no longer shown. */
   cutoff(now: number): number;
+  /** The cutoff for releasing the blocks of versions. */
+  trustedCutoff(now: TrustedTime): number;
   /** The cutoff for removing versions from a record, which cannot be undone. */
-  purgeCutoff(now: number): number;
+  purgeCutoff(now: TrustedTime): number;
   /** When a version expires whose retention began at `from`. */
   keptUntil(from: number): number;
   periodMs(): number;
@@ -34,19 +38,18 @@ export function versionRetention(
   clock: RetentionClock,
 ): VersionRetention {
   // Times in the future came from a fast clock. They must not expire more than the earlier rule.
-  const floorOf = ({ expiredUntil = -Infinity, setAt = 0 }: RetentionRule): number => {
-    const now = clock.now();
-    return expiredUntil <= now ? expiredUntil - Math.max(0, setAt - now) : -Infinity;
-  };
-  const cutoff = (now: number): number =>
-    Math.min(...rules().map((rule) => Math.max(now - rule.value, floorOf(rule))));
+  const floorOf = ({ expiredUntil = -Infinity, setAt = 0 }: RetentionRule, now: number): number =>
+    expiredUntil <= now ? expiredUntil - Math.max(0, setAt - now) : -Infinity;
+  const cutoff = (at: number, now: number): number =>
+    Math.min(...rules().map((rule) => Math.max(at - rule.value, floorOf(rule, now))));
   return {
-    cutoff,
+    cutoff: (at) => cutoff(at, clock.now()),
+    trustedCutoff: (now) => cutoff(now, now),
     // Versions that had expired by then stay expired, even if this node has missed a raise since.
     purgeCutoff: (now) =>
-      clock.isMerging?.() ? -Infinity : cutoff(Math.min(now, clock.verifiedAt?.() ?? now)),
+      clock.isMerging?.() ? -Infinity : cutoff(Math.min(now, clock.verifiedAt?.() ?? now), now),
     keptUntil: (from) =>
-      from + Math.max(...rules().map((rule) => from > floorOf(rule) ? rule.value : 0)),
+      from + Math.max(...rules().map((rule) => from > floorOf(rule, clock.now()) ? rule.value : 0)),
     periodMs: () => Math.max(...rules().map(({ value }) => value)),
   };
 }

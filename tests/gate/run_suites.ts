@@ -11,10 +11,11 @@ import { affectedFiles, filesReaching } from "./references.ts";
 import type { TestReport } from "./test_report.ts";
 import { type Half, type RecordedTimes, recordedTimes, type Tier } from "./test_times.ts";
 
+const typeTests = ["tests/gate/answer_types.ts", "tests/gate/time_types.ts"];
 const checks: readonly Job[] = [
   {
     name: "types",
-    check: ["check", "--quiet", "server", "shared", "web", "tests/gate/answer_types.ts"],
+    check: ["check", "--quiet", "server", "shared", "web", ...typeTests],
   },
   { name: "lint", check: ["lint", "--quiet"] },
   { name: "format", check: ["fmt", "--check", "--quiet"] },

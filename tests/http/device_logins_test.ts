@@ -97,6 +97,7 @@ Deno.test("a request for approval expires, and a later decision deletes its reco
     assert.ok(caller);
     let now = Date.now();
     const ports = { ...services, caller, now: () => now };
+    ports.own.clock.trusted = ports.now;
     const begin = () => startDeviceLogin(ports, { computer: "desk", from: "" });
     const [first, late] = [begin(), begin()];
     await decideDeviceLogin(ports, { ...first.request, code: first.userCode });

@@ -64,5 +64,6 @@ export async function sweep(
 ): Promise<number> {
   const { now } = accounts.options;
   Object.assign(accounts.options, { now: () => now() + afterMs });
+  accounts.options.own.clock.trusted = accounts.options.now;
   return await finishInterruptedCommands(services);
 }

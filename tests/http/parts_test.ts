@@ -199,8 +199,11 @@ Deno.test("an abandoned upload gives way to its owner's next one, and expires af
     const small = await admin("PUT /api/files/team/small", { body: "x".repeat(200) });
     assert.match(small.json.detail, /and unfinished uploads are using 2.10 MB/);
     const wish = { name: "team/new", size, partBytes: MiB };
-    const after = (ms: number, owner: string) =>
-      new PartUploads({ ...ports, now: () => Date.now() + ms, owner }).begin(wish);
+    const after = (ms: number, owner: string, trustedMs = ms) => {
+      ports.own.clock.trusted = () => Date.now() + trustedMs;
+      return new PartUploads({ ...ports, now: () => Date.now() + ms, owner }).begin(wish);
+    };
+    await assert.rejects(after(yieldsAfterMs + 1, "token  ", 0), { code: "full" });
     await assert.rejects(after(0, "token  "), { code: "full" });
     await assert.rejects(after(yieldsAfterMs + 1, "another"), { code: "full" });
     const { id } = await after(yieldsAfterMs + 1, "token  ");

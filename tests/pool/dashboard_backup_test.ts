@@ -29,6 +29,35 @@ simulatedTest(
     }),
 );
 
+simulatedTest(
+  "a clock that is ahead neither shortens a backup's retention nor prunes young runs",
+  (_, world) =>
+    withScene(async (scene) => {
+      const { pool, post, see } = scene;
+      const untilRuns = async (count: number) => {
+        await until(`${count} runs`, async () => (await runsOnDisk(scene)).length >= count);
+        await see(/The last backup succeeded.*Back up now/);
+        assert.equal((await runsOnDisk(scene)).length, count);
+      };
+      await scene.send("PUT /api/files/a", "a");
+      await create(scene, { kind: "disk", target: "pool" });
+      await see(/The last backup succeeded/);
+      for (const count of [2, 3, 4]) {
+        world.epochMs += 2.9 * dayMs;
+        await untilRuns(count);
+      }
+      await post("backup/start", { id: scene.id });
+      await untilRuns(5);
+      await post("backup/edit", { id: scene.id, keep: "1d" });
+      for (const { machine } of pool.nodes) machine.skewMs = 10 * dayMs;
+      await world.root.sleep(120_000);
+      await see(/The last backup succeeded.*keeps 7 daily/);
+      assert.equal(Array.from(Deno.readDirSync(join(pool.folder, "usb/pool/runs"))).length, 6);
+      await post("backup/edit", { id: scene.id, keep: "2d" });
+      await see(/keeps 7 daily.*drops to 2 daily/);
+    }),
+);
+
 async function runsOnDisk({ run }: Scene): Promise<number[]> {
   const { items } = JSON.parse(await run("backup --list --json --key-file key usb/pool"));
   return items.map(({ at }: { at: number }) => at);
@@ -146,6 +175,11 @@ async function pruneAfterWeek(scene: Scene): Promise<void> {
     isForPrune: true,
     now,
   });
-  await pruneBackup(ports, { ...locked, keep: { d: 1 }, keptAgeMs: retentionDelayMs, now });
+  await pruneBackup(ports, {
+    ...locked,
+    keep: { d: 1 },
+    minAge: { ms: retentionDelayMs, now },
+    now,
+  });
   assert.deepEqual((await runsOnDisk(scene)).sort(), [second, third]);
 }

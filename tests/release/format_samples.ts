@@ -148,6 +148,7 @@ const controlRequests = [
   ...["jobs", "cancel"].map((kind) => ({ kind, id })),
   { kind: "told", job },
   ...["time", "look", "collect", "release", "settings", "stamp"].map((kind) => ({ kind })),
+  { kind: "trustedTime" },
 ];
 // deno-fmt-ignore
 const plan = {
@@ -357,6 +358,7 @@ export const samples = {
         sleepers: [{ node: "n1", hours: 14 }],
       },
     },
+    "about time": { ...profile, report: { timeGap: { hours: 96, waitHours: 3 }, strictTime: at } },
     "about the router": { ...profile, report: { needsDns: true } },
     "about the pool": { ...profile, report: poolReport },
     "about tabs": { ...profile, report: { tabs: [{ mark: 1, name: "Firefox", blocks: 2 }] } },

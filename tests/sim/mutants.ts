@@ -338,7 +338,7 @@ const patches = {
   // T2
   "tombstone-too-young": [{
     file: "tombstone.ts",
-    from: "return core.wallMs === null ? -Infinity : core.wallMs - core.settings.tombstoneAgeMs;",
+    from: "return core.wallMs === null ? -Infinity : core.strictMs - core.settings.tombstoneAgeMs;",
     to: "return Infinity;",
   }],
   // T2

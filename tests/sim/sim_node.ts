@@ -19,6 +19,7 @@ import type { Action, EventQueue } from "./event_queue.ts";
 import type { Outbox } from "../../server/engine/cluster/consensus/consensus_outbox.ts";
 import { createSimDisk, type SimDisk } from "./sim_disk.ts";
 import { createSimOutbox } from "./sim_outbox.ts";
+import { asStrictTime } from "../../shared/base/trusted_time.ts";
 
 /** What a node needs from its world. */
 export interface NodeWorld {
@@ -183,7 +184,8 @@ export function feed(world: NodeWorld, node: SimNode, input: ConsensusInput): vo
 }
 
 function tick(world: NodeWorld, node: SimNode): void {
-  feed(world, node, { kind: "tick", wallMs: world.queue.now + node.clockOffMs });
+  const wallMs = world.queue.now + node.clockOffMs;
+  feed(world, node, { kind: "tick", wallMs, strictMs: asStrictTime(wallMs) });
   const wait = tickMs * world.prng.between(0.8, 1.2);
   plan(world, node, world.queue.now + wait, () => tick(world, node));
 }

@@ -19,8 +19,8 @@ const mutants = [{
   bug: "unused blocks are kept for three weeks",
   check: "blocks",
   file: "engine/upkeep/replication/collect.ts",
-  from: "const dueBy = clock.now() - keepMs;",
-  to: "const dueBy = clock.now() - 21 * keepMs;",
+  from: "const dueBy = this.#options.trustedNow() - keepMs;",
+  to: "const dueBy = this.#options.trustedNow() - 21 * keepMs;",
 }, {
   bug: "a blocked task waits for the next maintenance window",
   check: "warning",

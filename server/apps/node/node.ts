@@ -156,7 +156,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   );
   stopping.push(async () => {
     engines.chord.stop();
-    await Promise.all([workers.stop(), network.absences.save()]);
+    await Promise.all([workers.stop(), network.absences.save(), network.trustedClock.save()]);
     await engines.repair.stop();
   });
   await engines.sync.start();

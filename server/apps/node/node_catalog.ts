@@ -34,6 +34,7 @@ import { type IndexFile, indexFileName } from "../../engine/names/index/file_ind
 import { cutoffsOf } from "../../engine/files/past_files.ts";
 import { openSweepFile } from "../../engine/names/sweep_file.ts";
 import { poolSettingsFeature } from "../../../shared/base/version.ts";
+import { asStrictTime } from "../../../shared/base/trusted_time.ts";
 
 const catalogChannel = {
   messageBytesMax: recordMessageBytesMax,
@@ -73,7 +74,7 @@ export async function makeCatalog(options: EngineParts): Promise<NodeCatalog> {
   // The brake must count before it takes the lower number of names for the usual one.
   const saved = { summaryFile, indexFile, onRowsDiffer: options.disk.brake.countNames };
   // Expire tombstones once a day, on all nodes at once, so that idle disks can sleep.
-  const now = () => dailyMaintenanceBefore(Date.now());
+  const now = () => asStrictTime(dailyMaintenanceBefore(clock.strict()));
   const catalog = await Catalog.open({ database, tombstoneAgeMs, now, clock, ...saved });
   const channel = host.channel("catalog", catalogChannel);
   const read = async (key: RecordKey) => {

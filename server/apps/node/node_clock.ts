@@ -11,7 +11,10 @@ const askMs = 2_000;
 const stampAskMs = 1_000;
 
 /** The watch of this node's clock. The caller starts its worker. */
-export function makeClock({ host, netmap, clock }: NodeNetwork, control: Control): ClockWatch {
+export function makeClock(network: NodeNetwork, control: Control): ClockWatch {
+  const { self, host, netmap, clock, trustedClock } = network;
+  const zoneOf = (node: NodeId): string | undefined =>
+    netmap.roster()?.members.find(({ id }) => id === node)?.zone;
   const askTime = async (...request: Parameters<Control["ask"]>): Promise<number | undefined> => {
     const reply = await undefinedIf(isSkyringError, control.ask(...request));
     return reply?.kind === "time" ? reply.at : undefined;
@@ -20,6 +23,10 @@ export function makeClock({ host, netmap, clock }: NodeNetwork, control: Control
     clock,
     peers: () => netmap.aliveOthers(),
     ask: (peer, signal) => askTime(peer, { kind: "time" }, { timeoutMs: askMs, signal }),
+    askTrusted: (peer, signal) =>
+      askTime(peer, { kind: "trustedTime" }, { timeoutMs: askMs, signal }),
+    isElsewhere: (peer) => ![undefined, zoneOf(self)].includes(zoneOf(peer)),
+    trustedClock,
     askLastStamp: (peer) => askTime(peer, { kind: "stamp" }, { timeoutMs: stampAskMs }),
     now: Date.now,
     monotonic: () => performance.now(),
@@ -36,13 +43,4 @@ export function makeClock({ host, netmap, clock }: NodeNetwork, control: Control
     watch.wake(event.kind === "state" ? event.id : undefined);
   });
   return watch;
-}
-
-/** Whether a member on another machine has the same time. */
-export function isClockConfirmed(clock: ClockWatch, { self, netmap }: NodeNetwork): boolean {
-  const zoneOf = (node: NodeId): string | undefined =>
-    netmap.roster()?.members.find(({ id }) => id === node)?.zone;
-  return clock.confirmedBy().flatMap((id) => zoneOf(id) ?? []).some((zone) =>
-    zone !== zoneOf(self)
-  );
 }

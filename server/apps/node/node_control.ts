@@ -104,6 +104,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     open: config.control === "any",
     now: Date.now,
     lastStampMs: () => options.network.clock.lastStampMs,
+    trustedNow: options.network.clock.trusted,
     obey: (order) => {
       options.network.scheduler.noteActivity();
       return local.obey(order);

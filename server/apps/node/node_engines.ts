@@ -113,6 +113,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     ...named,
     activity,
     replicas: () => options.live.get("replicas"),
+    trustedNow: network.clock.trusted,
     policyReplicas: () => policies.table().get("")?.replicas,
     async assertReadable() {
       await assertRoster(network.netmap, joinsUntil);
@@ -293,6 +294,7 @@ async function makeRepair(
     records: () => contentKinds.reduce((sum, kind) => sum + catalog.count(kind), 0),
     keepMs: config.keepMs,
     retention: options.live.retention,
+    trustedNow: catalog.clock.trusted,
     bytesPerSecond: config.repairRate ?? Infinity,
     poolBytesPerSecond: followRepairLimit(catalog),
     monotonic: () => performance.now(),

@@ -96,6 +96,7 @@ export async function adopt(
 export function refresh(parts: NodeParts): void {
   const { view, network, engines, events, log, again, address } = parts;
   parts.workers.reviewTasks(parts.disk.awake.now());
+  void network.trustedClock.review();
   engines.repair.profilesChanged();
   if (network.consensus.status().forgotten) again();
   if (view.update()) {

@@ -49,6 +49,8 @@ import {
   readMissedGeneration,
 } from "../../platform/disk/missed_revocation.ts";
 import { withoutRetired } from "../../platform/disk/pool_secret.ts";
+import type { TrustedClock } from "../../engine/cluster/consensus/trusted_clock.ts";
+import { openTrustedClock } from "./node_time.ts";
 
 const startingAnswer = (resource: string) =>
   errorAnswer(asS3Error(starting), { resource, requestId: "" });
@@ -101,6 +103,7 @@ export interface NodeNetwork {
   readonly voters: ReturnType<typeof createVoters>;
   readonly votes: VotedChanges;
   readonly clock: HybridClock;
+  readonly trustedClock: TrustedClock;
   /** How long this process has slept since its start, in milliseconds. */
   readonly sleptMs: () => number;
   readonly keyring: Keyring;
@@ -126,7 +129,11 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   const netmap: Netmap = membership.netmap;
   const votes = new VotedChanges(() => performance.now(), (id) => host.timing.distanceMs(id) > 0);
   const time = { wall: Date.now, monotonic: () => performance.now() };
-  const [steady, clock] = [createSteadyClock(time), new HybridClock(time)];
+  const trustedClock = await openTrustedClock(options, membership);
+  const [steady, clock] = [
+    createSteadyClock(time),
+    new HybridClock({ ...time, times: trustedClock }),
+  ];
   const consensus = new ConsensusDriver({
     self,
     boot: identity.boot,
@@ -138,6 +145,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     mayVote: options.disk.check.mayVote,
     now: steady.now,
     wallNow: Date.now,
+    strictNow: clock.strict,
     clockIsRight: options.clockIsRight,
     seed: prng.int(2 ** 31),
     opinions: opinionsOf({
@@ -175,10 +183,11 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   const clocks = { now: Date.now, awake: awake.now };
   report.add(handoverReport(() => consensus.status(), { ...clocks, nameOf: netmap.nameOf }));
   report.add(() => ({ refused: refused.among(netmap.roster()?.members ?? []) }));
+  report.add(() => trustedClock.report());
   const { sleptMs } = steady; // watchClock() reads this clock every second
   const voters = createVoters({ consensus, features, netmap, clock: systemClock });
   const parts = { ...front, host, ...membership, consensus, features, voters, votes, clock };
-  return { self, scheduler, sleptMs, report, ...keys, ...parts };
+  return { self, scheduler, sleptMs, report, trustedClock, ...keys, ...parts };
 }
 
 function configuredGraceMs(live: LiveSettings): number | undefined {

@@ -24,7 +24,6 @@ import { createCompactor } from "../../engine/upkeep/replication/compactor.ts";
 import { createProvider } from "../../engine/upkeep/replication/provide.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import type { WorkerOptions } from "../../platform/work/workers.ts";
-import { isClockConfirmed } from "./node_clock.ts";
 import type { NodeParts } from "./node_parts.ts";
 
 /** The workers that this node needs, in the order in which they start. */
@@ -51,7 +50,7 @@ export function listWorkers(parts: NodeParts): WorkerOptions[] {
     parts.recordSweep.worker(),
     parts.secondContents.worker,
     parts.snapshots.worker,
-    createTombstoneTask({ database, netmap, now: disk.awake.now }),
+    createTombstoneTask({ database, netmap, now: disk.awake.now, strictNow: network.clock.strict }),
 
     // Blocks
     repair.workers.references,
@@ -74,13 +73,14 @@ export function listWorkers(parts: NodeParts): WorkerOptions[] {
     // Files
     engines.sets.worker(),
     createBucketWorker(engines.wantedBuckets),
-    createExpiryTask({ pool, own, accounts, catalog, now: Date.now }),
+    createExpiryTask({ pool, own, accounts, catalog, now: network.clock.trusted }),
     files.holds.worker(),
     createVersionLimit({
       catalog,
       pool: engines.wholePool,
       holds: files.holds,
       retention: live.retention,
+      trustedNow: network.clock.trusted,
       clock: systemClock,
       share: () => live.get("versions-share"),
       nodeCount: () => view.nodes().filter(({ capacity }) => capacity > 0).length,
@@ -97,11 +97,7 @@ export function listWorkers(parts: NodeParts): WorkerOptions[] {
     }),
     control.policies.worker,
     createJobSweep({ bulkJobs: control.bulkJobs, files, conditions }),
-    createRecordCleanup({
-      own,
-      isClockConfirmed: () => isClockConfirmed(parts.clock, network),
-      retentionMs: () => live.retention.periodMs(),
-    }),
+    createRecordCleanup({ own, retentionMs: () => live.retention.periodMs() }),
 
     // Access
     createCredentialWorker({

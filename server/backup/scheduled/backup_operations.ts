@@ -23,6 +23,7 @@ import type { Plan } from "./plan_file.ts";
 import { RunListing } from "./run_listing.ts";
 import { allowedPath, probeBucket, probeFolder } from "./target_probe.ts";
 import { cacheFolderOf } from "../local_state.ts";
+import type { TrustedTime } from "../../../shared/base/trusted_time.ts";
 
 /** The local paths that backups need: the node's data folder, a lock folder, --backup-folder. */
 export interface BackupFolders {
@@ -45,7 +46,7 @@ export interface ProgressState {
 }
 
 type OnPlan = BackupFolders & { readonly plan: Plan };
-type TaskRequest = OnPlan & { readonly task: BackupTask };
+type TaskRequest = OnPlan & { readonly task: BackupTask; readonly trusted: TrustedTime };
 type TaskOutcome = { isOk: boolean; lines: string[] };
 
 const progressMs = 100;
@@ -109,7 +110,7 @@ export class BackupOperations {
     return this.#turn.run(() => this.#perform(request));
   }
 
-  async #perform({ task, ...on }: TaskRequest): Promise<TaskOutcome> {
+  async #perform({ task, trusted, ...on }: TaskRequest): Promise<TaskOutcome> {
     const { everyMs, keep } = on.plan;
     const target = await targetOf(on, this.#stopping.signal);
     const lines: string[] = [];
@@ -119,7 +120,7 @@ export class BackupOperations {
         target,
         everyMs,
         keep,
-        keptAgeMs: retentionDelayMs,
+        minAge: { ms: retentionDelayMs, now: trusted },
         checkedShare: task.kind === "verify" ? 1 : 0,
       });
       return { isOk: code === 0, lines };

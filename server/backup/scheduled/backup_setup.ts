@@ -84,7 +84,11 @@ export class BackupSetup {
         ...tested,
         id,
         lastRunAt: now,
-        ...changeRetention({ keep: "all" }, { wanted: tested.keep, now }),
+        ...changeRetention({ keep: "all" }, {
+          wanted: tested.keep,
+          now,
+          trusted: own.clock.trusted(),
+        }),
       }
       : { ...tested, id, lastRunAt: 0, task: { kind: "run" } };
     await announcePlan(own, { ...plan, node, nodes, now, claim: exists ? "existing" : "new" });
@@ -99,9 +103,11 @@ export class BackupSetup {
     const { login } = old && form.keyId + form.credentials !== ""
       ? await this.#probe({ ...form, target, key, region: old.region, isDisk: false })
       : { login: undefined };
+    const { clock } = this.#backups.ports.own;
     await plans.update(id, {
       edit(): Plan {
-        const retention = changeRetention(plans.get(id), { wanted, now: Date.now() });
+        const times = { now: Date.now(), trusted: clock.trusted() };
+        const retention = changeRetention(plans.get(id), { wanted, ...times });
         return { ...plans.get(id), ...retention, ...login && { login }, everyMs, rate };
       },
       describe: (plan) => describePlan(plan, login ? "has new credentials" : "was changed"),

@@ -19,7 +19,8 @@ import { BackupThread, type PoolFetch } from "./backup_thread.ts";
 import { type Plan, PlanFile, type PlanFilePorts } from "./plan_file.ts";
 import { cacheFolderOf, countingCrashes, readCrashes, removeCacheFolder } from "../local_state.ts";
 
-interface BackupPorts extends PlanFilePorts, Pick<BackupFolders, "allowedFolder"> {
+interface BackupPorts
+  extends Omit<PlanFilePorts, "trustedNow">, Pick<BackupFolders, "allowedFolder"> {
   readonly self: string;
   readonly own: OwnRecords;
   readonly nodes: () => readonly NodeSnapshot[];
@@ -60,7 +61,7 @@ export class NodeBackups {
 
   constructor(ports: BackupPorts) {
     const { dataFolder, allowedFolder } = this.ports = ports;
-    this.plans = new PlanFile(ports);
+    this.plans = new PlanFile({ ...ports, trustedNow: ports.own.clock.trusted });
     this.folders = { dataFolder, allowedFolder, lockFolder: this.plans.folder };
   }
 
@@ -98,7 +99,7 @@ export class NodeBackups {
       const { key: _, login, ...visible } = plan;
       const progress = this.#running.get(plan.id)?.thread.progress;
       const state = { isDisk: login === undefined, nextRunAt: this.#nextRunAt(plan), progress };
-      return { ...visible, ...retentionAt(plan, Date.now()), ...state };
+      return { ...visible, ...retentionAt(plan, this.ports.own.clock.trusted()), ...state };
     });
   }
 
@@ -245,9 +246,10 @@ export class NodeBackups {
     { task, running }: { readonly task: BackupTask; readonly running: Running },
   ): Promise<void> {
     const [saved, startedAt] = [this.plans.get(id), Date.now()];
-    const plan = { ...saved, ...retentionAt(saved, startedAt) };
+    const trusted = this.ports.own.clock.trusted();
+    const plan = { ...saved, ...retentionAt(saved, trusted) };
     let error: string | undefined;
-    const perform = () => running.thread.run("perform", { ...this.folders, plan, task });
+    const perform = () => running.thread.run("perform", { ...this.folders, plan, task, trusted });
     const cacheFolder = cacheFolderOf(this.plans.folder, plan.target);
     const outcome =
       await (task.kind === "restore" ? perform() : countingCrashes(cacheFolder, perform))

@@ -6,6 +6,7 @@
 
 import { dirname, join } from "node:path";
 import * as v from "valibot";
+import type { TrustedTime } from "../../../shared/base/trusted_time.ts";
 import { publicPlanShape, retentionDelayMs } from "../../../shared/backup/backup_plan.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { postBackupChange, type Sender } from "../../engine/upkeep/health/webhook.ts";
@@ -45,6 +46,7 @@ export interface PlanFilePorts {
   readonly log: Log;
   readonly sender: Omit<Sender, "now">;
   readonly notifyUrl: () => Promise<string | undefined>;
+  readonly trustedNow: () => TrustedTime;
 }
 
 /** The plans of one node, and their undelivered notifications. */
@@ -125,7 +127,7 @@ export class PlanFile {
           this.#ports.log.warn("notify_failed", { error });
         });
       }
-      if (failing.has(url) && Date.now() < at + retentionDelayMs) continue;
+      if (failing.has(url) && this.#ports.trustedNow() < at + retentionDelayMs) continue;
       await this.#save(({ outbox }) => ({ outbox: outbox.filter((one) => one !== notice) }));
     }
   }
@@ -138,7 +140,8 @@ export class PlanFile {
   async #trackReceivers(): Promise<void> {
     const [url, now] = [await this.#ports.notifyUrl(), Date.now()];
     await this.#save(({ plans, receivers, outbox }) => {
-      const earlier = receivers.filter((one) => one.url !== url && now < (one.until ?? Infinity))
+      const passed = this.#ports.trustedNow();
+      const earlier = receivers.filter((one) => one.url !== url && passed < (one.until ?? Infinity))
         .map((one) => ({ url: one.url, until: one.until ?? now + retentionDelayMs }));
       const detail = `The notification address was ${url === undefined ? "removed" : "replaced"}.` +
         " This address will stop receiving backup changes in a week.";

@@ -124,7 +124,7 @@ async function commitRename(
 }
 
 async function markSource(
-  { histories }: FilePorts,
+  { histories, catalog }: FilePorts,
   { from: name, source: before, mark, prepare, signal }: Attempt & Pick<Commit, "prepare"> & {
     readonly mark: RenameMark;
   },
@@ -135,7 +135,7 @@ async function markSource(
       // After the commit, nothing may refuse to clear the source.
       const clearing = { name, mark, target: source, open, now: mark.at, since: 0 };
       const after = encodeEntry(clearSource(source, clearing).entry);
-      assertLocksKept({ ...clearing, before, after });
+      assertLocksKept({ name, open, before, after, now: catalog.clock.trusted() });
     }
     return { ...prepare?.(source) ?? source, mark };
   };

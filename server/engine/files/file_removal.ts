@@ -132,7 +132,6 @@ async function readEntry(ports: FilePorts, name: string): Promise<FileEntry> {
   return read === undefined || read.stale ? noEntry : decodeEntry(read.last);
 }
 
-function changeTime({ now: clock, retention }: FilePorts): ChangeTime {
-  const now = clock();
-  return { now, since: retention.purgeCutoff(now) };
+function changeTime({ now, catalog, retention }: FilePorts): ChangeTime {
+  return { now: now(), since: retention.purgeCutoff(catalog.clock.trusted()) };
 }

@@ -475,7 +475,7 @@ async function decideName(
   const settings = isImplied(content) ? {} : await ports.buckets.settingsFor(name, signal);
   await ports.histories.fold(name);
   // Time and id are those of the request, so that a repeated attempt writes the same.
-  const now = ports.now();
+  const [now, trusted] = [ports.now(), ports.catalog.clock.trusted()];
   const what = `put ${content.cid}`;
   const file: FileRecord = {
     ...content,
@@ -485,8 +485,9 @@ async function decideName(
     by,
   };
   // A part that is sent again needs no earlier version, and no quota would count it.
-  const since = options.partOf === undefined ? ports.retention.purgeCutoff(now) : Infinity;
-  const put = { file, inherits, restoresLabels, isImported: imported !== undefined, now, since };
+  const since = options.partOf === undefined ? ports.retention.purgeCutoff(trusted) : Infinity;
+  const isImported = imported !== undefined;
+  const put = { file, inherits, restoresLabels, isImported, now, trusted, since };
   const edit: EntryEdit = (entry, open) => {
     recheck?.();
     copies.assertLeased?.();

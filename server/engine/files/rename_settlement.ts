@@ -145,8 +145,8 @@ export class RenameSettlement {
     const { to, by, keyId, operation } = mark;
     const fileId = target.current?.fileId;
     if (fileId) await relocateLinks?.(catalog, { fileId, name: to, from: name });
-    const now = clock();
-    const clearing = { name, mark, target, now, since: retention.purgeCutoff(now) };
+    const since = retention.purgeCutoff(catalog.clock.trusted());
+    const clearing = { name, mark, target, now: clock(), since };
     let takesVersions = false;
     const change: HistoryChange = {
       edit(source, open) {

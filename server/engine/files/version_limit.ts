@@ -36,6 +36,7 @@ import { retainedFrom } from "../../../shared/files/linked_versions.ts";
 import type { VersionRetention } from "../../../shared/files/version_retention.ts";
 import type { EarlyPurge } from "../../../shared/upkeep/health/early_purge.ts";
 import { dailyTaskOverdueMs } from "../../../shared/base/task_ledger.ts";
+import type { TrustedTime } from "../../../shared/base/trusted_time.ts";
 
 export interface VersionLimitOptions {
   readonly catalog: Pick<Catalog, "page" | "whenCached" | "cleared" | "onChange">;
@@ -45,7 +46,9 @@ export interface VersionLimitOptions {
   readonly space: () => PoolSpace;
   /** The number of nodes that `space` covers. */
   readonly nodeCount: () => number;
-  readonly retention: Pick<VersionRetention, "cutoff">;
+  readonly retention: Pick<VersionRetention, "trustedCutoff">;
+  /** Versions use space until they have expired by this time. */
+  readonly trustedNow: () => TrustedTime;
   /** Records a purge for the health report. */
   readonly reportPurge: (purge: EarlyPurge) => Promise<void>;
   /** Whether files lie in the pool in two forms for now. */
@@ -218,9 +221,12 @@ function isFullAt({ used, capacity }: PoolSpace): boolean {
 }
 
 /** Measures bytes on disk. A node stores at most one copy or shard of a block. */
-function measureOf({ retention, clock }: VersionLimitOptions, nodeCount: number): VersionMeasure {
+function measureOf(
+  { retention, trustedNow }: VersionLimitOptions,
+  nodeCount: number,
+): VersionMeasure {
   return {
-    cutoff: retention.cutoff(clock.now()),
+    cutoff: retention.trustedCutoff(trustedNow()),
     bytesOf: (file) => file.size * Math.min(nodesOfForm(file), nodeCount) / (file.need ?? 1),
   };
 }

@@ -1,12 +1,10 @@
 // The periodic task that deletes the pool's expired internal records. One node does it for the
 // pool. An interrupted run needs no cursor, because the next one finds only what is left.
 //
-// A clock that is ahead must not delete valid links. So unless another machine confirms the time,
-// expiry is judged by an earlier one (running_days.ts). The task's saved position lists those days.
+// A clock that is ahead must not delete valid links. So expiry is judged by the strict time
+// (trusted_time.ts).
 
-import * as v from "valibot";
-import { addRunningDay, safelyPassedTime } from "../../../shared/base/running_days.ts";
-import { isClockSet } from "../../../shared/cluster/consensus/clock.ts";
+import { isClockSet, type StrictTime } from "../../../shared/base/trusted_time.ts";
 import { isRefusal, messageOf } from "../../../shared/base/errors.ts";
 import { dailyTaskOverdueMs } from "../../../shared/base/task_ledger.ts";
 import { removeExpiredLinks } from "../access/links/new_links.ts";
@@ -15,12 +13,10 @@ import type { OwnRecords } from "../files/own/own_records.ts";
 import { removeOldUndoRecords } from "./bulk/job_records.ts";
 import { removeOldRenames } from "./folders/rename_records.ts";
 import { removeOldRestores } from "./undo/restore_records.ts";
-import type { TaskState, WorkerOptions } from "../../platform/work/workers.ts";
+import type { WorkerOptions } from "../../platform/work/workers.ts";
 
 export interface RecordCleanupOptions {
   readonly own: OwnRecords;
-  /** Whether a member on another machine has the same time. */
-  readonly isClockConfirmed: () => boolean;
   /** How long the pool keeps earlier versions. */
   readonly retentionMs: () => number;
 }
@@ -28,7 +24,6 @@ export interface RecordCleanupOptions {
 /** The pause between two batches. */
 const everyMs = 30_000;
 const periodMs = 12 * 3_600_000;
-const daysShape = v.fallback(v.array(v.number()), []);
 
 /** Creates the task. */
 export function createRecordCleanup(options: RecordCleanupOptions): WorkerOptions {
@@ -36,11 +31,10 @@ export function createRecordCleanup(options: RecordCleanupOptions): WorkerOption
     const now = Date.now();
     const idle = { more: false, progress: "up to date", completedAt: task?.completedAt ?? now };
     if (isDiskResting || !isClockSet(now)) return idle;
-    const days = noteRunningDay(task);
     if (Math.abs(now - idle.completedAt) < periodMs) return idle;
     try {
-      const passed = options.isClockConfirmed() ? now : safelyPassedTime(days);
-      const removed = passed === undefined ? 0 : await removeBatch(options, passed);
+      const passed = options.own.clock.strict();
+      const removed = isClockSet(passed) ? await removeBatch(options, passed) : 0;
       if (removed === 0) return { ...idle, completedAt: now };
       return { more: false, progress: "deleting expired records" };
     } catch (error) {
@@ -54,25 +48,13 @@ export function createRecordCleanup(options: RecordCleanupOptions): WorkerOption
     everyMs,
     overdueMs: () => dailyTaskOverdueMs,
     step,
-    // This node may be on duty later, and then needs its list of days.
-    whileWaiting(isDiskResting, task) {
-      if (!isDiskResting && isClockSet(Date.now())) noteRunningDay(task);
-    },
   };
-}
-
-/** Adds today to the saved list of running days. @returns that list */
-function noteRunningDay(task: TaskState | undefined): readonly number[] {
-  const savedDays = v.parse(daysShape, task?.position);
-  const days = addRunningDay(savedDays, Date.now());
-  if (days !== savedDays) task?.savePosition(days);
-  return days;
 }
 
 /** Deletes a limited number of each kind. @returns how many it deleted */
 async function removeBatch(
   { own, retentionMs }: RecordCleanupOptions,
-  now: number,
+  now: StrictTime,
 ): Promise<number> {
   await removeOldRestores(own, now);
   return await dropOldEntries(own, now) +

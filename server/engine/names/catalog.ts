@@ -64,6 +64,7 @@ import type { SummaryFile } from "./summary_file.ts";
 import { isOwnName, ownFolder } from "../../../shared/names/own_names.ts";
 import { FileIndex, type IndexFile } from "./index/file_index.ts";
 import { indexedRecord, indexSourceOf } from "./index_source.ts";
+import type { StrictTime } from "../../../shared/base/trusted_time.ts";
 
 /** An entry that became part of the catalog, with its mark. */
 export interface CatalogChange {
@@ -77,7 +78,7 @@ export interface CatalogOptions {
   readonly database: Database;
   readonly tombstoneAgeMs: number;
   /** The time against which the age of tombstones is measured. */
-  readonly now: () => number;
+  readonly now: () => StrictTime;
   /** The node's clock. By default, the catalog creates one from `now`. */
   readonly clock?: HybridClock;
   /** Without it, each start reads all rows. */
@@ -120,6 +121,7 @@ export class Catalog extends CatalogRows implements CatalogView {
   /** Register keys of all entries. */
   readonly #known: TableFilter;
   readonly #listeners = new Set<(changes: readonly CatalogChange[]) => void>();
+  #expiredAt = 0;
   #keepsTombstones = (): boolean => false;
 
   /** Only for a database without entries. Any other needs open(). */
@@ -394,7 +396,14 @@ export class Catalog extends CatalogRows implements CatalogView {
     if (!expires(value) || value.stamp[0] >= now() - tombstoneAgeMs) return false;
     if (this.#keepsTombstones()) return false;
     const present = this.getAny(key);
-    return present === undefined ? !this.rebuilding : expires(present.value);
+    const isIgnored = present === undefined ? !this.rebuilding : expires(present.value);
+    if (isIgnored) this.#expiredAt = Math.max(this.#expiredAt, now());
+    return isIgnored;
+  }
+
+  /** The latest time by which a tombstone was dropped or ignored since the start; 0 if none was. */
+  get expiredAt(): number {
+    return this.#expiredAt;
   }
 
   /** Drops tombstones past their age. Registers have their own rule (T2). */
@@ -402,11 +411,13 @@ export class Catalog extends CatalogRows implements CatalogView {
     return this.#queue.inTurn(async () => {
       // The machine may have been suspended while this call waited for its turn.
       if (this.#keepsTombstones()) return 0;
-      const beforeMs = this.#options.now() - this.#options.tombstoneAgeMs;
+      const now = this.#options.now();
+      const beforeMs = now - this.#options.tombstoneAgeMs;
       const marks = await this.whenCached(() =>
         readOldTombstones(this.#options.database, { beforeMs, limit: tombstonesDroppedAtOnce })
       );
       if (marks.length === 0 || !this.isSaved) return 0;
+      this.#expiredAt = Math.max(this.#expiredAt, now);
       const rows = marks.map((mark) => ({ ...mark, isAdded: false, live: undefined }));
       await this.#commit(rows, () => this.#options.database.write(marks.map(dropEntry)));
       this.#cache.clear();

@@ -152,7 +152,7 @@ export class RecordSweep {
     if ((this.#pass ?? this.#before)?.cleared !== catalog.cleared) return;
     const left = this.#pass?.rows ?? this.#before?.lacked;
     const rows = left && joined(left, await takeWritten());
-    if (rows !== undefined) await saved?.write(rows);
+    if (rows !== undefined) await saved?.write(rows, catalog.expiredAt);
   }
 
   async #step(signal: AbortSignal): Promise<StepReport> {

@@ -129,8 +129,7 @@ export class Records {
 
   constructor(options: RecordsOptions) {
     this.#options = options;
-    const row = options.database.readOne<{ ms: number }>("SELECT ms FROM clock_mark");
-    this.#savedAt = (row?.ms ?? 0) - saveEveryMs;
+    this.#savedAt = readClockMark(options.database);
     options.clock.advanceTo(this.#savedAt);
   }
 
@@ -205,8 +204,8 @@ export class Records {
       const next = edit(live(current), current, stamp[0]);
       if (next === undefined) return undefined;
       if (key.kind === "file") {
-        const now = clock.wall();
-        assertLocksKept({ ...lock, name: key.name, before: current, after: next, now });
+        const times = { now: clock.trusted(), wall: clock.wall };
+        assertLocksKept({ ...lock, ...times, name: key.name, before: current, after: next });
       }
       before = live(current);
       if (signal?.aborted) return undefined;
@@ -307,6 +306,11 @@ export class Records {
     const written = database.write([{ sql, params: [now + saveEveryMs] }], { synced: false });
     await undefinedIf("metadata_full", written);
   }
+}
+
+/** About when this node last changed a record; negative if it never did. */
+export function readClockMark(database: Database): number {
+  return (database.readOne<{ ms: number }>("SELECT ms FROM clock_mark")?.ms ?? 0) - saveEveryMs;
 }
 
 function stampBeside([wallMs, counter]: Stamp): Stamp {

@@ -1,6 +1,10 @@
 // The file `sweep.json`: the register rows that the record sweep had not judged when its node
 // stopped in order. The catalog had all others, so the next start needs no pass over all rows. A
 // file of any but the last run is not used.
+//
+// Nor is one of a catalog that may have dropped tombstones too early: their files belong in the
+// trash, and only a whole pass finds them in the registers. That applies if the time of the last
+// drop is in the future, and to a file of 0.9.0 or earlier, which believed any clock.
 
 import { join } from "node:path";
 import * as v from "valibot";
@@ -18,6 +22,7 @@ const ballot = v.tuple([
 ]);
 const fileSchema = v.object({
   run: v.string(),
+  expiredAt: v.number(),
   rows: v.array(v.object({
     key: v.string(),
     version: v.nullable(ballot),
@@ -29,8 +34,8 @@ const fileSchema = v.object({
 export interface SweepFile {
   /** What the last run left to judge; undefined if that is not known. */
   readonly rows: readonly RegisterHead[] | undefined;
-  /** @throws {SkyringError} disk_failed */
-  write(rows: readonly RegisterHead[]): Promise<void>;
+  /** @param expiredAt as Catalog.expiredAt @throws {SkyringError} disk_failed */
+  write(rows: readonly RegisterHead[], expiredAt: number): Promise<void>;
 }
 
 /** Reads the file of a data folder. @throws {SkyringError} disk_failed */
@@ -39,8 +44,13 @@ export async function openSweepFile(
 ): Promise<SweepFile> {
   const path = join(folder, "sweep.json");
   const saved = parseJsonAs(fileSchema, await readIfThere(path));
+  const isUsable = saved !== undefined && saved.run === last?.run && saved.expiredAt <= Date.now();
+  const usable = isUsable ? saved : undefined;
   return {
-    rows: saved && saved.run === last?.run ? saved.rows : undefined,
-    write: (rows) => writeDurably(path, JSON.stringify({ run, rows })),
+    rows: usable?.rows,
+    write(rows, ofThisRun) {
+      const expiredAt = Math.max(ofThisRun, usable?.expiredAt ?? 0);
+      return writeDurably(path, JSON.stringify({ run, expiredAt, rows }));
+    },
   };
 }

@@ -70,7 +70,8 @@ export async function runFactsOf(folder: string): Promise<RunFacts> {
   };
 }
 
-function bootTime(now: number): number | null {
+/** When the machine started, by the wall clock that shows `now`; null if that is unknown. */
+export function bootTime(now: number): number | null {
   try {
     return now - Deno.osUptime() * 1_000;
   } catch {

@@ -79,7 +79,7 @@ export interface WorkerOptions {
     task?: TaskState,
   ) => Promise<StepReport>;
   /** Called in place of `step` while a condition is missing. It must not delete anything. */
-  readonly whileWaiting?: (isDiskResting?: boolean, task?: TaskState) => void | Promise<void>;
+  readonly whileWaiting?: () => void | Promise<void>;
   /** Called once the loop runs. `wake` runs a step now, or once more if one is running. */
   readonly onStart?: (wake: () => void) => void;
 }
@@ -248,7 +248,7 @@ export function guardedStep(
   return async (signal, isDiskResting, task) => {
     const missing = conditions.missing(needs);
     if (missing === undefined) return await step(signal, isDiskResting, task);
-    await whileWaiting?.(isDiskResting, task);
+    await whileWaiting?.();
     const { name: waitsFor, reason } = missing;
     // Only the member on duty can be late with a task that the pool needs once.
     return waitsFor === "isOnDuty"

@@ -9,9 +9,8 @@
 
 import { stampAheadMsMax } from "../../base/limits.ts";
 import type { Stamp } from "./value.ts";
+import { asStrictTime, isClockSet, type TrustedTimes } from "../../base/trusted_time.ts";
 
-/** 2020-01-01. A machine without a battery shows an earlier time until it has asked a server. */
-const setClockMsMin = 1_577_836_800_000;
 /** How far the clock may lead the wall clock. The margin keeps voters from refusing its stamps. */
 const leadMsMax = stampAheadMsMax - 5_000;
 
@@ -27,14 +26,26 @@ const noReading: ClockReading = { ms: -Infinity, at: 0 };
 export class HybridClock {
   /** The machine's own time, for deadlines that other nodes must not bring forward. */
   readonly wall: () => number;
+  /** The times by which something may be deleted, or a lock may end (trusted_time.ts). */
+  readonly trusted: TrustedTimes["trusted"];
+  readonly strict: TrustedTimes["strict"];
   readonly #monotonic: () => number;
   #last: Stamp = [0, 0];
   #floor = noReading;
   #fastestPeer = noReading;
 
-  /** Without `monotonic`, only the wall clock and events advance the time. */
-  constructor({ wall, monotonic = () => 0 }: { wall: () => number; monotonic?: () => number }) {
+  /**
+   * Without `monotonic`, only the wall clock and events advance the time. Without `times`, the wall
+   * clock is believed, which suits only a catalog that belongs to no node.
+   */
+  constructor({ wall, monotonic = () => 0, times }: {
+    wall: () => number;
+    monotonic?: () => number;
+    times?: TrustedTimes;
+  }) {
     this.wall = wall;
+    this.strict = times?.strict ?? (() => asStrictTime(wall()));
+    this.trusted = times?.trusted ?? this.strict;
     this.#monotonic = monotonic;
   }
 
@@ -116,11 +127,6 @@ export function compareStamps(left: Stamp, right: Stamp): number {
 /** Whether a time is so far after `now` that a member with a slightly late clock may refuse it. */
 export function isFarAhead(wallMs: number, now: number): boolean {
   return wallMs - now > stampAheadMsMax / 2;
-}
-
-/** Whether a wall time (ms) can be the present time. */
-export function isClockSet(now: number): boolean {
-  return now >= setClockMsMin;
 }
 
 /** Whether this node accepts another node's stamp at wall time `now` (ms). */

@@ -278,6 +278,7 @@ export function createConsensus(options: ConsensusOptions): Consensus {
     switch (input.kind) {
       case "tick":
         core.wallMs = input.wallMs;
+        core.strictMs = input.strictMs;
         return tick();
       case "message":
         return onMessage(input.from, input.message);

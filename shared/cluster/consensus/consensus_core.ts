@@ -17,13 +17,16 @@ import type {
 } from "./consensus_port.ts";
 import type { RecordBody } from "./register_message.ts";
 import { createSlotTable, type SlotTable } from "./slot_table.ts";
+import { asStrictTime, type StrictTime } from "../../base/trusted_time.ts";
 
 export interface Core extends Omit<ConsensusOptions, "disk"> {
   readonly paths: VoterPaths;
   /** Milliseconds of this node's steady clock. */
   now: number;
-  /** Milliseconds since the epoch, null while in doubt. Only the age of tombstones uses it. */
+  /** Milliseconds since the epoch, null while in doubt. Only the removal of tombstones uses it. */
   wallMs: number | null;
+  /** The time against which the age of tombstones is measured. */
+  strictMs: StrictTime;
   /** The highest round of a register's ballot that this node met since its start. */
   rounds: number;
   /** The chain: ascending epochs without gaps, the present roster last. Empty without one. */
@@ -97,6 +100,7 @@ export function createCore(options: ConsensusOptions): Core {
     paths: options.paths ?? { distanceMs: () => 0, probe() {}, isResponsive: () => false },
     now: 0,
     wallMs: null,
+    strictMs: asStrictTime(0),
     rounds: 0,
     history: [...saved.rosters],
     slots: createSlotTable(saved.slots, { rosters: saved.rosters, placement }),

@@ -14,6 +14,7 @@ import type { Roster, VoterCount } from "../ring/roster.ts";
 import type { CouncilState, RevokeChange, RosterBody } from "./roster_message.ts";
 import type { AcceptedRow, RecordBody, SlotAnswer, SlotQuestion } from "./register_message.ts";
 import type { Ballot, Stamp, Value, Written } from "./value.ts";
+import type { StrictTime } from "../../base/trusted_time.ts";
 
 /** One message between nodes. `lineage` is "" and `epoch` 0 when the sender has no roster yet. */
 export interface ConsensusMessage {
@@ -296,8 +297,8 @@ export interface Installed {
 }
 
 export type ConsensusInput =
-  /** `wallMs`: milliseconds since the epoch, null while this node's clock is in doubt. */
-  | { readonly kind: "tick"; readonly wallMs: number | null }
+  /** In milliseconds since the epoch. `wallMs` is null while this node's clock is in doubt. */
+  | { readonly kind: "tick"; readonly wallMs: number | null; readonly strictMs: StrictTime }
   | Installed
   | { readonly kind: "message"; readonly from: NodeId; readonly message: ConsensusMessage }
   | {

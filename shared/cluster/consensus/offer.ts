@@ -7,9 +7,10 @@ import { equals } from "uint8arrays/equals";
 import type { NodeId } from "../../base/ids.ts";
 import type { Roster } from "../ring/roster.ts";
 import type { Change } from "./consensus_port.ts";
-import { compareStamps, isClockSet, stampIsPlausible } from "./clock.ts";
+import { compareStamps, stampIsPlausible } from "./clock.ts";
 import { holds } from "./operation.ts";
 import type { Value, Written } from "./value.ts";
+import { isClockSet } from "../../base/trusted_time.ts";
 
 /** The part of a value that moves to the next chain. Copies from a catalog lack the content. */
 export interface OfferedValue extends Written {

@@ -77,7 +77,7 @@ export function createTombstones(core: Core, proposer: Pick<Proposer, "submit">)
 
   /** Stamps before this time are old enough. There are none while this node's clock is in doubt. */
   function oldBefore(): number {
-    return core.wallMs === null ? -Infinity : core.wallMs - core.settings.tombstoneAgeMs;
+    return core.wallMs === null ? -Infinity : core.strictMs - core.settings.tombstoneAgeMs;
   }
 
   function isOld({ value }: RegisterRow): boolean {

@@ -118,6 +118,10 @@ export const nodeReportShape = v.object({
   diskCapacity: fact(count),
   /** Present while the clock is wrong: how far it is ahead of the others (negative: behind). */
   clock: fact(v.object({ aheadMs: v.pipe(v.number(), v.safeInteger()) })),
+  /** Present while a gap in its clock is not believed: its length, and the remaining wait. */
+  timeGap: fact(v.object({ hours: count, waitHours: count })),
+  /** Its strict time (trusted_time.ts), while only members on the same machine could confirm it. */
+  strictTime: fact(time),
   /** Present while its HTTPS certificate ends soon, or has ended. */
   certificateEndsAt: fact(time),
   /** Present while its files for HTTPS hold no usable pair. */
@@ -194,8 +198,9 @@ export type NodeReport = Readonly<v.InferOutput<typeof nodeReportShape>>;
 
 /** The report for a profile that is too long. Every fault stays in it, with fewer details. */
 export function briefReport(
-  { tabs: _tabs, crowds: _crowds, sleepers: _sleepers, absent: _absent, ...report }: NodeReport,
+  { tabs: _tabs, crowds: _crowds, sleepers: _sleepers, absent: _absent, ...longer }: NodeReport,
 ): NodeReport {
+  const { timeGap: _timeGap, strictTime: _strictTime, ...report } = longer;
   const { awaited, collectorWaits, keysOfOldSecret, mdns, refused, stoppedWorkers } = report;
   const reason = "they may belong to files whose metadata was lost";
   return {

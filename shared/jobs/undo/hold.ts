@@ -12,6 +12,7 @@ import { isMadeBy, sessionIdOf, tokenAuthor } from "./authors.ts";
 import { type MassChange, massWindowMs, noAmount } from "./mass_change.ts";
 import { shellCommand } from "../../base/shell.ts";
 import { isoTime } from "../../base/times.ts";
+import type { TrustedTime } from "../../base/trusted_time.ts";
 
 /** `ordinary`: the sampled files show no sign of encryption. */
 const grades = ["encrypted", "ordinary"] as const;
@@ -107,7 +108,7 @@ export function holdId(folder: string): string {
 }
 
 /** The unexpired changes of a record: alarms first, undone ones last, and otherwise by age. */
-export function holdsOf(record: HoldRecord | undefined, now: number): Hold[] {
+export function holdsOf(record: HoldRecord | undefined, now: TrustedTime): Hold[] {
   const rank = (hold: Hold) => hold.undoneAt !== null ? 2 : isAlarm(hold) ? 0 : 1;
   return record?.changes.filter(({ until }) => until > now)
     .map((change) => ({ ...change, id: idOf(change), folder: record.folder }))
@@ -149,7 +150,7 @@ export function involves(change: MassChange, author: string): boolean {
 }
 
 /** From when on replaced versions are kept; undefined without a hold. */
-export function heldSinceOf(record: HoldRecord | undefined, now: number): number | undefined {
+export function heldSinceOf(record: HoldRecord | undefined, now: TrustedTime): number | undefined {
   return record?.changes.find(({ until }) => until > now)?.since;
 }
 
@@ -171,14 +172,20 @@ export function countedFrom(record: HoldRecord | undefined, { by, now }: AuthorA
   return openChange(record, { by, now })?.since ?? Math.max(now - massWindowMs, known + 1);
 }
 
+/** `now` dates a hold, and `trusted` ends earlier ones. */
+interface HoldTimes {
+  readonly now: number;
+  readonly trusted: TrustedTime;
+}
+
 /** The record with a new mass change, or with newer figures for one in progress. */
 export function withChange(
   record: HoldRecord,
-  { change: { earlier, ...change }, now }: { readonly change: FoundChange; readonly now: number },
+  { change: { earlier, ...change }, now, trusted }: HoldTimes & { readonly change: FoundChange },
 ): HoldRecord {
   const { by } = change;
   if (change.since <= acceptedUntil(record, by)) return record;
-  let changes = record.changes.filter(({ until }) => until > now);
+  let changes = record.changes.filter(({ until }) => until > trusted);
   const last = changes.findLast((one) => one.by === by);
   const known = last && change.since <= last.lastAt ? last : openChange(record, { by, now });
   const add = (one: FoundChange) => {
@@ -215,7 +222,10 @@ export function withChange(
  */
 export function withWithheld(
   record: HoldRecord,
-  { by, keyId, withheld, now }: AuthorAt & Pick<FoundChange, "keyId" | "withheld">,
+  { by, keyId, withheld, now, trusted }:
+    & AuthorAt
+    & HoldTimes
+    & Pick<FoundChange, "keyId" | "withheld">,
 ): HoldRecord {
   const open = openChange(record, { by, now });
   if (open?.grade !== "encrypted") {
@@ -223,6 +233,7 @@ export function withWithheld(
     return withChange(record, {
       change: { ...counts, by, keyId, withheld, grade: "encrypted" },
       now,
+      trusted,
     });
   }
   const isNewKey = keyId !== undefined && !credentialsOf(open).includes(keyId);

@@ -110,6 +110,8 @@ const request = v.variant("kind", [
   v.strictObject({ kind: v.literal("time") }),
   /** The time of the newest stamp that the asked node knows. */
   v.strictObject({ kind: v.literal("stamp") }),
+  /** Its trusted time (trusted_time.ts). Nodes of 0.9.0 refuse this. */
+  v.strictObject({ kind: v.literal("trustedTime") }),
   /** What the asked node does now. */
   v.strictObject({ kind: v.literal("look") }),
   /** How the asked node was started. */

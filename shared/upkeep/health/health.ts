@@ -20,7 +20,12 @@ import { roomOf } from "./room.ts";
 import { surveyOf } from "./survey.ts";
 import { backlogProblems, zoneBacklogOf } from "./zone_backlog.ts";
 import { earlyPurgeProblems, quotaPurgeAdvice } from "./early_purge.ts";
-import { overdueProblems, scrubPeriodsOf, sleepAdvice } from "./schedule_problems.ts";
+import {
+  overdueProblems,
+  scrubPeriodsOf,
+  sleepAdvice,
+  timeGapAdvice,
+} from "./schedule_problems.ts";
 import { colocationAdvice } from "./disk_advice.ts";
 import { revocationProblems } from "./revocation_problems.ts";
 import { recordProblems } from "./record_problems.ts";
@@ -58,6 +63,7 @@ export function healthOf(facts: PoolFacts): HealthReport {
   const problems = [...found, ...unready, ...holdProblems(facts.holds ?? [])].sort(byRank);
   const advice = [
     ...sleepAdvice(pool),
+    ...timeGapAdvice(pool),
     ...quotaPurgeAdvice(facts),
     ...isKnown ? colocationAdvice(facts) : [],
   ];

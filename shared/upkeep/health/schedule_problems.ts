@@ -1,5 +1,5 @@
-// What health says about upkeep over time: overdue tasks, each node's scrub period, and machines
-// that sleep.
+// What health says about upkeep over time: overdue tasks, each node's scrub period, machines that
+// sleep, and gaps in a clock.
 
 import { capital, counted, listed, sinceText } from "../../base/words.ts";
 import type { OverdueTask } from "../../cluster/membership/node_report.ts";
@@ -97,5 +97,23 @@ export function sleepAdvice({ present, members, expelled }: Survey): Advice[] {
       "Only the time in which the other nodes run counts. " +
       "Blocks with only one copy left are still repaired at once.",
     graceDays,
+  }];
+}
+
+/** Explains why expiry is late on nodes that do not believe their clock yet. */
+export function timeGapAdvice({ present }: Survey): Advice[] {
+  // A clock that is known to be wrong has its own problem, and waiting does not help.
+  const nodes = present.filter(({ report }) => report?.timeGap && !report.clock);
+  const gaps = nodes.flatMap(({ report }) => report?.timeGap ?? []);
+  if (gaps.length === 0) return [];
+  const days = Math.round(Math.max(...gaps.map(({ hours }) => hours)) / 24);
+  const waitHours = Math.max(...gaps.map(({ waitHours }) => waitHours));
+  return [{
+    code: "clock_unconfirmed",
+    message: `${namesOf(nodes)} ${verbFor(nodes, ["was", "were"])} off for ` +
+      `${counted(days, "day")}, or the clock jumped ahead. That time does not count yet toward ` +
+      "deleting expired data or ending locks.",
+    action: "If the date is wrong, correct it. Otherwise, no action is needed: the wait ends " +
+      `within ${counted(waitHours, "hour")} of running time.`,
   }];
 }

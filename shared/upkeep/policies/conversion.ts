@@ -15,11 +15,12 @@ import { isLocked } from "../../files/object_lock.ts";
 import { withEnd } from "../../files/version_fates.ts";
 import { type Form, formForSize, formOf, isForm, isSameForm, nodesOfForm } from "./form.ts";
 import { type Chosen, chosenForm, type PolicyForm } from "./policy.ts";
+import type { TrustedTime } from "../../base/trusted_time.ts";
 
 /** What the contents of one name are judged by. Times in ms since the epoch. */
 export interface ConversionRule {
   readonly policy: PolicyForm | undefined;
-  readonly now: number;
+  readonly now: TrustedTime;
   /** Earlier versions that were replaced until then have lost their blocks. */
   readonly keptSince: number;
   /** The members of the roster. */

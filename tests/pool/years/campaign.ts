@@ -90,6 +90,7 @@ async function workQuarter(checks: Checks, quarter: number): Promise<void> {
   await workOn(prng.int(2) === 0 ? 29 : 31);
 
   await workOn(42);
+  await office.jumpClocks(quarter % 2 === 0 ? office.nodes : [prng.shuffle(office.nodes)[0]]);
   // The quarter's last check comes two hours before this day's deletion leaves the trash.
   await workOn(56.1);
   await workOn(70);

@@ -141,6 +141,16 @@ export class Office {
     await this.pool.settled({ membersOnly: true });
   }
 
+  /** Sets these clocks 4 to 54 days ahead for a minute, and then corrects them. */
+  async jumpClocks(nodes: readonly LocalNode[]): Promise<void> {
+    const aheadMs = (4 + this.world.prng.int(2) * 40 + this.world.prng.int(11)) * dayMs;
+    for (const { machine } of nodes) machine.skewMs = aheadMs;
+    await waitFor(60_000);
+    for (const { machine } of nodes) machine.skewMs = 0;
+    await Promise.all(nodes.map((node) => node.restartOnRequest()));
+    await this.pool.settled({ membersOnly: true });
+  }
+
   /** Follows the manual's steps for a dead disk. */
   async replaceDisk(): Promise<void> {
     const { machine, name } = this.nodes[1];

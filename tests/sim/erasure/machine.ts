@@ -133,7 +133,8 @@ async function enginesOf(world: World, parts: Parts): Promise<Engines> {
     if (!killed.aborted) await catalog.merge([...world.registers.values()]);
     return true;
   };
-  const common = { ...blocks, catalog, activity, retention: fixedRetention(0) };
+  const time = { retention: fixedRetention(0), trustedNow: catalog.clock.trusted };
+  const common = { ...blocks, ...time, catalog, activity };
   const repair = repairOf({ ...parts, common, conditions, catchUp });
   const useFeature = () => Promise.resolve();
   const policies = knownPolicies({ catalog, useFeature });

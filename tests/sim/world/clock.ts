@@ -42,7 +42,7 @@ export function simulateClock(overrides: Overrides): void {
   });
   overrides.methods(Deno, {
     unrefTimer() {},
-    osUptime: ({ world, machine }) => Math.floor((world.now - (machine.bootedAt ?? 0)) / 1_000),
+    osUptime: ({ machine }) => Math.floor(machine.uptimeMs / 1_000),
     loadavg: () => [0, 0, 0],
   });
   const { pid } = Deno;

@@ -31,13 +31,22 @@ export class Machine {
   readonly #suspensions = new Set<{ readonly freezes: (thread: Process) => boolean }>();
   /** The events that came due while their thread was suspended, oldest first. */
   #postponed: DueEvent[] = [];
+  #epochAtBoot: number;
 
   constructor(readonly world: World, readonly name: string) {
     this.disk = new Disk(world, name);
+    this.#epochAtBoot = world.epochMs;
+  }
+
+  /** Includes the time that the world has skipped, as after a sleep, but not `skewMs`. */
+  get uptimeMs(): number {
+    const { now, epochMs } = this.world;
+    return now - (this.bootedAt ?? 0) + epochMs - this.#epochAtBoot;
   }
 
   /** Creates a process, after booting the machine if necessary. */
   spawn(): Process {
+    if (this.bootedAt === undefined) this.#epochAtBoot = this.world.epochMs;
     this.bootedAt ??= this.world.now;
     return new Process(this);
   }

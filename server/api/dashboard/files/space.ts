@@ -64,7 +64,7 @@ export function routeSpacePage(app: App, ui: Ui): void {
     const kept = await withAudit(
       services,
       { action: "uploads.discard", subject: folder || "the pool" },
-      () => discardStalledUploads(services.own, { bucket, now: services.now() }),
+      () => discardStalledUploads(services.own, { bucket, now: services.own.clock.trusted() }),
     );
     return `${spaceHref(folder)}&done=${kept > 0 ? "active" : "discarded"}`;
   });

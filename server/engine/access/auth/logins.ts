@@ -14,6 +14,7 @@ import { isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import type { UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
+import type { TrustedTime } from "../../../../shared/base/trusted_time.ts";
 
 const shape = v.object({
   open: v.array(v.object({
@@ -83,7 +84,7 @@ export class Logins {
     const edit = (last: Stored = none): Stored => {
       const all = [...last.open.filter(({ id }) => id !== login.id), login];
       const oldest = all.slice(0, -openMax).map(({ id }) => id);
-      return withEnded({ ...last, open: all }, { ids: oldest, now: madeAt });
+      return withEnded({ ...last, open: all }, { ids: oldest, now: this.#own.clock.trusted() });
     };
     // Users must be able to log in even if the pool is full.
     await undefinedIf(isRefusal, this.#own.change(loginRecords, { id: user.stored.id, edit }));
@@ -101,7 +102,7 @@ export class Logins {
 
   /** Ends sessions at all nodes. */
   async end(owner: string, ids: readonly string[]): Promise<void> {
-    const now = this.#now();
+    const now = this.#own.clock.trusted();
     const edit = (last: Stored = none) => withEnded(last, { ids, now });
     await this.#own.change({ ...loginRecords, isUrgent: true }, { id: owner, edit });
   }
@@ -122,7 +123,11 @@ export class Logins {
   }
 }
 
-function withEnded(last: Stored, { ids, now }: { ids: readonly string[]; now: number }): Stored {
+/** A session that is forgotten too early would work again once the clock is corrected. */
+function withEnded(
+  last: Stored,
+  { ids, now }: { ids: readonly string[]; now: TrustedTime },
+): Stored {
   const all = [...new Set([...last.ended, ...ids])].filter((id) => expiryOfSession(id) > now)
     .sort((one, other) => expiryOfSession(one) - expiryOfSession(other));
   const endedUntil = Math.max(last.endedUntil, ...all.slice(0, -endedMax).map(expiryOfSession));

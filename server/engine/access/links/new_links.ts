@@ -35,6 +35,7 @@ import {
 import { restoredSecretRecords } from "../auth/restored_secrets.ts";
 import { assertStorable } from "../../../../shared/names/unreadable_record.ts";
 import { linkListShape } from "./open_link.ts";
+import type { StrictTime } from "../../../../shared/base/trusted_time.ts";
 
 /** A wish for a link. A slash ends the names of folders. */
 export interface LinkWish {
@@ -204,7 +205,7 @@ async function liveFolder(
  * @returns how many records it deleted
  */
 export async function removeExpiredLinks(
-  { own, now }: Pick<LinkPorts, "own" | "now">,
+  { own, now }: Pick<LinkPorts, "own"> & { readonly now: () => StrictTime },
 ): Promise<number> {
   let removed = 0;
   for (const { folder } of [linkRecords, linkLists]) {

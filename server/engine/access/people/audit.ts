@@ -12,6 +12,7 @@ import type { Accounts } from "./accounts.ts";
 import { assertAdmin, type PeoplePorts } from "./user_changes.ts";
 import { randomBytes } from "../../../platform/work/random.ts";
 import { readablePart, type UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
+import type { StrictTime } from "../../../../shared/base/trusted_time.ts";
 
 /** What was done. */
 export type Deed = Pick<AuditEntry, "action" | "subject"> & { readonly detail?: string };
@@ -120,7 +121,7 @@ export async function auditPage(
 }
 
 /** Deletes some expired entries. @returns how many @throws as OwnRecords.remove() */
-export async function dropOldEntries(own: OwnRecords, now: number): Promise<number> {
+export async function dropOldEntries(own: OwnRecords, now: StrictTime): Promise<number> {
   const after = auditRecords.folder + idAt(now - keepMs);
   const { items } = await own.list(auditRecords, { after, limit: 100, tolerate: true });
   const expired = items.filter(({ isUnreadable }) => !isUnreadable);

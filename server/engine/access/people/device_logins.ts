@@ -18,6 +18,7 @@ import { isSame, sign } from "../auth/signing.ts";
 import { type StoredKey, withKeyChanged } from "./account_records.ts";
 import { accountNameOf, editUser, type PeoplePorts } from "./user_changes.ts";
 import { makeUserKey, revokeUserKey, storedSecretOf } from "./user_keys.ts";
+import { hasElapsed } from "../../../../shared/base/trusted_time.ts";
 
 const lifetimeMs = 10 * 60_000;
 /** The extra time in which a computer can fetch a key that was approved at the last moment. */
@@ -157,9 +158,10 @@ async function storeDecision(
   ports: DevicePorts,
   { id, computer, user, approves }: DeviceRequest & { user: string; approves: boolean },
 ): Promise<Decision> {
-  const { own, now } = ports;
+  const { own } = ports;
   for await (const old of own.all(decisionRecords, { tolerate: true })) {
-    if (parseInt(old.id, 36) < now() - lifetimeMs) await own.remove(decisionRecords, old.id);
+    const isOld = hasElapsed(own.clock.trusted(), { since: parseInt(old.id, 36), ms: lifetimeMs });
+    if (isOld) await own.remove(decisionRecords, old.id);
   }
   // The key comes first. A crash then leaves a key that nobody has, and the code still works.
   const key = approves ? await makeUserKey(ports, { name: user, label: computer }) : undefined;

@@ -19,6 +19,7 @@ import {
   newAuditEntry,
   storeAuditEntry,
 } from "./audit.ts";
+import { hasElapsed } from "../../../../shared/base/trusted_time.ts";
 
 /** A command counts as interrupted once no node has worked on it for this long. */
 const claimMs = 30_000;
@@ -244,7 +245,8 @@ export async function takeOverCommands(
   const isIdle = ({ claimedAt }: PendingCommand) => Math.abs(now() - claimedAt) > claimMs;
   let finished = 0;
   for (const { id, value } of await Array.fromAsync(own.all(pendingRecords, { tolerate: true }))) {
-    if (value.hasFailed && now() - value.claimedAt > keepMs) await own.remove(pendingRecords, id);
+    const isOld = hasElapsed(own.clock.trusted(), { since: value.claimedAt, ms: keepMs });
+    if (value.hasFailed && isOld) await own.remove(pendingRecords, id);
     if (value.hasFailed || !isIdle(value)) continue;
     const change = { claimedAt: now() };
     const claimed = await own.changeIf(pendingRecords, { id, test: isIdle, change });

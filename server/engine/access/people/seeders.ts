@@ -10,6 +10,7 @@ import { hasCode } from "../../../../shared/base/errors.ts";
 import { ticketLifeMs } from "../../../../shared/base/limits.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
 import type { KnownTokens } from "./tab_logins.ts";
+import { hasElapsed } from "../../../../shared/base/trusted_time.ts";
 
 /** The id of such a record is the tab's peer id. */
 export const seederRecords = {
@@ -61,8 +62,9 @@ export async function isBarred(
 }
 
 /** Deletes the records of tabs that have not asked for long. @throws as OwnRecords.remove() */
-export async function dropOldSeeders({ options: { own, now } }: Accounts): Promise<void> {
+export async function dropOldSeeders({ options: { own } }: Accounts): Promise<void> {
   for await (const { id, value } of own.all(seederRecords, { tolerate: true })) {
-    if (now() - value.at > keepMs) await own.remove(seederRecords, id);
+    const isOld = hasElapsed(own.clock.trusted(), { since: value.at, ms: keepMs });
+    if (isOld) await own.remove(seederRecords, id);
   }
 }

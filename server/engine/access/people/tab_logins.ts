@@ -11,6 +11,7 @@ import { ticketLifeMs } from "../../../../shared/base/limits.ts";
 import { tabLoginFolder } from "../../../../shared/names/own_names.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { hashOfToken } from "../auth/credentials.ts";
+import { hasElapsed } from "../../../../shared/base/trusted_time.ts";
 
 /** A user's key has none of these fields. */
 const loginShape = v.object({
@@ -106,8 +107,8 @@ export class TabLogins {
 
   /** Deletes the records whose tickets have all expired. */
   async dropOld(): Promise<void> {
-    const { own, now } = this.#ports;
-    const test = ({ at }: Stored) => now() - at > keepMs;
+    const { own } = this.#ports;
+    const test = ({ at }: Stored) => hasElapsed(own.clock.trusted(), { since: at, ms: keepMs });
     for await (const { id, value } of own.all(tabLoginRecords, { tolerate: true })) {
       if (test(value)) await own.removeIf(tabLoginRecords, { id, test });
     }

@@ -1,6 +1,7 @@
 // The keys of users. One key serves S3, WebDAV and the API. It has no rights of its own: at each
 // request it gets the present ones of its user, less its limits.
 
+import type { TrustedTime } from "../../../../shared/base/trusted_time.ts";
 import { keyRightsText } from "../../../../shared/words/key_words.ts";
 import { type KeyRow, madeByOf, type NewKey } from "../../../../shared/api/people_answers.ts";
 import { type Directory, hasItsMaker } from "./directory.ts";
@@ -100,7 +101,7 @@ export async function makeUserKey(
   const detail = `${id} "${key.label}", ${rights}`;
   const edit = (user: StoredUser): StoredUser => {
     const keys = keptKeys(user, directory, ports).filter((other) => other.id !== id);
-    return withKeyAdded({ ...user, keys }, { name, key, now: now() });
+    return withKeyAdded({ ...user, keys }, { name, key, now: own.clock.trusted() });
   };
   const deed = { action: "key.create", subject: name, detail };
   await withAudit(ports, deed, () => editUser(own, { name, edit }));
@@ -115,7 +116,7 @@ export async function makeUserKey(
 /** Drops expired keys only at a limit. Until then, users can see why such a key fails. */
 function withKeyAdded(
   user: StoredUser,
-  { name, key, now }: { readonly name: string; readonly key: StoredKey; readonly now: number },
+  { name, key, now }: { readonly name: string; readonly key: StoredKey; readonly now: TrustedTime },
 ): StoredUser {
   const working = user.keys.filter(({ expiresAt = Infinity }) => expiresAt > now);
   for (const others of [user.keys, working]) {

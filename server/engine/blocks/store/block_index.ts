@@ -19,7 +19,7 @@ import type {
   ScrubState,
 } from "../../../../shared/blocks/block_store.ts";
 import { blockTimeAheadMsMax } from "../../../../shared/base/disk_limits.ts";
-import { isClockSet } from "../../../../shared/cluster/consensus/clock.ts";
+import { isClockSet } from "../../../../shared/base/trusted_time.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { readInBackground } from "../../../platform/disk/background_read.ts";
 import type { Database, Migrations, Statement } from "../../../platform/disk/database.ts";

@@ -4,7 +4,8 @@
 // differ, both refuse, since nobody can tell which one is wrong.
 //
 // It also keeps the hybrid clock in step with the pool, so that requests on different nodes are
-// dated in order before any news of them has arrived.
+// dated in order before any news of them has arrived. And it tells the trusted clock whether
+// another machine confirms the time.
 
 import type { ClockReading, HybridClock } from "../../../../shared/cluster/consensus/clock.ts";
 import { counted } from "../../../../shared/base/words.ts";
@@ -13,6 +14,8 @@ import type { NodeId } from "../../../../shared/base/ids.ts";
 import { largePoolMembers, stampAheadMsMax } from "../../../../shared/base/limits.ts";
 import { formatDuration } from "../../../../shared/base/units.ts";
 import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
+import type { ClockVerdict } from "../../../../shared/base/trusted_time.ts";
+import type { TrustedClock } from "./trusted_clock.ts";
 
 export interface ClockWatchOptions {
   /** Other members that this node can ask now. */
@@ -21,6 +24,11 @@ export interface ClockWatchOptions {
   readonly ask: (peer: NodeId, signal: AbortSignal) => Promise<number | undefined>;
   /** The time of the newest stamp that a member knows; undefined when it did not answer. */
   readonly askLastStamp: (peer: NodeId) => Promise<number | undefined>;
+  /** A member's trusted time; undefined when it did not answer. */
+  readonly askTrusted: (peer: NodeId, signal: AbortSignal) => Promise<number | undefined>;
+  /** Whether a member runs on another machine, as far as the zones tell. */
+  readonly isElsewhere: (peer: NodeId) => boolean;
+  readonly trustedClock: Pick<TrustedClock, "follow" | "wasStepped">;
   readonly clock: Pick<HybridClock, "follow" | "observe">;
   /** Milliseconds since the epoch, and milliseconds that never go back. */
   readonly now: () => number;
@@ -48,7 +56,8 @@ export class ClockWatch {
   /** How far this clock is ahead of the others, if that is too far. */
   #aheadMs: number | undefined;
   #asked: readonly NodeId[] = [];
-  #agreeing: readonly NodeId[] = [];
+  /** Wall clock minus monotonic clock, if another machine confirmed it at the last comparison. */
+  #confirmedDrift: number | undefined;
   readonly #catchUps = new Set<Promise<unknown>>();
 
   constructor(options: ClockWatchOptions) {
@@ -67,7 +76,7 @@ export class ClockWatch {
   wake(peer?: NodeId): void {
     const peers = this.#options.peers();
     const isRelevant = peer === undefined || peers.length + 1 < largePoolMembers ||
-      this.#asked.includes(peer) || peers.slice(0, askedMax).includes(peer);
+      this.#asked.includes(peer) || this.#peersToAsk().includes(peer);
     if (isRelevant) this.#wake();
   }
 
@@ -104,10 +113,11 @@ export class ClockWatch {
       "against the other nodes";
   }
 
-  /** The members whose clocks matched this one at the last comparison, unless it jumped since. */
-  confirmedBy(): readonly NodeId[] {
-    const hasJumped = Math.abs(this.#drift() - (this.#base ?? Infinity)) >= offMsMin;
-    return hasJumped ? [] : this.#agreeing;
+  /** What the last comparison says about this clock. A jump since then voids a confirmation. */
+  verdict(): ClockVerdict {
+    if (this.#aheadMs !== undefined) return "disputed";
+    const jumpMs = Math.abs(this.#drift() - (this.#confirmedDrift ?? Infinity));
+    return jumpMs < offMsMin ? "confirmed" : "unknown";
   }
 
   /** How far this clock is ahead while it is wrong, in steps of ten seconds. */
@@ -134,9 +144,28 @@ export class ClockWatch {
     return this.#options.now() - this.#options.monotonic();
   }
 
+  /** The first members, with one on another machine if there is any. */
+  #peersToAsk(): readonly NodeId[] {
+    const { peers, isElsewhere } = this.#options;
+    const [all, first] = [peers(), peers().slice(0, askedMax)];
+    const elsewhere = first.some(isElsewhere) ? undefined : all.find(isElsewhere);
+    return elsewhere === undefined ? first : first.with(-1, elsewhere);
+  }
+
+  /** Whether one of these members, whose wall clocks match this one, has a clock of its own. */
+  async #isConfirmedBy(agreeing: readonly NodeId[], signal: AbortSignal): Promise<boolean> {
+    const { isElsewhere, trustedClock, askTrusted, now } = this.#options;
+    const witnesses = agreeing.filter(isElsewhere);
+    if (!trustedClock.wasStepped()) return witnesses.length > 0;
+    // Nodes whose clocks were set ahead together share a clock, whatever their zones say.
+    const times = await Promise.all(witnesses.map((peer) => askTrusted(peer, signal)));
+    return times.some((at) => at !== undefined && Math.abs(now() - at) <= offMsMin);
+  }
+
   async #step(signal: AbortSignal): Promise<StepReport> {
-    const { peers, ask, now, monotonic } = this.#options;
-    const asked = this.#asked = peers().slice(0, askedMax);
+    const { ask, now, monotonic } = this.#options;
+    const asked = this.#asked = this.#peersToAsk();
+    const drift = this.#drift();
     const readings: ClockReading[] = [];
     const agreeing: NodeId[] = [];
     const ahead = (await Promise.all(asked.map(async (peer) => {
@@ -149,7 +178,7 @@ export class ClockWatch {
       if (Math.abs(aheadMs) <= offMsMin) agreeing.push(peer);
       return aheadMs;
     }))).filter((one) => one !== undefined).sort((one, other) => one - other);
-    this.#agreeing = agreeing;
+    this.#confirmedDrift = await this.#isConfirmedBy(agreeing, signal) ? drift : undefined;
     this.#options.clock.follow(fastestOf(readings, { ms: now(), at: monotonic() }));
     if (ahead.length === 0) {
       if (asked.length === 0) this.#base = this.#drift();
@@ -159,6 +188,7 @@ export class ClockWatch {
     const median = ahead[Math.floor(ahead.length / 2)] ?? 0;
     this.#aheadMs = off.length * 2 > ahead.length ? median : undefined;
     this.#base = this.#drift();
+    this.#options.trustedClock.follow(() => this.verdict());
     const way = median < 0 ? "behind" : "ahead of";
     const progress = `${Math.round(Math.abs(median))} ms ${way} ${counted(ahead.length, "other")}`;
     const isAgreed = off.length === 0 && ahead.length === asked.length;

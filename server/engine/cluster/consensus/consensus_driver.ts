@@ -52,6 +52,7 @@ import { ringPlacement } from "./ring_placement.ts";
 import { isRoutine, type Later, TickTimer } from "./tick_timer.ts";
 import type { RegisterHead } from "./written_rows.ts";
 import { firstReadsOf } from "../../../../shared/cluster/consensus/slot_reader.ts";
+import type { StrictTime } from "../../../../shared/base/trusted_time.ts";
 
 /** What this node believes about the members. The driver asks once a second. */
 export interface ConsensusOpinions {
@@ -84,6 +85,8 @@ export interface ConsensusDriverOptions {
   readonly now: () => number;
   /** Milliseconds since the epoch: stamps and the age of tombstones. */
   readonly wallNow: () => number;
+  /** The time against which the age of tombstones is measured. */
+  readonly strictNow: () => StrictTime;
   /** Whether the wall clock agrees with the other members' clocks. */
   readonly clockIsRight: () => boolean;
   /** Seed for the random pauses. */
@@ -369,9 +372,9 @@ export class ConsensusDriver {
       this.#inTouchSince = this.#options.now();
       return;
     }
-    const { now, wallNow, clockIsRight } = this.#options;
+    const { now, wallNow, strictNow, clockIsRight } = this.#options;
     if (now() >= this.#opinionsAt) this.#tellOpinions();
-    this.#input({ kind: "tick", wallMs: clockIsRight() ? wallNow() : null });
+    this.#input({ kind: "tick", wallMs: clockIsRight() ? wallNow() : null, strictMs: strictNow() });
   }
 
   #tellOpinions(): void {

@@ -14,6 +14,7 @@ import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import type { TaskState, WorkerOptions } from "../../../platform/work/workers.ts";
 import { emptyRowMark } from "./register_rows.ts";
+import type { StrictTime } from "../../../../shared/base/trusted_time.ts";
 
 interface TombstoneTaskOptions {
   readonly database: Database;
@@ -24,6 +25,8 @@ interface TombstoneTaskOptions {
   };
   /** Monotonic time in milliseconds. */
   readonly now: () => number;
+  /** The time by which consensus judges tombstones. */
+  readonly strictNow: () => StrictTime;
 }
 
 const everyMs = 30_000;
@@ -38,7 +41,7 @@ export function createTombstoneTask(options: TombstoneTaskOptions): WorkerOption
   const isStarting = (): boolean => now() - startedAt < tombstoneRestMs;
   let clearedCutoff: number | undefined;
   const areAllRemoved = async (): Promise<boolean> => {
-    const cutoff = dailyMaintenanceBefore(Date.now() - tombstoneAgeMs);
+    const cutoff = dailyMaintenanceBefore(options.strictNow() - tombstoneAgeMs);
     if (cutoff === clearedCutoff) return true;
     const sql = "SELECT 1 FROM register_row WHERE tomb_ms < ? LIMIT 1";
     if (await database.whenCached(() => database.readOne(sql, cutoff)) !== undefined) return false;

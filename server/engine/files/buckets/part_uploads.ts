@@ -37,6 +37,7 @@ import {
   uploadsTo,
 } from "./uploads.ts";
 import { assertStorable } from "../../../../shared/names/unreadable_record.ts";
+import { hasElapsed } from "../../../../shared/base/trusted_time.ts";
 
 /** An upload without a new part for so long gives way when its owner needs the space. */
 export const yieldsAfterMs = 15 * 60_000;
@@ -268,9 +269,12 @@ export class PartUploads {
   }
 
   async #dropIfIdle(upload: Pick<Upload, "place">): Promise<boolean> {
-    const { own, now } = this.#ports;
+    const { own } = this.#ports;
     const records = await recordsOf(own, upload);
-    if (records.some(({ modifiedAt }) => now() - modifiedAt < yieldsAfterMs)) return false;
+    const now = own.clock.trusted();
+    if (!records.every(({ modifiedAt: since }) => hasElapsed(now, { since, ms: yieldsAfterMs }))) {
+      return false;
+    }
     await dropUpload(own, upload);
     return true;
   }

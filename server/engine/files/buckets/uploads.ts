@@ -14,6 +14,7 @@ import { reportProgress } from "../../../platform/work/work_progress.ts";
 import { entryPages, filePages, openIfThere } from "../pool_reads.ts";
 import type { ChangeCaller, FileInfo, KnownFile } from "../pool.ts";
 import type { OwnRecords } from "../own/own_records.ts";
+import type { TrustedTime } from "../../../../shared/base/trusted_time.ts";
 
 const removedAtOnce = 16;
 const openedAtOnce = 16;
@@ -56,13 +57,13 @@ export function placeOfUpload(
 
 /** Begins an upload, and deletes those that nobody continues. @returns its id */
 export async function beginUpload(
-  { own, now }: { readonly own: OwnRecords; readonly now: () => number },
+  { own }: { readonly own: OwnRecords },
   { bucket, key, headers, terms, id = randomWord(24), ...caller }:
     & Pick<Upload, "key" | "headers" | "terms">
     & ChangeCaller
     & { readonly bucket: string; readonly id?: string },
 ): Promise<string> {
-  await dropIdleUploads(own, now());
+  await dropIdleUploads(own, own.clock.trusted());
   const all = { ...headers, [keyHeader]: key, ...terms && { [termsHeader]: terms } };
   await writeFirst(own, { place: placeOfUpload({ bucket, id }), headers: all, ...caller });
   return id;
@@ -179,8 +180,8 @@ export async function dropUploadsTo(own: OwnRecords, bucket: string): Promise<vo
   await dropUpload(own, { place: folderOf(bucket) });
 }
 
-/** Deletes the uploads that nobody continues. @param now ms since the epoch */
-export async function dropIdleUploads(own: OwnRecords, now: number): Promise<void> {
+/** Deletes the uploads that nobody continues. */
+export async function dropIdleUploads(own: OwnRecords, now: TrustedTime): Promise<void> {
   for await (const { prefix } of foldersIn(own, ownFolders.uploads)) {
     await dropIdleIn(own, { prefix, now, limits: idleMsMax });
   }
@@ -192,7 +193,7 @@ export async function dropIdleUploads(own: OwnRecords, now: number): Promise<voi
  */
 export async function discardStalledUploads(
   own: OwnRecords,
-  { bucket, now }: { readonly bucket: string | undefined; readonly now: number },
+  { bucket, now }: { readonly bucket: string | undefined; readonly now: TrustedTime },
 ): Promise<number> {
   const limits = { ...idleMsMax, s3: hourMs, http: hourMs };
   if (bucket !== undefined) return await dropIdleIn(own, { prefix: folderOf(bucket), now, limits });
@@ -206,7 +207,7 @@ export async function discardStalledUploads(
 /** Deletes the idle uploads of one bucket. @returns the number of unfinished ones that remain */
 async function dropIdleIn(own: OwnRecords, { prefix, now, limits }: {
   readonly prefix: string;
-  readonly now: number;
+  readonly now: TrustedTime;
   readonly limits: Readonly<Record<keyof typeof idleMsMax, number>>;
 }): Promise<number> {
   let remaining = 0;

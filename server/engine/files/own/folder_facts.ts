@@ -12,6 +12,7 @@ import { filePages, openIfThere, requireWhole } from "../pool_reads.ts";
 import { versionPages } from "../version_lists.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import { scanCatalog, type ScanPorts } from "../../names/catalog_scan.ts";
+import type { TrustedTime } from "../../../../shared/base/trusted_time.ts";
 
 export type FactsCatalog = ScanPorts["catalog"] & Pick<Catalog, "settled" | "clock">;
 
@@ -152,7 +153,7 @@ export class FolderFacts {
   }
 
   /** Finds a file with a version that is locked at `now`, and one with a noncurrent version. */
-  async findKeptVersions(folder: string, now: number): Promise<KeptExamples> {
+  async findKeptVersions(folder: string, now: TrustedTime): Promise<KeptExamples> {
     let fileWithVersions: string | undefined;
     for await (const page of versionPages(this.#pool.kept, { prefix: folder })) {
       for (const { name, file, isLatest } of page) {

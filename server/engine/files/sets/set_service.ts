@@ -1,6 +1,7 @@
 // Implements file sets on top of the engines. Uploads are in set_uploads.ts. Here are the answers
 // about sets and their members.
 
+import type { TrustedTime } from "../../../../shared/base/trusted_time.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { setMissingMax } from "../../../../shared/base/limits.ts";
 import {
@@ -35,6 +36,7 @@ export interface SetPorts extends Omit<UploadPorts, "registers" | "completion" |
   readonly catalog: Pick<Catalog, "get" | "names" | "namesOnly" | "whenCached" | "bodyBytes">;
   /** See PoolPorts. */
   readonly freshCatalog: () => Promise<boolean>;
+  readonly trustedNow: () => TrustedTime;
   /** Opened with setChannelLimits. */
   readonly channel: SetTalkPorts["channel"];
 }

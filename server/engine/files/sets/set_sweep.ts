@@ -16,20 +16,20 @@ import {
   pagePrefix,
   setKey,
 } from "../../../../shared/files/sets/set_record.ts";
-import type { Clock } from "../../../platform/work/clock.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { SetCompletion } from "./set_completion.ts";
 import type { SetRegisters } from "./set_registers.ts";
 import type { SetTalk } from "./set_talk.ts";
+import { hasElapsed, type TrustedTime } from "../../../../shared/base/trusted_time.ts";
 
 interface SetSweepOptions {
   readonly catalog: Pick<Catalog, "get" | "namesOnly" | "whenCached" | "bodyBytes">;
   readonly talk: Pick<SetTalk, "isFirst">;
   readonly registers: Pick<SetRegisters, "read" | "removePage">;
   readonly completion: Pick<SetCompletion, "finish">;
-  readonly clock: Clock;
+  readonly trustedNow: () => TrustedTime;
 }
 
 const everyMs = 30_000;
@@ -75,7 +75,7 @@ async function isOver(
   options: SetSweepOptions,
   { id, life }: { readonly id: string; readonly life: string },
 ): Promise<boolean> {
-  const { catalog, registers, completion, clock } = options;
+  const { catalog, registers, completion, trustedNow } = options;
   const known = catalog.get(setKey(id))?.value;
   const set = known && decodeSetRecord(known.body);
   if (known === undefined || set?.life !== life) {
@@ -83,7 +83,9 @@ async function isOver(
     const { record, stale } = await registers.read(id);
     return !stale && record?.life !== life;
   }
-  if (isComplete(set)) return clock.now() - known.stamp[0] > setPagesStayMs;
+  if (isComplete(set)) {
+    return hasElapsed(trustedNow(), { since: known.stamp[0], ms: setPagesStayMs });
+  }
   const { count: pages, bytes } = catalog.bodyBytes("member", pagePrefix(id, life));
   if (membersIn({ pages, bytes }) === set.count) await completion.finish(id, set);
   return false;

@@ -19,6 +19,7 @@ import type { OwnRecords } from "../../files/own/own_records.ts";
 import { BulkRun, cancelledError, JobLeft, type RunPorts } from "./bulk_run.ts";
 import { jobIdFor } from "./job_ids.ts";
 import { type BulkParams, type JobRecord, JobRecords } from "./job_records.ts";
+import { hasElapsed } from "../../../../shared/base/trusted_time.ts";
 
 /** What bulk jobs need of their node. */
 export interface BulkPorts extends Omit<RunPorts, "records"> {
@@ -199,7 +200,10 @@ export class BulkJobs {
     let taken = 0;
     for (const { id, value: record } of all) {
       if (record.ended !== undefined) {
-        if (Math.abs(now() - record.ended.at) > resultKeptMs) await records.remove(id, record);
+        const age = { since: record.ended.at, ms: resultKeptMs };
+        const isMisdated = age.since - now() > resultKeptMs;
+        const isOld = hasElapsed(this.#ports.own.clock.trusted(), age);
+        if (isOld || isMisdated) await records.remove(id, record);
       } else if (this.#isOrphan(id, record)) {
         const since = known.get(id) ?? now();
         orphans.set(id, since);

@@ -16,6 +16,7 @@ import {
   sortedById,
 } from "../../files/own/record_index.ts";
 import type { OwnKind, OwnRecords } from "../../files/own/own_records.ts";
+import type { StrictTime } from "../../../../shared/base/trusted_time.ts";
 
 const recordShape = v.object({
   kind: v.string(),
@@ -64,7 +65,7 @@ const paramsFolder = `${jobFolder}params/`;
 const inlineBytesMax = 16 * 1024;
 
 /** Deletes some records of jobs that are too old to undo. @returns how many */
-export function removeOldUndoRecords(own: OwnRecords, now: number): Promise<number> {
+export function removeOldUndoRecords(own: OwnRecords, now: StrictTime): Promise<number> {
   return own.removeSome(undoRecords, ({ startedAt }) => now - startedAt > undoKeptMs);
 }
 

@@ -333,7 +333,7 @@ async function factsOf(
     usedBytes: hasQuota ? await own.facts.bytesIn(from) : 0,
     ...settings.source.versioning === undefined
       ? { lockedFile: undefined, fileWithVersions: undefined }
-      : await own.facts.findKeptVersions(from, ports.now()),
+      : await own.facts.findKeptVersions(from, own.clock.trusted()),
   };
   if (from.startsWith(to)) {
     return { ...common, start, targetHeld: await contentsAround(ports.pool, common) };

@@ -33,7 +33,7 @@ export async function dropMovedVersions(
     const moved = await pool.peek(to);
     const hasMoved = name.endsWith("/") ||
       contents.length <= 1 && contents.every(({ cid }) => cid === moved?.cid);
-    if (!hasMoved || contents.some((file) => isLocked(file, clock.wall()))) return;
+    if (!hasMoved || contents.some((file) => isLocked(file, clock.trusted()))) return;
     // The marker goes last, or the file would be there again.
     for (const { versionId } of versions.toReversed()) {
       await undefinedIf("not_found", pool.kept.remove(name, { versionId }));

@@ -41,6 +41,7 @@ import {
   unreadableError,
   type UnreadableRecord,
 } from "../../../../shared/names/unreadable_record.ts";
+import type { StrictTime } from "../../../../shared/base/trusted_time.ts";
 
 const shape = v.object({
   from: v.string(),
@@ -378,7 +379,7 @@ export async function noteRename(
 /** Deletes some records that neither `sync` nor earlier versions still need. @returns how many */
 export function removeOldRenames(
   own: OwnRecords,
-  { now, retentionMs }: { readonly now: number; readonly retentionMs: number },
+  { now, retentionMs }: { readonly now: StrictTime; readonly retentionMs: number },
 ): Promise<number> {
   const cutoff = now - Math.max(keepMs, retentionMs);
   return own.removeSome(

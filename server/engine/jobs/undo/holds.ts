@@ -52,9 +52,12 @@ import { copiesApartMs, Grader, type GradingPorts } from "./change_grading.ts";
 import { RecentCopies } from "./recent_copies.ts";
 import { parseOwnRecord } from "../../files/own/record_index.ts";
 import type { HoldRules } from "../../files/pool_ports.ts";
+import type { TrustedTime } from "../../../../shared/base/trusted_time.ts";
 
 export interface HoldsPorts extends FinderPorts, GradingPorts {
-  readonly catalog: ChangedScanPorts["catalog"] & Pick<Catalog, "get" | "names" | "onChange">;
+  readonly catalog:
+    & ChangedScanPorts["catalog"]
+    & Pick<Catalog, "get" | "names" | "onChange" | "clock">;
   /** A function, since the store of own records is made from a pool that obeys holds. */
   readonly own: () => OwnRecords;
   /** The bytes of files that the pool has room for. */
@@ -125,7 +128,7 @@ export class Holds implements HoldRules {
 
   /** All held changes, by the name of their folder, and there as holdsOf() orders them. */
   all(): readonly Hold[] {
-    const now = this.#ports.now();
+    const now = this.#trustedNow();
     return [...this.#known().all.keys()].sort()
       .flatMap((folder) => holdsOf(this.#recordOf(folder), now));
   }
@@ -137,7 +140,7 @@ export class Holds implements HoldRules {
   since(name: string): number | undefined {
     const folder = watchedFolderOf(name);
     if (folder === undefined) return undefined;
-    return this.#isUnreadable(folder) ? 0 : heldSinceOf(this.#recordOf(folder), this.#ports.now());
+    return this.#isUnreadable(folder) ? 0 : heldSinceOf(this.#recordOf(folder), this.#trustedNow());
   }
 
   async check(name: string): Promise<number | undefined> {
@@ -159,7 +162,7 @@ export class Holds implements HoldRules {
     if (watchedFolderOf(folder) !== folder || this.#isExempt(folder)) return [];
     await this.#watched.get(folder)?.scan;
     await this.#scan(folder);
-    return holdsOf(this.#recordOf(folder), this.#ports.now());
+    return holdsOf(this.#recordOf(folder), this.#trustedNow());
   }
 
   /** One step of the watch. */
@@ -224,7 +227,7 @@ export class Holds implements HoldRules {
       const { reports = [] } = known;
       if (reports.includes(report)) return known;
       return {
-        ...withWithheld(known, { ...author, withheld, now }),
+        ...withWithheld(known, { ...author, withheld, now, trusted: this.#trustedNow() }),
         reports: [...reports, report].slice(-reportsMax),
       };
     };
@@ -391,12 +394,18 @@ export class Holds implements HoldRules {
     };
     const found = await findChanges(ports, { folder, record, now: at, signal, ...rules });
     const tookMs = ports.now() - at;
+    const add = (known: HoldRecord, change: Found["changes"][number]) =>
+      withChange(known, { change, now: ports.now(), trusted: this.#trustedNow() });
     const edit = (known: HoldRecord = { folder, acceptedAt: 0, changes: [] }) =>
-      found.changes.reduce((next, change) => withChange(next, { change, now: ports.now() }), known);
+      found.changes.reduce(add, known);
     if (found.changes.length > 0 && edit(record) !== record) {
       await ports.own().change(holdRecords, { id: holdId(folder), edit });
     }
     return { ...found, at, tookMs };
+  }
+
+  #trustedNow(): TrustedTime {
+    return this.#ports.catalog.clock.trusted();
   }
 
   #bytesLeast(folder: string): number {

@@ -12,6 +12,7 @@ import { keyAuthor } from "../../../../shared/jobs/undo/authors.ts";
 import { presentName } from "../folders/rename_records.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { storedField, type UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
+import { hasElapsed, type StrictTime } from "../../../../shared/base/trusted_time.ts";
 
 const shape = v.object({
   folder: v.string(),
@@ -132,10 +133,11 @@ export async function listRestores(
 }
 
 /** Deletes the oldest records if there are too many. Given `now`, it also deletes expired ones. */
-export async function removeOldRestores(own: OwnRecords, now = -Infinity): Promise<void> {
+export async function removeOldRestores(own: OwnRecords, now?: StrictTime): Promise<void> {
   const all = await Array.fromAsync(own.all(restoreRecords, { tolerate: true }));
   for (const [index, { id, value }] of all.entries()) {
-    const isOld = index <= all.length - recordsMax || now - value.lastAt > keepMs;
+    const isOld = index <= all.length - recordsMax ||
+      now !== undefined && hasElapsed(now, { since: value.lastAt, ms: keepMs });
     if (isOld) await own.remove(restoreRecords, id);
   }
 }

@@ -46,6 +46,7 @@ export interface ControlOptions {
   readonly open: boolean;
   readonly now: () => number;
   readonly lastStampMs: () => number;
+  readonly trustedNow: () => number;
   /** Carries out an order. @throws {SkyringError} why not */
   readonly obey: (order: Order) => Promise<ControlReply>;
   readonly jobs: () => readonly JobSnapshot[];
@@ -160,6 +161,8 @@ export class Control {
         return { kind: "time", at: Math.max(0, Math.round(now())) };
       case "stamp":
         return { kind: "time", at: this.#options.lastStampMs() };
+      case "trustedTime":
+        return { kind: "time", at: Math.max(0, Math.round(this.#options.trustedNow())) };
       case "look":
         return { kind: "looked", look: this.#options.look() };
       case "settings":

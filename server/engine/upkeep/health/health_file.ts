@@ -1,7 +1,7 @@
 // What a node remembers for the health report over restarts: the names of present and former
-// members and their absences, the owner's acceptance, its damaged blocks, its periodic tasks, and
-// the problems that it has posted. This is `health.json` in the data folder. Losing it only repeats
-// work and restarts waits, so an unreadable one is ignored.
+// members and their absences, the owner's acceptance, its damaged blocks, its periodic tasks, the
+// evidence for its trusted time, and the problems that it has posted. This is `health.json` in the
+// data folder. Losing it only repeats work and restarts waits, so an unreadable one is ignored.
 
 import { join } from "node:path";
 import * as v from "valibot";
@@ -12,6 +12,7 @@ import { readIfThere, writeDurably } from "../../../platform/disk/durable_file.t
 import type { Shaped } from "../../../../shared/api/fields.ts";
 import { ledgerShape } from "../../../../shared/base/task_ledger.ts";
 import { absencesShape } from "../../../../shared/cluster/membership/absences.ts";
+import { timeEvidenceShape } from "../../../../shared/base/trusted_time.ts";
 
 /** The content of the file. */
 export type HealthMemory = Shaped<typeof memoryShape>;
@@ -39,6 +40,7 @@ const memoryShape = v.object({
   ),
   absences: v.fallback(v.optional(absencesShape), undefined),
   ledger: v.fallback(v.optional(ledgerShape), undefined),
+  time: v.fallback(v.optional(timeEvidenceShape), undefined),
   posted: v.fallback(
     v.array(v.object({ ...problemAnswer.entries, code: v.picklist(problemCodes) })),
     [],

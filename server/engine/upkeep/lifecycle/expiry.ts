@@ -26,13 +26,14 @@ import type { BucketPorts } from "../../files/buckets/buckets.ts";
 import { currentSettings } from "../../files/buckets/settings.ts";
 import { dropUpload, uploadsTo } from "../../files/buckets/uploads.ts";
 import { scanCatalog, type ScanPorts } from "../../names/catalog_scan.ts";
+import type { TrustedTime } from "../../../../shared/base/trusted_time.ts";
 
-export interface ExpiryPorts extends BucketPorts {
+export interface ExpiryPorts extends Omit<BucketPorts, "now"> {
   readonly catalog: ScanPorts["catalog"];
   readonly accounts: {
     directory(): Promise<{ readonly users: ReadonlyMap<string, { readonly caller: Caller }> }>;
   };
-  readonly now: () => number;
+  readonly now: () => TrustedTime;
 }
 
 interface ExpiryRequest {

@@ -18,7 +18,7 @@ const scanShape = v.object({
   bucket: v.string(),
   /** A hash of the rules that it applies. */
   rules: v.string(),
-  /** When it began. */
+  /** The trusted time at which it began, so that the end of a wait makes the next one due. */
   at: v.number(),
   /** Absent until it has finished. */
   tookMs: v.optional(v.number()),
@@ -78,7 +78,7 @@ function createStep(ports: ExpiryPorts): WorkerOptions["step"] {
     // Nothing expires in a bucket with unreadable settings, so the task is not complete.
     const [unreadable] = own.localIndex(bucketRecords).unreadable().values();
     if (unreadable !== undefined) obstacle ??= unreadableError(unreadable.name).message;
-    const completedAt = obstacle === undefined ? now() : undefined;
+    const completedAt = obstacle === undefined ? Date.now() : undefined;
     return { more: false, progress: progress(), obstacle, completedAt };
   };
 }

@@ -34,10 +34,11 @@ export class Converter {
 
   /** What the contents of a name are judged by now. */
   ruleFor(name: string): ConversionRule {
-    const { policies, retention, ring } = this.#ports;
-    const now = this.#ports.now();
+    const { policies, retention, ring, catalog } = this.#ports;
+    const now = catalog.clock.trusted();
     const members = ring.placement().members.length;
-    return { policy: policies.policyFor(name), now, keptSince: retention.cutoff(now), members };
+    const keptSince = retention.trustedCutoff(now);
+    return { policy: policies.policyFor(name), now, keptSince, members };
   }
 
   /** What is to convert under a name, by default as the catalog and the policies are now. */

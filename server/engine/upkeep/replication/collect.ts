@@ -247,7 +247,7 @@ export class Collector {
   /** Removes the blocks whose keep time is over. While there are none, nothing is walked. */
   async #collectDue(signal: AbortSignal): Promise<Pick<StepReport, "completedAt" | "obstacle">> {
     const { sweep, clock, keepMs, brake, references } = this.#options;
-    const dueBy = clock.now() - keepMs;
+    const dueBy = this.#options.trustedNow() - keepMs;
     if (sweep.watchedSince > dueBy) return { completedAt: clock.now() };
     if (this.#hasJustRestarted()) return { obstacle: "the node has just started" };
     if (!this.#hasRested()) {

@@ -61,7 +61,7 @@ import { withRenameTargets } from "./renamed_records.ts";
 import type { VersionRetention } from "../../../../shared/files/version_retention.ts";
 
 export interface PoolRecordsPorts extends PullPorts {
-  readonly catalog: Pick<Catalog, "page" | "rebuilding" | "getAny" | "preload">;
+  readonly catalog: Pick<Catalog, "page" | "rebuilding" | "getAny" | "preload" | "clock">;
   readonly freshCatalog: FreshCatalog;
   readonly records: Pick<Records, "read" | "decided">;
   readonly offers: Pick<Offers, "operate">;
@@ -272,7 +272,7 @@ async function offer(
 ): Promise<"restored" | "present"> {
   const { key } = record;
   const value = offeredAt(record.value, ports.clock.now());
-  const now = Math.floor(ports.clock.now());
+  const now = ports.catalog.clock.trusted();
   const outcome = await withPagesOf((page) => readPage(ports, page), async (open) => {
     const edit = (before: Value | undefined) => {
       const offered = offeredOver(value, before);

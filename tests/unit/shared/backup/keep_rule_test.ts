@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import {
   doubtAbout,
+  droppedOldRuns,
   droppedRuns,
   type KeptRun,
   parseKeepRule,
@@ -57,4 +58,12 @@ Deno.test("doubtAbout() lasts for a week after the pool has shrunk, and sees a w
   assert.match(doubtAbout(after(6), Infinity) ?? "", /shrunk from 1000 to 10 files/);
   assert.equal(doubtAbout(after(7), Infinity), undefined);
   assert.match(doubtAbout(after(7), 0) ?? "", /in the future/);
+});
+
+Deno.test("droppedOldRuns() keeps young runs, and lets no run from the future displace one", () => {
+  const runs = [400, 20, 10, 1].map((days) => runAt(days * dayMs));
+  const droppedOn = (days: number) =>
+    droppedOldRuns(runs, { keep: { d: 1 }, minAge: { ms: 15 * dayMs, now: days * dayMs } })
+      .map((at) => at / dayMs);
+  assert.deepEqual([21, 40, 400].map(droppedOn), [[1], [10, 1], [20, 10, 1]]);
 });

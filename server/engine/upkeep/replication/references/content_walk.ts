@@ -19,12 +19,14 @@ import { getVerified } from "../../../blocks/store/verified_store.ts";
 import type { CatalogChange } from "../../../names/catalog.ts";
 import { storedBlock } from "./stored_forms.ts";
 import type { VersionRetention } from "../../../../../shared/files/version_retention.ts";
+import type { TrustedTime } from "../../../../../shared/base/trusted_time.ts";
 
 export interface WalkPorts {
   readonly store: BlockStore;
   readonly clock: Clock;
   /** How long replaced and deleted files stay. */
   readonly retention: VersionRetention;
+  readonly trustedNow: () => TrustedTime;
   /** Fetches a missing inner block from any holder and verifies it. */
   readonly fetchInner: (cid: Cid, signal: AbortSignal) => Promise<Uint8Array>;
 }
@@ -39,7 +41,7 @@ const blocksPerTurn = 256;
 
 /** The contents that a record needs now, those without a time limit first. */
 export function neededBy(entry: CatalogEntry, ports: WalkPorts): readonly NeededContent[] {
-  const past = pastContentsOf(entry, ports.retention.cutoff(ports.clock.now()));
+  const past = pastContentsOf(entry, ports.retention.trustedCutoff(ports.trustedNow()));
   return past.length === 0 ? contentsOf(entry) : [...contentsOf(entry), ...past];
 }
 

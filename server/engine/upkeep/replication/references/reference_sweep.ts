@@ -336,7 +336,7 @@ export class ReferenceSweep implements WantedView {
 
   /** One step of the work that changes have caused. @returns whether more of it waits */
   async #follow(signal: AbortSignal, { isAwaited }: { isAwaited: boolean }): Promise<boolean> {
-    const { references, catalog, clock, retention, keepMs } = this.#options;
+    const { references, catalog, clock, trustedNow, retention, keepMs } = this.#options;
     // Versions that this node dropped under a shorter retention may count again.
     if (this.#state.keepVersionsMs < retention.periodMs()) this.request();
     this.#state.keepVersionsMs = retention.periodMs();
@@ -370,7 +370,7 @@ export class ReferenceSweep implements WantedView {
       return true;
     }
     if (!this.isFilled) return isBehind;
-    const [{ rows }, replacedBy] = [references, retention.cutoff(clock.now())];
+    const [{ rows }, replacedBy] = [references, retention.trustedCutoff(trustedNow())];
     const expired = this.#isDiskResting && !this.#isExpiring
       ? []
       : await rows.whenCached(() => rows.rootsReplacedBy(replacedBy, rootsAtOnce));

@@ -12,7 +12,8 @@ import { recordBody } from "../../../../record_bytes.ts";
 const defaults = {
   holds: { check: () => Promise.resolve(undefined) },
   nodeCount: () => 1,
-  retention: { cutoff: () => -1 },
+  retention: { trustedCutoff: () => -1 },
+  trustedNow: () => 0,
   reportPurge: () => Promise.resolve(),
 };
 
@@ -153,7 +154,11 @@ Deno.test("a pool that fills during a slow scan collects before it gives up vers
 });
 
 /** A limit whose member has been on duty for long. */
-async function onDuty(entries: CatalogEntry[], space: { capacity: number; used: number }) {
+async function onDuty(
+  entries: CatalogEntry[],
+  space: { capacity: number; used: number },
+  changes = {},
+) {
   const state = { now: 0, collected: 0, gone: [] as string[], tell: (_: CatalogChange[]) => {} };
   const { used } = space;
   space.used = 0;
@@ -170,6 +175,7 @@ async function onDuty(entries: CatalogEntry[], space: { capacity: number; used: 
     pool: { giveUp: (name) => Promise.resolve(void state.gone.push(name)) },
     clock: { now: () => state.now, sleep: () => Promise.resolve() },
     collect: () => Promise.resolve(void state.collected++),
+    ...changes,
   });
   const turn = () => step(new AbortController().signal).then(() => state.now += minuteMs);
   await turn();
@@ -277,4 +283,11 @@ Deno.test("a resumed scan counts its first part, but purges only on current figu
     await limit.boot()();
     assert.equal(limit.purged, purged);
   }
+});
+
+Deno.test("versions that have expired only by the wall clock still make room", async () => {
+  const retention = { trustedCutoff: (now: number) => now - 1 };
+  const limit = await onDuty([entryOf("anna/1", 1)], { capacity: 100, used: 110 }, { retention });
+  for (let turn = 0; turn < 2; turn++) await limit.turn();
+  assert.deepEqual(limit.gone, ["anna/1"]);
 });

@@ -181,3 +181,39 @@ Deno.test("a notification with an old stamp can change a listed file, but add no
     await stop();
   }
 });
+
+Deno.test("a catalog notes when it last dropped or ignored a tombstone", async () => {
+  let now = Date.now();
+  const options = { wire: new Wire(), peers: [], start: false, now: () => now };
+  const { catalog, stop } = await openNode("a", options);
+  try {
+    await catalog.merge([entry("dropped", 1, true)]);
+    assert.deepEqual([await catalog.dropOldTombstones(), catalog.expiredAt], [0, 0]);
+    now += 400 * 86_400_000;
+    assert.deepEqual([await catalog.dropOldTombstones(), catalog.expiredAt], [1, now]);
+    now++;
+    await catalog.merge([entry("ignored", 1, true)]);
+    assert.equal(catalog.expiredAt, now);
+  } finally {
+    await stop();
+  }
+});
+
+Deno.test("a catalog drops no tombstone in its first minutes", async () => {
+  let now = Date.now() + 400 * 86_400_000;
+  const options = { wire: new Wire(), peers: [], isAlone: () => true, now: () => now };
+  const { catalog, sync, stop } = await openNode("a", options);
+  const drop = catalog.dropOldTombstones.bind(catalog);
+  let drops = 0;
+  catalog.dropOldTombstones = () => (drops++, drop());
+  const step = () => sync.worker().step(new AbortController().signal);
+  try {
+    await step();
+    assert.equal(drops, 0);
+    now += 21 * 60_000;
+    await step();
+    assert.ok(drops > 0);
+  } finally {
+    await stop();
+  }
+});

@@ -380,6 +380,24 @@ Deno.test("RecordSweep goes on where the last run stopped, and only then", () =>
     })
   ));
 
+Deno.test("the sweep's file remembers a drop of tombstones until the clock is behind it", () =>
+  inFolder(async (folder) => {
+    const open = (run: number) =>
+      openSweepFile({ folder, run: `a ${run}`, last: { run: `a ${run - 1}`, isSameBoot: false } });
+    const savedTime = () => JSON.parse(Deno.readTextFileSync(`${folder}/sweep.json`)).expiredAt;
+    await (await open(1)).write([], 5);
+    await (await open(2)).write([], 0);
+    assert.deepEqual([(await open(3)).rows, savedTime()], [[], 5]);
+    await withSweep(1, async (sweep) => {
+      const catalog = await sweep.open(await open(3));
+      await afterWholePass(sweep);
+      Object.defineProperty(catalog, "expiredAt", { value: Date.now() + dayMs });
+      await sweep.save();
+    });
+    assert.ok(savedTime() > Date.now());
+    assert.equal((await open(4)).rows, undefined);
+  }));
+
 Deno.test("the sweep trims the vote log to the registers that the catalog lacks", async () => {
   await withSweep(20, async (sweep) => {
     const logged = () =>

@@ -66,7 +66,7 @@ function lone(): (change: Change, known?: Value) => Outcome | undefined {
   };
   const salt = "0".repeat(32);
   feed({ kind: "begin", capacity: 1, zone: "z", salt, wallMs: 1, founds: "at once" });
-  feed({ kind: "tick", wallMs: 1 });
+  feed({ kind: "tick", wallMs: 1, strictMs: 1 });
   let id = 0;
   return (change, known) => {
     found = undefined;

@@ -7,7 +7,7 @@ import { asNodeId } from "../../../../../../shared/base/ids.ts";
 
 const hour = 3_600_000;
 
-function watchOf(others: readonly (number | undefined)[]) {
+function watchOf(others: readonly (number | undefined)[], changes = {}) {
   const time = { wall: 1_700_000_000_000, steady: 0 };
   let woken = 0;
   const ids = others.map((_, at) => asNodeId(`node-${at}`));
@@ -16,12 +16,15 @@ function watchOf(others: readonly (number | undefined)[]) {
     clock,
     askLastStamp: () => Promise.resolve(time.wall + 9_000),
     peers: () => ids,
+    isElsewhere: () => true,
+    trustedClock: { follow() {}, wasStepped: () => false },
     ask: (peer) => {
       const ahead = others[ids.indexOf(peer)];
       return Promise.resolve(ahead === undefined ? undefined : time.wall + ahead);
     },
     now: () => time.wall,
     monotonic: () => time.steady,
+    ...changes,
   });
   const { step, onStart } = watch.worker();
   onStart?.(() => void woken++);
@@ -46,6 +49,36 @@ Deno.test("ClockWatch of a large pool ignores members that it does not ask", asy
   watch.wake(asNodeId("node-2"));
   watch.wake();
   assert.equal(woken(), 2);
+});
+
+Deno.test("ClockWatch takes a confirmation only from another machine with the same time", async () => {
+  const verdict = async (others: number[], changes = {}) => {
+    const { watch, compare } = watchOf(others, changes);
+    await compare();
+    return watch.verdict();
+  };
+  const onlyOn = (id: string) => ({ isElsewhere: (peer) => peer === id });
+  assert.equal(await verdict([]), "unknown");
+  assert.equal(await verdict([0]), "confirmed");
+  assert.equal(await verdict([hour]), "disputed");
+  assert.equal(await verdict([0, hour], onlyOn("node-1")), "unknown");
+  assert.equal(await verdict(new Array(20).fill(0), onlyOn("node-19")), "confirmed");
+  const steppedWith = (trusted: number | undefined) => ({
+    trustedClock: { follow() {}, wasStepped: () => true },
+    now: () => 0,
+    ask: () => Promise.resolve(0),
+    askTrusted: () => Promise.resolve(trusted),
+  });
+  assert.equal(await verdict([0], steppedWith(0)), "confirmed");
+  assert.equal(await verdict([0], steppedWith(-100 * hour)), "unknown", "both clocks were set");
+  assert.equal(await verdict([0], steppedWith(undefined)), "unknown", "a node of 0.9.0");
+});
+
+Deno.test("ClockWatch voids a confirmation when the clock jumps", async () => {
+  const { watch, time, compare } = watchOf([0]);
+  await compare();
+  time.wall += hour;
+  assert.equal(watch.verdict(), "unknown");
 });
 
 Deno.test("ClockWatch says that the clock is off when most others differ", async () => {
@@ -93,13 +126,4 @@ Deno.test("ClockWatch fetches the newest stamp of a member that has returned", a
   watch.catchUpWith(asNodeId("node-0"));
   await watch.caughtUp();
   assert.deepEqual([clock.now() - time.wall, watch.caughtUp()], [9_000, undefined]);
-});
-
-Deno.test("confirmedBy() lists only members that have agreed since the last jump", async () => {
-  const { watch, time, compare } = watchOf([20, hour, undefined]);
-  assert.deepEqual(watch.confirmedBy(), []);
-  await compare();
-  assert.deepEqual(watch.confirmedBy(), ["node-0"]);
-  time.wall += hour;
-  assert.deepEqual(watch.confirmedBy(), []);
 });

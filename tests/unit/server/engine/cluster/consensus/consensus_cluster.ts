@@ -88,6 +88,7 @@ export function createTestCluster(folder: string): TestCluster {
       },
       now: () => performance.now(),
       wallNow: Date.now,
+      strictNow: Date.now,
       clockIsRight: () => true,
       onFailed: (error) => {
         throw error;

@@ -24,7 +24,12 @@ function withTask(test): Promise<void> {
     try {
       const time = { now: 0 };
       const task = { position: undefined, savePosition: (position) => task.position = position };
-      const loop = createTombstoneTask({ database, netmap, now: () => time.now });
+      const loop = createTombstoneTask({
+        database,
+        netmap,
+        now: () => time.now,
+        strictNow: Date.now,
+      });
       const step = () => loop.step(new AbortController().signal, false, task);
       const write = (sql) => database.write([{ sql, params: [] }]);
       await test({ database, time, task, loop, step, write });

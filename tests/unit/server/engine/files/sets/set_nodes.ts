@@ -25,6 +25,7 @@ export interface SetNode {
 }
 
 interface SetOptions {
+  readonly trustedNow?: () => number;
   readonly now?: () => number;
   /** The policy of the pool. */
   readonly policy?: Form;
@@ -121,6 +122,7 @@ export async function openSetNodes(count: number, options: SetOptions = {}): Pro
         replicas: () => 3,
         policyReplicas: () => policy?.replicas,
         activity: new Activity(now),
+        trustedNow: options.trustedNow ?? now,
         assertReadable: () => Promise.resolve(),
         freshCatalog: async () => {
           await spread();

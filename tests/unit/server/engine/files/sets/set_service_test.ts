@@ -166,8 +166,8 @@ Deno.test("small members that come together need one change for each page", () =
   }));
 
 Deno.test("a deleted set can be created again, and the loop removes pages that nobody needs", async () => {
-  let now = Date.now();
-  const nodes = await openSetNodes(3, { now: () => now });
+  let [now, lagMs] = [Date.now(), 0];
+  const nodes = await openSetNodes(3, { now: () => now, trustedNow: () => now - lagMs });
   const pages = () => {
     return [...nodes.registers].filter(([key, { deleted }]) =>
       key.startsWith("member") && !deleted
@@ -184,7 +184,10 @@ Deno.test("a deleted set can be created again, and the loop removes pages that n
     await add(nodes.node(2), "s", 0, 1, contentOf(5));
     await sweep();
     assert.equal(pages().length, 1, "the page of the first life is gone");
-    now += setPagesStayMs + 1;
+    now += lagMs = setPagesStayMs + 1;
+    await sweep();
+    assert.equal(pages().length, 1, "that time is not believed yet");
+    lagMs = 0;
     await sweep();
     assert.equal(pages().length, 0);
     const { root } = await nodes.node(1).sets.open("s", 0);

@@ -373,3 +373,21 @@ Deno.test("an unreadable hold protects all versions in its folder, and no others
   };
   assert.deepEqual([await trim("docs"), await trim("other")], [0, 1]);
 });
+
+Deno.test("a hold ends only by the trusted time, even if another one begins", async () => {
+  const given = await filled();
+  const { ports: { catalog: { clock }, holds }, pass, held } = given;
+  await overwrite(given, "first");
+  const [{ since }] = await held();
+  clock.trusted = () => clock.wall() - 365 * dayMs;
+  pass(365 * dayMs);
+  const assertHeld = async (count: number) => {
+    assert.equal((await holds.current("docs/")).length, count);
+    assert.deepEqual([holds.all().length, holds.since("docs/w/0.txt")], [count, since]);
+  };
+  await assertHeld(1);
+  await overwrite(given, "second");
+  await assertHeld(2);
+  await holds.reportWithheld({ by: "ben" }, { id: "a", folder: "docs/", files: 200 });
+  await assertHeld(3);
+});

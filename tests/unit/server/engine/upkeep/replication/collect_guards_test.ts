@@ -148,3 +148,29 @@ Deno.test("the follow-up of a collection checks again for lost names", async () 
   world.now += 120_000;
   assert.equal(await collections.worker(world), 4);
 });
+
+Deno.test("the collector's worker measures the keep time by the trusted time", async () => {
+  const { world } = await startWithGarbage();
+  world.unbelievedMs = 2 * hour;
+  assert.equal(await collections.worker(world), 3);
+  world.unbelievedMs = 0;
+  assert.equal(await collections.worker(world), 0);
+});
+
+Deno.test("an earlier version keeps its blocks until it has expired by the trusted time", async () => {
+  const world = new ReferenceWorld();
+  world.start();
+  const content = world.content([1, 2], { replicas: 3 });
+  await world.hold(world.blocksOf(content));
+  world.write("a", content);
+  await world.run();
+  world.write("a", undefined, { keepsPast: true });
+  await world.run();
+  world.now += world.unbelievedMs = 100 * hour;
+  await world.run();
+  assert.equal(world.node.references.rows.unusedCount(), 0, "repair still covers them");
+  assert.equal(await collections.command(world), 3);
+  world.unbelievedMs = 0;
+  await world.run();
+  assert.equal(await collections.command(world), 0);
+});

@@ -200,20 +200,20 @@ function ringOf({ pool, at, roster }: { pool: TestPool; at: number; roster: () =
   return { cutFrom, ring: { ...ring, placement: placed, fullMembers, isUsable } };
 }
 
-function makeNode(
-  parts: {
-    readonly pool: TestPool;
-    readonly node: TestNode;
-    readonly at: number;
-    readonly catalog: Catalog;
-    readonly channels: Map<NodeId, Parameters<Channel["handle"]>[0]>;
-    readonly clock: Clock;
-    readonly roster: () => Roster;
-    readonly compare: (peer: NodeId) => Promise<void>;
-    readonly lacksNothing: (id: NodeId) => boolean;
-    readonly extra: ExtraCopies | undefined;
-  },
-): UpkeepNode {
+interface NodeParts {
+  readonly pool: TestPool;
+  readonly node: TestNode;
+  readonly at: number;
+  readonly catalog: Catalog;
+  readonly channels: Map<NodeId, Parameters<Channel["handle"]>[0]>;
+  readonly clock: Clock;
+  readonly roster: () => Roster;
+  readonly compare: (peer: NodeId) => Promise<void>;
+  readonly lacksNothing: (id: NodeId) => boolean;
+  readonly extra: ExtraCopies | undefined;
+}
+
+function makeNode(parts: NodeParts): UpkeepNode {
   const { pool, node, clock, roster, channels } = parts;
   const activity = new Activity(() => clock.now());
   const store = watchLosses(node.store as VerifiableStore, (cid) => service.lost(cid));
@@ -245,6 +245,7 @@ function makeNode(
     ...referencesInMemory(node.id),
     channel: channelOf(node.id, { pool, channels }),
     monotonic: () => clock.now(),
+    trustedNow: () => clock.now(),
     brake: state.brake,
     records: () => parts.catalog.count("file"),
     keepMs: 3_600_000,

@@ -107,6 +107,28 @@ Deno.test("a forged record neither hides a locked version nor takes its blocks",
   });
 });
 
+Deno.test("a restore judges locks by the trusted time", () => {
+  const lock = { retention: { mode: "COMPLIANCE", days: 2 } } as const;
+  return withBucket({ versioning: "Enabled", lock }, async (bucket) => {
+    const { ports: { catalog, records }, clock } = bucket;
+    bucket.ports.clock = { ...bucket.ports.clock, now: () => clock.time };
+    await bucket.put("text");
+    const { save, restore, later } = backupOf(bucket);
+    const [version] = historyOf(decodeEntry(save().value));
+    const retention = { mode: "GOVERNANCE", until: version.retention.until + 1 };
+    const weaker = () => later([{ ...version, retention }]);
+    // A restore writes past the records' own check of locks.
+    records.change = (_, edit) =>
+      Promise.resolve({ ok: !!edit(undefined, save().value), ...save() });
+    const trusted = clock.time;
+    clock.time += 365 * 86_400_000;
+    const believed = await restore(weaker());
+    catalog.clock.trusted = () => trusted;
+    assert.match(await restore(weaker()), /lock/);
+    assert.equal(believed, "restored");
+  });
+});
+
 Deno.test("a pool that is too small for a code restores its files as copies", () =>
   withBucket({ versioning: "Enabled" }, async (bucket) => {
     const { save, restore, later } = backupOf(bucket);

@@ -72,6 +72,8 @@ export class ReferenceWorld {
   /** The size that files claim for their leaves. */
   leafBytes = 8;
   boot = 0;
+  /** How far the trusted time is behind `now`. */
+  unbelievedMs = 0;
   /** When the next start seems to have happened. A node deletes nothing for a minute from then. */
   startedAt = 0;
   roster = 0;
@@ -219,6 +221,7 @@ export class ReferenceWorld {
       ring: { self, placement: () => this.#placement(), isUsable: () => true },
       clock: { now: () => this.now, sleep },
       monotonic: () => this.now,
+      trustedNow: () => this.now - this.unbelievedMs,
       referenceFile: this.#mortalFile(),
       listedMax: this.#listedMax,
       sortedBlocksMin: this.#sortedBlocksMin,

@@ -1,0 +1,138 @@
+// The trusted and the strict time of a node (shared/base/trusted_time.ts). It collects their
+// evidence, and saves it across restarts.
+//
+// Invariant: each call reads the wall clock first, so no step can run between a jump and its
+// detection. Evidence that is lost or outdated only makes a wait longer.
+
+import {
+  asTrustedTime,
+  believedGapMsMax,
+  type ClockVerdict,
+  lengthOf,
+  type StrictTime,
+  strictTimeOf,
+  type TimeEvidence,
+  type TrustedTime,
+  trustedTimeOf,
+  type TrustedTimes,
+  withReading,
+} from "../../../../shared/base/trusted_time.ts";
+import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
+
+export interface TrustedClockPorts {
+  /** What the last run knew. */
+  readonly saved: TimeEvidence;
+  readonly followsCrash: boolean;
+  /** It must not reject. */
+  readonly save: (evidence: TimeEvidence) => Promise<void>;
+  readonly wall: () => number;
+  /** Milliseconds that this process has run. */
+  readonly running: () => number;
+  /** The wall clock minus the machine's uptime; null if unknown. Only a clock step changes it. */
+  readonly bootTime: () => number | null;
+  /** The strict times that the other members on this machine report; undefined without members. */
+  readonly shared: () => readonly number[] | undefined;
+}
+
+/** Every write asks for the time, so the evidence is updated at most this often. */
+const readEveryMs = 1_000;
+/** A crash loses at most this much of a wait. */
+const saveWaitEveryMs = 600_000;
+const hourMs = 3_600_000;
+
+/** No method throws. */
+export class TrustedClock implements TrustedTimes {
+  readonly #ports: TrustedClockPorts;
+  #evidence: TimeEvidence;
+  #saved: { readonly evidence: TimeEvidence; readonly running: number };
+  #last: { readonly wallMs: number; readonly running: number };
+  #bootTime: number | null;
+  #verdict: () => ClockVerdict = () => "unknown";
+  #sharedMs = 0;
+
+  constructor(ports: TrustedClockPorts) {
+    const { saved, followsCrash } = this.#ports = ports;
+    const { wallMs, running } = this.#last = { wallMs: ports.wall(), running: ports.running() };
+    this.#bootTime = ports.bootTime();
+    this.#saved = { evidence: saved, running };
+    this.#evidence = withReading(saved, { wallMs, ranMs: 0, verdict: "unknown", followsCrash });
+  }
+
+  readonly trusted = (): TrustedTime => {
+    const wallMs = this.#readIfDue();
+    const lagMs = this.#last.wallMs - trustedTimeOf(this.#evidence, this.#last.wallMs);
+    return asTrustedTime(wallMs - lagMs);
+  };
+
+  readonly strict = (): StrictTime => {
+    const wallMs = this.#readIfDue();
+    return strictTimeOf(this.#evidence, { wallMs, sharedMs: this.#sharedMs });
+  };
+
+  /** Whether the clock was set far ahead while this node ran, and that is not believed yet. */
+  wasStepped(): boolean {
+    this.#readIfDue();
+    return this.#evidence.gaps.some(({ isStep }) => isStep);
+  }
+
+  /** Takes the other nodes' verdict from `source`, now and at each later reading. */
+  follow(source: () => ClockVerdict): void {
+    this.#verdict = source;
+    this.#read(this.#ports.wall());
+  }
+
+  /** Saves the evidence if it has changed enough. Call it every few seconds. */
+  async review(): Promise<void> {
+    this.#readIfDue();
+    // Nodes on one machine must drop the same tombstones, or their catalogs would keep differing.
+    this.#sharedMs = Math.max(0, ...this.#ports.shared() ?? []);
+    const { evidence: saved, running } = this.#saved;
+    const { gaps, days, behindMs } = this.#evidence;
+    const hasWaited = (gaps.length > 0 || behindMs > 0) &&
+      this.#last.running - running >= saveWaitEveryMs;
+    if (hasWaited || days !== saved.days || gaps.length !== saved.gaps.length) await this.save();
+  }
+
+  /** Saves the evidence, as a stopping node must. */
+  save(): Promise<void> {
+    this.#read(this.#ports.wall());
+    this.#saved = { evidence: this.#evidence, running: this.#last.running };
+    return this.#ports.save(this.#evidence);
+  }
+
+  /** What the other members must know. */
+  report(): Pick<NodeReport, "timeGap" | "strictTime"> {
+    const wallMs = this.#readIfDue();
+    const { gaps } = this.#evidence;
+    const timeGap = gaps.length === 0 ? undefined : {
+      hours: Math.round(lengthOf(gaps) / hourMs),
+      waitHours: Math.ceil(Math.max(...gaps.map(({ waitMs }) => waitMs)) / hourMs),
+    };
+    const isShared = this.#verdict() !== "confirmed" && this.#ports.shared() !== undefined;
+    const strictTime = isShared
+      ? strictTimeOf({ ...this.#evidence, confirmedMs: 0 }, { wallMs })
+      : 0;
+    return { timeGap, strictTime: strictTime || undefined };
+  }
+
+  /** @returns the wall clock */
+  #readIfDue(): number {
+    const wallMs = this.#ports.wall();
+    if (Math.abs(wallMs - this.#last.wallMs) >= readEveryMs) this.#read(wallMs);
+    return wallMs;
+  }
+
+  #read(wallMs: number): void {
+    const running = this.#ports.running();
+    const isStep = wallMs - this.#last.wallMs > believedGapMsMax && this.#hasBootTimeMoved();
+    const reading = { wallMs, ranMs: running - this.#last.running, isStep };
+    this.#last = { wallMs, running };
+    this.#evidence = withReading(this.#evidence, { ...reading, verdict: this.#verdict() });
+  }
+
+  #hasBootTimeMoved(): boolean {
+    const [before, now] = [this.#bootTime, this.#ports.bootTime()];
+    this.#bootTime = now;
+    return before !== null && now !== null && now - before > believedGapMsMax;
+  }
+}
