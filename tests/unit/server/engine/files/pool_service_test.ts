@@ -105,7 +105,7 @@ Deno.test("push() keeps a file's number of copies, and the register judges its c
       renames: { lineage: () => Promise.resolve(new Lineage([])) },
       policies: { policyFor: () => undefined },
       catalog: {
-        clock: { wall: () => 0 },
+        clock: { wall: () => 0, trusted: () => 0 },
         whenCached: (read) => read(),
         get: () => ({ key, value }),
         getAny: () => ({ key, value }),

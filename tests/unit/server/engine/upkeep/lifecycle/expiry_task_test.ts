@@ -42,7 +42,7 @@ Deno.test("expiry deletes nothing in a bucket with unreadable settings, and work
     const edit = (settings: object) => ({ ...settings, lock: "unknown" });
     await storeUnchecked(ports.own, { kind: bucketRecords, id: "bad", edit });
     const now = () => Date.now() + 3 * 86_400_000;
-    const step = createExpiryTask({ ...ports, now, isOnDuty: () => true });
+    const { step } = createExpiryTask({ ...ports, now });
     const { obstacle, completedAt } = await step(new AbortController().signal, false);
     assert.match(obstacle ?? "", /buckets\/bad/);
     assert.equal(completedAt, undefined);

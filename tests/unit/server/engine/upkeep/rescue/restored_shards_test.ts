@@ -28,6 +28,7 @@ Deno.test("a restore stores a coded file as shards, and never as copies", () =>
     const records = createPoolRecords(
       {
         ...pool.ports(0),
+        catalog: { clock: { trusted: () => time } },
         assertReadable: () => Promise.resolve(),
         assertWritable: () => undefined,
         useFeature: () => Promise.resolve(),
