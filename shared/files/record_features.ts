@@ -12,12 +12,11 @@ import {
   zeroQuotaFeature,
 } from "../base/version.ts";
 import { hasVersions, type RecordKey, type Value } from "../cluster/consensus/value.ts";
-import { bucketRecords } from "./buckets/bucket_settings.ts";
-import { newQuota } from "./buckets/quota_values.ts";
 import { decodeCurrent, decodeEntry } from "./file_entry.ts";
 import type { FileLabels } from "./file_record.ts";
 import {
   accountFolder,
+  bucketFolder,
   isOwnName,
   isSecretName,
   linkFolder,
@@ -93,7 +92,9 @@ const pausedAccess = v.pipe(
 const invalidQuota = v.pipe(
   v.string(),
   v.parseJson(),
-  v.object({ quota: v.pipe(v.number(), v.check((quota) => !v.is(newQuota, quota))) }),
+  v.object({
+    quota: v.pipe(v.number(), v.check((quota) => quota < 1 || !Number.isSafeInteger(quota))),
+  }),
 );
 
 /** The features that keep out the nodes which would serve or damage this record. */
@@ -142,7 +143,7 @@ export function featuresOfOwnRecord(
     ...(link ?? account) !== undefined && v.is(pausedAccess, headers?.[valueHeader])
       ? [pausedAccessFeature]
       : [],
-    ...name.startsWith(bucketRecords.folder) && v.is(invalidQuota, headers?.[valueHeader])
+    ...name.startsWith(bucketFolder) && v.is(invalidQuota, headers?.[valueHeader])
       ? [zeroQuotaFeature]
       : [],
   ];

@@ -48,6 +48,9 @@ export const addressFolder = `${ownFolders.records}address/` as const;
 /** The folder of the records of links. */
 export const linkFolder = `${ownFolders.records}links/` as const;
 
+/** The settings of buckets. */
+export const bucketFolder = `${ownFolders.records}buckets/` as const;
+
 /** The folder of the hashes of edge keys. */
 export const edgeKeyFolder = `${ownFolders.secret}edge-keys/` as const;
 

@@ -2,7 +2,7 @@
 // without a record has no settings. They are not in the folder's mark, which `rm` and `mv` delete.
 
 import * as v from "valibot";
-import { ownFolders } from "../../names/own_names.ts";
+import { bucketFolder } from "../../names/own_names.ts";
 import { mergeShapes } from "./setting_declaration.ts";
 import { settingTable } from "./setting_table.ts";
 import { readablePart, storedField, type UnreadableRecord } from "../../names/unreadable_record.ts";
@@ -15,7 +15,7 @@ export type BucketSettings = v.InferOutput<typeof shape>;
 
 /** The kind of these records. The id of one is the name of its bucket. */
 export const bucketRecords = {
-  folder: `${ownFolders.records}buckets/`,
+  folder: bucketFolder,
   shape,
   isUrgent: true,
   endsForGood: true,
