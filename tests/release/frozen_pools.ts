@@ -10,7 +10,8 @@ import { fileURLToPath } from "node:url";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 import { testToken } from "../http/token_fetch.ts";
 import { readFolder, type SavedFolder } from "../sim/world/saved_folder.ts";
-import { isSince, type Kinds, type Saved } from "./stored/kind.ts";
+import { harmfulValueKinds } from "./stored/harmful_values.ts";
+import { type Kinds, kindsOf, type Saved } from "./stored/kind.ts";
 import { lostMachineKinds, renewedToken } from "./stored/lost_machine.ts";
 import { poolKinds } from "./stored/pool_kinds.ts";
 
@@ -37,12 +38,13 @@ export interface Manifest {
 const scenarios = [
   { name: "pool", kinds: poolKinds, token: testToken, members: 3 },
   { name: "lost-machine", kinds: lostMachineKinds, token: renewedToken, members: 2 },
+  { name: "harmful-values", kinds: harmfulValueKinds, token: testToken, members: 3 },
 ];
 
 /** The pools that a release must have. */
 export function frozenPoolsOf(version: string): FrozenPool[] {
   return scenarios.map((scenario) => ({ ...scenario, version }))
-    .filter(({ kinds }) => Object.values(kinds).some(({ since }) => isSince(version, since)));
+    .filter(({ kinds }) => kindsOf(kinds, version).length > 0);
 }
 
 export function pathsOf({ name, version }: FrozenPool): { archive: string; manifest: string } {

@@ -24,6 +24,8 @@ export interface Place {
 export interface Kind {
   /** The first release that stores it for the tests. */
   readonly since: string;
+  /** The last release that can store it, if later ones refuse it. */
+  readonly until?: string;
   /** Stores it with a release's programs. @returns what `check` needs, as JSON */
   store(place: Place): Promise<unknown>;
   // deno-lint-ignore no-explicit-any
@@ -100,6 +102,8 @@ export function isSince(version: string, since: string): boolean {
   return version.localeCompare(since, "en", { numeric: true }) >= 0;
 }
 
-function kindsOf(kinds: Kinds, version: string): [string, Kind][] {
-  return Object.entries(kinds).filter(([, { since }]) => isSince(version, since));
+/** The kinds that a release stores. */
+export function kindsOf(kinds: Kinds, version: string): [string, Kind][] {
+  return Object.entries(kinds)
+    .filter(([, { since, until = version }]) => isSince(version, since) && isSince(until, version));
 }
