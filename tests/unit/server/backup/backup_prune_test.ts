@@ -6,33 +6,40 @@ import { BackupKey } from "../../../../server/backup/packs/backup_key.ts";
 import { folderStore } from "../../../../server/backup/packs/folder_store.ts";
 import { listAll, type ObjectStore } from "../../../../server/backup/packs/object_store.ts";
 import { PackBackup } from "../../../../server/backup/packs/pack_backup.ts";
+import { prunePacks } from "../../../../server/backup/packs/pack_prune.ts";
 import { PackRun } from "../../../../server/backup/packs/pack_run.ts";
 import type { Command } from "../../../../server/command/command.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { inFolder } from "../../../temp_folder.ts";
+import { MemoryStore } from "./backup_model.ts";
 
+const key = new BackupKey();
 const lock = { confirm: () => Promise.resolve(), release: () => Promise.resolve() };
 
-/** Writes two runs with a pack each, and prunes the older one while the pool has these problems. */
-async function prune(store: ObjectStore, problems: readonly { code: string }[]): Promise<void> {
-  using backup = new PackBackup(store, new BackupKey());
+/** Writes runs with a pack each, and prunes all but the last while the pool has these problems. */
+async function prune(
+  store: ObjectStore,
+  problems: readonly { code: string }[],
+  { runs = [{ at: 1_000 }, { at: 2_000 }], ...request } = {},
+): Promise<void> {
+  using backup = new PackBackup(store, key);
   await backup.loadIndex();
-  for (const at of [1_000, 2_000]) {
+  for (const { at, ...totals } of runs) {
     await new PackRun(backup, { lock, hasContent: true }).write({
       at,
       pages: ReadableStream.from([]),
       own: [`run ${at}`],
       keys: undefined,
-      totals: () => ({ files: 0, bytes: 0, failed: 0 }),
+      totals: () => ({ files: 0, bytes: 0, failed: 0, ...totals }),
     });
   }
   const command = {
     args: { flags: new Map() },
     client: { json: () => Promise.resolve({ problems }) },
-    terminal: { quiet: true },
+    output: { say() {}, warn: assert.fail },
     signal: new AbortController().signal,
   } as unknown as Command;
-  await pruneBackup(command, { backup, lock, keep: { runs: 1 }, now: 3_000 });
+  await pruneBackup(command, { backup, lock, keep: { runs: 1 }, now: 3_000, ...request });
 }
 
 Deno.test("a prune keeps the packs of a run that becomes unreadable after the first check", () =>
@@ -54,3 +61,42 @@ Deno.test("a prune does not trust an isolated node to know of holds", () =>
     await assert.rejects(prune(store, [{ code: "no_quorum" }]), /on hold/);
     assert.equal((await listAll(store, "runs/")).length, 2);
   }));
+
+Deno.test("a prune refuses while a hold or the last run suggests that files were lost", async () => {
+  const older = [{ at: 500, files: 200 }, { at: 1_000, files: 200 }];
+  const cases = [
+    [/postponed/, [{ code: "mass_change" }], older],
+    [/incomplete/, [], [...older, { at: 2_000, files: 200, failed: 1 }]],
+    [/shrunk/, [], [...older, { at: 2_000, files: 10 }]],
+    [/no finished run/, [], []],
+  ] as const;
+  for (const [reason, problems, runs] of cases) {
+    const store = new MemoryStore();
+    await assert.rejects(prune(store, problems, { runs }), reason);
+    assert.equal(store.names("runs/").length, runs.length);
+  }
+});
+
+Deno.test("a prune keeps a recent run, and no repeated or future run displaces one", async () => {
+  const runsLeft = async (request: Parameters<typeof prune>[2]) => {
+    const store = new MemoryStore();
+    await prune(store, [], request);
+    return store.names("runs/").length;
+  };
+  assert.equal(await runsLeft({}), 1);
+  assert.equal(await runsLeft({ keptAgeMs: 2_500 }), 2);
+  assert.equal(await runsLeft({ repeatedRun: 2_000 }), 2);
+  assert.equal(await runsLeft({ runs: [{ at: 1_000 }, { at: 10 * 86_400_000 }] }), 2);
+});
+
+Deno.test("a prune keeps the older run if the newer one has lost the pool's own records", async () => {
+  const store = new MemoryStore();
+  const runs = [{ at: 1_000 }, { at: 2_000 }];
+  await prune(store, [], { runs, keep: { runs: 2 } });
+  for (const prefix of ["index/", "packs/"]) store.objects.delete(store.names(prefix)[1]);
+  using backup = new PackBackup(store, key);
+  await backup.find();
+  const order = { dropped: [1_000], lock, isForced: false, signal: new AbortController().signal };
+  await assert.rejects(prunePacks(backup, order), /would be kept is damaged/);
+  assert.equal(store.names("runs/").length, 2);
+});

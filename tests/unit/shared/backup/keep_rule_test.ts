@@ -67,3 +67,9 @@ Deno.test("droppedOldRuns() keeps young runs, and lets no run from the future di
       .map((at) => at / dayMs);
   assert.deepEqual([21, 40, 400].map(droppedOn), [[1], [10, 1], [20, 10, 1]]);
 });
+
+Deno.test("doubtAbout() distrusts a small run of another pool, however few files there were", () => {
+  const after = (pool: string) => [runAt(2, { files: 1, pool }), runAt(1, { files: 9, pool: "a" })];
+  assert.equal(doubtAbout(after("a"), 2), undefined);
+  assert.match(doubtAbout(after("b"), 2) ?? "", /shrunk from 9 to 1/);
+});

@@ -57,3 +57,11 @@ Deno.test("massDeletion() counts neither moves nor temporary files", () => {
   });
   assert.equal(temporary, 200);
 });
+
+Deno.test("massDeletion() does not let time outweigh a refusal", () => {
+  const common = new Map([["a", { cid: "1", modifiedAt: 0 } as CommonFile]]);
+  const windows = [{ openedAt: 0, newestAt: 0, files: 200, deleted: 100 }];
+  const judge = (wereRefused: boolean) =>
+    massDeletion([{ deed: "delete there", name: "a" }], { common, windows, wereRefused, now: 1e8 });
+  assert.deepEqual([judge(false), judge(true)?.earlier], [undefined, 100]);
+});

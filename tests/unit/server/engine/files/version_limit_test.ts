@@ -162,7 +162,7 @@ async function onDuty(
   const state = { now: 0, collected: 0, gone: [] as string[], tell: (_: CatalogChange[]) => {} };
   const { used } = space;
   space.used = 0;
-  const { step } = createVersionLimit({
+  const { step, whileWaiting } = createVersionLimit({
     ...defaults,
     share: () => 0.9,
     space: () => space,
@@ -180,7 +180,7 @@ async function onDuty(
   const turn = () => step(new AbortController().signal).then(() => state.now += minuteMs);
   await turn();
   [state.now, space.used] = [100 * minuteMs, used];
-  return Object.assign(state, { turn });
+  return Object.assign(state, { turn, whileWaiting });
 }
 
 Deno.test("the folder with the most versions makes room, though others have older ones", async () => {
@@ -191,6 +191,49 @@ Deno.test("the folder with the most versions makes room, though others have olde
   assert.deepEqual([limit.gone, limit.collected], [[], 1], "unused blocks go first");
   await limit.turn();
   assert.deepEqual(limit.gone, ["ben/1", "ben/2"]);
+});
+
+Deno.test("files outside of folders make room with their own versions", async () => {
+  const entries = ["anna/1", "x", "y", "z"].map((name, at) => entryOf(name, at));
+  const limit = await onDuty(entries, { capacity: 100, used: 100 });
+  for (let turn = 0; turn < 2; turn++) await limit.turn();
+  assert.deepEqual(limit.gone, ["x"]);
+});
+
+Deno.test("a full pool waits for space after a purge, and after a time off duty", async () => {
+  const entries = [entryOf("a", 1), entryOf("b", 2)];
+  const limit = await onDuty(entries, { capacity: 100, used: 100 });
+  for (let turn = 0; turn < 10; turn++) await limit.turn();
+  assert.deepEqual(limit.gone, ["a"]);
+  limit.now += 60 * minuteMs;
+  limit.whileWaiting();
+  for (let turn = 0; turn < 10; turn++) await limit.turn();
+  assert.deepEqual(limit.gone, ["a"], "another member may have purged meanwhile");
+});
+
+Deno.test("a full pool does not even scan its versions before a collection", async () => {
+  const catalog = { onChange() {}, whenCached: () => assert.fail("it has scanned") };
+  const limit = await onDuty([], { capacity: 100, used: 100 }, { catalog });
+  await limit.turn();
+  assert.equal(limit.collected, 1);
+});
+
+Deno.test("versions above their share stay until a collection succeeds", async () => {
+  const entries = ["a", "b", "c"].map((name, at) => entryOf(name, at));
+  const collect = () => Promise.reject(new Error("a member is away"));
+  const limit = await onDuty(entries, { capacity: 100, used: 70 }, { share: () => 0.2, collect });
+  await limit.turn();
+  await assert.rejects(limit.turn(), /a member is away/);
+  assert.deepEqual(limit.gone, []);
+});
+
+Deno.test("the limit does nothing if an exact count finds the versions within their share", async () => {
+  const entries = ["a", "b", "c"].map((name, at) => entryOf(name, at));
+  const limit = await onDuty(entries, { capacity: 100, used: 70 }, { share: () => 0.2 });
+  await limit.turn();
+  entries.length = 1;
+  await limit.turn();
+  assert.deepEqual([limit.gone, limit.collected], [[], 0]);
 });
 
 Deno.test("a pool that is full of ended versions collects them, and gives up no others", async () => {

@@ -92,27 +92,30 @@ export interface TestNode {
   stop(): Promise<void>;
 }
 
+interface NodeOptions {
+  wire: Wire;
+  peers: string[] | (() => string[]);
+  deaf?: boolean;
+  start?: boolean;
+  now?: () => number;
+  isAlone?: () => boolean;
+  /** The present lineage of its roster; undefined before its first one. */
+  lineageOf?: () => Lineage | undefined;
+  /** An earlier lineage of the same pool. */
+  formerLineage?: Lineage;
+  /** Whether it reaches a majority of the council. */
+  inTouch?: () => boolean;
+  /** What it still offers from an ended pool. */
+  offered?: () => OfferedValue;
+  /** Gets the errors of loops that the test expects. */
+  onFailed?: (error: unknown) => void;
+}
+
 /** Opens a node in a folder of its own. stop() asserts that no loop failed unexpectedly. */
 export async function openNode(
   name: string,
-  { wire, peers, deaf = false, start = true, now = Date.now, isAlone = () => false, ...more }: {
-    wire: Wire;
-    peers: string[] | (() => string[]);
-    deaf?: boolean;
-    start?: boolean;
-    now?: () => number;
-    isAlone?: () => boolean;
-    /** The present lineage of its roster; undefined before its first one. */
-    lineageOf?: () => Lineage | undefined;
-    /** An earlier lineage of the same pool. */
-    formerLineage?: Lineage;
-    /** Whether it reaches a majority of the council. */
-    inTouch?: () => boolean;
-    /** What it still offers from an ended pool. */
-    offered?: () => OfferedValue;
-    /** Gets the errors of loops that the test expects. */
-    onFailed?: (error: unknown) => void;
-  },
+  { wire, peers, deaf = false, start = true, now = Date.now, isAlone = () => false, ...more }:
+    NodeOptions,
 ): Promise<TestNode> {
   const folder = await Deno.makeTempDir();
   const database = await openDatabase({

@@ -39,3 +39,11 @@ Deno.test("holdersNeeded() asks for k+m shards, and with force for no fewer than
   assert.deepEqual(pools.map((one) => holdersNeeded(one, { force: true })), [6, 6, 5, 5, 5]);
   assert.deepEqual(pools.map((one) => holdersNeeded({ ...one, replicas: 0 })), [4, 4, 4, 4, 0]);
 });
+
+Deno.test("mayReplace() lets only the first owner of a swap begin, and only above k points", () => {
+  const owners = [0, 1, 2, 3, 4, 5];
+  const shards = [1, 0, 2, 3, 4, 5].map((point, holder) => ({ holder, point }));
+  const beginners = (need: number) =>
+    [0, 1].filter((id) => mayReplace(id, { need, shards, owners, pointOf: (one) => one }));
+  assert.deepEqual([beginners(5), beginners(6)], [[0], []]);
+});

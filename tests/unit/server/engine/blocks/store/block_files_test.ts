@@ -18,7 +18,6 @@ import {
   touchBlocks,
 } from "../../../../../../server/engine/blocks/store/block_index.ts";
 import { createBlockPaths } from "../../../../../../server/engine/blocks/store/block_paths.ts";
-import { BlockReader } from "../../../../../../server/engine/blocks/store/block_reader.ts";
 import { dropMissingBlocks } from "../../../../../../server/engine/blocks/store/missing_segments.ts";
 import { type Database, openDatabase } from "../../../../../../server/platform/disk/database.ts";
 import {
@@ -208,36 +207,6 @@ Deno.test("openBlockFiles() keeps a segment whose only block a full disk made it
     await during(folder, async ({ store }) => {
       assert.deepEqual(await store.get(large(1).cid), large(1).bytes);
     });
-  }));
-
-Deno.test("a block is not quarantined because its segment cannot be opened for a while", () =>
-  inFolder(async (folder) => {
-    const [path, { cid, bytes }] = [`${folder}/blocks/segments/1`, large(1)];
-    await during(folder, async ({ store }) => {
-      await put(store, large(1));
-      await Deno.rename(path, `${folder}/away`);
-      await Deno.mkdir(path);
-      await assert.rejects(isIntact({ store }, cid), { code: "disk_failed" });
-      await Deno.remove(path);
-      await Deno.rename(`${folder}/away`, path);
-      assert.deepEqual(await store.get(cid), bytes);
-    });
-  }));
-
-Deno.test("a block that compaction moves during a read does not count as damaged", () =>
-  inFolder(async (folder) => {
-    const opened = await open(folder, 200 * KiB);
-    await using _ = { [Symbol.asyncDispose]: () => close(opened) };
-    const { store } = opened;
-    for (const seed of [1, 2, 3, 4]) await put(store, large(seed));
-    for (const seed of [2, 3]) await store.remove(large(seed).cid);
-    const hook = mock.method(BlockReader.prototype, "read", async function (...range) {
-      hook.mock.restore();
-      while (await store.compact((cid) => store.get(cid)) !== undefined);
-      assert.ok(!(await names(`${folder}/blocks/segments`)).includes("1"));
-      return await this.read(...range);
-    });
-    assert.deepEqual(await getVerified(store, large(1).cid), large(1).bytes);
   }));
 
 Deno.test("openBlockFiles() takes up every block again when the database is lost", () =>

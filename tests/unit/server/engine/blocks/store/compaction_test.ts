@@ -1,6 +1,9 @@
 // Compaction: room of removed blocks comes back, and nothing else goes.
 
 import assert from "node:assert/strict";
+import { mock } from "node:test";
+import { BlockReader } from "../../../../../../server/engine/blocks/store/block_reader.ts";
+import { BufferedIndex } from "../../../../../../server/engine/blocks/store/buffered_index.ts";
 import {
   type BlockFiles,
   openBlockFiles,
@@ -327,3 +330,57 @@ Deno.test({
       }
     }),
 });
+
+Deno.test("compact() moves no block while the index has no space for new rows", () =>
+  inFolder((folder) =>
+    during(folder, async ({ store }) => {
+      const blocks = await fill(store, 2);
+      for (const { cid } of blocks.slice(1, perSegment)) await store.remove(cid);
+      const full = new SkyringError("metadata_full", "Cannot write: the disk is full");
+      const hook = mock.method(BufferedIndex.prototype, "enter", () => Promise.reject(full));
+      const step = store.compact(() => assert.fail("a block was read"));
+      assert.equal(await step.finally(() => hook.mock.restore()), undefined);
+    })
+  ));
+
+Deno.test("compact() commits the new rows of moved blocks before it ends a step", () =>
+  inFolder((folder) =>
+    during(folder, async ({ store, database }) => {
+      const [first, ...others] = await fill(store, 2);
+      for (const { cid } of others.slice(0, perSegment - 1)) await store.remove(cid);
+      await store.compact((cid) => store.get(cid));
+      const sql = "SELECT place >> 32 AS segment FROM blocks WHERE cid = ?";
+      assert.ok(database.readOne(sql, first.cid).segment > 1);
+    })
+  ));
+
+Deno.test("a block is not quarantined because its segment cannot be opened for a while", () =>
+  inFolder((folder) =>
+    during(folder, async ({ store }) => {
+      const [path, block] = [`${folder}/blocks/segments/1`, testBlock(1, blockBytes)];
+      await put(store, block);
+      await Deno.rename(path, `${folder}/away`);
+      await Deno.mkdir(path);
+      await assert.rejects(getVerified(store, block.cid, { fromDisk: true }), {
+        code: "disk_failed",
+      });
+      await Deno.remove(path);
+      await Deno.rename(`${folder}/away`, path);
+      assert.deepEqual(await store.get(block.cid), block.bytes);
+    })
+  ));
+
+Deno.test("a block that compaction moves during a read does not count as damaged", () =>
+  inFolder((folder) =>
+    during(folder, async ({ store }) => {
+      const [first, ...others] = await fill(store, 2);
+      for (const { cid } of others.slice(0, perSegment - 1)) await store.remove(cid);
+      const hook = mock.method(BlockReader.prototype, "read", async function (...range) {
+        hook.mock.restore();
+        await compactAll(store);
+        await assert.rejects(Deno.stat(`${folder}/blocks/segments/1`));
+        return await this.read(...range);
+      });
+      assert.deepEqual(await getVerified(store, first.cid), first.bytes);
+    })
+  ));

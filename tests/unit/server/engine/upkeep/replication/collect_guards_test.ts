@@ -174,3 +174,22 @@ Deno.test("an earlier version keeps its blocks until it has expired by the trust
   await world.run();
   assert.equal(await collections.command(world), 0);
 });
+
+Deno.test("the collector keeps the leaves of a file whose block list it cannot read", async () => {
+  const { world, content } = await startWithGarbage();
+  await world.store.remove(content.cid);
+  world.hasInner = false;
+  world.write("restored", content);
+  await assert.rejects(world.collect(), /the list of blocks in restored is unavailable/);
+  assert.equal(world.store.use().blocks, 2);
+});
+
+Deno.test("the follow-up of a collection waits for uploads that began before it", async () => {
+  const { world } = await startWithKeptGarbage();
+  world.now += 120_000;
+  world.oldestPushMs = 180_000;
+  assert.equal(await collections.worker(world), 4);
+  world.oldestPushMs = 0;
+  world.now += 120_000;
+  assert.equal(await collections.worker(world), 1);
+});

@@ -365,3 +365,16 @@ codedTest("A node that shrinks gives its shards away first", { nodes: 7 }, async
   assert.deepEqual([whenProposed, store.use().blockBytes], [[each(6)], 0]);
   assert.deepEqual(await rightShards(upkeep.nodes), each(6));
 });
+
+codedTest(
+  "Repair replaces no foreign shard that is one of the last k",
+  { nodes: 6 },
+  async (upkeep) => {
+    const [one, other] = [upkeep.at(0).node, upkeep.at(1).node];
+    [one.point, other.point] = [other.point, one.point];
+    for (const at of [4, 5]) upkeep.at(at).node.manner = "dead";
+    upkeep.setMembers([0, 1, 2, 3, 4, 5]);
+    await upkeep.runAll("references", "repair");
+    assert.deepEqual(await rightShards(upkeep.nodes.slice(0, 2)), each(0));
+  },
+);

@@ -9,13 +9,17 @@ import {
   readRecordFile,
   recordFilesIn,
 } from "../../../../../../server/engine/upkeep/rescue/record_file.ts";
-import { createSnapshots } from "../../../../../../server/engine/upkeep/rescue/snapshots.ts";
+import {
+  createSnapshots,
+  takeSnapshot,
+} from "../../../../../../server/engine/upkeep/rescue/snapshots.ts";
 import { registerKey } from "../../../../../../shared/cluster/consensus/register_key.ts";
 import { encodeValue } from "../../../../../../shared/cluster/consensus/value_codec.ts";
 import { markOf } from "../../../../../../shared/names/catalog_entry.ts";
 import { encodeKeyRecord, keyOf } from "../../../../../../shared/names/key_record.ts";
 import { unreadLog } from "../../../../../http/test_logs.ts";
 import { inFolder } from "../../../../../temp_folder.ts";
+import { conditionsWith } from "../../../../../worker_conditions.ts";
 
 /** They fill three pages of the catalog, and three of the registers. */
 const names = Array.from({ length: 600 }, (_, at) => `key-${100 + at}`);
@@ -45,13 +49,15 @@ function withNode(use) {
     });
     const task = { position: undefined, savePosition: (next) => task.position = next };
     const sum = new Uint8Array(16);
-    async function boot({ stopsAfterOnePage = false, readCleared = () => 0 } = {}) {
+    async function boot({ stopsAfterOnePage = false, readCleared = () => 0, ...more } = {}) {
       day++;
-      const { worker: { step } } = createSnapshots({
+      const { worker: { step }, takeLast } = createSnapshots({
         ...options,
         database: disk.database,
         members: () => 1,
+        conditions: conditionsWith((trouble) => trouble === more.trouble),
         catalog: {
+          settled: () => Promise.resolve(),
           onChange: () => undefined,
           fingerprint: () => ({ sum }),
           get cleared() {
@@ -60,13 +66,15 @@ function withNode(use) {
         },
       });
       task.position &&= JSON.parse(JSON.stringify(task.position));
-      if (!stopsAfterOnePage) await step(new AbortController().signal, false, task);
+      if (more.onlyStops) await takeLast();
+      else if (!stopsAfterOnePage) await step(new AbortController().signal, false, task);
       else await assert.rejects(step(AbortSignal.abort(), false, task), { name: "AbortError" });
       return recordFilesIn(folder).map(({ at }) => at / dayMs);
     }
     try {
       await disk.database.write(names.flatMap(statementsFor));
-      await use({ boot, task, sum, unfinished: join(folder, "snapshots/unfinished") });
+      const source = { ...options, database: disk.database };
+      await use({ boot, source, task, sum, unfinished: join(folder, "snapshots/unfinished") });
       const findings = noFindings();
       const saved = [...readRecordFile(recordFilesIn(folder)[0].path, findings)];
       assert.deepEqual(saved.map(({ key }) => key.name), [...names, ...names]);
@@ -92,6 +100,32 @@ Deno.test("a snapshot is discarded if the catalog is emptied meanwhile", () =>
     let cleared = 0;
     assert.deepEqual(await boot({ readCleared: () => cleared++ }), []);
     assert.deepEqual(await boot(), [2]);
+  }));
+
+Deno.test("a snapshot ends at the first page after the catalog was emptied, or at its end", () =>
+  withNode(async ({ boot }) => {
+    // One check comes first, one before each of the six pages, and one after the last.
+    for (const intactChecks of [1, 7]) {
+      let checks = 0;
+      assert.deepEqual(await boot({ readCleared: () => Number(++checks > intactChecks) }), []);
+      assert.equal(checks, intactChecks + 1);
+    }
+    assert.deepEqual(await boot(), [3]);
+  }));
+
+Deno.test("a stopping node takes no snapshot of an incomplete catalog", () =>
+  withNode(async ({ boot }) => {
+    assert.deepEqual(await boot({ onlyStops: true, trouble: "rebuilding" }), []);
+    assert.deepEqual(await boot({ onlyStops: true }), [2]);
+  }));
+
+Deno.test("a snapshot that runs out of space neither counts as taken nor displaces one", () =>
+  withNode(async ({ boot, source }) => {
+    await boot();
+    let looks = 0;
+    const freeBytes = () => looks++ === 0 ? 2 ** 40 : 0;
+    assert.equal(await takeSnapshot({ ...source, freeBytes }), undefined);
+    assert.equal(recordFilesIn(source.folder).length, 1);
   }));
 
 const changes = {

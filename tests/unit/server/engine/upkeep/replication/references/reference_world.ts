@@ -67,6 +67,7 @@ export class ReferenceWorld {
   onCatchUp: () => void = nothing;
   /** After so many writes, the table's file takes no more, as if the process had died. */
   writesLeft = Infinity;
+  oldestPushMs = 0;
   hasInner = true;
   hasRoom = true;
   /** The size that files claim for their leaves. */
@@ -240,7 +241,7 @@ export class ReferenceWorld {
       others: () => [],
       nameOf: String,
       talk: { ask: () => Promise.resolve(undefined) },
-      activity: { oldestPushMs: () => 0 },
+      activity: { oldestPushMs: () => this.oldestPushMs },
       quietMs: () => {
         this.onCatchUp();
         return 0;
