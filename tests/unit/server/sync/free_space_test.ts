@@ -3,7 +3,11 @@
 import assert from "node:assert/strict";
 import { cpSync, existsSync } from "node:fs";
 import { join } from "node:path";
+import { mock } from "node:test";
+import { freeFolder } from "../../../../server/sync/free_space.ts";
 import { StateDatabase } from "../../../../server/sync/state_database.ts";
+import { StateStore } from "../../../../server/sync/state_file.ts";
+import { loadState } from "../../../../server/sync/sync_state.ts";
 import { type VerbBench, withVerbs } from "../apps/cli/verb_bench.ts";
 import { change, changeUnseen, failureOf, textsOf, withDeno } from "./synced_folders.ts";
 
@@ -89,3 +93,23 @@ Deno.test("--free saves that a file is freed before it removes the file", () =>
     using saved = new StateDatabase(join(crashed, ".skyring-sync"));
     assert.equal(saved.synced.get("big/a")?.isFreed, true);
   }));
+
+Deno.test("--free keeps a file if an outdated saved state cannot be emptied", () =>
+  withSyncedFile(async (bench) => {
+    const hook = mock.method(StateStore.prototype, "emptyIfOutdated", () => {
+      throw new Error("the disk has failed");
+    });
+    const failure = await failureOf(bench, ...free).finally(() => hook.mock.restore());
+    assert.match(failure, /the disk has failed/);
+    assert.deepEqual(textsOf(bench.one), { "big/a": "text" });
+  }));
+
+Deno.test("freeing discards an interrupted plan, whose recovery would undo the marks", async () => {
+  using database = new StateDatabase(":memory:");
+  const state = { ...loadState(database), hasPlan: true };
+  await freeFolder(
+    { context: {}, state, store: {}, scanner: { invalidate() {}, report() {} } },
+    "big/",
+  );
+  assert.equal(loadState(database).hasPlan, false);
+});

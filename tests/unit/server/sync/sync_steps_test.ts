@@ -4,6 +4,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { CliFailure } from "../../../../server/command/cli_failure.ts";
 import { seeRoot } from "../../../../server/sync/sync_root.ts";
 import { carryOut, isMeanwhile } from "../../../../server/sync/sync_steps.ts";
 import { entryAt } from "../../../../server/transfer/local/local_entry.ts";
@@ -123,7 +124,9 @@ function downloadWith(disturb: (root: string) => void, check: (root: string) => 
     await run("sync", "--once", "one", "shared");
     await store("shared/d/new", "theirs");
     onDownload = () => disturb(root);
-    await run("sync", "--once", "one", "shared");
+    await run("sync", "--once", "one", "shared").catch((error) => {
+      if (!(error instanceof CliFailure)) throw error;
+    });
     check(root);
   }, ({ method, url }) => {
     if (method !== "GET" || !/new($|\?(?!.*view=))/.test(url)) return undefined;
@@ -137,3 +140,12 @@ Deno.test("a download does not replace a file that was saved meanwhile", () =>
     (root) => change(root, "d/new", "mine"),
     (root) => assert.deepEqual(Object.values(textsOf(root)).sort(), ["mine", "text", "theirs"]),
   ));
+
+Deno.test("a download is not stored through a link that has replaced its folder", () =>
+  downloadWith((root) => {
+    Deno.renameSync(join(root, "d"), join(root, "../away"));
+    Deno.symlinkSync("../away", join(root, "d"));
+  }, (root) => {
+    const { a, new: downloaded } = textsOf(join(root, "../away"));
+    assert.deepEqual([a, downloaded], ["text", undefined]);
+  }));

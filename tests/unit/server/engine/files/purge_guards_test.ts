@@ -130,6 +130,8 @@ Deno.test("a file goes to the trash even if it is deleted as a marker, a record 
       await bucket.put("other", { name: "box/b" });
       await bucket.pool.remove("box/a", claim);
       assert.deepEqual(expiringOf(bucket), [1], JSON.stringify(claim));
+      const { timeline } = decodeEntry(bucket.ports.catalog.getAny(fileKey("box/a")).value);
+      assert.equal(timeline[0].other, undefined, "its history shows a deletion, not a move");
     });
   }
 });
