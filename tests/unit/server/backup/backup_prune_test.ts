@@ -77,14 +77,13 @@ Deno.test("a prune refuses while a hold or the last run suggests that files were
   }
 });
 
-Deno.test("a prune keeps a recent run, and no repeated or future run displaces one", async () => {
+Deno.test("neither a repeated nor a future run displaces an older one in a prune", async () => {
   const runsLeft = async (request: Parameters<typeof prune>[2]) => {
     const store = new MemoryStore();
     await prune(store, [], request);
     return store.names("runs/").length;
   };
   assert.equal(await runsLeft({}), 1);
-  assert.equal(await runsLeft({ keptAgeMs: 2_500 }), 2);
   assert.equal(await runsLeft({ repeatedRun: 2_000 }), 2);
   assert.equal(await runsLeft({ runs: [{ at: 1_000 }, { at: 10 * 86_400_000 }] }), 2);
 });

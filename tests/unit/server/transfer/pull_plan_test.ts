@@ -19,7 +19,7 @@ Deno.test("pull --force keeps a local file that is edited during the download", 
     await bench.store("a", "theirs");
     change(bench.folder, "a", "mine");
     onDownload = () => change(bench.folder, "a", "a later edit");
-    assert.match(await failureOf(bench, "pull", "--force", "a"), /changed/);
+    assert.match(await failureOf(bench, "pull", "--force", "a"), /modified in the meantime/);
     assert.equal(textsOf(bench.folder).a, "a later edit");
   }, ({ method, url }) => {
     if (method === "GET" && /\/api\/files\/a($|\?(?!.*view=))/.test(url)) onDownload();

@@ -158,7 +158,7 @@ Deno.test("a renamed folder's old name loses only a single version that has move
       await put("moved", { name: "new/a" });
       const now = () => clock.time;
       const page = { from: "box/", to: "new/", after: undefined, pageSize: 9 };
-      await dropMovedVersions({ pool, clock: { now, wall: now } }, page);
+      await dropMovedVersions({ pool, clock: { now, trusted: now } }, page);
       assert.deepEqual(await texts(), left);
     });
   }
