@@ -11,7 +11,7 @@ const stopsDeletions = [...stopsWrites, "wrong clock", "unchecked"];
 /** Without a roster, no node is on duty. */
 const stopsDuty = ["no roster", "off duty"];
 
-/** For each worker that deletes or replaces data, all the troubles that must stop it. */
+/** For each worker that deletes, replaces or protects data, all the troubles that must stop it. */
 const stoppedBy = {
   "collector": [...stopsDeletions, "rebuilding", "handing off"],
   "trim": [...stopsDeletions, "handing off"],
@@ -20,6 +20,7 @@ const stoppedBy = {
   "versions": [...stopsDeletions, ...stopsDuty],
   "old records": [...stopsDeletions, ...stopsDuty],
   "conversion": [...stopsWrites, ...stopsDuty],
+  "holds": ["no member", "no quorum", ...stopsDuty],
   "jobs": stopsWrites,
   "commands": stopsWrites,
   "accounts": stopsWrites,

@@ -130,10 +130,8 @@ export async function openNode(
   const failures: unknown[] = [];
   const { onFailed = (error: unknown) => failures.push(error), lineageOf = () => lineage } = more;
   const { inTouch = () => true, offered = () => undefined } = more;
-  const workers = new Workers({
-    conditions: conditionsWith(),
-    onFailed: (_, error) => onFailed(error),
-  });
+  const conditions = conditionsWith();
+  const workers = new Workers({ conditions, onFailed: (_, error) => onFailed(error) });
   const self = asNodeId(name);
   const others = () => (typeof peers === "function" ? peers() : peers).map(asNodeId);
   const sync = new CatalogSync({
