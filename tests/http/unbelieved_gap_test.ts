@@ -16,7 +16,7 @@ import { dropOldSeeders, noteSeeder } from "../../server/engine/access/people/se
 import { dropMovedVersions } from "../../server/engine/jobs/folders/old_versions.ts";
 import { Converter } from "../../server/engine/upkeep/policies/converter.ts";
 import { putVersion } from "../../shared/files/entry_changes.ts";
-import { decodeEntry } from "../../shared/files/file_entry.ts";
+import { decodeEntry, encodeEntry } from "../../shared/files/file_entry.ts";
 import { fileKey } from "../../shared/files/file_record.ts";
 import { commandFolder, jobFolder, ownFolders } from "../../shared/names/own_names.ts";
 import { createFixture, now as start } from "./app_fixture.ts";
@@ -34,7 +34,8 @@ function openScene() {
   const attempt = async (request: string, body?: string | object) => {
     const [method, path] = request.split(" ");
     const isJson = body?.constructor === Object;
-    const headers = isJson ? { "content-type": "application/json" } : {};
+    const length = typeof body === "string" ? { "content-length": `${body.length}` } : {};
+    const headers = isJson ? { "content-type": "application/json" } : length;
     const response = await ask(path, {
       method,
       headers,
@@ -132,6 +133,15 @@ gapTest("a locked placeholder is overwritten", async ({ time, send, entryOf }) =
   assert.deepEqual([versionsAt(start), versionsAt(start + day)], [1, 0]);
 });
 
+gapTest("a rename removes a locked version", async ({ pool, attempt, send, entryOf, check }) => {
+  await send("PUT /api/files/a", "text");
+  const entry = entryOf("a");
+  const current = { ...entry.current, retention: { mode: "COMPLIANCE", until: start + day } };
+  await pool.write("a", { ...encodeEntry({ ...entry, current }), stamp: [start, 0] });
+  const rename = () => attempt("POST /api/moves", { from: "a", to: "b" });
+  await check(rename, () => !pool.files().has("b"));
+});
+
 gapTest("a bucket with locked versions can be renamed", async (scene) => {
   await lockFile(scene, "vault/a");
   let text = "";
@@ -173,6 +183,16 @@ for (const [name, step] of Object.entries(uploadSteps)) {
     await scene.check(() => step(scene), exists);
   });
 }
+
+Deno.test("an old upload is not idle while it has a recent part", async () => {
+  const { time, send } = openScene();
+  const { id } = await send("POST /api/parts", { name: "docs/slow" });
+  time.wall += 0.9 * day;
+  await send(`PUT /api/parts/${id}/1`, "part");
+  time.wall += 0.9 * day;
+  await send("POST /api/parts", { name: "docs/other" });
+  assert.equal((await send(`GET /api/parts/${id}`)).parts.length, 1);
+});
 
 for (const change of ["a login", "a logout"]) {
   gapTest(`${change} forgets revoked sessions`, async (scene) => {
