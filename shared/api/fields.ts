@@ -3,6 +3,9 @@
 // fields from it. Later versions may add fields and values, and never take one away.
 
 import * as v from "valibot";
+import { count, time } from "../base/number_shapes.ts";
+
+export { count, time };
 
 /** The shape of an answer, with the name of its schema in the API's description. */
 export type AnswerShape = v.GenericSchema & { readonly title: string };
@@ -21,12 +24,8 @@ type DeepReadonly<T> = T extends object ? { readonly [Key in keyof T]: DeepReado
 export const text = v.string();
 /** A list of strings. */
 export const texts = v.array(text);
-/** A whole number from 0. */
-export const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 /** A size. */
 export const bytes = v.pipe(count, v.description("Bytes"));
-/** A point in time. */
-export const time = v.pipe(count, v.description("Milliseconds since the epoch"));
 /** A part of a whole. */
 export const share = v.pipe(v.number(), v.description("From 0 to 1"));
 /** The id of content. */

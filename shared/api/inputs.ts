@@ -6,11 +6,11 @@
 // reads it as the largest valid value. The other fields refuse it.
 
 import * as v from "valibot";
+import { cappedCount, countMax } from "../base/number_shapes.ts";
 import { timeMax } from "../base/times.ts";
 import { bytes, count, time } from "./fields.ts";
 
-/** The largest count or size. */
-export const countMax = Number.MAX_SAFE_INTEGER;
+export { cappedCount, countMax };
 
 /** A whole number from 0. */
 export const countInput = v.pipe(count, v.maxValue(countMax));
@@ -19,9 +19,7 @@ export const sizeInput = v.pipe(bytes, v.maxValue(countMax));
 /** A time from 1970 on. */
 export const timeInput = v.pipe(time, v.maxValue(timeMax));
 
-/** A whole number from 0. A larger one than `countMax` is read as that. */
-export const cappedCount = v.pipe(count, v.toMaxValue(countMax));
-/** The same for a size, such as a limit. */
+/** A size such as a limit. A larger one than `countMax` is read as that. */
 export const cappedSize = v.pipe(bytes, v.toMaxValue(countMax));
 /** A time such as an expiry. A later one than `timeMax` is read as that. Fractions are dropped. */
 export const cappedTime = v.pipe(

@@ -3,9 +3,8 @@
 
 import * as v from "valibot";
 import { sha256Text, toHex } from "../base/hash.ts";
+import { cappedCount, time } from "../base/number_shapes.ts";
 import { backupFolder } from "../names/own_names.ts";
-import { text, time } from "../api/fields.ts";
-import { cappedCount } from "../api/inputs.ts";
 
 /** How often a run says that it goes on. */
 export const reportEveryMs = 5 * 60_000;
@@ -17,6 +16,7 @@ const runsKept = 30;
 /** A run that is silent for so long was killed. */
 const silentMs = 4 * reportEveryMs;
 
+const text = v.string();
 const shortText = v.pipe(text, v.maxLength(reportTextMax));
 const runFields = {
   id: v.pipe(text, v.maxLength(32)),

@@ -1,7 +1,7 @@
 // What `sync` reports about itself, and the state that the dashboard derives from a report.
 
 import * as v from "valibot";
-import { cappedCount as count } from "../../api/inputs.ts";
+import { cappedCount as count } from "../../base/number_shapes.ts";
 
 /** `sync` repeats an unchanged report this often, because nodes keep progress only in memory. */
 export const syncReportEveryMs = 600_000;
