@@ -384,3 +384,19 @@ Deno.test("a block that compaction moves during a read does not count as damaged
       assert.deepEqual(await getVerified(store, first.cid), first.bytes);
     })
   ));
+
+Deno.test("compact() reports no progress if the rows of moved blocks cannot be committed", () =>
+  inFolder((folder) =>
+    during(folder, async ({ store }) => {
+      const blocks = await fill(store, 2);
+      for (const { cid } of blocks.slice(1, perSegment)) await store.remove(cid);
+      const full = new SkyringError("metadata_full", "Cannot write: the disk is full");
+      let hook;
+      const step = store.compact((cid) => {
+        hook = mock.method(BufferedIndex.prototype, "enter", () => Promise.reject(full));
+        return store.get(cid);
+      });
+      assert.equal(await step.finally(() => hook.mock.restore()), undefined);
+      assert.deepEqual(await store.get(blocks[0].cid), blocks[0].bytes);
+    })
+  ));
