@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import * as v from "valibot";
+import { changeSettings } from "../../server/engine/files/buckets/settings.ts";
 import { Logins } from "../../server/engine/access/auth/logins.ts";
 import {
   decideDeviceLogin,
@@ -14,6 +15,7 @@ import {
 } from "../../server/engine/access/people/pending_commands.ts";
 import { dropOldSeeders, noteSeeder } from "../../server/engine/access/people/seeders.ts";
 import { dropMovedVersions } from "../../server/engine/jobs/folders/old_versions.ts";
+import { expireIn } from "../../server/engine/upkeep/lifecycle/expiry.ts";
 import { Converter } from "../../server/engine/upkeep/policies/converter.ts";
 import { putVersion } from "../../shared/files/entry_changes.ts";
 import { decodeEntry, encodeEntry } from "../../shared/files/file_entry.ts";
@@ -161,6 +163,30 @@ gapTest("a renamed folder's locked versions are purged", async (scene) => {
     () => entryOf("vault/a").objectVersions.length === 2,
   );
 });
+
+for (const [subject, rule] of [["version", "noncurrentDays"], ["delete marker", "days"]]) {
+  gapTest(`a lifecycle rule removes an old ${subject}`, async (scene) => {
+    const { pool, services, send, entryOf, check } = scene;
+    await send("PUT /api/buckets/logs", { versioning: "Enabled", expireDays: 30 });
+    await changeSettings(services, {
+      bucket: "logs",
+      edit(settings) {
+        const [{ days, ...first }] = settings.lifecycle;
+        return { ...settings, lifecycle: [{ ...first, [rule]: days }] };
+      },
+    });
+    await send("PUT /api/files/logs/a", "text");
+    const { versionId } = entryOf("logs/a").current;
+    await pool.remove("logs/a");
+    if (subject === "delete marker") await pool.kept.remove("logs/a", { versionId });
+    const { catalog } = pool.ports;
+    const ports = { ...services, catalog, now: catalog.clock.trusted };
+    const count = () => entryOf("logs/a").objectVersions.length;
+    const before = count();
+    const { signal } = new AbortController();
+    await check(() => expireIn(ports, { bucket: "logs", signal }), () => count() === before);
+  });
+}
 
 gapTest("conversion judges locks and retention", async ({ pool: { ports }, check }) => {
   const converter = new Converter(ports);

@@ -8,6 +8,7 @@ import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
+import { inspect } from "./years/data_folder.ts";
 
 const [minute, day] = [60_000, 86_400_000];
 /** Longer than the rest of 20 minutes after which tombstones are dropped. */
@@ -88,6 +89,8 @@ simulatedTest("a single node loses nothing while its clock is a year ahead", asy
   node.machine.cutPower();
   await node.start();
   await waitFor(wrongMs);
+  const sql = "SELECT 1 FROM catalog WHERE name = 'deleted'";
+  assert.equal(inspect(node, "skyring.db", (all) => all(sql)).length, 1, "no tombstone is dropped");
   await client.run("collect");
   const refused = await client.attempt(`versions vault/locked --id ${lockedId} --delete`);
   assert.match(refused.text, /locked until .* clock is not confirmed yet/);
