@@ -5,6 +5,7 @@
 // nothing: the folder accepts no new content, and its earlier versions and trash are not purged.
 
 import * as v from "valibot";
+import { countMax } from "../../base/number_shapes.ts";
 import { parseSize, type Reading, sizeAdvice } from "../../base/units.ts";
 
 const zeroAdvice = "a quota must be at least 1 byte. For no limit, use `none`";
@@ -14,14 +15,14 @@ export const newQuota: v.GenericSchema<number> = v.pipe(
   v.number(),
   v.minValue(1, `${zeroAdvice} (null in JSON)`),
   v.integer(),
-  v.maxValue(Number.MAX_SAFE_INTEGER),
+  v.maxValue(countMax),
 );
 
 /** A quota in a bucket's record, in bytes. */
 export const storedQuota: v.GenericSchema<number> = v.pipe(
   v.number(),
   v.minValue(0),
-  v.transform((bytes) => Math.min(Math.floor(bytes), Number.MAX_SAFE_INTEGER)),
+  v.transform((bytes) => Math.min(Math.floor(bytes), countMax)),
 );
 
 /** Reads a new quota: a size, or `none` for null. */
