@@ -4,14 +4,18 @@
 // cannot know what the member before it had left.
 
 import { backoffMs } from "../../../../shared/base/backoff.ts";
-import type { SkyringError } from "../../../../shared/base/errors.ts";
+import { hasCode, type SkyringError } from "../../../../shared/base/errors.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import type { Value } from "../../../../shared/cluster/consensus/value.ts";
 import type { CatalogEntry } from "../../../../shared/names/catalog_entry.ts";
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
 import type { HistoryItem, VersionPage } from "../../../../shared/files/kept_list.ts";
-import { isOwnName } from "../../../../shared/names/own_names.ts";
-import { conversionsIn, isConversion } from "../../../../shared/upkeep/policies/conversion.ts";
+import { isOwnName, policyFolder } from "../../../../shared/names/own_names.ts";
+import {
+  type ConversionRule,
+  conversionsIn,
+  isConversion,
+} from "../../../../shared/upkeep/policies/conversion.ts";
 import { policiesAbove } from "../../../../shared/upkeep/policies/policy.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { StepReport } from "../../../platform/work/workers.ts";
@@ -34,6 +38,8 @@ export class ConversionLoop {
   readonly #waiting = new Map<string, { readonly dueAt: number; readonly retries: number }>();
   #isFollowing = false;
   #needsWalk = true;
+  /** Whether a name was skipped because its policy is unreadable. */
+  #hasSkipped = false;
   #walk: AsyncGenerator<readonly CatalogEntry[]> | undefined;
   #usable = 0;
   #converted = 0;
@@ -45,6 +51,9 @@ export class ConversionLoop {
       if (!this.#isFollowing) return;
       for (const { entry, before } of changes) {
         if (entry.key.kind !== "file" || isConversion(before?.value, entry.value)) continue;
+        if (this.#hasSkipped && entry.key.name.startsWith(policyFolder)) {
+          [this.#hasSkipped, this.#needsWalk] = [false, true];
+        }
         this.#note(entry, before?.value);
       }
     });
@@ -72,7 +81,8 @@ export class ConversionLoop {
 
   #note({ key: { name }, value }: CatalogEntry, before?: Value): void {
     if (isOwnName(name)) return;
-    const rule = this.#ports.converter.ruleFor(name);
+    const rule = this.#readableRule(name);
+    if (rule === undefined) return;
     const pages: VersionPage[] = [];
     const open = (page: VersionPage) => (pages.push(page), []);
     if (conversionsIn(decodeEntry(value), { rule, open }).length === 0) {
@@ -82,6 +92,17 @@ export class ConversionLoop {
     }
     if (this.#waiting.size < waitingMax) this.#waiting.set(name, { dueAt: 0, retries: 0 });
     else this.#needsWalk = true;
+  }
+
+  /** Returns undefined below an unreadable policy, because a catalog listener must not throw. */
+  #readableRule(name: string): ConversionRule | undefined {
+    try {
+      return this.#ports.converter.ruleFor(name);
+    } catch (error) {
+      if (!hasCode(error, "corrupt")) throw error;
+      this.#hasSkipped = true;
+      return undefined;
+    }
   }
 
   /** Looks at one more page of all names, if a walk is needed. */
