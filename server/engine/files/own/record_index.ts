@@ -201,7 +201,9 @@ export function readRecord<Value>(kind: IndexedKind<Value>, file: KnownFile): Re
 /** Parses the record in a catalog entry; undefined if the entry has no current file. */
 export function readEntry<Value>(
   kind: IndexedKind<Value>,
-  { key, value }: CatalogEntry,
+  { key, value }: Pick<CatalogEntry, "key"> & {
+    readonly value: Pick<CatalogEntry["value"], "body" | "stamp">;
+  },
 ): ReadRecord<Value> | undefined {
   const file = decodeCurrent(value.body);
   return file && readRecord(kind, knownOf(key.name, { file, value }));

@@ -3,13 +3,14 @@
 import { isOwnRecord } from "../../../../shared/names/own_names.ts";
 import { retainedFrom } from "../../../../shared/files/linked_versions.ts";
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
+import { fileKey } from "../../../../shared/files/file_record.ts";
 import {
   type PoolFlag,
   settingRecords,
   type SettingValues,
 } from "../../../../shared/upkeep/admin/pool_settings.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
-import { parseOwnRecord } from "../../files/own/record_index.ts";
+import { readEntry } from "../../files/own/record_index.ts";
 import type { OfferedFiles } from "../../names/offers.ts";
 import type { LiveSettings } from "./live_settings.ts";
 
@@ -28,7 +29,8 @@ export async function carryOverSettings(
 ): Promise<void> {
   const former = await Array.fromAsync(
     offered(settingRecords.folder),
-    ({ value }) => parseOwnRecord(settingRecords, value.body),
+    // An unreadable record gives its safe value, since a lower period would purge versions.
+    ({ name, value }) => readEntry(settingRecords, { key: fileKey(name), value })?.record?.value,
   );
   if (!hasSettings && former.length === 0) return;
   const highest = (flag: PoolFlag): number =>

@@ -4,6 +4,7 @@ import { createPool } from "../../../../../../server/engine/files/pool_service.t
 import { carryOverSettings } from "../../../../../../server/engine/upkeep/admin/merged_settings.ts";
 import { settingRecords } from "../../../../../../shared/upkeep/admin/pool_settings.ts";
 import { createPoolPorts } from "../../files/real_pool.ts";
+import { storeUnchecked } from "../../../../../unchecked_records.ts";
 
 Deno.test("carryOverSettings() keeps the former pool's retention, if it had files", async () => {
   const ports = createPoolPorts(Date.now);
@@ -21,4 +22,7 @@ Deno.test("carryOverSettings() keeps the former pool's retention, if it had file
   assert.equal(await carriedRetention(), undefined);
   await pool.push(new Blob(["a"]).stream(), { name: "a" });
   assert.equal(await carriedRetention(), 90);
+  const edit = () => ({ "keep-versions": { value: "long" } });
+  await storeUnchecked(own, { kind: settingRecords, id: "old", edit });
+  assert.equal(await carriedRetention(), 3_650 * 86_400_000, "an unreadable period is ten years");
 });
