@@ -239,6 +239,20 @@ Deno.test("an unreadable rename fails only the views of the past that include it
     assert.equal((await order("GET /api/trash?prefix=team/bids/")).items.length, 2);
   }));
 
+Deno.test("a folder stays usable if the rename of an earlier one of its name is unreadable", () =>
+  withOffice(async (office) => {
+    const { admin, order, ports: { own } } = office;
+    assert.ok((await rename(admin, { from: "team/offers/", to: "team/bids/" })).status < 300);
+    const [{ id } = assert.fail()] = await Array.fromAsync(own.all(renameRecords));
+    await storeUnchecked(own, { kind: renameRecords, id, edit: () => "{ oops" });
+    // Only a write over a tombstone looks at the renames.
+    for (const method of ["PUT", "DELETE", "PUT"]) {
+      await order(`${method} /api/files/team/offers/c.txt`, method === "PUT" ? "c" : undefined);
+    }
+    await order("GET /ui/files?prefix=team/offers/");
+    await order("GET /ui/file?name=team/offers/c.txt");
+  }));
+
 Deno.test("a revocation passes over an unreadable user, whose reset pauses the exposed keys", () =>
   withOffice(async (office) => {
     const { bob, carl, state, ports: { own } } = office;

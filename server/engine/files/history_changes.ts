@@ -119,11 +119,9 @@ export class Histories {
   ): Promise<RecordWrite> {
     const opened: Opened = new Map();
     const open = openerOf(opened);
-    // Skip a corrupt rename record, rather than block every write.
-    const lineage = isOwnName(name)
-      ? undefined
-      : await undefinedIf("corrupt", this.#ports.renames.lineage()) ??
-        this.#ports.renames.intactLineage();
+    // An unreadable rename record must not block writes. lineage() only loads the records here.
+    if (!isOwnName(name)) await undefinedIf("corrupt", this.#ports.renames.lineage());
+    const lineage = isOwnName(name) ? undefined : this.#ports.renames.intactLineage();
     const newId = randomBytes(fileIdBytes).toString("hex");
     const finish = (before: FileEntry, after: FileEntry, now: number): FileEntry => {
       if (lineage === undefined || isSilent) return after;

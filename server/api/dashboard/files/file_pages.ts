@@ -110,7 +110,8 @@ async function redirectIfRenamed(
   const field = pathname.endsWith("/files") ? "prefix" : "name";
   const old = query.get(field) ?? "";
   if (old.endsWith("/") !== (field === "prefix")) return undefined;
-  const name = await services.undoFor(services.caller).findNewName(old);
+  // An unreadable rename must not hide what has the old name now.
+  const name = await undefinedIf("corrupt", services.undoFor(services.caller).findNewName(old));
   if (name === undefined) return undefined;
   query.set(field, name);
   query.delete("cursor");
