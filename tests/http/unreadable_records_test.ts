@@ -23,6 +23,8 @@ import { storeUnchecked } from "../unchecked_records.ts";
 import { type Office, rename, statusFor, withCommandLine, withOffice } from "./office.ts";
 import { renameRecords } from "../../server/engine/jobs/folders/rename_records.ts";
 import { applyRevocation } from "../../server/engine/access/revocation/key_changes.ts";
+import { isBarred, seederRecords } from "../../server/engine/access/people/seeders.ts";
+import { tabLoginRecords } from "../../server/engine/access/people/tab_logins.ts";
 
 /** The GET routes without parameters, by path: those that work, and those with a server error. */
 async function requestAll({ app, admin }: Office): Promise<Record<"ok" | "failed", string[]>> {
@@ -251,6 +253,18 @@ Deno.test("a folder stays usable if the rename of an earlier one of its name is 
     }
     await order("GET /ui/files?prefix=team/offers/");
     await order("GET /ui/file?name=team/offers/c.txt");
+  }));
+
+Deno.test("a reset does not readmit a browser peer", () =>
+  withOffice(async (office) => {
+    const { accounts, own } = office.services;
+    const ports = { accounts, tokens: { own: "token", others: [], ended: [] } };
+    const barred = () => Array.fromAsync(["a", "b", "c"], (id) => isBarred(ports, { id }));
+    await storeUnchecked(own, { kind: tabLoginRecords, id: "a", edit: () => ({ at: "then" }) });
+    await storeUnchecked(own, { kind: seederRecords, id: "b", edit: () => ({ at: "then" }) });
+    assert.deepEqual(await barred(), [true, true, false]);
+    await resetAll(office);
+    assert.deepEqual(await barred(), [true, true, false]);
   }));
 
 Deno.test("a revocation passes over an unreadable user, whose reset pauses the exposed keys", () =>

@@ -11,12 +11,17 @@ import { ticketLifeMs } from "../../../../shared/base/limits.ts";
 import { ownFolders } from "../../../../shared/names/own_names.ts";
 import type { KnownTokens } from "./tab_logins.ts";
 import { hasElapsed } from "../../../../shared/base/trusted_time.ts";
+import type { UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
+
+const unknownMaker: v.InferOutput<typeof makerShape> = { id: "", name: "" };
 
 /** The id of such a record is the tab's peer id. */
 export const seederRecords = {
   folder: `${ownFolders.secret}seeders/`,
   shape: v.object({ maker: makerShape, at: v.number() }),
   isUrgent: true,
+  /** It names no user, so the tab stays barred. Without a record, its ticket would work. */
+  safeValue: ({ modifiedAt }: UnreadableRecord) => ({ maker: unknownMaker, at: modifiedAt }),
 } as const;
 
 /** A tab shows its ticket only when it connects, and may stay connected for long after that. */
@@ -63,8 +68,8 @@ export async function isBarred(
 
 /** Deletes the records of tabs that have not asked for long. @throws as OwnRecords.remove() */
 export async function dropOldSeeders({ options: { own } }: Accounts): Promise<void> {
-  for await (const { id, value } of own.all(seederRecords, { tolerate: true })) {
+  for await (const { id, value, isUnreadable } of own.all(seederRecords, { tolerate: true })) {
     const isOld = hasElapsed(own.clock.trusted(), { since: value.at, ms: keepMs });
-    if (isOld) await own.remove(seederRecords, id);
+    if (isOld && !isUnreadable) await own.remove(seederRecords, id);
   }
 }

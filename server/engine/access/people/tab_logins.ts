@@ -9,6 +9,7 @@ import * as v from "valibot";
 import { isRefusal, undefinedIf } from "../../../../shared/base/errors.ts";
 import { ticketLifeMs } from "../../../../shared/base/limits.ts";
 import { tabLoginFolder } from "../../../../shared/names/own_names.ts";
+import type { UnreadableRecord } from "../../../../shared/names/unreadable_record.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { hashOfToken } from "../auth/credentials.ts";
 import { hasElapsed } from "../../../../shared/base/trusted_time.ts";
@@ -28,7 +29,15 @@ const shape = v.object({
   isRevoked: v.boolean(),
 });
 /** The ID of a record is the tab's peer ID. */
-export const tabLoginRecords = { folder: tabLoginFolder, shape, isUrgent: true } as const;
+export const tabLoginRecords = {
+  folder: tabLoginFolder,
+  shape,
+  isUrgent: true,
+  /** The login may have been revoked. Without a record, the tab's ticket would work. */
+  safeValue: ({ modifiedAt }: UnreadableRecord): Stored => (
+    { login: {}, issuer: "", at: modifiedAt, isRevoked: true }
+  ),
+} as const;
 
 /** A record is renewed after half of this time, so it always outlives its tickets. */
 const keepMs = 14 * ticketLifeMs;
@@ -109,8 +118,8 @@ export class TabLogins {
   async dropOld(): Promise<void> {
     const { own } = this.#ports;
     const test = ({ at }: Stored) => hasElapsed(own.clock.trusted(), { since: at, ms: keepMs });
-    for await (const { id, value } of own.all(tabLoginRecords, { tolerate: true })) {
-      if (test(value)) await own.removeIf(tabLoginRecords, { id, test });
+    for await (const { id, value, isUnreadable } of own.all(tabLoginRecords, { tolerate: true })) {
+      if (!isUnreadable && test(value)) await own.removeIf(tabLoginRecords, { id, test });
     }
   }
 

@@ -56,6 +56,7 @@ export interface KindEntry {
 
 const deleted = "The record is deleted.";
 const revoked = "The key is revoked.";
+const barred = "Its ticket is revoked.";
 
 const entries: readonly KindEntry[] = [
   {
@@ -134,8 +135,8 @@ const entries: readonly KindEntry[] = [
   { kind: dismissals, noun: "dismissed advice", effect: deleted },
   { kind: computerRecords, noun: "a computer", effect: deleted },
   { kind: decisionRecords, noun: "a device login", effect: deleted },
-  { kind: seederRecords, noun: "a browser peer", effect: deleted },
-  { kind: tabLoginRecords, noun: "a browser peer's login", effect: deleted },
+  { kind: seederRecords, noun: "a browser peer", effect: barred },
+  { kind: tabLoginRecords, noun: "a browser peer's login", effect: barred },
   { kind: guessRecords, noun: "failed logins", effect: deleted },
   { kind: sessionUseRecords, noun: "session activity", effect: deleted },
   { kind: keyUseRecords, noun: "a key's last use", effect: deleted },
