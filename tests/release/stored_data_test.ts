@@ -40,6 +40,7 @@ for (const { version, commit } of [firstFormat, ...releases]) {
         using _passphrase = withPassphrase();
         const place = placeOf(pool, frozen);
         await checkAll(test, place, { ...frozen, saved });
+        assert.match(await place.cli("records"), /all internal records are readable/);
         await assertNoHarm(place);
       },
     );
