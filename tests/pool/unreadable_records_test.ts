@@ -61,28 +61,37 @@ simulatedTest(
   },
 );
 
-simulatedTest("an unreadable policy delays only its folder's conversions", async (_, world) => {
-  await using pool = await LocalPool.start({ nodes: 1 });
-  await pool.settled();
-  const node = pool.node(0);
-  const admin = asking(node.url, { authorization: `Bearer ${testToken}` });
-  for (const name of ["a", "b"]) await admin(`PUT /api/files/photos/${name}`, { body: name });
-  await world.root.sleep(1_000);
-  const headers = { [valueHeader]: '{"folder":"photos/","need":1,"replicas":2}' };
-  const name = `.skyring/records/policies/${policyIdOf("photos/")}`;
-  await admin("POST /api/records", { body: { name, madeAt: 1, headers, content: "" } });
-  const copiesLater = async (): Promise<number> => {
-    await world.root.sleep(120_000);
-    return (await node.json("/api/files/photos/b?view=info")).replicas.wanted;
-  };
-  assert.equal(await copiesLater(), 3);
-  assert.equal((await admin("DELETE /api/files/photos/a")).status, 204);
-  assert.equal(await copiesLater(), 3);
-  assert.deepEqual(node.log.filter((line) => /merge_failed|worker_failed/.test(line)), []);
-  const [{ id }] = (await node.json("/api/records/unreadable")).items;
-  assert.equal((await admin(`POST /api/records/unreadable/${id}/reset`)).status, 200);
-  assert.equal(await copiesLater(), 2);
-});
+simulatedTest(
+  "an unreadable policy breaks no merge, and its reset converts nothing",
+  async (_, world) => {
+    await using pool = await LocalPool.start({ nodes: 1 });
+    await pool.settled();
+    const node = pool.node(0);
+    const admin = asking(node.url, { authorization: `Bearer ${testToken}` });
+    for (const name of ["a", "b"]) await admin(`PUT /api/files/photos/${name}`, { body: name });
+    await world.root.sleep(1_000);
+    const headers = { [valueHeader]: '{"folder":"photos/","need":1,"replicas":2}' };
+    const name = `.skyring/records/policies/${policyIdOf("photos/")}`;
+    await admin("POST /api/records", { body: { name, madeAt: 1, headers, content: "" } });
+    const copiesLater = async (): Promise<number> => {
+      await world.root.sleep(120_000);
+      return (await node.json("/api/files/photos/b?view=info")).replicas.wanted;
+    };
+    assert.equal(await copiesLater(), 3);
+    assert.equal((await admin("DELETE /api/files/photos/a")).status, 204);
+    assert.equal(await copiesLater(), 3);
+    assert.deepEqual(node.log.filter((line) => /merge_failed|worker_failed/.test(line)), []);
+    const [{ id }] = (await node.json("/api/records/unreadable")).items;
+    assert.equal((await admin(`POST /api/records/unreadable/${id}/reset`)).status, 200);
+    // A start makes the conversion loop look at every file.
+    await node.stop();
+    await node.start();
+    assert.equal(await copiesLater(), 3);
+    assert.equal((await admin("GET /ui/policies")).status, 200);
+    const [{ state }] = (await node.json("/api/policies")).items;
+    assert.equal(state, "stopped");
+  },
+);
 
 simulatedTest("the suspension of a user whose record is full reaches every node", async () => {
   await using pool = await LocalPool.start({ nodes: 2 });

@@ -59,7 +59,8 @@ export const policyRecords = {
       setAt: modifiedAt,
       isUnset: false,
       ...kept,
-      conversion: null,
+      // With null, the conversion loop would convert the files, possibly to fewer copies.
+      conversion: { node: "", since: Math.floor(modifiedAt), job: null, isStopped: true },
     });
     return read.success ? read.output : undefined;
   },

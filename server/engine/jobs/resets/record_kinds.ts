@@ -100,8 +100,8 @@ const entries: readonly KindEntry[] = [
   {
     kind: policyRecords,
     noun: "a storage policy",
-    effect: "Its conversion stops, and an unreadable form removes the policy. Review it with " +
-      "`skyring policy`.",
+    effect: "Its conversion stops. An unreadable form removes the policy, and its files may " +
+      "then be converted to the parent folder's policy. Review it with `skyring policy`.",
   },
   { kind: holdRecords, noun: "a hold", effect: deleted },
   {

@@ -10,7 +10,7 @@ import type { Value } from "../../../../shared/cluster/consensus/value.ts";
 import type { CatalogEntry } from "../../../../shared/names/catalog_entry.ts";
 import { decodeEntry } from "../../../../shared/files/file_entry.ts";
 import type { HistoryItem, VersionPage } from "../../../../shared/files/kept_list.ts";
-import { isOwnName, policyFolder } from "../../../../shared/names/own_names.ts";
+import { isOwnName } from "../../../../shared/names/own_names.ts";
 import {
   type ConversionRule,
   conversionsIn,
@@ -38,8 +38,6 @@ export class ConversionLoop {
   readonly #waiting = new Map<string, { readonly dueAt: number; readonly retries: number }>();
   #isFollowing = false;
   #needsWalk = true;
-  /** Whether a name was skipped because its policy is unreadable. */
-  #hasSkipped = false;
   #walk: AsyncGenerator<readonly CatalogEntry[]> | undefined;
   #usable = 0;
   #converted = 0;
@@ -51,9 +49,6 @@ export class ConversionLoop {
       if (!this.#isFollowing) return;
       for (const { entry, before } of changes) {
         if (entry.key.kind !== "file" || isConversion(before?.value, entry.value)) continue;
-        if (this.#hasSkipped && entry.key.name.startsWith(policyFolder)) {
-          [this.#hasSkipped, this.#needsWalk] = [false, true];
-        }
         this.#note(entry, before?.value);
       }
     });
@@ -100,7 +95,6 @@ export class ConversionLoop {
       return this.#ports.converter.ruleFor(name);
     } catch (error) {
       if (!hasCode(error, "corrupt")) throw error;
-      this.#hasSkipped = true;
       return undefined;
     }
   }
