@@ -178,7 +178,8 @@ ${table(["code", "severity", "meaning"], problemRows())}
 
 \`skyring workers\` shows the state of a node's background tasks. A worker that cannot run shows
 what it is waiting for, such as \`waiting: the node cannot reach a quorum\`, and continues by itself
-once that [condition](internals/workers.md) holds.
+once that [condition](internals/workers.md) holds. Each row shows the result of the worker's last
+step, so it can lag behind a failure or a restart until the next one.
 
 ${table(["worker", "task"], workerRows())}
 `;

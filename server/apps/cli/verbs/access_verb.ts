@@ -140,5 +140,7 @@ function expiryOf(text: string | undefined): number | null {
   if (text === undefined) return null;
   const ms = parseDuration(text);
   if (ms !== undefined && ms > 0) return timeAfter(Date.now(), ms);
-  throw misuse(`Cannot use --expires ${text}: ${durationAdvice(text)}`);
+  throw misuse(
+    `Cannot use --expires ${text}: ${durationAdvice(text)}. For no expiry, omit the flag`,
+  );
 }

@@ -46,7 +46,7 @@ export const userKeyVerb: Verb = {
     "--append-only": "create: the key cannot overwrite or delete files",
     "--allow ACTIONS:PREFIX": "create: additional grant, as in `access`; repeatable",
     "--folder FOLDER": "create: limits the key to a folder, or to buckets such as 'logs-*'",
-    "--expires TIME": "create: the key expires after this time",
+    "--expires TIME": "create: the key expires after this time (default: never)",
   },
   run: (command) => runOrder(command, { verb: "key", orders }),
 };
@@ -87,7 +87,9 @@ async function create(command: Command, [label]: readonly string[]): Promise<voi
   const [time, folder] = [flags.get("expires"), flags.get("folder")];
   const ms = time === undefined ? undefined : parseDuration(time);
   if (time !== undefined && !ms) {
-    throw misuse(`Cannot use --expires ${time}: ${durationAdvice(time)}`);
+    throw misuse(
+      `Cannot use --expires ${time}: ${durationAdvice(time)}. For no expiry, omit the flag`,
+    );
   }
   const { name, path } = await ownerOf(command);
   const [level, second] = ["read", "append-only"].filter((flag) => flags.has(flag));

@@ -339,6 +339,6 @@ function lossError({ files, filesLost, complete }: DamagedFiles, blocksLost: num
     : ` Damaged files${complete ? "" : " found so far"}: ${named.join(", ")}${more}`;
   const blocks = counted(blocksLost, "block");
   const text = `Cannot leave: no online node has an intact copy of ${blocks}. Nothing was ` +
-    `erased. Restore or delete the damaged files, and run the command again.${names}`;
+    `erased. Upload the damaged files again or delete them, then repeat the command.${names}`;
   return new SkyringError("corrupt", text, { data: { files, filesLost, blocksLost } });
 }
