@@ -127,9 +127,10 @@ export async function handOff(ports: HandOffPorts, options: HandOffOptions): Pro
     const checked = await check(ports, pass, start);
     const { short, verified, unconfirmed, evidence } = checked;
     resumed = undefined;
-    await lastCopies.assertNothingLost();
+    const isDelivered = unconfirmed === 0 && verified === short;
+    const isNothingLost = await lastCopies.checkDamaged({ isDelivered });
     if (await verifyLastCopies(pass, checked)) continue;
-    if (unconfirmed === 0 && verified === short) {
+    if (isDelivered && isNothingLost) {
       if (!isLarge(ports)) return;
       // A node that confirmed the first blocks may have failed in the hours since.
       const isValid = await isStillValid(ports, evidence, options);

@@ -130,7 +130,7 @@ export class LastCopies {
     }
   }
 
-  /** Remembers blocks of which some copy is damaged, for assertNothingLost(). */
+  /** Remembers blocks of which some copy is damaged, for checkDamaged(). */
   async noteDamaged(cids: Iterable<Cid>): Promise<void> {
     const { size } = this.#damaged;
     for (const cid of cids) if (this.#damaged.size < damagedMax) this.#damaged.add(cid);
@@ -140,28 +140,31 @@ export class LastCopies {
 
   /**
    * Refuses to continue if a file needs a damaged block of which no intact copy is left.
-   * @throws {SkyringError} corrupt; the signal's reason
+   * `isDelivered` says that the hand-off has nothing more to send, so it waits for no offline node.
+   * @returns false if that is not known yet @throws {SkyringError} corrupt; the signal's reason
    */
-  async assertNothingLost(): Promise<void> {
+  async checkDamaged({ isDelivered }: { readonly isDelivered: boolean }): Promise<boolean> {
+    if (this.#damaged.size === 0) return true;
     const { ring, store, replicasOf, filesWith } = this.#ports;
     const { force, signal } = this.#options;
     const others = ring.placement().members.filter(({ id }) => id !== ring.self);
-    // An offline member may have an intact copy.
-    if (this.#damaged.size === 0 || !force && usableRemotes(ring).length < others.length) return;
+    // An offline member may return with an intact copy.
+    if (!isDelivered && !force && usableRemotes(ring).length < others.length) return false;
     // No pass lists a block that this node has quarantined, so its last holders are asked here.
     const cids = [...this.#damaged].sort();
     const dropped = cids.filter((cid) => store.sizeOf(cid) === undefined);
     const evidence = extendEvidence(this.#ports);
-    if (!await this.#read(new Set(dropped), { evidence: () => evidence })) return;
+    if (!await this.#read(new Set(dropped), { evidence: () => evidence })) return false;
     const query = { lease: false, anyPoint: true, signal };
     const { holders, silent } = await searchHolders(this.#ports, cids, query);
     signal.throwIfAborted();
-    if (silent.length > 0) return;
     const lost = new Set(
       cids.filter((cid, at) => (holders[at]?.length ?? 0) < needOf(cid) && replicasOf(cid) > 0),
     );
+    if (lost.size > 0 && silent.length > 0) return false;
     if (lost.size > 0) throw lossError(await filesWith(lost, signal), lost.size);
     for (const cid of dropped) this.#damaged.delete(cid);
+    return true;
   }
 
   /**

@@ -260,3 +260,30 @@ Deno.test("LastCopies does not skip a block whose holder is silent, or has just 
     await failing.lastCopies.verify(1);
     assert.deepEqual(failing.verified, [1]);
   }));
+
+for (const manner of ["dead", "suspect"]) {
+  Deno.test(`handOff() does not pass over a lost block while another member is ${manner}`, () =>
+    inVirtualTime(async (clock) => {
+      const scene = await sceneOf(clock, { nodes: 3, replicas: Array(10).fill(1) });
+      const [cid] = diskOrder(scene.pool.node(0));
+      scene.disks.rot(0, cid);
+      const other = scene.pool.node(2);
+      other.manner = manner;
+      const abort = new AbortController();
+      const returns = manner === "suspect" &&
+        clock.sleep(300_000, abort.signal).then(() => other.manner = "well");
+      await assert.rejects(leave(scene).finally(() => abort.abort()), { code: "corrupt" });
+      await returns;
+    }));
+}
+
+Deno.test("handOff() ends despite an offline member if its damaged block has an intact copy", () =>
+  inVirtualTime(async (clock) => {
+    const scene = await sceneOf(clock, { nodes: 3, replicas: Array(10).fill(1) });
+    const [cid] = diskOrder(scene.pool.node(0));
+    await scene.pool.node(1).store.put(cid, await scene.pool.node(0).store.get(cid), "leaf");
+    scene.disks.rot(1, cid);
+    scene.pool.node(2).manner = "dead";
+    await leave(scene);
+    assert.equal(scene.disks.intactCopies(cid), 1);
+  }));
