@@ -9,7 +9,7 @@ import { codecOf, parseCid } from "../../../../shared/blocks/cid.ts";
 import { addBlock, usedOf } from "./block_index.ts";
 import type { BlockPaths, StoreDisk } from "./block_paths.ts";
 import type { Database } from "../../../platform/disk/database.ts";
-import { removeIfThere } from "../../../platform/disk/durable_file.ts";
+import { namesIn, removeIfThere } from "../../../platform/disk/durable_file.ts";
 
 const filesAtOnce = 500;
 
@@ -56,9 +56,17 @@ export async function removeLooseFolders(parts: StoreDisk): Promise<void> {
   while (await removeLooseFiles(parts) > 0);
   await adoptLooseFiles(parts);
   if (usedOf(database, 0) > 0) return;
-  for (const name of [...await looseFolders(paths), "staging"]) {
-    await removeIfThere(`${paths.root}/${name}`, { recursive: true });
+  for (const name of await looseFolders(paths)) {
+    await removeOwnFolder(`${paths.root}/${name}`, (file) => parseCid(file).ok);
   }
+  await removeOwnFolder(`${paths.root}/staging`, (file) => /^\d+$/.test(file));
+}
+
+/** Keeps a folder with other files: `blocks/` may be a disk that has its owner's `202401/`. */
+async function removeOwnFolder(folder: string, isOwn: (file: string) => boolean): Promise<void> {
+  const names = namesIn(folder);
+  for (const name of names.filter(isOwn)) await removeIfThere(`${folder}/${name}`);
+  if (names.every(isOwn)) await removeIfThere(folder);
 }
 
 /** Names of the numbered folders. @throws disk errors */

@@ -153,3 +153,19 @@ Deno.test("compact() removes no loose file that was listed for removal and is in
       await allThere(store, [...files, ...small]);
     })
   ));
+
+Deno.test("compact() keeps the other files of a disk that holds the loose blocks", () =>
+  inFolder(async (folder) => {
+    const others = ["202401/photo.jpg", "000001/notes", "staging/draft.txt"];
+    await Deno.mkdir(`${folder}/blocks/202401`);
+    for (const name of others) await Deno.writeTextFile(`${folder}/blocks/${name}`, name);
+    await during(folder, async (store) => {
+      while (await store.compact((cid) => store.get(cid)) !== undefined);
+      await allThere(store, [...files, ...small]);
+    });
+    for (const name of others) {
+      const [parent, file] = name.split("/");
+      const left = Deno.readDir(`${folder}/blocks/${parent}`);
+      assert.deepEqual(await Array.fromAsync(left, (entry) => entry.name), [file]);
+    }
+  }));
