@@ -1,6 +1,6 @@
 // The named conditions that background work waits for. Each worker declares those that it needs,
-// and `Workers` runs its step only while they all hold. A step that takes long checks them again
-// before each change that cannot be undone.
+// and `Workers` runs its step only while they all hold. A step that deletes blocks checks them
+// again before each deletion.
 //
 // A guard that applies to more than one worker belongs here, so that all of them get it.
 

@@ -20,6 +20,7 @@ import {
 } from "../../../shared/files/version_ages.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { nodesOfForm } from "../../../shared/upkeep/policies/form.ts";
+import type { Condition } from "../../../shared/upkeep/worker_conditions.ts";
 import type { Catalog, CatalogChange } from "../names/catalog.ts";
 import type { Clock } from "../../platform/work/clock.ts";
 import type { StepReport, TaskState, WorkerOptions } from "../../platform/work/workers.ts";
@@ -200,7 +201,9 @@ export function createVersionLimit(options: VersionLimitOptions): WorkerOptions 
   }
 
   /** Another member may purge meanwhile, so the wait for space and the scan begin anew. */
-  function whileWaiting(): void {
+  function whileWaiting(waitsFor: Condition): void {
+    // A single node that stalls every few minutes would otherwise never purge.
+    if (waitsFor === "isCaughtUp" && options.nodeCount() === 1) return;
     hasJustCollected = false;
     waitsSince = measure = undefined;
     bytesMax = Infinity;

@@ -79,7 +79,7 @@ export interface WorkerOptions {
     task?: TaskState,
   ) => Promise<StepReport>;
   /** Called in place of `step` while a condition is missing. It must not delete anything. */
-  readonly whileWaiting?: () => void | Promise<void>;
+  readonly whileWaiting?: (waitsFor: Condition) => void | Promise<void>;
   /** Called once the loop runs. `wake` runs a step now, or once more if one is running. */
   readonly onStart?: (wake: () => void) => void;
 }
@@ -248,8 +248,8 @@ export function guardedStep(
   return async (signal, isDiskResting, task) => {
     const missing = conditions.missing(needs);
     if (missing === undefined) return await step(signal, isDiskResting, task);
-    await whileWaiting?.();
     const { name: waitsFor, reason } = missing;
+    await whileWaiting?.(waitsFor);
     // Only the member on duty can be late with a task that the pool needs once.
     return waitsFor === "isOnDuty"
       ? { more: false, waitsFor, progress: reason, completedAt: Date.now() }

@@ -49,9 +49,9 @@ export function ordersOf(world: World, parts: Parts): Orders {
       repair.profilesChanged();
       return conversion.step(signal);
     };
-    const whileWaiting = () => {
+    const whileWaiting: typeof conversion.whileWaiting = (waitsFor) => {
       repair.profilesChanged();
-      return conversion.whileWaiting?.();
+      return conversion.whileWaiting?.(waitsFor);
     };
     workers.start({ ...conversion, step, whileWaiting });
     jobs.resume();

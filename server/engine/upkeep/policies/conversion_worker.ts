@@ -22,6 +22,9 @@ export function createConversionWorker(ports: ConversionLoopPorts & PolicyPorts)
       await takeOverConversions(ports);
       return await loop.step(signal);
     },
-    whileWaiting: () => loop.standBy(),
+    whileWaiting(waitsFor) {
+      // A stall of two seconds counts as a pause. A busy machine would never finish its walk.
+      if (waitsFor !== "isCaughtUp") loop.standBy();
+    },
   };
 }

@@ -206,9 +206,19 @@ Deno.test("a full pool waits for space after a purge, and after a time off duty"
   for (let turn = 0; turn < 10; turn++) await limit.turn();
   assert.deepEqual(limit.gone, ["a"]);
   limit.now += 60 * minuteMs;
-  limit.whileWaiting();
+  limit.whileWaiting("isOnDuty");
   for (let turn = 0; turn < 10; turn++) await limit.turn();
   assert.deepEqual(limit.gone, ["a"], "another member may have purged meanwhile");
+});
+
+Deno.test("a pause restarts the wait for space only if another member can have purged", async () => {
+  for (const [nodes, gone] of [[1, ["a"]], [3, []]]) {
+    const changes = { nodeCount: () => nodes };
+    const limit = await onDuty([entryOf("a", 1)], { capacity: 100, used: 100 }, changes);
+    limit.whileWaiting("isCaughtUp");
+    for (let turn = 0; turn < 2; turn++) await limit.turn();
+    assert.deepEqual(limit.gone, gone);
+  }
 });
 
 Deno.test("a full pool does not even scan its versions before a collection", async () => {

@@ -17,6 +17,9 @@ import { changeOnePage } from "../../../../../../server/engine/jobs/bulk/trash_p
 import { Batches } from "../../../../../../server/engine/upkeep/policies/batches.ts";
 import { registerConversions } from "../../../../../../server/engine/upkeep/policies/conversion_job.ts";
 import { ConversionLoop } from "../../../../../../server/engine/upkeep/policies/conversion_loop.ts";
+import { createConversionWorker } from "../../../../../../server/engine/upkeep/policies/conversion_worker.ts";
+import { guardedStep } from "../../../../../../server/platform/work/workers.ts";
+import { conditionsWith } from "../../../../../worker_conditions.ts";
 import { convertName } from "../../../../../../server/engine/upkeep/policies/conversion_work.ts";
 import { Converter } from "../../../../../../server/engine/upkeep/policies/converter.ts";
 import { takeOverConversions } from "../../../../../../server/engine/upkeep/policies/policy_service.ts";
@@ -315,6 +318,28 @@ Deno.test("the loop converts moved files and fall-backs, leaves chosen ones, and
     await runDry(loop);
     assert.equal(await formsOf(test, names), "4+2 2 4+2 4+2");
     assert.equal(pages, 1);
+  }));
+
+Deno.test("the worker walks all names again after a time off duty, but not after a pause", () =>
+  withPolicyPool(async ({ ports }) => {
+    let [pages, trouble] = [0, ""];
+    const { catalog } = ports;
+    const worker = createConversionWorker({
+      ...ports,
+      hasErasure: () => true,
+      catalog: {
+        onChange: (listener) => catalog.onChange(listener),
+        whenCached: <Result>(reads: () => Result) => reads(),
+        page: (options) => (pages++, catalog.page(options)),
+      },
+    });
+    const step = guardedStep(worker, conditionsWith((one) => one === trouble));
+    const pagesAfter = [];
+    for (trouble of ["", "paused", "", "off duty", ""]) {
+      while ((await step(new AbortController().signal)).more);
+      pagesAfter.push(pages);
+    }
+    assert.deepEqual(pagesAfter, [1, 1, 1, 1, 2]);
   }));
 
 Deno.test("setReplicas() converts one file, and a code that the pool is too small for is refused", () =>
