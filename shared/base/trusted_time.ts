@@ -3,7 +3,7 @@
 //
 //   gap or jump       trusted time                     strict time
 //   up to three days  includes it at once              includes it after a week of running days
-//   longer            after a day of running time      the same
+//   longer            after a day of running time      after both waits
 //   confirmed         at once                          at once
 //
 // Both times never exceed the wall clock. They date nothing: they are only compared with dates.
@@ -133,10 +133,13 @@ export function trustedTimeOf(evidence: TimeEvidence, wallMs: number): TrustedTi
 
 /** The strict time. `sharedMs` is that of other nodes with the same clock. */
 export function strictTimeOf(
-  { days, confirmedMs }: TimeEvidence,
+  evidence: TimeEvidence,
   { wallMs, sharedMs = 0 }: { readonly wallMs: number; readonly sharedMs?: number },
 ): StrictTime {
-  const weekAgoMs = days.length < listedDays ? 0 : Math.min(...days);
+  const { days, confirmedMs } = evidence;
+  // Short runs can fill the list before a wait ends. Whole days keep a node's report stable.
+  const trustedDay = dailyMaintenanceBefore(trustedTimeOf(evidence, wallMs));
+  const weekAgoMs = days.length < listedDays ? 0 : Math.min(...days, trustedDay);
   return asStrictTime(Math.min(wallMs, Math.max(weekAgoMs, confirmedMs, sharedMs)));
 }
 

@@ -55,7 +55,13 @@ simulatedTest("one machine believes a jump of its clock only after a week", asyn
   for (let day = 1; day <= 7; day++) {
     assert.deepEqual(await countsAfter(1), { links: 3, renames: 1, hasAudit: true });
   }
+  // The eight short jumps expire the first two links. The long one also needs a day of running.
+  assert.deepEqual(await countsAfter(1), { links: 1, renames: 1, hasAudit: true });
   await pool.node(0).stop();
+  const path = `${pool.node(0).folder}/health.json`;
+  const health = JSON.parse(Deno.readTextFileSync(path));
+  health.time.gaps[0].waitMs = 1;
+  Deno.writeTextFileSync(path, JSON.stringify(health));
   await pool.node(0).start();
   await pool.settled({ membersOnly: true });
   assert.partialDeepStrictEqual(await countsAfter(1), { links: 1, renames: 0 });

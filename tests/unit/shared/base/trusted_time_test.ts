@@ -121,6 +121,21 @@ Deno.test("strict time includes a jump only after a week of running days", () =>
   assert.ok(node.strict() > before + 399 * day);
 });
 
+Deno.test("strict time never includes a gap that the trusted time lacks", () => {
+  // A laptop that runs an hour a day, and a clock that shows another date after each restart.
+  for (const [jumpMs, ranMs] of [[23 * hour, hour], [10 * day, 1_000]]) {
+    const node = nodeAt();
+    node.jump(400 * day);
+    for (let starts = 0; starts < 20; starts++) {
+      node.run(ranMs);
+      assert.ok(node.lag() >= 400 * day && node.strict() <= node.wall() - node.lag());
+      node.jump(jumpMs);
+    }
+    node.run(day);
+    assert.ok(node.strict() > start + 400 * day, "it follows once the wait has ended");
+  }
+});
+
 Deno.test("strict time keeps a confirmation, and follows a node with the same clock", () => {
   const node = nodeAt();
   node.run(hour, "confirmed");
