@@ -124,15 +124,16 @@ export class TrustedClock implements TrustedTimes {
 
   #read(wallMs: number): void {
     const running = this.#ports.running();
-    const isStep = wallMs - this.#last.wallMs > believedGapMsMax && this.#hasBootTimeMoved();
+    const isStep = this.#followBootTime() > believedGapMsMax;
     const reading = { wallMs, ranMs: running - this.#last.running, isStep };
     this.#last = { wallMs, running };
     this.#evidence = withReading(this.#evidence, { ...reading, verdict: this.#verdict() });
   }
 
-  #hasBootTimeMoved(): boolean {
+  /** @returns how far the clock was set ahead since the last reading; 0 if that is unknown */
+  #followBootTime(): number {
     const [before, now] = [this.#bootTime, this.#ports.bootTime()];
     this.#bootTime = now;
-    return before !== null && now !== null && now - before > believedGapMsMax;
+    return before === null || now === null ? 0 : now - before;
   }
 }

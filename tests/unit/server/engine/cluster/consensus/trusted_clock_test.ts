@@ -71,6 +71,17 @@ Deno.test("TrustedClock tells a clock that was set from a machine that slept", (
   assert.equal(clock.wasStepped(), true);
 });
 
+Deno.test("TrustedClock notices a step that follows the correction of another", () => {
+  const { state, start } = machine();
+  const clock = start();
+  const seen = [45, -45, 45, -2, -2, -41, 4].map((days) => {
+    state.wall += days * day;
+    state.bootTime += days * day;
+    return clock.wasStepped();
+  });
+  assert.deepEqual(seen, [true, false, true, true, true, false, true]);
+});
+
 Deno.test("TrustedClock shares its strict time only with nodes on its machine", async () => {
   const { state, start, run } = machine();
   const [alone, old] = [start(), start({ shared: () => [] })];
