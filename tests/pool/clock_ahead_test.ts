@@ -119,6 +119,37 @@ for (const zones of [["same", "same"], ["one", "other"]]) {
   });
 }
 
+/** Ways in which the roster does not show that the last of three nodes shares their machine. */
+const unlistedMachines = {
+  async "was removed from the pool"(pool: LocalPool) {
+    const node = await pool.add(["--zone=old"]);
+    await pool.settled();
+    await node.stop();
+    await waitFor(minute);
+    await clientOf(pool, pool.node(0)).run("forget n2 --force");
+  },
+  async "joined after its machine was renamed"(pool: LocalPool) {
+    await pool.add(["--zone=new"]);
+    await pool.settled();
+    for (const node of pool.nodes) node.overrides = { zone: "new" };
+  },
+};
+for (const [cause, prepare] of Object.entries(unlistedMachines)) {
+  simulatedTest(`a node that ${cause} takes no confirmation from its own machine`, async () => {
+    await using pool = new LocalPool(await Deno.makeTempDir(), ["--replicas=1"]);
+    for (let count = 0; count < 2; count++) await pool.add(["--zone=old"]);
+    await prepare(pool);
+    await Promise.all(pool.running.map((node) => node.stop()));
+    for (const node of pool.nodes) node.machine.skewMs = 10 * day;
+    await Promise.all(pool.nodes.map((node) => node.start()));
+    await waitFor(minute);
+    await Promise.all(pool.running.map((node) => node.stop()));
+    const countGaps = ({ folder }: LocalNode) =>
+      JSON.parse(Deno.readTextFileSync(`${folder}/health.json`)).time.gaps.length;
+    assert.deepEqual(pool.nodes.map(countGaps), [1, 1, 1]);
+  });
+}
+
 simulatedTest("three machines outvote a fast clock, and believe a holiday", async (_, world) => {
   await using pool = new LocalPool(await Deno.makeTempDir(), ["--replicas=1"]);
   for (const zone of "abc") await pool.add([`--zone=${zone}`]);
@@ -139,7 +170,8 @@ simulatedTest("three machines outvote a fast clock, and believe a holiday", asyn
   await Promise.all(pool.nodes.map((node) => node.start()));
   await pool.settled({ membersOnly: true });
   await until("the expiry", async () => (await client.names("files?prefix=media/")).length === 0);
-  assert.ok(!(await client.advice()).some(({ code }) => code === "clock_unconfirmed"));
+  const isWaiting = ({ code }) => code === "clock_unconfirmed";
+  await until("each node's confirmation", async () => !(await client.advice()).some(isWaiting));
 });
 
 simulatedTest(

@@ -13,8 +13,17 @@ const stampAskMs = 1_000;
 /** The watch of this node's clock. The caller starts its worker. */
 export function makeClock(network: NodeNetwork, control: Control): ClockWatch {
   const { self, host, netmap, clock, trustedClock } = network;
-  const zoneOf = (node: NodeId): string | undefined =>
-    netmap.roster()?.members.find(({ id }) => id === node)?.zone;
+  // The roster lacks a removed node, and keeps the zone with which a member joined. So a node's
+  // machine is unknown until its profile has arrived.
+  const zonesOf = (node: NodeId): string[] | undefined => {
+    const profile = netmap.profileOf(node);
+    const member = netmap.roster()?.members.find(({ id }) => id === node);
+    return profile && [profile.zone, member?.zone ?? profile.zone];
+  };
+  const isElsewhere = (peer: NodeId): boolean | undefined => {
+    const [own, other] = [zonesOf(self), zonesOf(peer)];
+    return own && other && !own.some((zone) => other.includes(zone));
+  };
   const askTime = async (...request: Parameters<Control["ask"]>): Promise<number | undefined> => {
     const reply = await undefinedIf(isSkyringError, control.ask(...request));
     return reply?.kind === "time" ? reply.at : undefined;
@@ -25,7 +34,7 @@ export function makeClock(network: NodeNetwork, control: Control): ClockWatch {
     ask: (peer, signal) => askTime(peer, { kind: "time" }, { timeoutMs: askMs, signal }),
     askTrusted: (peer, signal) =>
       askTime(peer, { kind: "trustedTime" }, { timeoutMs: askMs, signal }),
-    isElsewhere: (peer) => ![undefined, zoneOf(self)].includes(zoneOf(peer)),
+    isElsewhere,
     trustedClock,
     askLastStamp: (peer) => askTime(peer, { kind: "stamp" }, { timeoutMs: stampAskMs }),
     now: Date.now,

@@ -26,8 +26,8 @@ export interface ClockWatchOptions {
   readonly askLastStamp: (peer: NodeId) => Promise<number | undefined>;
   /** A member's trusted time; undefined when it did not answer. */
   readonly askTrusted: (peer: NodeId, signal: AbortSignal) => Promise<number | undefined>;
-  /** Whether a member runs on another machine, as far as the zones tell. */
-  readonly isElsewhere: (peer: NodeId) => boolean;
+  /** Whether a member runs on another machine, as far as the zones tell; undefined if unknown. */
+  readonly isElsewhere: (peer: NodeId) => boolean | undefined;
   readonly trustedClock: Pick<TrustedClock, "follow" | "wasStepped">;
   readonly clock: Pick<HybridClock, "follow" | "observe">;
   /** Milliseconds since the epoch, and milliseconds that never go back. */
@@ -163,8 +163,9 @@ export class ClockWatch {
   }
 
   async #step(signal: AbortSignal): Promise<StepReport> {
-    const { ask, now, monotonic } = this.#options;
+    const { ask, isElsewhere, now, monotonic } = this.#options;
     const asked = this.#asked = this.#peersToAsk();
+    const areZonesKnown = asked.every((peer) => isElsewhere(peer) !== undefined);
     const drift = this.#drift();
     const readings: ClockReading[] = [];
     const agreeing: NodeId[] = [];
@@ -191,7 +192,7 @@ export class ClockWatch {
     this.#options.trustedClock.follow(() => this.verdict());
     const way = median < 0 ? "behind" : "ahead of";
     const progress = `${Math.round(Math.abs(median))} ms ${way} ${counted(ahead.length, "other")}`;
-    const isAgreed = off.length === 0 && ahead.length === asked.length;
+    const isAgreed = off.length === 0 && ahead.length === asked.length && areZonesKnown;
     return { more: false, progress, restMs: isAgreed ? agreedRestMs : everyMs };
   }
 }

@@ -74,6 +74,12 @@ Deno.test("ClockWatch takes a confirmation only from another machine with the sa
   assert.equal(await verdict([0], steppedWith(undefined)), "unknown", "a node of 0.9.0");
 });
 
+Deno.test("ClockWatch compares again soon while a member's machine is unknown", async () => {
+  const [known, unknown] = [watchOf([0]), watchOf([0], { isElsewhere: () => undefined })];
+  assert.ok((await unknown.compare()).restMs < (await known.compare()).restMs);
+  assert.equal(unknown.watch.verdict(), "unknown");
+});
+
 Deno.test("ClockWatch voids a confirmation when the clock jumps", async () => {
   const { watch, time, compare } = watchOf([0]);
   await compare();
