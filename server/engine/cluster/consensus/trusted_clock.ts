@@ -2,7 +2,7 @@
 // evidence, and saves it across restarts.
 //
 // Invariant: each call reads the wall clock first, so no step can run between a jump and its
-// detection. Evidence that is lost or outdated only makes a wait longer.
+// detection. Outdated evidence only makes a wait longer.
 
 import {
   asTrustedTime,

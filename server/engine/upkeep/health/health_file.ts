@@ -1,7 +1,8 @@
 // What a node remembers for the health report over restarts: the names of present and former
 // members and their absences, the owner's acceptance, its damaged blocks, its periodic tasks, the
 // evidence for its trusted time, and the problems that it has posted. This is `health.json` in the
-// data folder. Losing it only repeats work and restarts waits, so an unreadable one is ignored.
+// data folder. An unreadable one is ignored. That repeats work and restarts waits, except that the
+// wait for a gap in the clock ends early.
 
 import { join } from "node:path";
 import * as v from "valibot";
