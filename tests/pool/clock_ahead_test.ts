@@ -100,16 +100,21 @@ simulatedTest("a single node loses nothing while its clock is a year ahead", asy
   await assertNothingLost(client, lockedId);
 });
 
-for (const zones of [["same", "same"], ["one", "other"]]) {
-  simulatedTest(`two nodes that share a clock confirm nothing, in the zones ${zones}`, async () => {
+const sharedClocks = [
+  { name: "start in one zone", zones: ["same", "same"], isOff: true },
+  { name: "start in two zones", zones: ["one", "other"], isOff: true },
+  { name: "run in two zones", zones: ["one", "other"], isOff: false },
+];
+for (const { name, zones, isOff } of sharedClocks) {
+  simulatedTest(`two nodes that share a wrong clock confirm nothing if they ${name}`, async () => {
     await using pool = new LocalPool(await Deno.makeTempDir(), []);
     for (const zone of zones) await pool.add([`--zone=${zone}`]);
     await pool.settled();
     const client = clientOf(pool, pool.node(1));
     const lockedId = await fill(client);
-    // Nodes in different zones can tell that they share a clock only if they see it jump.
-    const isOff = zones[0] === zones[1];
     if (isOff) await Promise.all(pool.nodes.map((node) => node.stop()));
+    // Machines that boot together have one uptime, like containers on one host.
+    if (isOff && zones[0] !== zones[1]) { for (const node of pool.nodes) node.machine.cutPower(); }
     for (const node of pool.nodes) node.machine.skewMs = 365 * day;
     if (isOff) await Promise.all(pool.nodes.map((node) => node.start()));
     await waitFor(wrongMs);

@@ -149,6 +149,7 @@ const controlRequests = [
   { kind: "told", job },
   ...["time", "look", "collect", "release", "settings", "stamp"].map((kind) => ({ kind })),
   { kind: "trustedTime" },
+  { kind: "uptime" },
 ];
 // deno-fmt-ignore
 const plan = {

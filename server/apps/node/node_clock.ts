@@ -4,6 +4,7 @@ import { isSkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
 import { ClockWatch } from "../../engine/cluster/consensus/clock_watch.ts";
 import type { Control } from "../../engine/upkeep/admin/control.ts";
+import { uptimeMs } from "../../platform/disk/last_run.ts";
 import type { NodeNetwork } from "./node_network.ts";
 
 const askMs = 2_000;
@@ -34,6 +35,9 @@ export function makeClock(network: NodeNetwork, control: Control): ClockWatch {
     ask: (peer, signal) => askTime(peer, { kind: "time" }, { timeoutMs: askMs, signal }),
     askTrusted: (peer, signal) =>
       askTime(peer, { kind: "trustedTime" }, { timeoutMs: askMs, signal }),
+    askUptime: async (peer, signal) =>
+      await askTime(peer, { kind: "uptime" }, { timeoutMs: askMs, signal }) || undefined,
+    uptime: uptimeMs,
     isElsewhere,
     trustedClock,
     askLastStamp: (peer) => askTime(peer, { kind: "stamp" }, { timeoutMs: stampAskMs }),

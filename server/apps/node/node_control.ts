@@ -40,6 +40,7 @@ import { incompleteMembers } from "../../engine/blocks/place.ts";
 import type { NodeTokens } from "./node_tokens.ts";
 import { isRestartable } from "../launch/start_command.ts";
 import { requestStart } from "./start_requests.ts";
+import { uptimeMs } from "../../platform/disk/last_run.ts";
 import type { WorkerOptions, Workers } from "../../platform/work/workers.ts";
 
 export interface NodeControlOptions extends CommonParts, Pick<NodeTokens, "tokens"> {
@@ -105,6 +106,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     now: Date.now,
     lastStampMs: () => options.network.clock.lastStampMs,
     trustedNow: options.network.clock.trusted,
+    uptimeMs,
     obey: (order) => {
       options.network.scheduler.noteActivity();
       return local.obey(order);

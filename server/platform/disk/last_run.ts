@@ -72,10 +72,16 @@ export async function runFactsOf(folder: string): Promise<RunFacts> {
 
 /** When the machine started, by the wall clock that shows `now`; null if that is unknown. */
 export function bootTime(now: number): number | null {
+  const ms = uptimeMs();
+  return ms === undefined ? null : now - ms;
+}
+
+/** How long ago the machine started; undefined if that is unknown. */
+export function uptimeMs(): number | undefined {
   try {
-    return now - Deno.osUptime() * 1_000;
+    return Deno.osUptime() * 1_000;
   } catch {
-    return null; // without the permission, each crash counts as a loss of power
+    return undefined; // without the permission, each crash counts as a loss of power
   }
 }
 

@@ -112,6 +112,8 @@ const request = v.variant("kind", [
   v.strictObject({ kind: v.literal("stamp") }),
   /** Its trusted time (trusted_time.ts). Nodes of 0.9.0 refuse this. */
   v.strictObject({ kind: v.literal("trustedTime") }),
+  /** Its machine's uptime in ms, or 0 if that is unknown. Nodes of 0.9.0 refuse this. */
+  v.strictObject({ kind: v.literal("uptime") }),
   /** What the asked node does now. */
   v.strictObject({ kind: v.literal("look") }),
   /** How the asked node was started. */

@@ -214,6 +214,8 @@ export class World {
   addMachine(name: string): Machine {
     const machine = new Machine(this, name);
     machine.disk.canLosePower = true;
+    // Nodes take machines with the same uptime for containers on one host.
+    machine.bootedAt = -86_400_000 - 60_000 * this.#machines.size;
     this.#machines.add(machine);
     return machine;
   }

@@ -26,9 +26,13 @@ export interface ClockWatchOptions {
   readonly askLastStamp: (peer: NodeId) => Promise<number | undefined>;
   /** A member's trusted time; undefined when it did not answer. */
   readonly askTrusted: (peer: NodeId, signal: AbortSignal) => Promise<number | undefined>;
+  /** The uptime of a member's machine in ms; undefined when it did not answer or does not know. */
+  readonly askUptime: (peer: NodeId, signal: AbortSignal) => Promise<number | undefined>;
+  /** The same for this machine. */
+  readonly uptime: () => number | undefined;
   /** Whether a member runs on another machine, as far as the zones tell; undefined if unknown. */
   readonly isElsewhere: (peer: NodeId) => boolean | undefined;
-  readonly trustedClock: Pick<TrustedClock, "follow" | "wasStepped">;
+  readonly trustedClock: Pick<TrustedClock, "follow" | "hasGap" | "wasStepped">;
   readonly clock: Pick<HybridClock, "follow" | "observe">;
   /** Milliseconds since the epoch, and milliseconds that never go back. */
   readonly now: () => number;
@@ -46,6 +50,8 @@ const askedMax = 7;
 const jumpMsMin = 1_000;
 /** Half of the difference that others refuse, so this node notices first. */
 const offMsMin = stampAheadMsMax / 2;
+/** The system reports its uptime in whole seconds. */
+const uptimeStepMs = 1_000;
 
 /** Compares the clocks in a loop. fault() tells what is wrong. */
 export class ClockWatch {
@@ -156,10 +162,23 @@ export class ClockWatch {
   async #isConfirmedBy(agreeing: readonly NodeId[], signal: AbortSignal): Promise<boolean> {
     const { isElsewhere, trustedClock, askTrusted, now } = this.#options;
     const witnesses = agreeing.filter(isElsewhere);
-    if (!trustedClock.wasStepped()) return witnesses.length > 0;
+    if (!trustedClock.hasGap()) return witnesses.length > 0;
+    if (!trustedClock.wasStepped()) return await this.#hasOtherUptime(witnesses, signal);
     // Nodes whose clocks were set ahead together share a clock, whatever their zones say.
     const times = await Promise.all(witnesses.map((peer) => askTrusted(peer, signal)));
     return times.some((at) => at !== undefined && Math.abs(now() - at) <= offMsMin);
+  }
+
+  /** Containers on one host can have different zones, but share its clock and its uptime. */
+  async #hasOtherUptime(peers: readonly NodeId[], signal: AbortSignal): Promise<boolean> {
+    const { askUptime, uptime } = this.#options;
+    const before = uptime();
+    const others = await Promise.all(peers.map((peer) => askUptime(peer, signal)));
+    const after = uptime();
+    if (before === undefined || after === undefined) return false;
+    return others.some((ms) =>
+      ms !== undefined && (ms < before - uptimeStepMs || ms > after + uptimeStepMs)
+    );
   }
 
   async #step(signal: AbortSignal): Promise<StepReport> {

@@ -69,6 +69,12 @@ export class TrustedClock implements TrustedTimes {
     return strictTimeOf(this.#evidence, { wallMs, sharedMs: this.#sharedMs });
   };
 
+  /** Whether a long gap or jump is not believed yet. */
+  hasGap(): boolean {
+    this.#readIfDue();
+    return this.#evidence.gaps.length > 0;
+  }
+
   /** Whether the clock was set far ahead while this node ran, and that is not believed yet. */
   wasStepped(): boolean {
     this.#readIfDue();

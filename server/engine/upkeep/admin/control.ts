@@ -47,6 +47,8 @@ export interface ControlOptions {
   readonly now: () => number;
   readonly lastStampMs: () => number;
   readonly trustedNow: () => number;
+  /** The machine's uptime; undefined if it is unknown. */
+  readonly uptimeMs: () => number | undefined;
   /** Carries out an order. @throws {SkyringError} why not */
   readonly obey: (order: Order) => Promise<ControlReply>;
   readonly jobs: () => readonly JobSnapshot[];
@@ -163,6 +165,8 @@ export class Control {
         return { kind: "time", at: this.#options.lastStampMs() };
       case "trustedTime":
         return { kind: "time", at: Math.max(0, Math.round(this.#options.trustedNow())) };
+      case "uptime":
+        return { kind: "time", at: this.#options.uptimeMs() ?? 0 };
       case "look":
         return { kind: "looked", look: this.#options.look() };
       case "settings":

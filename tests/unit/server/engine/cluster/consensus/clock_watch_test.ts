@@ -17,7 +17,7 @@ function watchOf(others: readonly (number | undefined)[], changes = {}) {
     askLastStamp: () => Promise.resolve(time.wall + 9_000),
     peers: () => ids,
     isElsewhere: () => true,
-    trustedClock: { follow() {}, wasStepped: () => false },
+    trustedClock: { follow() {}, hasGap: () => false, wasStepped: () => false },
     ask: (peer) => {
       const ahead = others[ids.indexOf(peer)];
       return Promise.resolve(ahead === undefined ? undefined : time.wall + ahead);
@@ -64,7 +64,7 @@ Deno.test("ClockWatch takes a confirmation only from another machine with the sa
   assert.equal(await verdict([0, hour], onlyOn("node-1")), "unknown");
   assert.equal(await verdict(new Array(20).fill(0), onlyOn("node-19")), "confirmed");
   const steppedWith = (trusted: number | undefined) => ({
-    trustedClock: { follow() {}, wasStepped: () => true },
+    trustedClock: { follow() {}, hasGap: () => true, wasStepped: () => true },
     now: () => 0,
     ask: () => Promise.resolve(0),
     askTrusted: () => Promise.resolve(trusted),
@@ -72,6 +72,17 @@ Deno.test("ClockWatch takes a confirmation only from another machine with the sa
   assert.equal(await verdict([0], steppedWith(0)), "confirmed");
   assert.equal(await verdict([0], steppedWith(-100 * hour)), "unknown", "both clocks were set");
   assert.equal(await verdict([0], steppedWith(undefined)), "unknown", "a node of 0.9.0");
+  const afterGap = (own: number | undefined, other: number | undefined) => ({
+    trustedClock: { follow() {}, hasGap: () => true, wasStepped: () => false },
+    uptime: () => own,
+    askUptime: () => Promise.resolve(other),
+  });
+  assert.equal(await verdict([0], afterGap(hour, hour + 2_000)), "confirmed");
+  assert.equal(await verdict([0], afterGap(hour, hour - 2_000)), "confirmed");
+  assert.equal(await verdict([0], afterGap(hour, hour + 1_000)), "unknown", "the same host");
+  assert.equal(await verdict([0], afterGap(hour, hour - 1_000)), "unknown", "the same host");
+  assert.equal(await verdict([0], afterGap(hour, undefined)), "unknown", "a node of 0.9.0");
+  assert.equal(await verdict([0], afterGap(undefined, hour)), "unknown");
 });
 
 Deno.test("ClockWatch compares again soon while a member's machine is unknown", async () => {
