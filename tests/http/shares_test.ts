@@ -1,6 +1,7 @@
 // Share links: what they open, and what they must not open.
 
 import assert from "node:assert/strict";
+import { blankLink, linkRecords } from "../../server/engine/access/links/link_records.ts";
 import { removeExpiredLinks } from "../../server/engine/access/links/new_links.ts";
 import { timesScript } from "../../server/api/app/static_files.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
@@ -140,15 +141,16 @@ Deno.test("POST /api/shares refuses unknown names and times that are no future",
 Deno.test("expired links and their lists are removed, even if another node is faster", async () => {
   const { pool } = createFixture();
   const files = createPool({ ...pool.ports, isOwn: true });
-  const put = (name: string) => files.push(ReadableStream.from([new Uint8Array(1)]), { name });
   const id = `${(now / 1_000 - 1).toString(36)}-x`;
   const expired = [`.skyring/shares/${id}`, `.skyring/records/links/${id}`];
-  for (const name of expired) await put(name);
+  await files.push(ReadableStream.from([new Uint8Array(1)]), { name: expired[0] });
+  const edit = () => ({ ...blankLink, createdAt: 0 });
+  await new OwnRecords(files, pool.ports).change(linkRecords, { id, edit });
   const seen = await files.entries({ prefix: ".skyring/", limit: 9 });
   assert.equal((await files.find(expired)).items.length, 2);
-  const entries: typeof pool.entries = ({ prefix }) => {
+  const entries: typeof pool.entries = ({ prefix, after = "" }) => {
     const items = seen.items.filter((one) =>
-      one.kind === "file" && one.info.name.startsWith(prefix)
+      one.kind === "file" && one.info.name.startsWith(prefix) && one.info.name > after
     );
     return Promise.resolve({ ...seen, items });
   };

@@ -32,6 +32,7 @@ Deno.test("UnusedWalk spares the block of a key that is written meanwhile", asyn
     catalog,
     clock: { now: () => 0, sleep: () => Promise.resolve() },
     retention: fixedRetention(0),
+    trustedNow: () => 0,
   });
   const body = encodeKeyRecord({ type: "text/plain", size: 9, blocks: { root: cid, replicas: 3 } });
   const value = { version: [1, 1, "node", 1], stamp: [0, 0], deleted: false, body };
