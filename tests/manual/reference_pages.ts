@@ -178,8 +178,8 @@ ${table(["code", "severity", "meaning"], problemRows())}
 
 \`skyring workers\` shows the state of a node's background tasks. A worker that cannot run shows
 what it is waiting for, such as \`waiting: the node cannot reach a quorum\`, and continues by itself
-once that [condition](internals/workers.md) holds. Each row shows the result of the worker's last
-step, so it can lag behind a failure or a restart until the next one.
+once that [condition](internals/workers.md) holds. A worker that was not waiting shows the
+result of its last step until the next one is due.
 
 ${table(["worker", "task"], workerRows())}
 `;

@@ -21,7 +21,11 @@ import { idlePollMs, IdleScheduler } from "./idle_scheduler.ts";
 import { type SavedLedger, TaskLedger } from "../../../shared/base/task_ledger.ts";
 import type { OverdueTask } from "../../../shared/cluster/membership/node_report.ts";
 import { percent } from "../../../shared/base/words.ts";
-import type { Condition, Conditions } from "../../../shared/upkeep/worker_conditions.ts";
+import type {
+  Condition,
+  Conditions,
+  MissingCondition,
+} from "../../../shared/upkeep/worker_conditions.ts";
 
 /** The result of one step. With `more`, the next step runs at once. */
 export interface StepReport {
@@ -147,7 +151,12 @@ export class Workers {
     const step = options.overdueMs === undefined
       ? (signal: AbortSignal) => guarded(signal, this.#isDiskResting())
       : this.#addTask(options.name, guarded);
-    const loop = new Loop({ ...options, step, scheduler: this.#scheduler }, this.#onFailed);
+    const loop = new Loop({
+      ...options,
+      step,
+      scheduler: this.#scheduler,
+      conditions: this.#conditions,
+    }, this.#onFailed);
     this.#loops.set(options.name, loop);
     options.onStart?.(() => loop.wake());
   }
@@ -248,16 +257,22 @@ export function guardedStep(
   return async (signal, isDiskResting, task) => {
     const missing = conditions.missing(needs);
     if (missing === undefined) return await step(signal, isDiskResting, task);
-    const { name: waitsFor, reason } = missing;
-    await whileWaiting?.(waitsFor);
-    // Only the member on duty can be late with a task that the pool needs once.
-    return waitsFor === "isOnDuty"
-      ? { more: false, waitsFor, progress: reason, completedAt: Date.now() }
-      : { more: false, waitsFor, progress: `waiting: ${reason}`, obstacle: reason };
+    await whileWaiting?.(missing.name);
+    return skippedStep(missing);
   };
 }
 
-type LoopOptions = WorkerOptions & { readonly scheduler: IdleScheduler };
+function skippedStep({ name: waitsFor, reason }: MissingCondition): StepReport {
+  // Only the member on duty can be late with a task that the pool needs once.
+  return waitsFor === "isOnDuty"
+    ? { more: false, waitsFor, progress: reason, completedAt: Date.now() }
+    : { more: false, waitsFor, progress: `waiting: ${reason}`, obstacle: reason };
+}
+
+type LoopOptions = WorkerOptions & {
+  readonly scheduler: IdleScheduler;
+  readonly conditions: Conditions;
+};
 
 class Loop {
   readonly #options: LoopOptions;
@@ -318,14 +333,22 @@ class Loop {
       : this.#running
       ? "running"
       : "idle";
+    const { progress, waitsFor } = this.#currentProgress();
     return {
       name: this.#options.name,
       state,
-      progress: this.#progress,
-      ...this.#waitsFor && { waitsFor: this.#waitsFor },
+      progress,
+      ...waitsFor && { waitsFor },
       lastError: this.#failure === undefined ? null : messageOf(this.#failure.error),
       lastErrorAt: this.#lastErrorAt,
     };
+  }
+
+  /** Checks a waiting loop's conditions again, because its last step may be long ago. */
+  #currentProgress(): Pick<StepReport, "progress" | "waitsFor"> {
+    if (this.#waitsFor === undefined) return { progress: this.#progress };
+    const missing = this.#options.conditions.missing(this.#options.needs);
+    return missing === undefined ? { progress: "ready for its next run" } : skippedStep(missing);
   }
 
   async stop(): Promise<void> {

@@ -77,3 +77,16 @@ simulatedTest("an overdue task gives its missing condition as the reason", async
   });
   assert.equal(task.calls.steps, 0);
 });
+
+simulatedTest("a waiting worker shows the condition that is missing now", async () => {
+  const troubles = new Set(["no quorum", "wrong clock"]);
+  await using task = startTask(troubles);
+  await waitFor(1_000);
+  assert.equal((await task.run(0)).waitsFor, "hasQuorum");
+  troubles.delete("no quorum");
+  assert.equal((await task.run(0)).waitsFor, "isClockRight");
+  troubles.clear();
+  const { progress, waitsFor } = await task.run(0);
+  assert.deepEqual([progress, waitsFor], ["ready for its next run", undefined]);
+  assert.deepEqual(task.calls, { steps: 0, waits: 1 });
+});
