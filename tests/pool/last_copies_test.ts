@@ -84,8 +84,30 @@ simulatedTest("a node whose last check finds a lost file rejoins after a restart
   await leaves.stop();
   await leaves.start();
   await pool.settled({ membersOnly: true });
+  assert.match((await run(pool, "leave --erase n1")).text, /Damaged files: thesis$/m);
+  await stays.json("/api/files/thesis", { method: "DELETE" });
   assert.equal((await run(pool, "leave --erase n1")).code, 0);
 });
+
+for (const remedy of ["other content", "--force"]) {
+  simulatedTest(`a repeated leave stops for a lost file, until ${remedy} is used`, async () => {
+    await using pool = await LocalPool.start({ nodes: 2 });
+    await put(pool.node(0), "thesis", textOf("thesis"));
+    for (const node of pool.nodes) await rot(node, [textOf("thesis")]);
+    for (let attempt = 0; attempt < 2; attempt++) {
+      const { code, text } = await run(pool, "leave --erase n1");
+      assert.match(text, /Nothing was erased.* Damaged files: thesis$/m);
+      assert.notEqual(code, 0);
+      await waitFor(40_000);
+    }
+    assert.equal(namesIn(`${pool.node(1).folder}/blocks/quarantine`).length, 1);
+    const isForced = remedy === "--force";
+    if (!isForced) await put(pool.node(0), "thesis", textOf("new thesis"));
+    const { code, text } = await run(pool, `leave --erase ${isForced ? "--force " : ""}n1`);
+    assert.equal(code, 0, text);
+    assert.match(text, /other nodes have all its intact blocks/);
+  });
+}
 
 simulatedTest("a sweep of the remaining disk repairs one block, and names a lost one", async () => {
   await using pool = await LocalPool.start({ nodes: 2 });

@@ -293,6 +293,7 @@ function portsOf(
   const leave: LeavePorts = {
     ...shared,
     offered: () => engines.offers.done(),
+    listQuarantined: () => disk.blocks.listQuarantined(),
     endCatalogRebuild: () => engines.sync.endRebuild(),
     replicas: () => options.live.get("replicas"),
     nameOf: (id) => rowOf(id)?.name ?? id,

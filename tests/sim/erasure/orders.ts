@@ -81,6 +81,7 @@ function movePorts(world: World, { machine, engines }: Parts) {
     remoteCopies: repair.remoteCopies,
     filesWith: repair.filesWith,
     endCatalogRebuild: () => Promise.resolve(),
+    listQuarantined: () => [],
     tallyPages: repair.tallyPages,
     freeOf: () => roomBytes,
     possible: () => roomBytes,

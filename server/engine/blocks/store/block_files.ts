@@ -48,7 +48,7 @@ import {
   touchBlocks,
   verifyBlocks,
 } from "./block_index.ts";
-import { createBlockPaths, keepForInspection } from "./block_paths.ts";
+import { createBlockPaths, keepForInspection, listQuarantined } from "./block_paths.ts";
 import { BlockReader, type ReaderOptions } from "./block_reader.ts";
 import { recoverBlocks } from "./block_recovery.ts";
 import { BlockSpace, type SpaceOptions } from "./block_space.ts";
@@ -90,6 +90,8 @@ export interface BlockFilesOptions
 
 /** What the file store offers in addition to the port. */
 export interface BlockFiles extends VerifiableStore {
+  /** The blocks of which a damaged copy is kept. @throws disk errors */
+  listQuarantined(): readonly Cid[];
   /** Unchecked bytes of a block; undefined when they cannot be read. @throws as get() */
   getPart(part: BlockPart): Promise<Uint8Array | undefined>;
   /**
@@ -191,6 +193,7 @@ function storeOf(parts: Parts): Omit<BlockFiles, "missingAtStart"> {
     remove: (cid) => remove(parts, cid),
     removeUntouched: (cid, touchedBefore) => remove(parts, cid, touchedBefore),
     quarantine: (cid) => quarantine(parts, cid),
+    listQuarantined: () => listQuarantined(parts.paths),
     touch: async (cids) => {
       if (cids.length > 0) await changeRows(parts, cids, [touchBlocks(cids, now())]);
     },

@@ -7,9 +7,10 @@
 
 import { quarantinedBlocksMax } from "../../../../shared/base/disk_limits.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
+import { isBlockId } from "../../../../shared/blocks/shard_id.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import { isDiskFull } from "../../../platform/disk/disk_errors.ts";
-import { removeIfThere, statIfThere } from "../../../platform/disk/durable_file.ts";
+import { namesIn, removeIfThere, statIfThere } from "../../../platform/disk/durable_file.ts";
 import { syncFolder } from "../../../platform/work/system.ts";
 
 /** Paths of one block store. @throws never */
@@ -63,6 +64,11 @@ export async function keepForInspection(
   for (const { name } of dated.slice(0, names.length - quarantinedBlocksMax)) {
     await removeIfThere(`${paths.quarantine}/${name}`);
   }
+}
+
+/** The blocks whose damaged bytes are kept, even if they were repaired since. */
+export function listQuarantined(paths: BlockPaths): Cid[] {
+  return namesIn(paths.quarantine).filter(isBlockId);
 }
 
 /** 0 for a file that another call has removed meanwhile: it is the first that need not be kept. */

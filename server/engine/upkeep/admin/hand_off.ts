@@ -27,7 +27,7 @@ import {
 import { createHolderLookup, loadHeldPages, loadPageByPlace } from "../replication/held_blocks.ts";
 import { type PresumedBlocksPorts, presumePlacings } from "../replication/presumed_blocks.ts";
 import { type Delivered, deliverPage, type OutgoingBlock } from "./block_delivery.ts";
-import { LastCopies, type LastCopiesPorts } from "./last_copies.ts";
+import { LastCopies, type LastCopiesOptions, type LastCopiesPorts } from "./last_copies.ts";
 
 export interface HandOffPorts extends LastCopiesPorts, PresumedBlocksPorts {
   readonly store: VerifiableStore;
@@ -35,7 +35,7 @@ export interface HandOffPorts extends LastCopiesPorts, PresumedBlocksPorts {
   readonly askIfComplete: (id: NodeId, signal: AbortSignal) => Promise<boolean>;
 }
 
-export interface HandOffOptions extends PassRun {
+export interface HandOffOptions extends PassRun, Pick<LastCopiesOptions, "quarantined"> {
   /** Members under the future roster. They can change during a pass. */
   readonly members: () => readonly Member[];
   /** Whether one verified copy elsewhere, or k shards, are enough when more cannot be made. */

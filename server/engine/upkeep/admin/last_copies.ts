@@ -27,13 +27,12 @@ import {
   type PassRun,
 } from "../replication/checkpoints.ts";
 import { type HeldBlocksPorts, loadHeldPages } from "../replication/held_blocks.ts";
-import type { DamagedFiles } from "../replication/losses.ts";
+import type { DamagedFiles, FilesWith } from "../replication/losses.ts";
 import type { HeldCopies, RemoteCopies } from "../replication/remote_copies.ts";
 
 export interface LastCopiesPorts extends HeldBlocksPorts {
   readonly remoteCopies: Pick<RemoteCopies, "sortByPosition" | "verifyFirst" | "sweepAfter">;
-  /** Finds the files that use these blocks, including in the trash and in earlier versions. */
-  readonly filesWith: (cids: ReadonlySet<Cid>, signal: AbortSignal) => Promise<DamagedFiles>;
+  readonly filesWith: FilesWith;
 }
 
 export interface LastCopiesOptions extends PassRun {
@@ -41,6 +40,8 @@ export interface LastCopiesOptions extends PassRun {
   readonly force: boolean;
   /** Whether the position is saved. A small node reads everything again in each hand-off. */
   readonly resumes: boolean;
+  /** Blocks that were in this node's quarantine before the hand-off began. */
+  readonly quarantined?: readonly Cid[] | undefined;
 }
 
 const cidsSchema = v.array(v.pipe(v.string(), v.transform(asCid)));
@@ -144,14 +145,17 @@ export class LastCopies {
    * @returns false if that is not known yet @throws {SkyringError} corrupt; the signal's reason
    */
   async checkDamaged({ isDelivered }: { readonly isDelivered: boolean }): Promise<boolean> {
-    if (this.#damaged.size === 0) return true;
     const { ring, store, replicasOf, filesWith } = this.#ports;
-    const { force, signal } = this.#options;
+    const { force, signal, quarantined = [] } = this.#options;
+    const unrepaired = quarantined.filter((cid) =>
+      store.sizeOf(cid) === undefined && replicasOf(cid) > 0
+    );
+    const cids = [...new Set([...this.#damaged, ...unrepaired])].sort();
+    if (cids.length === 0) return true;
     const others = ring.placement().members.filter(({ id }) => id !== ring.self);
     // An offline member may return with an intact copy.
     if (!isDelivered && !force && usableRemotes(ring).length < others.length) return false;
     // No pass lists a block that this node has quarantined, so its last holders are asked here.
-    const cids = [...this.#damaged].sort();
     const dropped = cids.filter((cid) => store.sizeOf(cid) === undefined);
     const evidence = extendEvidence(this.#ports);
     if (!await this.#read(new Set(dropped), { evidence: () => evidence })) return false;
@@ -162,7 +166,13 @@ export class LastCopies {
       cids.filter((cid, at) => (holders[at]?.length ?? 0) < needOf(cid) && replicasOf(cid) > 0),
     );
     if (lost.size > 0 && silent.length > 0) return false;
-    if (lost.size > 0) throw lossError(await filesWith(lost, signal), lost.size);
+    if (lost.size > 0) {
+      // Deleting or replacing a file must settle an earlier loss, although its history remains.
+      const isCurrentOnly = lost.isDisjointFrom(this.#damaged);
+      const found = await filesWith(lost, signal, { isCurrentOnly });
+      const isSettled = isCurrentOnly && found.complete && found.filesLost === 0;
+      if (!isSettled) throw lossError(found, lost.size);
+    }
     for (const cid of dropped) this.#damaged.delete(cid);
     return true;
   }

@@ -8,6 +8,7 @@
 // "proposed" the job can be cancelled. After it, a restarted node continues to leave.
 
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
+import type { Cid } from "../../../../shared/base/ids.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import type { Member } from "../../../../shared/cluster/ring/roster.ts";
 import type { ConsensusDriver } from "../../cluster/consensus/consensus_driver.ts";
@@ -30,6 +31,8 @@ export interface LeavePorts extends HandOffPorts, Omit<MovePlanPorts, "store"> {
   readonly referencesKnown: () => boolean;
   /** Ends the rebuild of an emptied catalog, if it has since been compared with a member's. */
   readonly endCatalogRebuild: () => Promise<void>;
+  /** The blocks of which this node keeps a damaged copy. */
+  readonly listQuarantined: () => readonly Cid[];
   readonly nameOf: (id: string) => string;
   /** The copies that files normally have. */
   readonly replicas: () => number;
@@ -93,9 +96,8 @@ export async function runLeave(ports: LeavePorts, run: JobRun): Promise<void> {
     const risk = force
       ? "; with --force, some files may have too few copies or shards, so run skyring health"
       : "";
-    report({
-      note: `done, and other nodes have all blocks and metadata${few || risk}. ${remains}`,
-    });
+    const done = "done, and other nodes have all its intact blocks and metadata";
+    report({ note: `${done}${few || risk}. ${remains}` });
   } finally {
     ports.setHandingOff(false);
     ports.consensus.propose({ kind: "turn", leaving: false });
@@ -142,7 +144,9 @@ async function handOffWhenKnown(ports: LeavePorts, options: HandOffOptions): Pro
   for (;;) {
     if (ports.referencesKnown()) {
       try {
-        return await handOff(ports, options);
+        // No pass lists these blocks, so a repeated leave would overlook that they are lost.
+        const quarantined = options.force ? [] : ports.listQuarantined();
+        return await handOff(ports, { ...options, quarantined });
       } catch (error) {
         if (!hasCode(error, "not_ready")) throw error;
       }

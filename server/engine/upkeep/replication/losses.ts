@@ -194,6 +194,13 @@ export interface DamagedFiles {
   readonly complete: boolean;
 }
 
+/** Finds the files that use these blocks, by default including the trash and earlier versions. */
+export type FilesWith = (
+  cids: ReadonlySet<Cid>,
+  signal: AbortSignal,
+  options?: { readonly isCurrentOnly: boolean },
+) => Promise<DamagedFiles>;
+
 /** Finds the files that have one of these blocks. @throws as the catalog; the signal's reason */
 export async function filesWith(
   ports: Pick<LossesPorts, "loadInner"> & ScanPorts,

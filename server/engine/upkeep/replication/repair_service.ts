@@ -33,7 +33,7 @@ import type { SoughtBlock, WantedView } from "./references/wanted.ts";
 import type { ReferenceRows, SlotTally } from "./references/reference_rows.ts";
 import { FileOrder } from "./references/file_order.ts";
 import { ContentLeases } from "./content_leases.ts";
-import { type DamagedFiles, filesWith } from "./losses.ts";
+import { type DamagedFiles, type FilesWith, filesWith } from "./losses.ts";
 import { RemoteCopies } from "./remote_copies.ts";
 import { createReplicaPresumer, type PresumedBlocksPorts } from "./presumed_blocks.ts";
 import type { WorkerOptions } from "../../../platform/work/workers.ts";
@@ -109,8 +109,7 @@ export interface RepairService {
   /** Whether a member responds that it has all blocks that it owns under this roster. */
   askIfComplete(peer: NodeId, signal: AbortSignal): Promise<boolean>;
   readonly remoteCopies: RemoteCopies;
-  /** Finds the files that use these blocks, including in the trash and in earlier versions. */
-  filesWith(cids: ReadonlySet<Cid>, signal: AbortSignal): Promise<DamagedFiles>;
+  readonly filesWith: FilesWith;
   readonly usePages: ReferenceRows["usePages"];
   /** Fetches what is missing in the whole pool; the last line is the report. */
   heal(signal: AbortSignal): AsyncIterable<HealLine>;
@@ -214,7 +213,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     leaseContent: (content, signal) => leases.acquire(content, signal),
     askIfComplete: (peer, signal) => askIfComplete(upkeep, peer, signal),
     remoteCopies: new RemoteCopies(upkeep),
-    filesWith: (cids, signal) => findFiles(options, { cids, signal }),
+    filesWith: (cids, signal, scope) => findFiles(options, { cids, signal, ...scope }),
     presumeReplicas: createReplicaPresumer(references.rows, options.clock),
     usePages: (firstSlot) => references.rows.usePages(firstSlot),
     tallyPages: () => references.rows.tallyPages(),
@@ -238,10 +237,14 @@ async function askIfComplete(
 
 function findFiles(
   { catalog, clock, retention, fetchInner }: RepairServiceOptions,
-  { cids, signal }: { readonly cids: ReadonlySet<Cid>; readonly signal: AbortSignal },
+  { cids, signal, isCurrentOnly }: {
+    readonly cids: ReadonlySet<Cid>;
+    readonly signal: AbortSignal;
+    readonly isCurrentOnly?: boolean;
+  },
 ): Promise<DamagedFiles> {
   const ports = { catalog, clock, loadInner: (cid: Cid) => fetchInner(cid, signal) };
-  const pastSince = retention.cutoff(clock.now());
+  const pastSince = isCurrentOnly ? Infinity : retention.cutoff(clock.now());
   return filesWith(ports, { cids, pastSince, withinMs: fileSearchMsMax, signal });
 }
 

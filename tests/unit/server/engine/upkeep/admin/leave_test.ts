@@ -54,6 +54,7 @@ async function setUp(clock, { nodes = 3, replicas = Array(20).fill(1) } = {}) {
     offered: () => assert.ok(++hooks.asked < 1_000, "the job spins") ?? state.offered,
     referencesKnown: () => state.known,
     endCatalogRebuild: () => events.push("rebuilt"),
+    listQuarantined: () => [],
     nameOf: (id) => id,
     replicas: () => 1,
     possible: () => 10 * GiB,
