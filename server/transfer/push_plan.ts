@@ -45,7 +45,13 @@ export async function planPush(
   { sources, isGuess }: { readonly sources: readonly Source[]; readonly isGuess: boolean },
 ): Promise<PushPlan> {
   const { args: { flags }, client } = command;
-  const found = await client.files.find(sources.map(({ name }) => name));
+  const unreadable = new Set<"lost" | "offline">();
+  const found = await client.files.find(sources.map(({ name }) => name), {
+    onUnreadableBlocks: (cause) => unreadable.add(cause),
+  });
+  // Counting copies costs a request per file, so it is done only in a pool that has lost blocks.
+  const mayBeDamaged = async (file: KnownFile) =>
+    unreadable.has("lost") && !await isReadable(command, file);
   const known = new Map(found.map((file) => [file.name, file]));
   const tasks = new Map<Source, Task>();
   const send = (source: Source) => tasks.set(source, { ...taskOf(source), deed: "send" });
@@ -57,7 +63,8 @@ export async function planPush(
     if (file === undefined) send(source);
     else if (likeness === "other") others.push(source);
     else if (
-      likeness === "same" && sources.length > 1 && !flags.has("replicas") && !flags.has("code")
+      likeness === "same" && sources.length > 1 && !flags.has("replicas") && !flags.has("code") &&
+      !await mayBeDamaged(file)
     ) same++;
     else if (flags.has("encrypt")) {
       // Nobody can see for whom a file is encrypted, and "pushed" must mean: for these keys.
@@ -65,6 +72,12 @@ export async function planPush(
       else send(source);
     } else tasks.set(source, { ...taskOf(source), deed: "name", cid: file.cid });
   });
+  if (same > 0 && unreadable.has("offline")) {
+    command.terminal.warn(
+      "some files in the pool cannot be read while nodes are offline; keep your local files " +
+        "until `skyring health` no longer reports this",
+    );
+  }
   const replaces = others.length > 0 && await mayReplace(command, { others, isGuess });
   if (replaces) others.forEach(send);
   return {
@@ -72,6 +85,11 @@ export async function planPush(
     same,
     kept: replaces ? [] : others.map(({ name }) => name),
   };
+}
+
+/** Whether every block has a copy. If the count fails, the upload finds out, or reports why. */
+function isReadable({ client }: Command, { name }: KnownFile): Promise<boolean> {
+  return client.files.info(name).then(({ replicas }) => replicas.least > 0, () => false);
 }
 
 /** The size of standard input is not known, so that it counts as large. */

@@ -80,7 +80,18 @@ export const fileListAnswer = answer(
 );
 
 /** The files that have the given names. */
-export const foundFilesAnswer = answer("FoundFiles", v.object({ items: v.array(v.object(known)) }));
+export const foundFilesAnswer = answer(
+  "FoundFiles",
+  v.object({
+    items: v.array(v.object(known)),
+    unreadableBlocks: v.pipe(
+      v.optional(v.picklist(["lost", "offline"])),
+      v.description(
+        "Set if the pool has unreadable blocks; `offline` if a member may still have them",
+      ),
+    ),
+  }),
+);
 
 /** A page of the trash. */
 export const deletedListAnswer = answer(

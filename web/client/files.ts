@@ -306,7 +306,10 @@ export class Files {
   }
 
   /** The files under these names. One request asks for many, and no node counts copies. */
-  async find(names: readonly string[], options: CallOptions = {}): Promise<readonly KnownFile[]> {
+  async find(names: readonly string[], { onUnreadableBlocks, ...options }: CallOptions & {
+    /** Called if the pool has unreadable blocks, in any file. A node of 0.9.0 does not say. */
+    readonly onUnreadableBlocks?: (cause: "lost" | "offline") => void;
+  } = {}): Promise<readonly KnownFile[]> {
     const found: KnownFile[] = [];
     for (let at = 0; at < names.length; at += namesAtOnceMax) {
       const asked = new Map<string, string>();
@@ -315,6 +318,8 @@ export class Files {
       }
       const ask = { ...options, json: { names: [...asked.keys()] }, isRepeatable: true };
       const { value } = await this.#connection.askJson("POST", "/api/files", ask);
+      const cause = value.unreadableBlocks;
+      if (cause === "lost" || cause === "offline") onUnreadableBlocks?.(cause);
       for (const file of Array.isArray(value.items) ? value.items.map(readKnownFile) : []) {
         const name = asked.get(file.name);
         if (name !== undefined) found.push({ ...file, name });

@@ -81,7 +81,8 @@ export function routeFiles(app: App, services: Services): void {
     handle: async (context) => {
       const { names } = await readJson(context.req.raw, findBody, findBytesMax);
       const { items, stale } = await pool.find(names);
-      return jsonResponse({ items }, { headers: staleHeader({ stale }) });
+      const unreadableBlocks = items.length > 0 ? judgeUnreadableBlocks(services) : undefined;
+      return jsonResponse({ items, unreadableBlocks }, { headers: staleHeader({ stale }) });
     },
   });
   route(app, "PUT /api/files/*", {
@@ -155,4 +156,13 @@ export function routeFiles(app: App, services: Services): void {
       return jsonResponse(info, { headers: { etag: etagOf(info.cid) } });
     },
   });
+}
+
+/** Whether health reports unreadable blocks, and whether an offline member may have them. */
+function judgeUnreadableBlocks({ health, nodes }: Services): "lost" | "offline" | undefined {
+  const problem = health.report().problems.find(({ code }) => code === "blocks_unavailable");
+  if (problem === undefined) return undefined;
+  // The problem also names expelled nodes, for which the pool no longer waits.
+  const members = new Set(nodes().map(({ id }) => id));
+  return problem.nodes.some(({ id }) => members.has(id)) ? "offline" : "lost";
 }
