@@ -53,6 +53,7 @@ export interface PullOptions extends Target, Pick<LinkTarget, "expectsFolder"> {
 const unmeasuredBytesMax = 1 * MiB;
 /** More than any system allows for the target of a link. */
 const linkBytesMax = 64 * 1024;
+const diagnosisMsMax = 3_000;
 const permissionsOfOwner = 0o600;
 
 /** Gets one file, link or empty folder. @throws {CliFailure} and the errors of the client */
@@ -161,7 +162,7 @@ async function fillPart(
     throw error;
   }
   progress.skip(content.start);
-  for await (const chunk of bodyOf(content, file)) {
+  for await (const chunk of bodyOf(context, content, file)) {
     await part.write(chunk);
     if (claim !== undefined) claim.unwritten -= chunk.length;
     if (kept > counted) progress.keep(chunk.length);
@@ -184,20 +185,31 @@ function requireRoom(path: string, bytes: number): void {
   throw new Error(`no space left on this disk; the file needs ${formatSize(bytes)}`);
 }
 
-/** The bytes of a file. @throws {CliFailure} when the connection breaks */
+/** The bytes of a file. @throws {CliFailure} when the connection breaks, or a block is missing */
 export async function* bodyOf(
-  { body }: FileContent,
+  context: Pick<TransferContext, "client" | "signal">,
+  { body, cid }: FileContent,
   { name }: KnownFile,
 ): AsyncGenerator<Uint8Array> {
   try {
     yield* body;
   } catch (cause) {
     if (hasCode(cause, "cannot_decrypt")) throw cause;
-    throw new CliFailure(
-      exitCodes.failed,
-      `Cannot download ${name}: the connection was lost; run the same command again to ` +
-        "continue. If it stops at the same place, a block may be lost: see `skyring health`",
-      { cause },
-    );
+    const reason = await lacksBlock(context, { name, cid })
+      ? "no online node has an intact copy of one of its blocks; see `skyring health`"
+      : "the connection was lost; run the same command again to continue. If it stops at the " +
+        "same place, a block may be lost: see `skyring health`";
+    throw new CliFailure(exitCodes.failed, `Cannot download ${name}: ${reason}`, { cause });
   }
+}
+
+/** A node that misses a block in mid-response can only close the connection, so it is asked why. */
+async function lacksBlock(
+  { client, signal }: Pick<TransferContext, "client" | "signal">,
+  { name, cid }: Pick<KnownFile, "name" | "cid">,
+): Promise<boolean> {
+  if (signal.aborted) return false;
+  const ask = { patienceMs: 0, signal: AbortSignal.timeout(diagnosisMsMax) };
+  const info = await client.files.info(name, { ...ask, copies: "estimate" }).catch(() => undefined);
+  return info?.cid === cid && !info.copiesUnknown && info.replicas.least === 0;
 }

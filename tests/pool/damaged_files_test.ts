@@ -58,3 +58,11 @@ simulatedTest("upload -r sends nothing for an offline holder, but warns", async 
   const { text } = await run(pool, "upload -r d");
   assert.match(text, /nodes are offline; keep your local files.*already has the other 20/s);
 });
+
+simulatedTest("download names a lost block as the cause of its failure", async () => {
+  await using pool = await LocalPool.start({ nodes: 2 });
+  await loseBlock(pool);
+  const { code, text } = await run(pool, "download d/two copy");
+  assert.notEqual(code, 0);
+  assert.match(text, /Cannot download d\/two: no online node has an intact copy/);
+});

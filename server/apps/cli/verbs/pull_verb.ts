@@ -221,7 +221,7 @@ async function pullToStdout(
   const decrypt = decryptionOf(command);
   // No condition on the version: a node that reaches no majority could not judge it.
   const content = await client.files.get(file.name, { decrypt });
-  for await (const chunk of bodyOf(content, file)) {
+  for await (const chunk of bodyOf(command, content, file)) {
     await terminal.writeBytes(chunk);
     progress.add(chunk.length);
   }
