@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
+import { skipWaitForGap } from "./clock_gaps.ts";
 import { LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
@@ -57,12 +58,7 @@ simulatedTest("one machine believes a jump of its clock only after a week", asyn
   }
   // The eight short jumps expire the first two links. The long one also needs a day of running.
   assert.deepEqual(await countsAfter(1), { links: 1, renames: 1, hasAudit: true });
-  await pool.node(0).stop();
-  const path = `${pool.node(0).folder}/health.json`;
-  const health = JSON.parse(Deno.readTextFileSync(path));
-  health.time.gaps[0].waitMs = 1;
-  Deno.writeTextFileSync(path, JSON.stringify(health));
-  await pool.node(0).start();
+  await skipWaitForGap(pool.node(0));
   await pool.settled({ membersOnly: true });
   assert.partialDeepStrictEqual(await countsAfter(1), { links: 1, renames: 0 });
 });

@@ -5,6 +5,7 @@ import { createEdgeKey } from "./edge_steps.ts";
 import { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { until } from "../../e2e/until.ts";
 import { testToken } from "../../http/token_fetch.ts";
+import { passInShortJumps, skipWaitForGap } from "../clock_gaps.ts";
 import { backupSteps } from "./backup_steps.ts";
 import { dayMs, isLive, type Model, token } from "./model.ts";
 import { filesBelow, keepMs } from "./model_files.ts";
@@ -115,9 +116,14 @@ const wait: Step = {
       ...byOperator,
       says: isClosed ? `switches all nodes off for ${time}` : `waits ${time}`,
       async perform({ stage }) {
-        stage.script.push(`# Set the clock ahead by ${time}.`);
-        if (isClosed) await closeOffice(stage, { ms: times[time], dice });
-        else stage.world.epochMs += times[time];
+        const [ms, isLong] = [times[time], time === "31 days"];
+        const how = isLong ? ", and let the node run for a day so that it believes that" : "";
+        stage.script.push(`# Set the clock ahead by ${time}${how}.`);
+        if (isClosed) {
+          await closeOffice(stage, { ms, dice });
+          if (isLong) await skipWaitForGap(stage.pool.node(0));
+        } else if (isLong) await passInShortJumps(stage.pool.node(0), ms);
+        else stage.world.epochMs += ms;
         await stage.settled();
         return { ok: true };
       },
