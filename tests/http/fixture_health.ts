@@ -26,6 +26,7 @@ export function fixtureHealth(
   };
   return {
     report: () => healthOf(facts()),
+    recentReport: () => healthOf(facts()),
     accept: (isOn) => Promise.resolve(void (acceptance = nextAcceptance(facts(), isOn))),
   };
 }

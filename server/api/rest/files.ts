@@ -160,7 +160,7 @@ export function routeFiles(app: App, services: Services): void {
 
 /** Whether health reports unreadable blocks, and whether an offline member may have them. */
 function judgeUnreadableBlocks({ health, nodes }: Services): "lost" | "offline" | undefined {
-  const problem = health.report().problems.find(({ code }) => code === "blocks_unavailable");
+  const problem = health.recentReport().problems.find(({ code }) => code === "blocks_unavailable");
   if (problem === undefined) return undefined;
   // The problem also names expelled nodes, for which the pool no longer waits.
   const members = new Set(nodes().map(({ id }) => id));

@@ -107,6 +107,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   report.add(() => notifier.ownReport());
   return {
     report: () => withAdvice(watch.report(), parts),
+    recentReport: () => withAdvice(watch.recentReport(), parts),
     roomChange: (id, capacity) => watch.roomChange(id, capacity),
     accept: (isOn) => watch.accept(isOn),
     workers: { health: watch.worker(), notify: notifier.worker() },

@@ -43,6 +43,8 @@ import { colocationWarning } from "../../../../shared/upkeep/admin/colocation_wa
 /** The health of the pool, for the API and the pages. */
 export interface PoolHealth {
   report(): HealthReport;
+  /** A report that is at most a second old, for frequent requests. A large pool's is expensive. */
+  recentReport(): HealthReport;
   /**
    * Accepts the pool as it is, or takes that back.
    * @throws {SkyringError} not_ready, disk_failed
@@ -122,6 +124,7 @@ export class HealthWatch implements PoolHealth {
   readonly #layouts = new WeakMap<Roster, Map<number, Layout>>();
   readonly #backlog = new BacklogHistory();
   readonly #repair = new BacklogHistory();
+  #recent: { readonly report: HealthReport; readonly at: number } | undefined;
   #cutSince = new Map<NodeId, number>();
   #saveFrom = -Infinity;
   /** When each member was last seen not to be alive, by the time in which this process ran. */
@@ -139,7 +142,14 @@ export class HealthWatch implements PoolHealth {
   }
 
   report(): HealthReport {
-    return healthOf(this.#facts());
+    const report = healthOf(this.#facts());
+    this.#recent = { report, at: this.#ports.awake() };
+    return report;
+  }
+
+  recentReport(): HealthReport {
+    const recent = this.#recent;
+    return recent && this.#ports.awake() - recent.at < everyMs ? recent.report : this.report();
   }
 
   /** The pool's free room now, and once a member offers `capacity`; 0 if it leaves. */
