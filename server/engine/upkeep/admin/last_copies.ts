@@ -347,11 +347,13 @@ function lossError({ files, filesLost, complete }: DamagedFiles, blocksLost: num
   const named = files.slice(0, filesNamed)
     .filter((_, at) => at === 0 || files.slice(0, at + 1).join(", ").length <= namesLengthMax);
   const more = filesLost > named.length ? ` and ${whole(filesLost - named.length)} more` : "";
+  const unnamed = complete ? "" : " If you have done that, add --force.";
   const names = filesLost === 0
-    ? ""
+    ? unnamed
     : ` Damaged files${complete ? "" : " found so far"}: ${named.join(", ")}${more}`;
   const blocks = counted(blocksLost, "block");
   const text = `Cannot leave: no online node has an intact copy of ${blocks}. Nothing was ` +
-    `erased. Upload the damaged files again or delete them, then repeat the command.${names}`;
+    "erased. Start any offline nodes. If there are none, upload the damaged files again or " +
+    `delete them. Then repeat the command.${names}`;
   return new SkyringError("corrupt", text, { data: { files, filesLost, blocksLost } });
 }
