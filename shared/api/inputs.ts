@@ -21,8 +21,10 @@ export const timeInput = v.pipe(time, v.maxValue(timeMax));
 
 /** A size such as a limit. A larger one than `countMax` is read as that. */
 export const cappedSize = v.pipe(bytes, v.toMaxValue(countMax));
-/** A time such as an expiry. A later one than `timeMax` is read as that. Fractions are dropped. */
-export const cappedTime = v.pipe(
+/** A time such as an expiry. A later one than `timeMax` is read as that. */
+export const cappedTime = v.pipe(time, v.toMaxValue(timeMax));
+/** The same for a field that accepted fractions in an earlier release. They are dropped. */
+export const fractionalTime = v.pipe(
   v.number(),
   v.minValue(0),
   v.description("Milliseconds since the epoch"),

@@ -22,6 +22,12 @@ import { cliOf, currentCli, lastRelease, presentProgram, programOf, releases } f
 import { ask } from "./requests.ts";
 import { assertNoHarm } from "./stored/kind.ts";
 
+/** The last release described a user's quota of 0 as valid, but could not read it once stored. */
+const correctedSchemas = ["users/post", "users/{name}/patch"].map((route) =>
+  `/paths//api/${route}/requestBody/content/application/json/schema/properties/quota/anyOf: ` +
+  '{"type":"integer","minimum":0,"description":"Bytes"}'
+);
+
 const withFeature: Program = { checkout, entry: "tests/release/feature_node.ts" };
 const otherProtocol: Program = { checkout, entry: "tests/e2e/other_version_node.ts" };
 const graceMs = 8_000;
@@ -88,7 +94,8 @@ Deno.test({
       await step("`invite` of every release", () => inviteWithEach(user));
       await step("the earlier client library", () => useClientLibrary(lastRelease, pool));
       await step("every route, field and flag is still there", async () => {
-        assert.deepEqual(missingIn(await pool.node(0).json("/api/openapi.json"), document), []);
+        const missing = missingIn(await pool.node(0).json("/api/openapi.json"), document);
+        assert.deepEqual(missing, correctedSchemas);
         const before = await flagsOf(old);
         const now = await flagsOf(presentProgram);
         assert.ok(before.length > 80, `${before.length} verbs and flags`);

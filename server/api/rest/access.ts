@@ -5,7 +5,7 @@ import { allowsChanges } from "../../../shared/access/people/key_grants.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { accessKeyAnswer, accessKeyListAnswer } from "../../../shared/api/access_answers.ts";
 import { keyGrantsField, madeByOf } from "../../../shared/api/people_answers.ts";
-import { cappedTime } from "../../../shared/api/inputs.ts";
+import { fractionalTime } from "../../../shared/api/inputs.ts";
 import { encodeCursor, pageOf, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
 import {
@@ -33,7 +33,7 @@ const accessBody = v.strictObject({
   rights: v.optional(v.picklist(["read", "write", "admin"]), "write"),
   grants: v.optional(keyGrantsField),
   label: v.optional(v.string()),
-  expires: v.nullish(cappedTime),
+  expires: v.nullish(fractionalTime),
 });
 
 /** What access keys need of a node. @throws never */

@@ -20,5 +20,6 @@ Deno.test("a capped input reads a huge number as its bound", () => {
     assert.deepEqual([7, nanoseconds].map((value) => v.parse(schema, value)), [7, max]);
     assert.ok(!v.is(schema, -1));
   }
-  assert.equal(v.parse(cappedTime, 7.9), 7);
+  assert.equal(v.parse(inputs.fractionalTime, 7.9), 7);
+  assert.equal(v.parse(inputs.fractionalTime, nanoseconds), timeMax);
 });
