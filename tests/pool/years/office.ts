@@ -137,7 +137,12 @@ export class Office {
 
   async switchAllOn(): Promise<void> {
     const stopped = this.nodes.filter(({ isRunning }) => !isRunning);
-    for (const node of this.world.prng.shuffle(stopped)) await node.start();
+    for (const [at, node] of this.world.prng.shuffle(stopped).entries()) {
+      // Machines that boot in the same second confirm no time for each other. They would need a day
+      // of running time for each skip, which the campaign does not simulate.
+      if (at > 0) await waitFor(3_000);
+      await node.start();
+    }
     await this.pool.settled({ membersOnly: true });
   }
 
