@@ -102,7 +102,10 @@ Deno.test("push() keeps a file's number of copies, and the register judges its c
       records,
       buckets: createBucketRules({ catalog: { onChange: () => undefined } }),
       holds: { since: () => undefined },
-      renames: { lineage: () => Promise.resolve(new Lineage([])) },
+      renames: {
+        lineage: () => Promise.resolve(new Lineage([])),
+        intactLineage: () => new Lineage([]),
+      },
       policies: { policyFor: () => undefined },
       catalog: {
         clock: { wall: () => 0, trusted: () => 0 },
