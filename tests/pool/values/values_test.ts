@@ -8,6 +8,7 @@
 import assert from "node:assert/strict";
 import type { App } from "../../../server/api/app/routes.ts";
 import { createPrng } from "../../../shared/base/prng.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
 import { createFixture } from "../../http/app_fixture.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { sampleOf } from "../../repetitions.ts";
@@ -107,7 +108,12 @@ async function findWriters(office: Office, app: App, reads: readonly Read[]): Pr
 
 /** @returns whether the node accepted the request */
 async function send(office: Office, { writer, call, isOrdinary }: Case): Promise<boolean> {
-  const { status, text } = await office.send(writer.role, call);
+  let { status, text } = await office.send(writer.role, call);
+  if (status === 429) {
+    // Refused cases share a pool, so their wrong passwords add up to a lockout.
+    await waitFor(Number(/Try again in (\d+) s/.exec(text)?.[1] ?? 60) * 1_000 + 1_000);
+    ({ status, text } = await office.send(writer.role, call));
+  }
   const reply = `${status} ${/Cannot[^<"]{0,200}/.exec(text) ?? ""}`;
   // S3 refuses with 501 what it does not implement, and 507 means that a quota is exhausted.
   assert.ok(status < 500 || status === 501 || status === 507, reply);
