@@ -151,7 +151,7 @@ export function hasElapsed(
   return now - since > ms;
 }
 
-/** Whether a wall time (ms) can be the present time. */
+/** Whether a wall time (ms) is late enough to be the current time, unlike an unset clock's. */
 export function isClockSet(now: number): boolean {
   return now >= setClockMsMin;
 }

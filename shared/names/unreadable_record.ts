@@ -22,7 +22,7 @@ export interface UnreadableRecord {
 export interface ReadablePart<Value> {
   /** A list keeps its readable items. Fields that the schema does not know are kept too. */
   readonly kept: Partial<Value>;
-  /** Whether a field, or an item of it, was rejected. True for all if the value is no object. */
+  /** Whether the schema rejected all or part of a field. A record that is no object loses all. */
   isLost(field: keyof Value & string): boolean;
 }
 

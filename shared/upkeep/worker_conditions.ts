@@ -28,7 +28,7 @@ export interface ConditionSources {
   readonly view: { ready(): { readonly ready: boolean } };
 }
 
-/** Each returns undefined if its condition holds, and otherwise the reason in plain words. */
+/** One check per condition. It returns why a worker must wait, or undefined if it need not. */
 const checks = {
   hasRoster: ({ netmap }) => unless(netmap.roster() !== undefined, "the node has no pool yet"),
   isMember: ({ consensus }) =>

@@ -74,7 +74,7 @@ const collectRestMsMax = 4 * 3_600_000;
 /** Above this share of the capacity, freeing space matters more than the speed of uploads. */
 const urgentShare = 0.95;
 
-/** Creates the worker. @throws never */
+/** Creates the worker that purges earlier versions when they use too much space. @throws never */
 export function createVersionLimit(options: VersionLimitOptions): WorkerOptions {
   const { clock, space, share, collect } = options;
   let scannedAt = -Infinity;

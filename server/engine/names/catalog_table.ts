@@ -172,7 +172,7 @@ const allNames = `${visibleRows(`SELECT ${levelColumns} ${liveNames}`)} LIMIT ?7
 const commonOf = (name: string) =>
   `substr(${name}, 1, length(?2) + length(?8) - 1
      + nullif(instr(substr(${name}, length(?2) + 1), ?8), 0))`;
-/** The cursor after an entry. ?9 is the suffix that afterPrefix() appends. */
+/** SQL for the cursor after a file, or after a whole folder. ?9 is the suffix of afterPrefix(). */
 const endOf = (name: string) => `ifnull(${commonOf(name)} || ?9, ${name})`;
 const nameAfter = (name: string) =>
   `${visibleRows(`SELECT name ${liveNames}`, endOf(name))} LIMIT 1`;

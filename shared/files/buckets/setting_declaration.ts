@@ -1,4 +1,4 @@
-// What the declaration of a bucket's setting contains (bucket_settings.ts). The three schemas of a
+// These types describe how setting_table.ts declares a bucket's setting. The three schemas of a
 // setting determine the keys and types of its other parts, so a missing part does not compile.
 
 import type * as v from "valibot";
@@ -63,7 +63,7 @@ export interface SettingOption<Value, Stored, View> {
   /** Returns the stored fields that change; undefined removes one. */
   readonly store: (value: Value, current: { stored: Stored; bucket: string }) => Stored;
   readonly flag: SettingFlag<Value>;
-  /** null if the page's main form does not offer it. */
+  /** The setting's field in the main form of the bucket's page, or null if it has none there. */
   readonly form: SettingForm<Value, View> | null;
   /** True if it also applies to top-level folders whose names S3 does not allow. */
   readonly isForAnyFolder?: true;

@@ -1,5 +1,5 @@
-// What health says about upkeep over time: overdue tasks, each node's scrub period, machines that
-// sleep, and gaps in a clock.
+// Reports health problems that build up over time: overdue tasks, each node's scrub period,
+// machines that sleep, and gaps in a clock.
 
 import { capital, counted, listed, sinceText } from "../../base/words.ts";
 import type { OverdueTask } from "../../cluster/membership/node_report.ts";

@@ -8,7 +8,7 @@ import type { Command, Verb } from "../../../command/command.ts";
 
 const path = "/api/records/unreadable";
 
-/** The verb `records`. */
+/** The subcommand `records`, which lists and resets unreadable internal records. */
 export const recordsVerb: Verb = {
   group: "This computer",
   usage: "records [reset ID]",

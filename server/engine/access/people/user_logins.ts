@@ -58,7 +58,7 @@ export async function endAllLogins(ports: PeoplePorts, name: string): Promise<vo
 export async function logOutEveryone(ports: PeoplePorts): Promise<void> {
   assertAdmin(ports.caller);
   const users = [...(await ports.accounts.current()).users.values()];
-  // An unreadable record fails the command, so it comes last.
+  // An unreadable user ends this loop with an error, so all readable users are handled first.
   users.sort((one, other) => Number(one.isUnreadable) - Number(other.isUnreadable));
   for (const { name } of users) {
     await undefinedIf("not_found", endAllLogins(ports, name));

@@ -22,7 +22,7 @@ interface CompactorOptions {
 
 const everyMs = 10_000;
 
-/** Creates the worker. @throws never */
+/** Creates the worker that reclaims the space of deleted blocks in segments. @throws never */
 export function createCompactor(options: CompactorOptions): WorkerOptions {
   const { blocks, activity, clock } = options;
   let moved = 0;
