@@ -3,8 +3,8 @@
 import { raw } from "hono/html";
 import type { Child } from "hono/jsx";
 import { groupDefault } from "../../../shared/base/limits.ts";
-import { type Sign, toneOf } from "../../charts/glyph.ts";
 import { FindBox } from "./find.tsx";
+import { PoolState, type PoolStateView, TitleAndIcon } from "./pool_state.tsx";
 import { Glyph } from "./picture.tsx";
 import { capital, plainDownloadAdvice } from "./words.ts";
 
@@ -43,10 +43,9 @@ type Place = Readonly<{ page: PageName; href: string; name: string; group: strin
 export const workerPath = "/static/tab-worker.js";
 export type Theme = "auto" | "light" | "dark";
 
-export interface FrameView {
+export interface FrameView extends PoolStateView {
   readonly version: string;
   readonly group: string;
-  readonly node: { readonly name: string; readonly id: string; readonly sign: Sign };
   readonly theme: Theme;
   /** Whether the node has the scripts of the page "This tab". */
   readonly canSeed: boolean;
@@ -153,8 +152,7 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
           <meta name="viewport" content="width=device-width, initial-scale=1" />
           <meta name="color-scheme" content="light dark" />
           <meta name="htmx-config" content={htmxConfig} />
-          <title>{title} · Skyring</title>
-          <link rel="icon" href="/static/icon.svg" type="image/svg+xml" />
+          <TitleAndIcon view={view} title={title} />
           <link rel="apple-touch-icon" href={view.assets.homeIcon} />
           <link rel="manifest" href={view.assets.manifest} crossorigin="use-credentials" />
           <link rel="stylesheet" href={view.assets.style} />
@@ -239,14 +237,7 @@ function Top({ view, page }: Pick<FrameProps, "view" | "page">) {
           <span>Seeding</span>
         </a>
       )}
-      {!view.user?.isMember && (
-        <span class="here hide-s">
-          <Glyph sign={view.node.sign} tone={toneOf[view.node.sign]} />
-          <span>
-            you are on <a href={`/ui/nodes/${view.node.id}`}>{view.node.name}</a>
-          </span>
-        </span>
-      )}
+      <PoolState view={view} />
       {view.user !== null && (
         <a class="account clip" href="/ui/account" aria-current={isOnAccount ? "true" : undefined}>
           <span class="sr">Account of</span> {view.user.displayName}

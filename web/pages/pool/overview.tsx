@@ -1,7 +1,6 @@
 // The overview: the health of the pool in one sentence, the ring, and the facts behind it. Polls
 // keep all of it up to date.
 
-import type { Origins } from "../../../shared/access/address/origins.ts";
 import { describeBacklog } from "../../../shared/upkeep/health/zone_backlog.ts";
 import { formWords } from "../../../shared/upkeep/policies/form.ts";
 import type { PolicyPlan } from "../../../shared/upkeep/policies/plan.ts";
@@ -15,29 +14,20 @@ import type { Flow } from "../../charts/ring_layers.ts";
 import { spark } from "../../charts/spark.ts";
 import { formatRate, formatSize } from "../../../shared/base/units.ts";
 import { IncidentList } from "./incident_list.tsx";
-import { Drop, UploadButton } from "../files/drop.tsx";
+import { Drop } from "../files/drop.tsx";
 import { Frame, type FrameView, Live } from "../base/frame.tsx";
-import { freshMs, type Headline, tabsOf, takesChanges, wantedOf } from "./health.ts";
+import { freshMs, tabsOf, takesChanges, wantedOf } from "./health.ts";
 import { centreOf, LastHour, PastRing } from "./last_hour.tsx";
-import { AccessReminder } from "./network_access.tsx";
 import { answers, nodeHref } from "./node_sign.ts";
 import { CodeHint } from "./policies.tsx";
-import { Command, Fact, Glyph, Legend, Picture, Section, TextNotice } from "../base/picture.tsx";
+import { Command, Fact, Glyph, Legend, Picture, Section } from "../base/picture.tsx";
 import type { CopiesView, PoolView, RingSummary } from "../base/pool_view.ts";
 import { agreeing, counted, sinceText, sizeOf, whole } from "../base/words.ts";
-import { Advice } from "./advice.tsx";
-import { ProblemList, Recommendation, Remedies } from "./problem_list.tsx";
-import { BackupReminder } from "./backup.tsx";
-import { type SpareSpace, SpareSpaceOffer } from "./disk_notices.tsx";
-import { emptyPoolCode } from "../../../shared/upkeep/health/disk_advice.ts";
+import { PoolHeadline } from "./headline.tsx";
+import { NextSteps, type NextStepsProps } from "./next_steps.tsx";
 
 /** The pool, and the headline about it. */
-interface Overview {
-  readonly view: PoolView;
-  readonly headline: Headline;
-  readonly origins?: Origins;
-  readonly lacksBackup?: boolean;
-  readonly spareSpace?: readonly SpareSpace[];
+interface Overview extends NextStepsProps {
   /** The ring some minutes ago, which stands in the place of the present one. */
   readonly past: { readonly ago: number; readonly ring: RingSummary } | null;
   /** What tabs have told about themselves. Some of them may have gone. */
@@ -84,11 +74,9 @@ export function OverviewPart(
     headline,
     past,
     gain,
-    origins,
-    lacksBackup,
-    spareSpace = [],
     namedTabs = [],
     crowds = [],
+    ...standing
   }: Overview,
 ) {
   const stars = [
@@ -99,7 +87,7 @@ export function OverviewPart(
     <>
       <section class="sky">
         <div class="sky-in">
-          <Health view={view} headline={headline} />
+          <PoolHeadline view={view} headline={headline} />
           <div class="sky-ring">
             {past !== null
               ? <PastRing ring={past.ring} ago={past.ago} />
@@ -117,17 +105,7 @@ export function OverviewPart(
       </section>
       <div class="main">
         {view.files === 0 && <FirstSteps view={view} />}
-        {lacksBackup && <BackupReminder />}
-        {origins && <AccessReminder origins={origins} />}
-        <ProblemList
-          problems={headline.others}
-          accepted={view.health.accepted}
-          cluster={view.cluster}
-        />
-        {view.health.advice?.filter(({ code }) => code !== emptyPoolCode).map((advice) => (
-          <Recommendation key={advice.message} {...advice} />
-        ))}
-        <SpareSpaceOffer nodes={spareSpace} />
+        <NextSteps view={view} headline={headline} {...standing} />
         <div class="cols cols-21">
           <Section id="events" title="Events" look="">
             <IncidentList {...view} limit={12} />
@@ -139,45 +117,6 @@ export function OverviewPart(
         </div>
       </div>
     </>
-  );
-}
-
-function Health({ view, headline }: Pick<Overview, "view" | "headline">) {
-  const emptyPool = view.health.advice?.find(({ code }) => code === emptyPoolCode);
-  return (
-    <div
-      class="health"
-      role="status"
-      aria-live="polite"
-      data-problem={headline.problem?.code}
-    >
-      {emptyPool && (
-        <div class="outcome said">
-          <TextNotice sign="suspect" tone="wanted">
-            <b>{emptyPool.message}</b> {emptyPool.action}
-          </TextNotice>
-        </div>
-      )}
-      <p class={`sign is-${headline.tone}`}>
-        <Glyph sign={headline.sign} tone={headline.tone} />
-        {headline.word}
-      </p>
-      <h1>
-        {headline.sentence.split(/(\w+-\d+)/).map((part, index) =>
-          // Names such as node-3 stay on one line.
-          index % 2 === 0 ? part : <span class="nowrap">{part}</span>
-        )}
-      </h1>
-      <p>
-        <Advice text={headline.because} hasButtons />
-      </p>
-      {headline.problem && <Remedies problem={headline.problem} cluster={view.cluster} />}
-      {!headline.problem && view.files === 0 && (
-        <div class="acts">
-          <UploadButton>Upload a file</UploadButton>
-        </div>
-      )}
-    </div>
   );
 }
 
