@@ -102,18 +102,30 @@ simulatedTest("a power failure at any write erases all or nothing", async (_, wo
   assert.equal(outcomes.size, 3);
 });
 
-Deno.test("erasure fails while the disk with the blocks is missing, and then finishes", () =>
-  inFolder(async (root) => {
-    const folder = join(root, "node");
-    await createFiles(folder, ["secret"]);
-    await Deno.symlink(join(root, "disk"), join(folder, "blocks"));
-    await markDeparted(folder, "id", { erase: true });
-    await assert.rejects(refuseErasedFolder(folder), /Mount its disk/);
-    assert.deepEqual(namesIn(folder).sort(), ["blocks", "left"]);
-    await createFiles(root, ["disk/segments/1", "disk/photo.jpg"]);
-    await assert.rejects(refuseErasedFolder(folder), /is erased/);
-    assert.deepEqual(namesIn(join(root, "disk")), ["photo.jpg"]);
-  }));
+const missingDisks = {
+  "a link to nothing": (blocks: string, disk: string) => Deno.symlink(disk, blocks),
+  "an empty mount point": (blocks: string) => Deno.mkdir(blocks),
+};
+for (const [name, arrange] of Object.entries(missingDisks)) {
+  Deno.test(`erasure fails while blocks/ is ${name}, and finishes once the disk is back`, () =>
+    inFolder(async (root) => {
+      const [folder, blocks, disk] = ["node", "node/blocks", "disk"].map((one) => join(root, one));
+      await createFiles(folder, ["secret"]);
+      await arrange(blocks, disk);
+      await markDeparted(folder, "id", { erase: true });
+      await assert.rejects(refuseErasedFolder(folder), /Mount their disk/);
+      assert.deepEqual(namesIn(folder).sort(), ["blocks", "left"]);
+
+      await createFiles(disk, ["segments/1", "photo.jpg"]);
+      await Deno.remove(blocks);
+      await Deno.symlink(disk, blocks);
+      await assert.rejects(refuseErasedFolder(folder), /is erased/);
+      assert.deepEqual(namesIn(disk), ["photo.jpg"]);
+
+      await Deno.remove(disk, { recursive: true });
+      await assert.rejects(refuseErasedFolder(folder), /is erased/, "the disk may now be removed");
+    }));
+}
 
 Deno.test("erasure keeps other files in folders that have the names of the node's", () =>
   inFolder(async (root) => {

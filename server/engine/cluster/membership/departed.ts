@@ -5,7 +5,8 @@
 // node. It removes the mark last, so a crash only repeats the work.
 //
 // After `leave --erase`, the node deletes data and credentials as it stops. The mark stays: every
-// later start finishes an interrupted erasure, and then refuses to run.
+// later start finishes an interrupted erasure, and then refuses to run. A disk that is not mounted
+// at `blocks/` looks like an erased one, so the mark also records whether blocks remain.
 //
 // Only known names are deleted, because a data folder may contain unrelated files.
 
@@ -23,14 +24,14 @@ import { diskFailure } from "../../../platform/disk/disk_failure.ts";
 import { syncFolder } from "../../../platform/work/system.ts";
 import { parseJsonAs } from "../../../platform/work/json.ts";
 import type { Log } from "../../../platform/work/log.ts";
-import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { isSkyringError, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { parseCid } from "../../../../shared/blocks/cid.ts";
 import { isBlockId } from "../../../../shared/blocks/shard_id.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import { previewSides } from "../../../../shared/files/thumbnails/thumbnail_rules.ts";
 
 const markFile = "left";
-const erasureMark = v.object({ erase: v.literal(true) });
+const erasureMark = v.looseObject({ erase: v.literal(true), hasBlocks: v.optional(v.boolean()) });
 const dataNames = [
   "thumbnails",
   "skyring.db",
@@ -60,7 +61,7 @@ const credentialNames = [
   "retired-secrets",
   "missed-revocation.json",
 ];
-/** In the order of erasure. Deleting terabytes of blocks takes long, so they go last. */
+/** In the order of erasure. Deleting terabytes of blocks takes long, so they follow all these. */
 const erasedNames = [
   ...credentialNames,
   ...dataNames.filter((name) => name !== "blocks"),
@@ -68,7 +69,6 @@ const erasedNames = [
   "settings.json",
   "name",
   "killed",
-  "blocks",
 ];
 /** The endings of temporary files, which a crash can leave beside a file. */
 const temporaryEnding = /(?:\.new|\.probe|-shm|-journal)$/;
@@ -95,14 +95,13 @@ export async function markDeparted(
     : "The node's disk still has file contents, file names, user records, the admin token and " +
       "any pool secret, and the node can rejoin if it is started again. Before you give the " +
       `disk away, wipe it. The data folder is ${folder}`;
-  const mark = { version: 1, left: id, ...erase && { erase } };
-  await writeDurably(join(folder, markFile), `${JSON.stringify(mark)}\n`);
+  await writeMark(folder, { version: 1, left: id, ...erase && { erase, hasBlocks: true } });
   return outcome;
 }
 
 /** Whether the folder's node left with `--erase`. @throws {SkyringError} disk_failed */
 export async function isMarkedForErasure(folder: string): Promise<boolean> {
-  return parseJsonAs(erasureMark, await readIfThere(join(folder, markFile))) !== undefined;
+  return await readErasureMark(folder) !== undefined;
 }
 
 /**
@@ -144,8 +143,24 @@ export async function hasDeparted(folder: string): Promise<boolean> {
 export async function emptyIfDeparted(folder: string): Promise<boolean> {
   if (!await hasDeparted(folder)) return false;
   await refuseErasedFolder(folder);
+  const blocks = join(folder, "blocks");
+  if (namesIn(folder).includes("blocks") && !await statIfThere(blocks)) {
+    const text = `Cannot erase ${blocks}: it links to a folder that is missing. ` +
+      "Mount its disk, and start the node again";
+    throw new SkyringError("disk_failed", text);
+  }
   for (const name of [...dataNames, markFile]) await removeDurably(folder, name);
   return true;
+}
+
+async function readErasureMark(
+  folder: string,
+): Promise<v.InferOutput<typeof erasureMark> | undefined> {
+  return parseJsonAs(erasureMark, await readIfThere(join(folder, markFile)));
+}
+
+function writeMark(folder: string, mark: object): Promise<void> {
+  return writeDurably(join(folder, markFile), `${JSON.stringify(mark)}\n`);
 }
 
 async function eraseFolder(folder: string): Promise<void> {
@@ -162,7 +177,31 @@ async function eraseFolder(folder: string): Promise<void> {
   for (const name of names) {
     await removeDurably(folder, name).catch((error) => failures.push(error));
   }
+  await eraseBlocks(folder).catch((error) => failures.push(error));
   if (failures.length > 0) throw failures[0];
+}
+
+/** The emptied folders stay until the mark is updated, as proof that their disk is mounted. */
+async function eraseBlocks(folder: string): Promise<void> {
+  const [root, mark] = [join(folder, "blocks"), await readErasureMark(folder)];
+  if (mark?.hasBlocks) {
+    try {
+      const inner = blockFoldersIn(root);
+      if (inner.length === 0) throw missingDisk(folder);
+      for (const { path, isOwn } of inner) await removeOwnFiles(path, isOwn);
+    } catch (cause) {
+      throw isSkyringError(cause) ? cause : diskFailure(cause, { action: "delete", path: root });
+    }
+    await writeMark(folder, { ...mark, hasBlocks: false });
+  }
+  await removeDurably(folder, "blocks");
+}
+
+function missingDisk(folder: string): SkyringError {
+  const text = `Cannot erase ${join(folder, "blocks")}: the blocks that were there are missing.\n` +
+    "  Mount their disk, and start the node again.\n" +
+    `  If that disk is wiped or destroyed, delete the file ${join(folder, markFile)}`;
+  return new SkyringError("disk_failed", text);
 }
 
 function describeKept(folder: string): string {
@@ -176,11 +215,6 @@ function describeKept(folder: string): string {
 
 async function removeDurably(folder: string, name: string): Promise<void> {
   const path = join(folder, name);
-  if (name === "blocks" && namesIn(folder).includes(name) && !await statIfThere(path)) {
-    const text = `Cannot erase ${path}: it links to a folder that is missing. ` +
-      "Mount its disk, and start the node again";
-    throw new SkyringError("disk_failed", text);
-  }
   try {
     if (name === "blocks") await removeBlocks(path);
     else if (name === "snapshots") await removeOwnFolder(path, (file) => snapshotFile.test(file));
@@ -199,12 +233,16 @@ async function removeThumbnails(folder: string): Promise<void> {
 
 /** Removes what a node has put there. The folder may be a disk of which the rest is not its own. */
 async function removeBlocks(root: string): Promise<void> {
-  for (const name of namesIn(root).filter((one) => blockFolder.test(one))) {
+  for (const { path, isOwn } of blockFoldersIn(root)) await removeOwnFolder(path, isOwn);
+  await removeOwnFolder(root, (file) => blockMark.test(file));
+}
+
+function blockFoldersIn(root: string): { path: string; isOwn: (name: string) => boolean }[] {
+  return namesIn(root).filter((name) => blockFolder.test(name)).map((name) => {
     const isNumbered = ["segments", "lists", "staging"].includes(name);
     const isOwn = isNumbered ? (file: string) => numberedFile.test(file) : isBlockId;
-    await removeOwnFolder(join(root, name), isOwn);
-  }
-  await removeOwnFolder(root, (file) => blockMark.test(file));
+    return { path: join(root, name), isOwn };
+  });
 }
 
 /**
@@ -212,8 +250,7 @@ async function removeBlocks(root: string): Promise<void> {
  * also keeps a link or a mount point, which its owner has arranged.
  */
 async function removeOwnFolder(folder: string, isOwn: (name: string) => boolean): Promise<void> {
-  if ((await statIfThere(folder))?.isDirectory !== true) return;
-  await removeOwnFiles(folder, isOwn);
+  if (!await removeOwnFiles(folder, isOwn)) return;
   if (namesIn(folder).length > 0 || await isElsewhere(folder)) return;
   // A mount of the same file system looks like a plain folder, until it cannot be removed.
   await undefinedIf(isMountPoint, removeIfThere(folder));
@@ -224,12 +261,15 @@ async function isElsewhere(folder: string): Promise<boolean> {
   return isSymlink || dev !== (await Deno.stat(dirname(folder))).dev;
 }
 
-async function removeOwnFiles(folder: string, isOwn: (name: string) => boolean): Promise<void> {
+/** @returns whether `folder` is a folder */
+async function removeOwnFiles(folder: string, isOwn: (name: string) => boolean): Promise<boolean> {
+  if ((await statIfThere(folder))?.isDirectory !== true) return false;
   for (const { name, isDirectory } of await Array.fromAsync(Deno.readDir(folder))) {
     if (isDirectory || !isOwn(name.replace(temporaryEnding, ""))) continue;
     await removeIfThere(join(folder, name));
   }
   await syncFolder(folder);
+  return true;
 }
 
 function isCid(name: string): boolean {
