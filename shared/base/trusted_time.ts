@@ -34,6 +34,8 @@ export const gapWaitMs = dayMs;
 /** Seven whole days, and the partial ones before and after them. */
 const listedDays = 9;
 const gapsMax = 32;
+/** Members report their gaps in whole hours. */
+const reportedGapErrorMs = 3_600_000;
 /** 2020-01-01. A machine without a battery shows an earlier time until it has asked a server. */
 const setClockMsMin = 1_577_836_800_000;
 
@@ -49,6 +51,8 @@ export const timeEvidenceShape = v.object({
   days: v.array(v.number()),
   /** When another machine last confirmed the clock. */
   confirmedMs: v.number(),
+  /** The node knows nothing about gaps before this time, at which its evidence began. */
+  sinceMs: v.optional(v.number(), 0),
 });
 
 /** What a node knows about the passing of time. */
@@ -76,7 +80,7 @@ export interface TimeReading {
 
 /** The evidence of a node that last ran at `wallMs`, and on these days. */
 export function firstEvidence(wallMs: number, days: readonly number[] = []): TimeEvidence {
-  return { wallMs, gaps: [], behindMs: 0, days, confirmedMs: 0 };
+  return { wallMs, gaps: [], behindMs: 0, days, confirmedMs: 0, sinceMs: wallMs };
 }
 
 /** Returns the evidence after a reading. */
@@ -86,8 +90,9 @@ export function withReading(evidence: TimeEvidence, reading: TimeReading): TimeE
   const today = dailyMaintenanceBefore(wallMs);
   const isNewDay = verdict !== "disputed" && !evidence.days.includes(today);
   const days = isNewDay ? [...evidence.days, today].slice(-listedDays) : evidence.days;
-  if (verdict === "confirmed") return { wallMs, gaps: [], behindMs: 0, days, confirmedMs: wallMs };
-  if (!isClockSet(evidence.wallMs)) return firstEvidence(wallMs, days);
+  if (!isClockSet(evidence.wallMs)) return withReading(firstEvidence(wallMs), reading);
+  const next = { wallMs, behindMs: 0, days, sinceMs: Math.min(evidence.sinceMs, wallMs) };
+  if (verdict === "confirmed") return { ...next, gaps: [], confirmedMs: wallMs };
   const countedMs = verdict === "disputed" ? 0 : reading.ranMs;
   // A machine without a battery may start in the past each time. Its correction is no new gap.
   const behindMs = evidence.behindMs + countedMs;
@@ -103,13 +108,30 @@ export function withReading(evidence: TimeEvidence, reading: TimeReading): TimeE
   const gaps = skippedMs - unsavedMs > believedGapMsMax
     ? withGap(waiting, { ms: skippedMs, waitMs: gapWaitMs, isStep: reading.isStep === true })
     : withoutTime(waiting, -skippedMs);
-  return { wallMs, gaps, behindMs: 0, days, confirmedMs: Math.min(evidence.confirmedMs, wallMs) };
+  return { ...next, gaps, confirmedMs: Math.min(evidence.confirmedMs, wallMs) };
+}
+
+/**
+ * Adopts a gap that a member with the same time does not believe yet, if it began before this
+ * node's evidence. Otherwise a disk that is added while the clock is wrong would believe it.
+ */
+export function withMembersGap(
+  evidence: TimeEvidence,
+  { ms, waitMs }: Pick<Gap, "ms" | "waitMs">,
+): TimeEvidence {
+  const startMs = evidence.wallMs - ms;
+  if (startMs + reportedGapErrorMs >= evidence.sinceMs) return evidence;
+  const missingMs = ms - lengthOf(evidence.gaps);
+  if (missingMs <= reportedGapErrorMs) return evidence;
+  // As after a step of the clock, only a member that believes the time can confirm it.
+  const gaps = [{ ms: missingMs, waitMs, isStep: true }, ...evidence.gaps];
+  return { ...evidence, gaps, confirmedMs: 0, sinceMs: startMs };
 }
 
 /** Each gap has its own wait. Beyond the limit, the two newest share the longer one. */
 function withGap(gaps: readonly Gap[], gap: Gap): Gap[] {
-  const last = gaps[gapsMax - 1];
-  if (last === undefined) return [...gaps, gap];
+  const last = gaps.at(-1);
+  if (last === undefined || gaps.length < gapsMax) return [...gaps, gap];
   return gaps.with(-1, { ...gap, ms: last.ms + gap.ms, isStep: last.isStep || gap.isStep });
 }
 

@@ -36,6 +36,8 @@ function clientOf(pool: LocalPool, node: LocalNode) {
   };
 }
 
+const isWaiting = ({ code }) => code === "clock_unconfirmed";
+
 type Client = ReturnType<typeof clientOf>;
 
 /** Stores one thing for each kind of expiry. @returns the ID of a locked earlier version */
@@ -124,6 +126,40 @@ for (const { name, zones, isOff } of sharedClocks) {
   });
 }
 
+simulatedTest("a node keeps waiting after it has lost its health file", async () => {
+  await using pool = await LocalPool.start({ nodes: 1 });
+  const node = pool.node(0);
+  const client = clientOf(pool, node);
+  const lockedId = await fill(client);
+  node.machine.skewMs = 365 * day;
+  await waitFor(minute);
+  await client.put("deleted-later");
+  await client.remove("deleted-later");
+  await node.stop();
+  Deno.removeSync(`${node.folder}/health.json`);
+  await node.start();
+  await waitFor(2 * minute);
+  assert.deepEqual((await client.advice()).map(({ code }) => code), ["clock_unconfirmed"]);
+  assert.deepEqual(await client.names("files?prefix=media/"), ["media/fresh"]);
+  const refused = await client.attempt(`versions vault/locked --id ${lockedId} --delete`);
+  assert.match(refused.text, /locked until .* clock is not confirmed yet/);
+});
+
+simulatedTest("a disk that is added while the clock is wrong destroys nothing", async () => {
+  await using pool = new LocalPool(await Deno.makeTempDir(), []);
+  const first = await pool.add(["--zone=same"]);
+  await pool.settled();
+  const lockedId = await fill(clientOf(pool, first));
+  first.machine.world.epochMs += 365 * day;
+  await waitFor(minute);
+  const client = clientOf(pool, await pool.add(["--zone=same"]));
+  await waitFor(5 * minute);
+  await client.run("collect");
+  const refused = await client.attempt(`versions vault/locked --id ${lockedId} --delete`);
+  assert.match(refused.text, /locked until .* clock is not confirmed yet/);
+  assert.deepEqual(await client.names("files?prefix=media/"), ["media/fresh"]);
+});
+
 /** Ways in which the roster does not show that the last of three nodes shares their machine. */
 const unlistedMachines = {
   async "was removed from the pool"(pool: LocalPool) {
@@ -167,6 +203,7 @@ simulatedTest("three machines outvote a fast clock, and believe a holiday", asyn
     node.machine.skewMs = 10 * day;
     await waitFor(2 * minute);
     await correctClocks(pool, [node]);
+    await until("the end of the wait", async () => !(await client.advice()).some(isWaiting));
   }
   await assertNothingLost(client, lockedId);
 
@@ -175,7 +212,6 @@ simulatedTest("three machines outvote a fast clock, and believe a holiday", asyn
   await Promise.all(pool.nodes.map((node) => node.start()));
   await pool.settled({ membersOnly: true });
   await until("the expiry", async () => (await client.names("files?prefix=media/")).length === 0);
-  const isWaiting = ({ code }) => code === "clock_unconfirmed";
   await until("each node's confirmation", async () => !(await client.advice()).some(isWaiting));
 });
 

@@ -27,6 +27,7 @@ import {
   runFactsOf,
   runName,
 } from "../../platform/disk/last_run.ts";
+import { waitingEvidenceMigrations } from "../../engine/cluster/consensus/waiting_evidence.ts";
 import { emptyIfDeparted } from "../../engine/cluster/membership/departed.ts";
 import { blocksFolder, freeBytes } from "../../platform/disk/disk_space.ts";
 import { type Identity, readStarts } from "../../platform/disk/identity.ts";
@@ -106,6 +107,7 @@ export const nodeMigrations = [
   startMarkMigrations,
   goodbyeMigrations,
   clockMigrations,
+  waitingEvidenceMigrations,
   capacityMigrations,
   jobMigrations,
 ];

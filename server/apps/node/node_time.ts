@@ -3,6 +3,10 @@
 import * as v from "valibot";
 import { firstEvidence, type TimeEvidence } from "../../../shared/base/trusted_time.ts";
 import { TrustedClock } from "../../engine/cluster/consensus/trusted_clock.ts";
+import {
+  readWaitingEvidence,
+  saveWaitingEvidence,
+} from "../../engine/cluster/consensus/waiting_evidence.ts";
 import type { Netmap } from "../../engine/cluster/membership/netmap.ts";
 import { readComparedAt } from "../../engine/names/catalog_table.ts";
 import { readClockMark } from "../../engine/names/records.ts";
@@ -19,12 +23,17 @@ export async function openTrustedClock(
   { healthFile, netmap }: { readonly healthFile: HealthFile; readonly netmap: Netmap },
 ): Promise<TrustedClock> {
   const { database, awake } = disk;
-  const saved = healthFile.read().time;
+  const saved = healthFile.read().time ?? readWaitingEvidence(database);
   const clock = new TrustedClock({
     saved: saved ?? evidenceInFolder(database, healthFile),
     followsCrash: database.wasUnclean,
-    save: (time) =>
-      healthFile.save({ time }).catch((error) => log.warn("health_not_saved", { error })),
+    async save(time) {
+      const warn = (error: unknown): void => log.warn("health_not_saved", { error });
+      await Promise.all([
+        healthFile.save({ time }).catch(warn),
+        saveWaitingEvidence(database, time).catch(warn),
+      ]);
+    },
     wall: Date.now,
     running: awake.now,
     bootTime: () => bootTime(Date.now()),
@@ -34,6 +43,9 @@ export async function openTrustedClock(
       if (profiles.length === 0) return undefined;
       return profiles.map((profile) => profile?.report?.strictTime ?? 0);
     },
+  });
+  netmap.onEvent((event) => {
+    if (event.kind === "profile" && event.profile.report) clock.observe(event.profile.report);
   });
   // Otherwise, a crash could leave only the times that this start saves, which may be wrong.
   if (saved === undefined && clock.report().timeGap !== undefined) await clock.save();

@@ -118,8 +118,11 @@ export const nodeReportShape = v.object({
   diskCapacity: fact(count),
   /** Present while the clock is wrong: how far it is ahead of the others (negative: behind). */
   clock: fact(v.object({ aheadMs: v.pipe(v.number(), v.safeInteger()) })),
-  /** Present while a gap in its clock is not believed: its length, and the remaining wait. */
-  timeGap: fact(v.object({ hours: count, waitHours: count })),
+  /**
+   * Present while a gap in its clock is not believed: its length, the remaining wait, and the start
+   * of the current hour on that clock.
+   */
+  timeGap: fact(v.object({ hours: count, waitHours: count, at: v.optional(time) })),
   /** Its strict time (trusted_time.ts), while only members on the same machine could confirm it. */
   strictTime: fact(time),
   /** Present while its HTTPS certificate ends soon, or has ended. */

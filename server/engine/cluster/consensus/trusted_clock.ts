@@ -15,6 +15,7 @@ import {
   type TrustedTime,
   trustedTimeOf,
   type TrustedTimes,
+  withMembersGap,
   withReading,
 } from "../../../../shared/base/trusted_time.ts";
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
@@ -87,6 +88,20 @@ export class TrustedClock implements TrustedTimes {
     this.#read(this.#ports.wall());
   }
 
+  /** Takes a member's report, whose gap may be older than this node's data folder. */
+  observe({ timeGap }: Pick<NodeReport, "timeGap">): void {
+    if (timeGap?.at === undefined) return;
+    // The gap of a member with another time says nothing about this clock.
+    if (Math.abs(this.#readIfDue() - timeGap.at) > 2 * hourMs) return;
+    const gap = { ms: timeGap.hours * hourMs, waitMs: timeGap.waitHours * hourMs };
+    const evidence = withMembersGap(this.#evidence, gap);
+    if (evidence === this.#evidence) return;
+    this.#evidence = evidence;
+    // A confirmation from before the gap was known needed less proof.
+    this.#verdict = () => "unknown";
+    void this.save();
+  }
+
   /** Saves the evidence if it has changed enough. Call it every few seconds. */
   async review(): Promise<void> {
     this.#readIfDue();
@@ -113,6 +128,7 @@ export class TrustedClock implements TrustedTimes {
     const timeGap = gaps.length === 0 ? undefined : {
       hours: Math.round(lengthOf(gaps) / hourMs),
       waitHours: Math.ceil(Math.max(...gaps.map(({ waitMs }) => waitMs)) / hourMs),
+      at: Math.floor(wallMs / hourMs) * hourMs,
     };
     const isShared = this.#verdict() !== "confirmed" && this.#ports.shared() !== undefined;
     const strictTime = isShared

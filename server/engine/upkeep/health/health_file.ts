@@ -1,8 +1,7 @@
 // What a node remembers for the health report over restarts: the names of present and former
 // members and their absences, the owner's acceptance, its damaged blocks, its periodic tasks, the
 // evidence for its trusted time, and the problems that it has posted. This is `health.json` in the
-// data folder. An unreadable one is ignored. That repeats work and restarts waits, except that the
-// wait for a gap in the clock ends early.
+// data folder. An unreadable one is ignored. That only repeats work and restarts waits.
 
 import { join } from "node:path";
 import * as v from "valibot";

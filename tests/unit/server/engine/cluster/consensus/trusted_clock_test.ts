@@ -35,7 +35,7 @@ Deno.test("TrustedClock notices a jump in the first call after it", () => {
   const [clock, before] = [start(), state.wall];
   state.wall += 45 * day;
   assert.equal(clock.trusted(), before);
-  assert.deepEqual(clock.report().timeGap, { hours: 45 * 24, waitHours: 24 });
+  assert.deepEqual(clock.report().timeGap, { hours: 45 * 24, waitHours: 24, at: state.wall });
   state.wall -= 46 * day;
   assert.equal(clock.trusted(), state.wall);
 });
@@ -53,6 +53,26 @@ Deno.test("TrustedClock keeps its wait across a stop, and loses ten minutes in a
   await run(third, 11 * minute);
   assert.equal(third.trusted(), state.wall);
   assert.deepEqual(state.saved.gaps, []);
+});
+
+Deno.test("TrustedClock adopts a member's gap only if it is older than its evidence", async () => {
+  const { state, start, run } = machine();
+  const clock = start();
+  clock.follow(() => "confirmed");
+  const timeGap = { hours: 10 * 24, waitHours: 2, at: state.wall };
+  clock.observe({ timeGap: { ...timeGap, at: state.wall + 10 * day } });
+  assert.equal(clock.trusted(), state.wall, "that member's clock differs from this one");
+
+  clock.observe({ timeGap });
+  await run(clock, hour);
+  assert.deepEqual([state.wall - start().trusted(), clock.strict()], [10 * day, 0]);
+  await run(clock, hour);
+  clock.observe({ timeGap });
+  assert.equal(clock.trusted(), state.wall, "two new nodes cannot renew each other's wait");
+
+  const old = start({ saved: { ...firstEvidence(state.wall), sinceMs: state.wall - 11 * day } });
+  old.observe({ timeGap });
+  assert.equal(old.trusted(), state.wall, "it saw those days pass");
 });
 
 Deno.test("TrustedClock saves only once a day while nothing waits", async () => {
