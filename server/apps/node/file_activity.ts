@@ -18,7 +18,7 @@ interface ActivityPorts {
   readonly hasAuthors: boolean;
 }
 
-/** A change of a file is news for so long. */
+/** Older changes are left out of the activity history. */
 const newsMs = 60_000;
 
 /** Publishes a change of the catalog, if users can see it. */
@@ -32,7 +32,7 @@ export function publishFileChange(
   const by = hasAuthors ? lastAuthor(decodeEntry(value)) : undefined;
   const change = { name: key.name, deleted: value.deleted, by };
   events.publish("file", change);
-  // A node that joins copies old names, too.
+  // A joining node also receives old records as changes.
   const [now] = value.stamp;
   if (Date.now() - now >= newsMs) return;
   const entry = decodeEntry(value);

@@ -75,7 +75,7 @@ function reportFacts({ network, engines, disk, clock, control }: NodeParts): voi
   network.report.add(control.growth.report);
 }
 
-/** Makes the parts follow a roster. */
+/** Passes a new roster to every part that depends on the membership. */
 export async function adopt(
   { network, engines, log, events }: NodeParts,
   roster: Roster,

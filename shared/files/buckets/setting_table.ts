@@ -4,6 +4,7 @@
 
 import * as v from "valibot";
 import { tombstoneAgeMs } from "../../base/limits.ts";
+import { count } from "../../base/number_shapes.ts";
 import { formatCount, formatSize } from "../../base/units.ts";
 import { corsRuleShape } from "./cors.ts";
 import { dayMs, lifecycleRuleShape, ownRuleIn, withOwnRule } from "./lifecycle.ts";
@@ -25,7 +26,6 @@ import { type DefaultRetention, lengthOf, versioningFields } from "./versioning.
 /** No bucket can keep deleted files for longer, because their records expire. */
 const trashDaysMax = tombstoneAgeMs / dayMs;
 
-const count = v.pipe(v.number(), v.integer(), v.minValue(0));
 const days = v.pipe(count, v.maxValue(1_000_000));
 const expiryDays = v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(1_000_000));
 const website = v.object({

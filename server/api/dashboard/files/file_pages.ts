@@ -110,7 +110,7 @@ async function redirectIfRenamed(
   const field = pathname.endsWith("/files") ? "prefix" : "name";
   const old = query.get(field) ?? "";
   if (old.endsWith("/") !== (field === "prefix")) return undefined;
-  // An unreadable rename must not hide what has the old name now.
+  // An unreadable rename record must not hide a newer file of that name.
   const name = await undefinedIf("corrupt", services.undoFor(services.caller).findNewName(old));
   if (name === undefined) return undefined;
   query.set(field, name);

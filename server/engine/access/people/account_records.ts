@@ -119,7 +119,7 @@ const user = v.looseObject({
   revokedKeys: v.optional(v.array(v.object({ id: v.string(), label: v.string() }))),
 });
 
-/** Without one of these, a user could get in more easily than before. */
+/** The fields that restrict logging in. Losing one would make it easier. */
 const loginFields = [
   "id",
   "password",

@@ -180,7 +180,7 @@ export async function dropUploadsTo(own: OwnRecords, bucket: string): Promise<vo
   await dropUpload(own, { place: folderOf(bucket) });
 }
 
-/** Deletes the uploads that nobody continues. */
+/** Deletes abandoned multipart uploads. */
 export async function dropIdleUploads(own: OwnRecords, now: TrustedTime): Promise<void> {
   for await (const { prefix } of foldersIn(own, ownFolders.uploads)) {
     await dropIdleIn(own, { prefix, now, limits: idleMsMax });

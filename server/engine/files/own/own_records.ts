@@ -55,7 +55,7 @@ export interface OwnKind<Value extends Fields> extends IndexedKind<Value> {
   readonly isUrgent?: boolean;
   /** It gives access. So its delete leaves a marker that never expires, which stops a restore. */
   readonly endsForGood?: boolean;
-  /** Whether a change may grow a record beyond the size limit. Never for one that can add up. */
+  /** Whether a change may exceed the size limit. Never allow one that grows with repetition. */
   mayUseReserve?(before: Value, after: Value): boolean;
   /** How to free space in a record, for the error message. */
   readonly adviceIfFull?: string;

@@ -7,7 +7,7 @@ import type { UnreadableRecord } from "../../../../shared/names/unreadable_recor
 import { type FollowedCatalog, type IndexedKind, readEntry } from "./record_index.ts";
 import { allPages, type CursorPage } from "../../../../shared/base/paging.ts";
 
-/** The other folders have records without a value, and can be much larger. */
+/** The internal folders whose records have values. The others can be much larger. */
 const scannedFolders = [
   ownFolders.access,
   ownFolders.records,

@@ -55,7 +55,7 @@ export const jobRecords: OwnKind<JobRecord> = {
   folder: `${jobFolder}running/`,
   shape: recordShape,
 };
-/** What undoes a job, by its ID. */
+/** The information needed to undo a finished job, by job ID. */
 export const undoRecords = {
   folder: `${ownFolders.secret}job-undo/`,
   shape: v.pick(recordShape, ["user", "keyId", "startedAt", "undo"]),

@@ -95,7 +95,7 @@ interface KnownRecords {
   readonly unreadable: ReadonlySet<string>;
 }
 
-/** A mass change is noticed so soon. */
+/** The longest delay before a mass change is noticed. */
 const everyMs = 2_000;
 /** The watch rests so many times as long as its last scan of a folder took. */
 const restTimes = 10;

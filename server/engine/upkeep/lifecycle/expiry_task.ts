@@ -18,7 +18,7 @@ const scanShape = v.object({
   bucket: v.string(),
   /** A hash of the rules that it applies. */
   rules: v.string(),
-  /** The trusted time at which it began, so that the end of a wait makes the next one due. */
+  /** When the pass began, in trusted time, so that believing a clock gap makes a pass due. */
   at: v.number(),
   /** Absent until it has finished. */
   tookMs: v.optional(v.number()),
@@ -29,7 +29,7 @@ const positionShape = v.fallback(v.array(scanShape), []);
 
 type Scan = v.InferOutput<typeof scanShape>;
 
-/** New rules are applied so soon. */
+/** The longest delay before a new rule takes effect. */
 const everyMs = 10_000;
 
 /** Creates the task, which one member runs for the pool. */
