@@ -3,6 +3,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { tlsOf } from "../../server/apps/launch/process_config.ts";
 import { ServedCertificate } from "../../server/api/http/served_certificate.ts";
 import { needing } from "../gate/needs.ts";
 import { unreadLog } from "../http/test_logs.ts";
@@ -66,6 +67,49 @@ Deno.test({
       const cut = { ...pair, cert: pair.cert + other.cert.slice(0, -100) };
       assert.throws(() => new ServedCertificate(cut, unreadLog), /--tls-cert is not PEM/);
     }
+  },
+});
+
+Deno.test({
+  ...needing(["openssl"], "a joined chain is served whole, and each refusal names its cause"),
+  fn: async () => {
+    await using temp = await tempFolder();
+    await issue(join(temp.path, "site"), {});
+    await issue(join(temp.path, "ca"), {});
+    await shell(
+      `cp site/cert.pem site/key.pem site/request .; : > empty; locked="-aes256 -passout pass:example"
+      printf %s "$(cat cert.pem)" > joined; openssl x509 -in ca/cert.pem >> joined
+      cat ca/cert.pem cert.pem > reversed
+      openssl pkey -in key.pem $locked -out locked; openssl ec -in key.pem $locked -out locked-ec
+      openssl x509 -in cert.pem -outform der -out cer
+      openssl pkey -in key.pem -outform der -out der
+      openssl pkcs12 -export -in cert.pem -inkey key.pem -passout pass:example -out pfx
+      openssl crl2pkcs7 -nocrl -certfile cert.pem -out p7b`,
+      temp.path,
+    );
+    const warnings = [];
+    const serve = (cert: string, key: string) =>
+      new ServedCertificate(
+        tlsOf({ tlsCert: join(temp.path, cert), tlsKey: join(temp.path, key) }),
+        { ...unreadLog, warn: (event) => warnings.push(event) },
+      );
+    assert.equal(serve("joined", "key.pem").pair.cert.match(/^-----BEGIN CERT/gm)?.length, 2);
+    assert.deepEqual(warnings, ["certificate_file_malformed"]);
+    for (
+      const [cert, key, cause] of [
+        ["cert.pem", "locked", /--tls-key is encrypted with a passphrase/],
+        ["cert.pem", "locked-ec", /--tls-key is encrypted with a passphrase/],
+        ["cert.pem", "der", /binary, not PEM.*openssl pkey -inform der/],
+        ["cert.pem", "cert.pem", /--tls-key has no private key/],
+        ["cer", "key.pem", /binary, not PEM.*openssl x509 -inform der/],
+        ["pfx", "pfx", /openssl pkcs12/],
+        ["p7b", "key.pem", /PKCS #7/],
+        ["request", "key.pem", /is a signing request/],
+        ["key.pem", "cert.pem", /--tls-cert has a key, but no certificate/],
+        ["reversed", "key.pem", /before its issuers/],
+        ["empty", "key.pem", /--tls-cert is empty/],
+      ]
+    ) assert.throws(() => serve(cert, key), cause);
   },
 });
 

@@ -9,6 +9,29 @@ import { parseChain, pemBlocks, type TlsPair, validityOf } from "../../engine/ac
 import { nearExpiry } from "../../../shared/access/https/renewal.ts";
 
 const lookMs = 5_000;
+const hasNoCertificate = "(?![^]*BEGIN CERTIFICATE-)";
+/** What people pass by mistake, for each flag. The first match explains a refusal. */
+const mistakes = {
+  "--tls-cert": [
+    [/^\s*$/, "is empty"],
+    [/BEGIN PKCS7-/, "is a PKCS #7 bundle; convert it: openssl pkcs7 -print_certs -in FILE"],
+    [/BEGIN TRUSTED CERT/, "has OpenSSL's trust settings; remove them: openssl x509 -in FILE"],
+    [
+      new RegExp(`^${hasNoCertificate}[^]*CERTIFICATE REQUEST-`),
+      "is a signing request; use the certificate that the CA issued for it",
+    ],
+    [new RegExp(`^${hasNoCertificate}[^]*KEY-----`), "has a key, but no certificate"],
+  ],
+  "--tls-key": [
+    [
+      /BEGIN ENCRYPTED PRIVATE KEY-|^Proc-Type: *4,ENCRYPTED/m,
+      "is encrypted with a passphrase; decrypt it: openssl pkey -in FILE -out key.pem",
+    ],
+    [/^\s*$/, "is empty"],
+    [/BEGIN OPENSSH PRIVATE KEY-/, "is an SSH key, not the certificate's key"],
+    [/^(?![^]*PRIVATE KEY-)[^]*-----BEGIN /, "has no private key"],
+  ],
+} as const;
 
 /** A pair, and where a newer one may come from. */
 export interface TlsSource extends TlsPair {
@@ -21,6 +44,8 @@ export class ServedCertificate {
   readonly #source: TlsSource;
   readonly #log: Log;
   readonly #listeners: ((pair: TlsPair) => void)[] = [];
+  /** The texts of the files from which the pair was read. */
+  #given: TlsPair;
   #pair: TlsPair;
   #leaf: X509Certificate;
   #fault = { text: "", looks: 0 };
@@ -30,8 +55,13 @@ export class ServedCertificate {
   constructor(source: TlsSource, log: Log) {
     this.#source = source;
     this.#log = log;
-    this.#pair = { cert: source.cert, key: source.key };
-    this.#leaf = leafOf(source);
+    this.#given = source;
+    ({ pair: this.#pair, leaf: this.#leaf } = checkPair(source));
+    // Deno reads the same file by itself, to trust the issuer on outgoing connections.
+    if (!/-----END CERTIFICATE-+ *-----BEGIN/.test(source.cert)) return;
+    const why = "two certificates in --tls-cert share a line. Both are served, but this process " +
+      "trusts only the first in its own requests; add a line break, and restart it";
+    log.warn("certificate_file_malformed", { why });
   }
 
   get pair(): TlsPair {
@@ -72,27 +102,43 @@ export class ServedCertificate {
   }
 
   #renew(): void {
-    const { cert, key } = this.#source.read?.() ?? this.#pair;
-    if (cert === this.#pair.cert && key === this.#pair.key) return;
-    const leaf = leafOf({ cert, key });
-    for (const listener of this.#listeners) listener({ cert, key });
-    [this.#pair, this.#leaf, this.#hasWarned] = [{ cert, key }, leaf, false];
+    const given = this.#source.read?.() ?? this.#given;
+    if (given.cert === this.#given.cert && given.key === this.#given.key) return;
+    const { pair, leaf } = checkPair(given);
+    for (const listener of this.#listeners) listener(pair);
+    [this.#given, this.#pair, this.#leaf, this.#hasWarned] = [given, pair, leaf, false];
     this.#log.info("certificate_renewed", { until: leaf.validTo });
   }
 }
 
-function leafOf({ cert, key }: TlsPair): X509Certificate {
-  const refusal = (state: string, cause?: unknown) =>
-    new SkyringError("bad_setting", `Cannot serve HTTPS: ${state}`, { cause });
-  const parse = <T>(flag: string, read: () => T): T => {
-    try {
-      return read();
-    } catch (cause) {
-      throw refusal(`the file given by ${flag} is not PEM, or is incomplete`, cause);
-    }
-  };
-  const [leaf] = parse("--tls-cert", () => parseChain(cert));
-  const [secret = ""] = pemBlocks(key, /PRIVATE KEY$/);
-  if (parse("--tls-key", () => leaf.checkPrivateKey(createPrivateKey(secret)))) return leaf;
-  throw refusal("--tls-key does not match the first certificate in --tls-cert");
+/**
+ * Validates the texts of --tls-cert and --tls-key. TLS silently skips a block that it cannot
+ * delimit, so it must get the returned pair, which has exactly the blocks that were validated.
+ * @throws {SkyringError} bad_setting
+ */
+export function checkPair(
+  given: TlsPair,
+): { readonly pair: TlsPair; readonly leaf: X509Certificate } {
+  const [key = ""] = pemBlocks(given.key, /PRIVATE KEY$/);
+  const [leaf, ...issuers] = parse("--tls-cert", given.cert, () => parseChain(given.cert));
+  const privateKey = parse("--tls-key", given.key, () => createPrivateKey(key));
+  if (leaf.checkPrivateKey(privateKey)) {
+    return { pair: { cert: pemBlocks(given.cert, /^CERTIFICATE$/).join(""), key }, leaf };
+  }
+  const advice = issuers.some((issuer) => issuer.checkPrivateKey(privateKey))
+    ? ", but a later one; put the server's certificate before its issuers"
+    : "";
+  const text = `--tls-key does not match the first certificate in --tls-cert${advice}`;
+  throw new SkyringError("bad_setting", `Cannot serve HTTPS: ${text}`);
+}
+
+function parse<T>(flag: keyof typeof mistakes, text: string, read: () => T): T {
+  try {
+    return read();
+  } catch (cause) {
+    const state = mistakes[flag].find(([pattern]) => pattern.test(text))?.[1] ??
+      "is not PEM, or is incomplete";
+    const message = `Cannot serve HTTPS: the file given by ${flag} ${state}`;
+    throw new SkyringError("bad_setting", message, { cause });
+  }
 }

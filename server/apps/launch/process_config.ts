@@ -4,11 +4,14 @@
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { ServedCertificate, TlsSource } from "../../api/http/served_certificate.ts";
 import type { FolderInfo, FolderLock } from "../../platform/disk/folder_lock.ts";
-import { readTextFile } from "../../platform/disk/text_file.ts";
+import { readStart, readTextFile } from "../../platform/disk/text_file.ts";
 import type { Log } from "../../platform/work/log.ts";
 import { type Config, minioNames, resolveConfig } from "./config.ts";
 import { homeFolder, pathPlaces } from "../../platform/program/program.ts";
 import { environmentName, settingTable } from "./setting_table.ts";
+
+/** The openssl command that converts the file of each flag to PEM. */
+const conversions = { "tls-cert": "x509", "tls-key": "pkey" } as const;
 
 /** Resolves `args` with this process's environment and files. @throws {SkyringError} bad_setting */
 export function readProcessConfig(args: readonly string[]): Config {
@@ -25,7 +28,9 @@ export function readProcessConfig(args: readonly string[]): Config {
 }
 
 /** The certificate of an HTTPS server and its key; undefined without one. */
-export function tlsOf({ tlsCert, tlsKey }: Config): TlsSource | undefined {
+export function tlsOf(
+  { tlsCert, tlsKey }: Pick<Config, "tlsCert" | "tlsKey">,
+): TlsSource | undefined {
   if (tlsCert === undefined || tlsKey === undefined) return undefined;
   const read = () => ({ cert: readPem("tls-cert", tlsCert), key: readPem("tls-key", tlsKey) });
   return { ...read(), read };
@@ -45,8 +50,28 @@ export async function publishWithChain(lock: FolderLock, { info, certificate, lo
   await lock.publish({ ...info, tlsChain: certificate?.pair.cert });
 }
 
-function readPem(flag: string, path: string): string {
-  const text = readTextFile(path);
+function readPem(flag: keyof typeof conversions, path: string): string {
+  const refusal = (state: string): SkyringError =>
+    new SkyringError("bad_setting", `Cannot use --${flag} ${path}: ${state}`);
+  let text: string | undefined;
+  try {
+    text = readTextFile(path);
+  } catch (error) {
+    if (!isDer(path)) throw error;
+    throw refusal(
+      `it is binary, not PEM. Convert DER with "openssl ${conversions[flag]} -inform der", or ` +
+        'a .pfx or .p12 file with "openssl pkcs12 -nodes", each with -in FILE -out FILE.pem',
+    );
+  }
   if (text !== undefined) return text;
-  throw new SkyringError("bad_setting", `Cannot use --${flag} ${path}: no such file`);
+  throw refusal("no such file");
+}
+
+/** Certificates, keys and PKCS #12 files all begin with the tag of an ASN.1 SEQUENCE. */
+function isDer(path: string): boolean {
+  try {
+    return readStart(path, 0)[0] === 0x30;
+  } catch {
+    return false; // the caller reports why the file is unreadable
+  }
 }
