@@ -145,7 +145,7 @@ export async function addMachine(page: Page, pool: NodePool): Promise<void> {
   const archive = await fetch(/http\S+tgz/.exec(steps)?.[0] ?? "");
   await archive.body?.cancel();
   assert.equal(archive.status, 200);
-  pool.add().spawn([`--join=${/--join (\S+)/.exec(steps)?.[1]}`]);
+  pool.add().spawn([`--join=${/sky1[a-z\d]+/.exec(steps)?.[0]}`]);
   await expectPage(page, "machine", /n2 has joined the pool/);
   await pool.settled();
 }

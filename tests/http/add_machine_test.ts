@@ -14,7 +14,10 @@ Deno.test("Add a machine asks for a forwarded port before it invites another hom
   assert.match(before, /--advertise \/dns4\/NAME\/tcp\/10090[^]*value="remote" selected/);
   assert.doesNotMatch(before, /--join/);
   const after = await submit("system=linux&site=remote", "/dns4/home.example/tcp/10090");
-  assert.match(after, /href="\/api\/package\/[^]*\/opt\/skyring \.\/skyring\.tgz[^]*--join sky1/);
+  assert.match(
+    after,
+    /href="\/api\/package\/[^]*\/opt\/skyring \.\/skyring\.tgz[^]*--join -[^]*sky1/,
+  );
 });
 
 Deno.test("Add a machine starts a Windows node at boot, and opens its ports", async () => {

@@ -6,6 +6,7 @@ import type { Server as HttpServer } from "node:http";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { httpStopGraceMs } from "../../../shared/base/limits.ts";
+import { lowPortAdvice, lowPortsEnd } from "../../platform/net/bind_check.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { ManagedHttps } from "./managed_https.ts";
 import { acceptProxyProtocol } from "./proxy_protocol.ts";
@@ -70,9 +71,8 @@ export function managePorts(
 
 async function listen(server: Server, { host, port, log }: PortOptions): Promise<number> {
   await once(server.listen(port, host), "listening").catch((cause) => {
-    const reason = cause.code === "EACCES" && port < 1024
-      ? "permission denied. Install the node as a system service, or allow low ports with " +
-        `sudo sysctl net.ipv4.ip_unprivileged_port_start=${Math.min(port, 80)}`
+    const reason = cause.code === "EACCES" && port < lowPortsEnd
+      ? `permission denied. ${lowPortAdvice(port)}`
       : messageOf(cause);
     const message = `Cannot listen on ${host}:${port}: ${reason}`;
     throw new SkyringError("conflict", message, { data: { host, port }, cause });

@@ -56,9 +56,14 @@ export function managedHttpsOf(config: Config, { folder, port, ownsPublicPorts, 
   const configuredPorts = publicUrl ? [config.httpsPort, config.redirectPort] : [];
   const ports = new Set(ownsPublicPorts ? configuredPorts : []);
   ports.delete(port);
-  const isHostSet = config.settings.some(({ flag, origin }) => flag === "host" && origin !== null);
-  const publicHost = isHostSet && config.host !== "0.0.0.0" ? config.host : undefined;
+  const publicHost = publicHostOf(config);
   return { certificate, publicUrl, publicPorts: [...ports], configuredPorts, publicHost };
+}
+
+/** The address on which the ports of --https listen; undefined for all addresses. */
+export function publicHostOf({ settings, host }: Config): string | undefined {
+  const isHostSet = settings.some(({ flag, origin }) => flag === "host" && origin !== null);
+  return isHostSet && host !== "0.0.0.0" ? host : undefined;
 }
 
 /** The flag with which a server serves HTTPS, if any. */

@@ -15,7 +15,7 @@ import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { homeFolder, pathPlaces } from "../../platform/program/program.ts";
 import { readPath } from "../../platform/program/typed_values.ts";
-import { commandLine, type Config, isPinned } from "./config.ts";
+import { commandLine, type Config, isPinned, minioNames } from "./config.ts";
 import { environmentName, type Setting, settingTable } from "./setting_table.ts";
 import { supervisedVariable } from "./supervisor.ts";
 
@@ -42,8 +42,8 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const omittedFlags = ["data", "renew", "new-pool", "group"];
 const programs = {
   terminal: "deno task node",
-  service: "skyring service install",
-  "older service": "skyring service install",
+  service: "skyring service install --keep-secrets",
+  "older service": "skyring service install --keep-secrets",
   container: "node",
 } as const;
 
@@ -62,7 +62,11 @@ export function startOf(config: Config, environment: Environment = process.env):
   const isKnown = ({ value }: NodeSetting): boolean =>
     value !== null && value.length < settingCharactersMax / 4;
   const joins = given.some(({ flag }) => flag === "join");
-  const others = given.filter(({ flag }) => flag !== "join");
+  // A service keeps its secrets, which sudo would log if the command passed them on. MinIO's two
+  // variables are read only as a pair.
+  const isKept = ({ value, origin }: NodeSetting): boolean =>
+    kind.endsWith("service") && (value === null || origin === `environment ${minioNames[0]}`);
+  const others = given.filter((setting) => setting.flag !== "join" && !isKept(setting));
   return {
     kind,
     flags: [
@@ -112,25 +116,34 @@ export function pinnedStart(
   return { ...start, flags, disks: [folder] };
 }
 
-/** How to restart the same nodes for a way of network access. */
+/** How to restart the same nodes for a way of network access, and their ports afterwards. */
 export function restartForAccess(
   choice: Parameters<typeof flagsFor>[0],
-  { config, start }: { readonly config: Config; readonly start: Start },
-): CallOutput<"https.command">["restart"] {
-  const { add, remove } = flagsFor(choice, {
+  { config, start, mayBindLowPorts }: {
+    readonly config: Config;
+    readonly start: Start;
+    /** Whether this process may. A system service gets the permission when it needs it. */
+    readonly mayBindLowPorts: boolean;
+  },
+): Pick<CallOutput<"https.command">, "restart" | "ports"> {
+  const current = { redirectPort: config.redirectPort, httpsPort: config.httpsPort };
+  const { add, remove, ports = current } = flagsFor(choice, {
     host: isLoopback(config.host) ? undefined : config.host,
     names: config.https,
     proxies: config.proxyProtocol,
+    advertised: config.advertise,
+    ports: current,
+    mayBindLowPorts: mayBindLowPorts || start.flags.includes("--system"),
   });
   const conflicts = config.settings.filter(({ flag, origin }) =>
     origin !== null && remove.includes(flag)
   );
-  if (add.length === 0 && conflicts.length === 0) return null;
+  if (add.length === 0 && conflicts.length === 0) return { restart: null, ports };
   const { kind } = start;
   const nameOf = (flag: string): string => flag.replace(/^--|=.*/gs, "");
   const replaced = [...remove, ...add.map(nameOf)];
   const kept = start.flags.filter((flag) => !replaced.includes(nameOf(flag)));
-  return {
+  const restart = {
     flags: add,
     unset: conflicts.flatMap((setting) => {
       const { flag, origin } = setting;
@@ -141,6 +154,7 @@ export function restartForAccess(
     }),
     start: kind === "cluster" ? null : commandOf({ ...start, kind, flags: [...kept, ...add] }),
   };
+  return { restart, ports };
 }
 
 function commandOf(

@@ -5,6 +5,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { routeCalls } from "../../engine/upkeep/admin/call_router.ts";
 import { runRestart } from "../../engine/upkeep/admin/restart_job.ts";
 import { poolNotifyUrl } from "../../engine/upkeep/health/notify_address.ts";
+import { mayBindLowPorts } from "../../platform/net/bind_check.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import type { RecentLog } from "../../platform/work/recent_log.ts";
@@ -69,11 +70,11 @@ export function makeAdmin(
       "disk.command": ({ folder }) =>
         commandWithDisk(startOf(config), { current: seat.lock.folder, added: folder }),
       "https.command": (choice) => ({
-        restart: restartForAccess(choice, {
+        ...restartForAccess(choice, {
           config,
           start: pinnedStart(startOf(config), { folder: seat.lock.folder, port: seat.port }),
+          mayBindLowPorts: mayBindLowPorts(),
         }),
-        ports: { redirectPort: config.redirectPort, httpsPort: config.httpsPort },
         mode: httpsModeOf(config),
         localUrl: localUrl({ host: config.host, port: seat.port }),
       }),

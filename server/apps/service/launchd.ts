@@ -3,6 +3,7 @@
 
 import { join } from "node:path";
 import { waitFor } from "../../../shared/peer/wait.ts";
+import { readTextFile } from "../../platform/disk/text_file.ts";
 import {
   followFile,
   madeMark,
@@ -51,6 +52,7 @@ export function launchd({ isSystem, library, uid, logs, run }: {
       isPrivate: true,
     }],
     otherPaths: () => [],
+    variablesOf: (name) => variablesIn(readTextFile(pathOf(name)) ?? ""),
     start: async (name) => {
       await stop(name);
       await run("launchctl", ["enable", `${domain}/${name}`]);
@@ -102,6 +104,15 @@ function plistOf(
     "</plist>",
     "",
   ].join("\n");
+}
+
+function variablesIn(plist: string): Record<string, string> {
+  const [, list = ""] = /<key>EnvironmentVariables<\/key>(.*?)<\/dict>/s.exec(plist) ?? [];
+  const pairs = [...list.matchAll(/<key>(\w+)<\/key>\s*<string>(.*?)<\/string>/g)];
+  return Object.fromEntries(pairs.map(([, name, text = ""]) => [
+    name,
+    text.replaceAll("&lt;", "<").replaceAll("&gt;", ">").replaceAll("&amp;", "&"),
+  ]));
 }
 
 /** launchd runs one program, so a shell runs the setup first. */

@@ -4,7 +4,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { messageOf } from "../../../shared/base/errors.ts";
-import { holderOf } from "../../platform/disk/folder_lock.ts";
 import { isLink } from "../launch/launch.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import { placeOf } from "../../backup/backup_target.ts";
@@ -21,10 +20,12 @@ import {
   userDataFolder,
   userFolder,
 } from "../../platform/program/program.ts";
-import { installedIn, removeFiles, writeFiles } from "./service_files.ts";
+import { variableValue } from "../../platform/program/typed_values.ts";
+import { applyService, checkService } from "./service_change.ts";
+import { installedIn, removeFiles } from "./service_files.ts";
 import type { Service, ServiceManager } from "./service_manager.ts";
-import { nodeServiceName, planService, serviceNameOf } from "./service_plan.ts";
-import { faultOfStart } from "./service_start.ts";
+import { nodeServiceName, plannedName, planService, serviceNameOf } from "./service_plan.ts";
+import { savedSecrets, secretsIn, withTypedSecrets } from "./service_secrets.ts";
 import {
   type Account,
   accountOf,
@@ -49,11 +50,13 @@ const help = `Usage: skyring service install [node] [FLAGS OF A NODE]
 
 Runs a node, a sync or a backup at boot or login, using systemd, launchd or
 Windows Task Scheduler. A backup runs daily unless --every is given.
+If a secret's value is -, as in --join -, it is read from standard input.
 
   --user          user service, started at login (default)
   --system        system service, started at boot (default for root)
   --run-as USER   account for a system service (default: the sudo caller)
   --service NAME  custom name starting with skyring, such as skyring-disk2
+  --keep-secrets  keeps the secrets of the installed service
   --print         only prints the service files, without secrets
   --json          prints JSON, for scripts
 
@@ -68,6 +71,7 @@ const ownFlags: Flags = {
   system: "switch",
   "run-as": "value",
   service: "value",
+  "keep-secrets": "switch",
   print: "switch",
   json: "switch",
 };
@@ -139,7 +143,9 @@ function takeOwnFlags(args: readonly string[]): { flags: Order["flags"]; others:
 
 async function install(order: Order): Promise<void> {
   const { flags, manager, terminal, account } = order;
-  const service = { ...serviceOf(order), setup: await npmSetup() };
+  const words = await withTypedSecrets(order.words);
+  const service = { ...serviceOf({ ...order, words }), setup: await npmSetup() };
+  warnOfLoggedSecrets(order, service);
   const { name, folder, kind, command: [program = ""] } = service;
   if (order.isSystem && isRefusedBySelinux(program)) {
     const advice = "install Skyring in /usr/local, or install the service with --user";
@@ -149,31 +155,14 @@ async function install(order: Order): Promise<void> {
   requireRights(order);
   await manager.assertAvailable?.().catch((cause) => {
     const text = `Cannot install ${name}: no service manager is available (${messageOf(cause)}). ` +
-      `Nothing was changed. To run it in the foreground: ${foregroundCommand(order, service)}`;
+      `Nothing was changed. To run it in the foreground: ${foregroundCommand(words, service)}`;
     throw new Error(text, { cause });
   });
-  const isNew = !installedIn(manager).includes(name);
-  const holder = kind === "node" && isNew ? await holderOf(folder) : undefined;
-  if (holder !== undefined) {
-    throw new Error(
-      `Cannot install ${name}: a node is running in ${folder} (pid ${holder.pid}); stop it first`,
-    );
-  }
+  await checkService({ service, manager, account });
   await prepareAccount(order, service);
   if (kind === "node") await warnOfEmptyPool(order, service);
-  const files = manager.filesOf(service);
-  await writeFiles(files);
-  const [file, log] = [files[0]?.path ?? "", manager.logOf(name)];
-  const start = { service, manager, account, at: Date.now(), log: manager.followLog(name) };
-  await manager.start(name).catch((cause) => {
-    throw new Error(`Cannot start ${name}, although ${file} was written: ${messageOf(cause)}`, {
-      cause,
-    });
-  });
-  const fault = await faultOfStart(start);
-  if (fault !== undefined) {
-    throw new Error(`${name} is installed, but does not work: ${fault}; see ${log}`);
-  }
+  await applyService({ service, manager, account });
+  const [file, log] = [manager.filesOf(service)[0]?.path ?? "", manager.logOf(name)];
   const variables = Object.keys(service.secrets);
   terminal.say(`installed ${name}`);
   terminal.table([
@@ -197,7 +186,7 @@ async function warnOfEmptyPool({ terminal }: Order, service: Service): Promise<v
 }
 
 /** The command that does the service's work in a terminal, without its secrets. */
-function foregroundCommand({ words }: Order, { kind, secrets }: Service): string {
+function foregroundCommand(words: readonly string[], { kind, secrets }: Service): string {
   const shown = (words[0] === kind ? words.slice(1) : words).map((word) => {
     const secret = Object.values(secrets).find((text) => text !== "" && word.endsWith(text));
     return secret === undefined ? word : `${word.slice(0, -secret.length)}SECRET`;
@@ -205,12 +194,32 @@ function foregroundCommand({ words }: Order, { kind, secrets }: Service): string
   return shellCommand(`skyring ${kind}`, [], shown);
 }
 
-function serviceOf({ flags, words, account, home, isSystem }: Order): Service {
+function warnOfLoggedSecrets({ terminal }: Order, { secrets }: Service): void {
+  if (secretsIn(Deno.env.get("SUDO_COMMAND") ?? "", secrets).length === 0) return;
+  terminal.warn(
+    "sudo logs its commands, and this one contains a secret. Give - as the value instead, as in " +
+      "--join -. If others can read this machine's log, replace that secret",
+  );
+}
+
+function serviceOf(order: Order): Service {
+  const environment = Deno.env.toObject();
+  if (!order.flags.has("keep-secrets")) return serviceWith(order, environment);
+  requireRights(order);
+  const name = order.flags.get("service") ?? plannedName(order.words, userFolder());
+  const given = Object.entries(environment).filter(([, text]) => variableValue(text) !== undefined);
+  return serviceWith(order, { ...savedSecrets(order.manager, name), ...Object.fromEntries(given) });
+}
+
+function serviceWith(
+  { flags, words, account, home, isSystem }: Order,
+  variables: Readonly<Record<string, string>>,
+): Service {
   const script = partArguments(partFile("server/skyring_main.ts"), ["--allow-all"]);
   const service = planService(words, {
     ...pathPlaces(),
     tildeFolder: () => account.homeFolder,
-    environment: Deno.env.toObject(),
+    environment: variables,
     readFile: readTextFile,
     home,
     // A service has no PATH on which it would find Node.js or Deno.

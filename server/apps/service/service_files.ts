@@ -25,13 +25,18 @@ function isOurs(path: string): boolean {
   }
 }
 
-/** Writes the files of a service. @throws {SkyringError} bad_setting, disk_failed */
-export async function writeFiles(files: readonly ServiceFile[]): Promise<void> {
+/** Refuses to replace a file that somebody else wrote. @throws {CliFailure} usage */
+export function requireOwnFiles(files: readonly ServiceFile[]): void {
   const foreign = files.find(({ path }) => existsSync(path) && !isOurs(path));
   if (foreign !== undefined) {
     const advice = "move the file elsewhere, or choose another name with --service";
     throw misuse(`Cannot replace ${foreign.path}: this command did not create it; ${advice}`);
   }
+}
+
+/** Writes the files of a service. @throws {SkyringError} bad_setting, disk_failed */
+export async function writeFiles(files: readonly ServiceFile[]): Promise<void> {
+  requireOwnFiles(files);
   // The definition comes last, so that it never lacks its other files.
   for (const { path, text, isPrivate, isUtf16 } of files.toReversed()) {
     await Deno.mkdir(dirname(path), { recursive: true });

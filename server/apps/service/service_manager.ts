@@ -25,6 +25,10 @@ export interface Service {
   readonly backupFolder?: string | undefined;
   /** Files with keys or certificates, which its user must be able to read. */
   readonly keyFiles?: readonly string[];
+  /** The addresses that a node must be able to listen on, each with the flag of its port. */
+  readonly listeners?: readonly Listener[];
+  /** The paths of --tls-cert and --tls-key. */
+  readonly tls?: Readonly<Record<"tlsCert" | "tlsKey", string | undefined>>;
   /** Whether the service listens on a port below 1024, which Linux reserves for root. */
   readonly needsLowPorts?: true;
   /** Whether the node has --join, and so never creates a pool. */
@@ -40,7 +44,7 @@ export interface Service {
   /** The program and its arguments, which everybody on the machine can see. */
   readonly command: readonly string[];
   /** For a sync or a backup: a command that succeeds only if it reaches its pool. */
-  readonly probe?: readonly string[];
+  readonly probe?: readonly string[] | undefined;
   /** Runs before each start, because after an upgrade by npm the program may be missing. */
   readonly setup?: Setup | undefined;
   /** Where Deno keeps what it has compiled, if it needs a folder for that. */
@@ -48,6 +52,13 @@ export interface Service {
   readonly environment: Readonly<Record<string, string>>;
   /** Variables that only the user and administrators may read. */
   readonly secrets: Readonly<Record<string, string>>;
+}
+
+/** A port of 0 stands for any free one. */
+export interface Listener {
+  readonly flag: string;
+  readonly host: string;
+  readonly port: number;
 }
 
 /** A command that does the work of npm's install scripts, if npm ran none. */
@@ -81,6 +92,8 @@ export interface ServiceManager {
   filesOf(service: Service): readonly ServiceFile[];
   /** The files that it may have beside its definition. */
   otherPaths(name: string): readonly string[];
+  /** The variables in its private file. @throws {SkyringError} bad_setting, if unreadable */
+  variablesOf(name: string): Record<string, string>;
   /** Fails if this machine does not run the service manager. It changes nothing. */
   assertAvailable?(): Promise<void>;
   /** Starts it now, in place of an earlier one of that name, and at each boot or login. */

@@ -14,10 +14,18 @@ import { commonFlags, flagsOf, parseCliArguments } from "../../command/cli_argum
 import { misuse } from "../../command/cli_failure.ts";
 import { keyPathOf } from "../../transfer/s3/store_login.ts";
 import { checkSyncArguments, syncControlFlags, syncVerb } from "../cli/verbs/sync_verb.ts";
-import { type ConfigSources, minioNames, resolveConfig, takeFlags } from "../launch/config.ts";
+import {
+  type Config,
+  type ConfigSources,
+  minioNames,
+  resolveConfig,
+  takeFlags,
+} from "../launch/config.ts";
 import { environmentName, type Setting, settingTable } from "../launch/setting_table.ts";
 import { readPath, variableValue } from "../../platform/program/typed_values.ts";
-import type { Service } from "./service_manager.ts";
+import { lowPortsEnd } from "../../platform/net/bind_check.ts";
+import { publicHostOf } from "../launch/https_setup.ts";
+import type { Listener, Service } from "./service_manager.ts";
 
 /** What a service depends on, beside its words. */
 export interface PlanSources extends Omit<ConfigSources, "args"> {
@@ -41,6 +49,8 @@ type Part = Pick<
   | "keyFiles"
   | "command"
   | "probe"
+  | "listeners"
+  | "tls"
   | "needsLowPorts"
   | "joinsPool"
   | "secrets"
@@ -52,7 +62,8 @@ const onceOnlyFlags = [...syncControlFlags, "renew", "new-pool", "force", "once"
 /** Files with the certificates that Deno trusts. */
 const trustVariables = ["NODE_EXTRA_CA_CERTS", "DENO_CERT", "SSL_CERT_FILE"];
 const folderVariables = ["DENO_DIR", "SSL_CERT_DIR"];
-const proxyVariables = ["http_proxy", "https_proxy", "all_proxy"];
+/** Programs read these names in both cases. */
+export const proxyVariables = ["http_proxy", "https_proxy", "all_proxy"];
 
 /**
  * Words: `[node] FLAGS...`, `sync DIR [FOLDER] FLAGS...` or `backup TARGET FLAGS...`.
@@ -98,6 +109,17 @@ export function planService(words: readonly string[], sources: PlanSources): Ser
   return service;
 }
 
+/** The name that planService() gives a service. It needs no secrets. @throws as that does */
+export function plannedName(words: readonly string[], userFolder: string): string {
+  if (words[0] === "sync") {
+    const { operands: [dir = ""] } = parseCliArguments(words, { sync: syncVerb });
+    return serviceNameOf("sync", resolve(userFolder, dir));
+  }
+  if (words[0] !== "backup") return nodeServiceName;
+  const args = parseCliArguments(words, { backup: backupVerb });
+  return serviceNameOf("backup", targetOf({ args, userFolder, signal: AbortSignal.abort() }).name);
+}
+
 /** The name of the service for a folder or a target. Two may have one name, but not one path. */
 export function serviceNameOf(kind: "sync" | "backup", path: string): string {
   const readable = basename(path).replace(/[^A-Za-z0-9]+/g, "-").slice(0, 40);
@@ -132,11 +154,10 @@ function planNode(args: readonly string[], sources: PlanSources): Part {
   const folders = [folder, ...config.disks.slice(1)];
   const moreDisks = folders.slice(1).map((disk) => ["data", disk]);
   const command = ["node", ...[...flags, ...moreDisks].map(([flag, text]) => `--${flag}=${text}`)];
-  const ports = [
-    config.port,
-    ...config.https.length > 0 ? [config.httpsPort, config.redirectPort] : [],
-  ];
-  const low = ports.some((port) => port && port < 1024) && { needsLowPorts: true as const };
+  const listeners = listenersOf(config);
+  const hasLowPort = listeners.some(({ port }) => port > 0 && port < lowPortsEnd);
+  const { tlsCert, tlsKey } = config;
+  const secretFiles = ["secret-file", "token-file"].map((flag) => flags.get(flag));
   return {
     name: nodeServiceName,
     kind: "node",
@@ -145,9 +166,27 @@ function planNode(args: readonly string[], sources: PlanSources): Part {
     backupFolder: config.backupFolder,
     command,
     secrets,
-    ...low,
+    keyFiles: [tlsCert, tlsKey, ...secretFiles].filter((path) => path !== undefined),
+    listeners,
+    tls: { tlsCert, tlsKey },
+    ...hasLowPort && { needsLowPorts: true },
     ...config.join.length > 0 && { joinsPool: true },
   };
+}
+
+function listenersOf(config: Config): Listener[] {
+  const { host, lineHost } = config;
+  const hasHttps = config.https.length > 0;
+  const publicHost = publicHostOf(config) ?? "0.0.0.0";
+  const all = [
+    ["port", host, config.port ?? 0],
+    ["p2p-port", host, config.p2pPort],
+    ["block-port", host, config.blockPort],
+    ["line-port", lineHost, config.linePort],
+    ["https-port", publicHost, hasHttps ? config.httpsPort : undefined],
+    ["redirect-port", publicHost, hasHttps ? config.redirectPort : undefined],
+  ] as const;
+  return all.flatMap(([flag, host, port]) => port === undefined ? [] : [{ flag, host, port }]);
 }
 
 function planSync(words: readonly string[], sources: PlanSources): Part {
@@ -233,7 +272,7 @@ function nodeFlagOf(flags: ReadonlyMap<string, string>): string[] {
   return flags.has("node") ? [`--node=${flags.get("node")}`] : [];
 }
 
-/** The address of a proxy may have a password. Programs read these names in both cases. */
+/** The address of a proxy may have a password. */
 function proxyOf(sources: PlanSources): Record<string, string> {
   const read = (names: readonly string[]) =>
     variablesOf(names.flatMap((name) => [name, name.toUpperCase()]), sources);

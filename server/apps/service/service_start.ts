@@ -16,36 +16,49 @@ const settleMs = 3_000;
 
 const failureLine = v.object({ event: v.literal("failed"), error: v.string() });
 
-/** A service, and when it was told to start, in milliseconds since the epoch. */
-export interface Start {
+/** A service, what runs it, and as whom. */
+export interface Installation {
   readonly service: Service;
   readonly manager: ServiceManager;
   readonly account: Account;
+}
+
+/** Why a service does not work. */
+export interface StartFault {
+  readonly reason: string;
+  /** Whether it is still running, and may yet succeed. */
+  readonly isStarting: boolean;
+}
+
+/** A service, and when it was told to start, in milliseconds since the epoch. */
+interface Start extends Installation {
   readonly at: number;
   /** Its log since then. */
   readonly log: () => Promise<string>;
 }
 
 /** Waits until a node listens, or a sync or backup reaches its pool. @returns why it does not */
-export async function faultOfStart(start: Start): Promise<string | undefined> {
+export async function faultOfStart(start: Start): Promise<StartFault | undefined> {
   const { service, manager } = start;
-  const isNode = service.kind === "node";
-  const unreached = isNode ? undefined : await faultOfLogin(start);
-  if (unreached !== undefined) return unreached;
-  const deadline = performance.now() + (isNode ? listenMsMax : settleMs);
+  const failed = (reason: string): StartFault => ({ reason, isStarting: false });
+  const unreached = await faultOfLogin(start);
+  if (unreached !== undefined) return failed(unreached);
+  const hasNodes = service.kind === "node" && service.folders.length > 0;
+  const deadline = performance.now() + (hasNodes ? listenMsMax : settleMs);
   while (true) {
     await waitFor(lookMs);
-    const silent = isNode ? await silentFolders(start) : [];
-    if (isNode && silent.length === 0) return undefined;
+    const silent = hasNodes ? await silentFolders(start) : [];
+    if (hasNodes && silent.length === 0) return undefined;
     if (await manager.stateOf(service.name) !== "running") {
       await waitFor(lookMs); // the journal may be a moment behind
-      return lastErrorIn(await start.log()) ?? "it has exited";
+      return failed(lastErrorIn(await start.log()) ?? "it has exited");
     }
     // The nodes of other disks keep the service running when one is refused.
     const error = service.folders.length > 1 ? lastErrorIn(await start.log(), true) : undefined;
-    if (error !== undefined) return error;
+    if (error !== undefined) return failed(error);
     if (performance.now() < deadline) continue;
-    return isNode ? `no node is listening in ${silent.join(", ")} yet` : undefined;
+    if (!hasNodes) return undefined;
+    return { reason: `no node is listening in ${silent.join(", ")} yet`, isStarting: true };
   }
 }
 
@@ -67,10 +80,16 @@ async function silentFolders({ service: { folders }, at }: Start): Promise<strin
   return folders.filter((_, index) => !holders[index]?.http || holders[index].startedAt < at);
 }
 
-/** A sync without its pool goes on trying. So another verb asks, with the same user and login. */
-async function faultOfLogin({ service, account }: Start): Promise<string | undefined> {
+/**
+ * Why a sync or backup cannot use its pool. It would keep retrying, so another command tests the
+ * same user and login.
+ */
+export async function faultOfLogin(
+  { service, account }: Installation,
+): Promise<string | undefined> {
+  if (service.probe === undefined) return undefined;
   const errors = await errorsAs(account, {
-    command: service.probe ?? [],
+    command: service.probe,
     environment: { ...service.environment, ...service.secrets },
   });
   return errors === undefined ? undefined : lastErrorIn(errors) ?? "its pool is not responding";

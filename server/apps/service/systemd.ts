@@ -3,6 +3,7 @@
 
 import { join } from "node:path";
 import { utf8Of } from "../../../shared/base/bytes.ts";
+import { readTextFile } from "../../platform/disk/text_file.ts";
 import {
   madeMark,
   openFilesMax,
@@ -37,6 +38,7 @@ export function systemd({ isSystem, configFolder, run }: {
       isPrivate: false,
     }, { path: secretsPath(service.name), text: secretsOf(service), isPrivate: true }],
     otherPaths: (name) => [secretsPath(name)],
+    variablesOf: (name) => variablesIn(readTextFile(secretsPath(name)) ?? ""),
     // Containers and WSL often have systemctl, but no systemd that answers it.
     assertAvailable: async () => void await systemctl("show", "--property=Version"),
     start: async (name) => {
@@ -161,4 +163,13 @@ function secretsOf({ secrets }: Service): string {
   const lines = Object.entries(secrets)
     .map(([name, text]) => `${name}="${text.replace(/["\\`$]/g, "\\$&")}"\n`);
   return `# ${madeMark}.\n${lines.join("")}`;
+}
+
+/** Reads what secretsOf() writes, and lines that were added by hand with other or no quotes. */
+function variablesIn(text: string): Record<string, string> {
+  const lines = text.matchAll(/^[ \t]*(\w+)=[ \t]*(["']?)(.*?)\2[ \t]*$/gm);
+  return Object.fromEntries([...lines].map(([, name, quote, value = ""]) => [
+    name,
+    quote === "'" ? value : value.replace(quote === '"' ? /\\(["\\`$])/g : /\\(.)/g, "$1"),
+  ]));
 }

@@ -5,6 +5,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
+import { readTextFile } from "../../platform/disk/text_file.ts";
 import { serviceLogVariable } from "../../platform/program/program.ts";
 import {
   followFile,
@@ -51,6 +52,7 @@ export function taskScheduler({ isSystem, folder, logs, run }: {
       isPrivate: true,
     }],
     otherPaths: (name) => [pathOf(name, ".cmd"), markOf(name)],
+    variablesOf: (name) => variablesIn(readTextFile(pathOf(name, ".cmd")) ?? ""),
     start: async (name) => {
       await end(name);
       await removeIfThere(markOf(name));
@@ -158,6 +160,13 @@ function batchOf(
     "goto again",
     "",
   ].join("\r\n");
+}
+
+function variablesIn(batch: string): Record<string, string> {
+  const lines = [...batch.matchAll(/^set (\w+)=(.*)$/gm)];
+  return Object.fromEntries(
+    lines.map(([, name, text = ""]) => [name, text.replace(/\^(.)|%(%)/g, "$1$2")]),
+  );
 }
 
 /** One argument by the rules of the C runtime: backslashes count only before a quote. */

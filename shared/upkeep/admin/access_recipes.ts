@@ -10,7 +10,11 @@ export type AccessWay = typeof accessWays[number];
 export interface FlagChange {
   readonly add: string[];
   readonly remove: string[];
+  /** The new ports of --https, if the flags change them. */
+  readonly ports?: PublicPorts;
 }
+
+type PublicPorts = Readonly<Record<"redirectPort" | "httpsPort", number>>;
 
 /** The settings of a node that a change must preserve. */
 interface CurrentAccess {
@@ -18,30 +22,66 @@ interface CurrentAccess {
   readonly host: string | undefined;
   readonly names: readonly string[];
   readonly proxies: readonly string[];
+  readonly advertised: readonly string[];
+  readonly ports: PublicPorts;
+  /** Whether the node may listen on ports below 1024. */
+  readonly mayBindLowPorts: boolean;
 }
 
-const defaultAccess: CurrentAccess = { host: undefined, names: [], proxies: [] };
+const defaultAccess: CurrentAccess = {
+  host: undefined,
+  names: [],
+  proxies: [],
+  advertised: [],
+  ports: { redirectPort: 80, httpsPort: 443 },
+  mayBindLowPorts: true,
+};
+/** Clear of 8081 and up, which further nodes and disks take. */
+const highPorts: PublicPorts = { redirectPort: 8_480, httpsPort: 8_443 };
 
 /** The change that a node needs for a way of access. `name` is the public DNS name, if any. */
 export function flagsFor(
   { way, name }: { readonly way: AccessWay; readonly name: string },
-  { host, names, proxies }: CurrentAccess = defaultAccess,
+  current: CurrentAccess = defaultAccess,
 ): FlagChange {
+  const { host, names, proxies } = current;
   if (way === "proxy") return { add: [], remove: [] };
-  const extend = (flag: string, list: readonly string[], item: string): string[] =>
-    list.includes(item) ? [] : [`--${flag}=${[...list, item].join()}`];
   const ownCertificate = ["tls-cert", "tls-key"];
   if (way === "lan") {
     // An admin who chose one network interface must not have the node opened on all of them.
     const add = host === undefined ? ["--host=0.0.0.0", "--https-lan"] : ["--https-lan"];
     return { add, remove: ["https", ...ownCertificate] };
   }
-  const add = extend("https", names, name);
+  const { add: portFlags, ports } = usablePorts(name, current);
+  const add = [...extend("https", names, name), ...portFlags];
   const remove = ["https-lan", ...ownCertificate];
   // An explicit loopback host would also apply to ports 80 and 443.
-  if (way === "port") return { add, remove: host === undefined ? [...remove, "host"] : remove };
+  if (way === "port") {
+    return { add, remove: host === undefined ? [...remove, "host"] : remove, ports };
+  }
   const source = host === undefined || ["0.0.0.0", "::"].includes(host) ? "127.0.0.1" : host;
-  return { add: [...add, ...extend("proxy-protocol", proxies, source)], remove };
+  return { add: [...add, ...extend("proxy-protocol", proxies, source)], remove, ports };
+}
+
+/** Replaces the ports that the node may not open. A router or tunnel maps 80 and 443 to them. */
+function usablePorts(
+  name: string,
+  { ports: given, advertised, mayBindLowPorts }: CurrentAccess,
+): { readonly add: string[]; readonly ports: PublicPorts } {
+  const usable = (key: keyof PublicPorts): number =>
+    mayBindLowPorts || given[key] >= 1_024 ? given[key] : highPorts[key];
+  const [redirectPort, httpsPort] = [usable("redirectPort"), usable("httpsPort")];
+  const add = [
+    ...redirectPort === given.redirectPort ? [] : [`--redirect-port=${redirectPort}`],
+    ...httpsPort === given.httpsPort
+      ? []
+      : [`--https-port=${httpsPort}`, ...extend("advertise", advertised, `https://${name}`)],
+  ];
+  return { add, ports: { redirectPort, httpsPort } };
+}
+
+function extend(flag: string, list: readonly string[], item: string): string[] {
+  return list.includes(item) ? [] : [`--${flag}=${[...list, item].join()}`];
 }
 
 /** The configuration of each reverse proxy. `target` is the node's host and port. */

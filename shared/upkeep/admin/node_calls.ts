@@ -88,6 +88,7 @@ export const nodeCalls = {
         /** Null in a cluster, whose nodes do not know its command. */
         start: v.nullable(startCommand),
       })),
+      /** The ports of --https after that restart. */
       ports: v.object({ redirectPort: v.number(), httpsPort: v.number() }),
       /** The flag with which the node serves HTTPS now. */
       mode: v.nullable(v.picklist(["https", "https-lan", "tls-cert"])),

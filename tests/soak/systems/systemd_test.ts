@@ -42,6 +42,22 @@ async function nodeOfSystem(box: Box): Promise<void> {
   await box.until('[ "$(root systemctl show -p NRestarts --value skyring)" = 1 ]; ready');
 }
 
+async function replacement(box: Box): Promise<void> {
+  const install = "skyring service install --data /mnt/usb";
+  const secrets = "root cat /etc/skyring/skyring.env";
+  await box.run(`echo read-only-token-of-the-test | root ${install} --read-token -`);
+  await box.run(`root ${install} --keep-secrets --capacity 1GB`);
+  await box.run(`root systemd-run --unit taken node -e 'net.createServer().listen(8443)'`);
+  await box.until("root ss -Hltn sport = :8443 | grep LISTEN");
+  const refusal = await box.refused(`root ${install} --port 8443`);
+  assert.match(refusal, /the port is in use\. The previous service was restored/);
+  assert.match(await box.run(secrets), /READ_TOKEN="read-only-token-of-the-test"/);
+  await box.until("ready");
+  await box.run("root systemctl stop taken");
+  const low = await box.refused("anna skyring service install --https files.example.org");
+  assert.match(low, /may not listen on port 443.*Nothing was changed/);
+}
+
 async function servicesOfUser(box: Box): Promise<void> {
   const refusal = await box.refused("anna skyring service install --port 8080");
   const [, log] = /not work: Cannot listen on port 8080 .*; see (.*)/.exec(refusal) ?? [];
@@ -134,6 +150,7 @@ Deno.test({
     try {
       await box.until("anna systemctl --user is-system-running");
       await test.step("a node of the system", () => nodeOfSystem(box));
+      await test.step("a replacement that fails", () => replacement(box));
       await test.step("a taken port, sync and backup", () => servicesOfUser(box));
       await test.step("a user's sync over HTTPS", () => ownAuthority(box));
       await test.step("an upgrade that runs no scripts", async () => {

@@ -130,7 +130,9 @@ function Steps(view: MachineView & Invitation) {
   const install = isWindows
     ? "skyring service install --system --block-port 10091"
     : "sudo skyring service install";
-  const flags = Object.entries({ host: "0.0.0.0", name, data, capacity, join: token })
+  // sudo logs its arguments, so the command asks for the invitation instead.
+  const join = isWindows ? token : "-";
+  const flags = Object.entries({ host: "0.0.0.0", name, data, capacity, join })
     .flatMap(([flag, value]) => value === "" ? [] : `--${flag} ${quote(value, system)}`).join(" ");
   return (
     <div class="stack">
@@ -160,13 +162,16 @@ function Steps(view: MachineView & Invitation) {
           </li>
         )}
         <li>
-          Join the pool, and run the node as a service. This command contains the pool's secret, so
-          keep it private:
+          Join the pool, and run the node as a service
+          {isWindows && ". This command contains the pool's secret, so keep it private"}:
           <Command text={`${install} ${hasLanHttps ? "--https-lan " : ""}${flags}`} />
           {!isWindows && (
             <>
-              If the machine has no service manager, replace <code>service install</code> with{" "}
-              <code>node</code>.
+              When it asks, paste this invitation. It contains the pool's secret, so keep it
+              private:
+              <Command text={token} />
+              If the machine has no service manager, run <code>skyring node</code>{" "}
+              without sudo, with the same flags and the invitation after <code>--join</code>.
             </>
           )}
         </li>

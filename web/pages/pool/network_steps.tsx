@@ -86,6 +86,12 @@ export function PortSteps({ name, setup }: PublicSetup) {
         <b>Forward TCP ports 80 and 443</b> to ports {portsOf(setup)} of{" "}
         {setup.node.name}'s machine, and open them in its firewall. Do not forward the dashboard's
         usual port, which accepts unencrypted logins.
+        {setup.current?.restart?.flags.some((flag) => flag.startsWith("--https-port=")) && (
+          <p>
+            This node may not open ports 80 and 443 itself. If no router is in front of it, run it
+            as a system service, and then reload this page.
+          </p>
+        )}
       </li>
       <PublicRestart {...setup} />
     </>
@@ -177,9 +183,8 @@ function PublicRestart(setup: NodeSetup) {
   return (
     <li>
       <b>Restart {setup.node.name}.</b>{" "}
-      It accepts the terms of Let's Encrypt, and obtains a certificate. {isContainer(setup)
-        ? `Publish the container's ports ${portsOf(setup)} too.`
-        : "On Linux, only a system service may open ports 80 and 443 by default."}{" "}
+      It accepts the terms of Let's Encrypt, and obtains a certificate.{" "}
+      {isContainer(setup) && `Publish the container's ports ${portsOf(setup)} too. `}
       <Restart {...setup} />
       {setup.current?.mode && setup.current.mode !== "https" && (
         <p>

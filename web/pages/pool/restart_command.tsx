@@ -12,7 +12,7 @@ export const restartSteps: Readonly<Record<StartCommand["kind"], string>> = {
   service: "This command updates the node's service and restarts it:",
   "older service": "This node seems to run as a service, which the command updates. If you " +
     "installed it with sudo, --run-as or --service, add those again. If it runs in a terminal, " +
-    'replace "service install" with "node":',
+    'replace "service install --keep-secrets" with "node", and give it its secrets as before:',
   container: "Recreate the container with its current volumes and variables, and this command " +
     "after the image's name:",
 };

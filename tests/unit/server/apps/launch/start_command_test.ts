@@ -23,10 +23,10 @@ function startWith(args: string[], environment = {}) {
   return startOf(configWith(args, environment), environment);
 }
 
-function restartOf(way, { args = [], environment = {}, file }) {
+function restartOf(way, { args = [], environment = {}, file, mayBindLowPorts = true }) {
   const config = configWith(args, environment, file);
   const start = startOf(config, environment);
-  return restartForAccess({ way, name: "a.example" }, { config, start });
+  return restartForAccess({ way, name: "a.example" }, { config, start, mayBindLowPorts }).restart;
 }
 
 function commandOf(args: string[], environment = {}, added = "/new disk") {
@@ -50,9 +50,13 @@ Deno.test("commandWithDisk() keeps a service's identity and variables, but shows
   });
   assert.equal(
     command,
-    'sudo SKYRING_TOKEN="${SKYRING_TOKEN:?}" skyring service install --system --run-as=anna ' +
+    "sudo skyring service install --keep-secrets --system --run-as=anna " +
       `--name=attic --join=${address} --group=office --data=/a '--data=/new disk'`,
   );
+});
+
+Deno.test("commandWithDisk() has a terminal's shell supply the secrets", () => {
+  assert.match(commandOf([`--token=${secret}`]), /^SKYRING_TOKEN="\$\{SKYRING_TOKEN:\?\}" deno /);
 });
 
 Deno.test("commandWithDisk() repeats the whole machine's command on any of its nodes", () => {
@@ -94,6 +98,23 @@ Deno.test("restartForAccess() replaces conflicting flags, and keeps a chosen int
     assert.equal(command, `deno task node ${expected}`);
   }
   assert.throws(() => startWith(["--proxy-protocol=127.0.0.1"]), /only to the ports of --https/);
+});
+
+Deno.test("restartForAccess() gives a node only ports that it may open", () => {
+  const [https, advertise] = ["--https=a.example", "--advertise=https://a.example"];
+  const high = [https, "--redirect-port=8480", "--https-port=8443", advertise];
+  const flagsOf = (way, scope, ...args) =>
+    restartOf(way, { args, environment: { [serviceVariable]: scope }, mayBindLowPorts: false })
+      .flags;
+  assert.deepEqual(flagsOf("port", "--user"), high);
+  assert.deepEqual(flagsOf("port", undefined), high);
+  assert.deepEqual(flagsOf("tunnel", "--user"), [...high, "--proxy-protocol=127.0.0.1"]);
+  assert.deepEqual(flagsOf("port", "--user", "--https-port=9443"), [https, "--redirect-port=8480"]);
+  assert.deepEqual(flagsOf("port", "--system,--run-as=anna"), [https]);
+  const config = configWith([], {});
+  const node = { config, start: startWith([]), mayBindLowPorts: false };
+  const { ports } = restartForAccess({ way: "tunnel", name: "a.example" }, node);
+  assert.deepEqual(ports, { redirectPort: 8480, httpsPort: 8443 });
 });
 
 Deno.test("restartForAccess() considers settings outside the command, and a finished setup", () => {

@@ -163,7 +163,7 @@ Deno.test("faultOfStart() does not take a proxy's refusal for the pool of a sync
   const manager = systemd({ isSystem: false, configFolder: "/", ...recorder(() => "running") });
   const account = await accountOf(undefined);
   const start = { service, manager, account, at: 0, log: () => Promise.resolve("") };
-  assert.match(await faultOfStart(start) ?? "", /the server responded with 403/);
+  assert.match((await faultOfStart(start))?.reason ?? "", /the server responded with 403/);
 });
 
 Deno.test("isRefusedBySelinux() tells of a program in a home folder, where SELinux enforces", () => {
