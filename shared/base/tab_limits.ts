@@ -28,6 +28,12 @@ export const tabHaveMs = 10_000;
 export const tabWantMs = 10_000;
 /** A node does not ask a tab for this long after it answered too late. */
 export const tabRestMs = 15_000;
+/** Repair also asks a node after a tab has taken this long, and then skips that tab for a while. */
+export const tabLateMs = 2_000;
+export const tabLateRestMs = 60_000;
+/** Tabs that repair uses beside the nodes, and the blocks that it fetches from them at once. */
+export const directTabsMax = 4;
+export const directTabFetchesMax = 4;
 /** How long, and for how many blocks, a node remembers which tabs claim to hold them. */
 export const tabWordMs = 10_000;
 export const tabWordsMax = 16_384;

@@ -3,6 +3,12 @@
 
 import type { Cid } from "../base/ids.ts";
 
+/** Which of some blocks one tab has, in their order. `mark` is as tabMark(). */
+export interface TabBlockMap {
+  readonly mark: number;
+  readonly held: readonly boolean[];
+}
+
 /** The blocks of the tabs that are connected to this node. Neither method rejects. */
 export interface TabCopies {
   /** Which of these blocks some tab says it has, in the order of the CIDs. */

@@ -83,6 +83,9 @@ export const fixtureTabs: TabService = {
   max: 4,
   note: () => undefined,
   named: () => [],
+  markOf: () => undefined,
+  sent: () => [],
+  holdings: () => Promise.resolve([]),
   ticket: (peer) => {
     if (peer === keptOutPeer) throw new SkyringError("busy", "Cannot make ticket: kept out");
     return { expiresAt: now + 1_000, mac: new Uint8Array(32).fill(1) };

@@ -1,4 +1,5 @@
-// A tab's ticket is revoked on every node with the login that requested it.
+// A tab's ticket is revoked on every node with the login that requested it. That login also decides
+// whether a node may ask the tab about blocks that nodes have.
 
 import { generateKeyPair } from "@libp2p/crypto/keys";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
@@ -11,6 +12,8 @@ import { testAccounts } from "../http/app_fixture.ts";
 import { type Ask, asking, teamAt, withTeam } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { connectTab } from "../unit/server/engine/blocks/tabs/raw_tab.ts";
+import { createMemoryStore } from "../unit/shared/blocks/memory_store.ts";
+import { cutInto } from "../e2e/tab_peer.ts";
 import { inProcess, LocalPool } from "./local_pool.ts";
 
 const anna = { name: "anna", password: "a long password" };
@@ -74,6 +77,69 @@ Deno.test({
     // Tabs can still connect while the pool has no quorum.
     await pool.node(1).stop();
     await tabOf(newAdmin, 0);
+  },
+});
+
+Deno.test({
+  ...inProcess,
+  name: "only an admin's directly connected tab learns the CIDs of blocks that nodes have",
+  async fn() {
+    await using pool = await LocalPool.start({ nodes: 1, flags: ["--secret=alpha-0123456789"] });
+    await using stack = new AsyncDisposableStack();
+    const { url } = pool.node(0);
+    const { admin, add } = teamAt(url);
+    const boss = { name: "boss", password: anna.password };
+    await add("anna", { ...anna, maySeed: true });
+    await add("boss", { ...boss, role: "admin" });
+    const direct = { origin: url };
+    const proxied = { ...direct, "x-forwarded-for": "203.0.113.9" };
+    const store = createMemoryStore({ capacityBytes: 2 ** 20, now: Date.now });
+    const asked = new Set<string>();
+    const open = async (name: string, login: Ask, { http = {}, socket = {} }) => {
+      const privateKey = await generateKeyPair("Ed25519");
+      const body = { peer: peerIdFromPrivateKey(privateKey).toString() };
+      const { json } = await login("POST /api/tab/ticket", { body, headers: http });
+      const tab = await connectTab({
+        group: json.group,
+        address: json.nodes[0].addresses[0],
+        ticket: () => decodeTicket(json.ticket) ?? assert.fail(),
+        privateKey,
+        headers: socket,
+        store: { ...store, has: (cid) => Boolean(asked.add(name)) && store.has(cid) },
+      });
+      stack.defer(tab.stop);
+    };
+    const ofToken = await logIn(url, { token: testToken });
+    const ofBoss = await logIn(url, boss);
+    await open("token", ofToken, { http: direct, socket: direct });
+    await open("boss", ofBoss, { http: direct, socket: direct });
+    await open("member", await logIn(url, anna), { http: direct, socket: direct });
+    // A gateway removes Origin from requests, but rewrites it for WebSockets.
+    await open("behind a gateway", ofToken, { socket: direct });
+    await open("behind a proxy", ofToken, { http: direct, socket: proxied });
+    await open("behind an edge node", ofToken, { http: direct });
+    let files = 0;
+    const askedFor = async (expected: readonly string[]) => {
+      const body = `content ${++files}`;
+      await admin(`PUT /api/files/f${files}`, { body });
+      await cutInto(store, new TextEncoder().encode(body));
+      asked.clear();
+      await until(`the page to list ${expected.length} tabs`, async () => {
+        const { text } = await admin(`GET /ui/file?name=f${files}`);
+        return (text.match(/stores 1 extra copy/g) ?? []).length === expected.length &&
+          text.includes("may store extra copies");
+      });
+      assert.deepEqual([...asked].sort(), expected);
+    };
+    await askedFor(["boss", "token"]);
+    await ofToken("POST /logout");
+    await askedFor(["boss"]);
+    await add("deputy", { role: "admin" });
+    const demoted = await admin("PATCH /api/users/boss", {
+      body: { role: "member", maySeed: true },
+    });
+    assert.equal(demoted.status, 200, demoted.text);
+    await askedFor([]);
   },
 });
 

@@ -363,6 +363,7 @@ export const samples = {
     "about the router": { ...profile, report: { needsDns: true } },
     "about the pool": { ...profile, report: poolReport },
     "about tabs": { ...profile, report: { tabs: [{ mark: 1, name: "Firefox", blocks: 2 }] } },
+    "about what tabs sent": { ...profile, report: { tabsSent: [{ mark: 1, blocks: 9 }] } },
     "about crowds": {
       ...profile,
       report: { crowds: [{ link: "a-1", visitors: 1, finished: 2, savedBytes: 3, nodeBytes: 4 }] },

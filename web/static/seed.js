@@ -13,8 +13,11 @@
   const address = sign()?.dataset["worker"];
   if (address === undefined) return;
   const [seedsKey, nameKey] = ["skyring-seeds", "skyring-worker"];
-  /** At most once a minute, a new worker replaces one whose policy lacks the present nodes. */
-  const renewMs = 60_000;
+  /**
+   * At most this often, a new worker replaces one whose policy lacks the present nodes. A node can
+   * repair from this tab only if the two are connected.
+   */
+  const renewMs = 15_000;
   /** After a new worker could not dial a node either, there is no other try for this time. */
   const beyondMs = 3_600_000;
   /** An order reaches its worker within this time, and that worker must not end before. */

@@ -31,7 +31,7 @@ export interface NodeKeeperOptions {
   /** The network. The first permit creates it, because it names the group. */
   readonly network: (permit: Permit) => Promise<TabNetwork>;
   readonly onChange: () => void;
-  /** Called when only the origin is connected and the policy lacks these living nodes. */
+  /** Called when the tab could use more connections, and the policy lacks these living nodes. */
   readonly onBeyond: (urls: readonly string[]) => void;
   readonly now: () => number;
 }
@@ -165,7 +165,7 @@ export class NodeKeeper {
     });
     const chosen = open[Math.floor(Math.random() * open.length)];
     if (chosen === undefined) {
-      if (taken.size === 1) this.#tellBeyond(free);
+      this.#tellBeyond(free);
       return undefined;
     }
     // Marked at once, because other places wait for the same permit.

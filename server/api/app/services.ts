@@ -25,7 +25,8 @@ import type { LinkEngine } from "../../engine/access/links/link_records.ts";
 import type { OwnRecords } from "../../engine/files/own/own_records.ts";
 import type { RareBlock } from "../../engine/blocks/tabs/rare_blocks.ts";
 import type { TabNews } from "../../engine/blocks/tabs/tab_names.ts";
-import type { NamedTab } from "../../../shared/cluster/membership/node_report.ts";
+import type { TabBlockMap } from "../../../shared/peer/tab_copies.ts";
+import type { NamedTab, SentByTab } from "../../../shared/cluster/membership/node_report.ts";
 import type { Thumbnails } from "../../engine/files/thumbnails/thumbnails.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
 import type { Log } from "../../platform/work/log.ts";
@@ -222,6 +223,12 @@ export interface TabService {
   note(news: TabNews): void;
   /** The tabs that have told any member their names lately. */
   named(): readonly NamedTab[];
+  /** The mark of the tab that seeds with this browser session, if its page came from this node. */
+  markOf(session: string): number | undefined;
+  /** What tabs have sent; a tab has one entry for each member that received blocks. */
+  sent(): readonly SentByTab[];
+  /** Which of these blocks the admins' directly connected tabs have. It asks no other tab. */
+  holdings(cids: readonly Cid[]): Promise<readonly TabBlockMap[]>;
   /** Where this node itself listens. */
   addresses(): readonly string[];
   /** How many tabs may be connected at once. */

@@ -11,6 +11,7 @@ import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts"
 import { rareBlocksAnswer, tabListAnswer, ticketAnswer } from "../../../shared/api/tab_answers.ts";
 import { text, whole } from "../../../shared/api/fields.ts";
 import type { PeerInfo } from "../../platform/net/network.ts";
+import { isDirect } from "../../platform/net/direct_visits.ts";
 import { listOf } from "./nodes.ts";
 import { queryInteger, readJson } from "../http/requests.ts";
 import { jsonResponse } from "../http/responses.ts";
@@ -20,7 +21,7 @@ import { hashOfToken, sessionKeyMark } from "../../engine/access/auth/credential
 import { isSame } from "../../engine/access/auth/signing.ts";
 import type { TabLogin } from "../../engine/access/people/tab_logins.ts";
 import { adminTokens, notLetIn, sentToken } from "../http/auth.ts";
-import { urlOf } from "../http/plain_request.ts";
+import { peerOf, urlOf } from "../http/plain_request.ts";
 import { tokenSessionsIn } from "../http/session.ts";
 
 /** Whom a ticket admits. */
@@ -46,7 +47,10 @@ export function routeTabs(app: App, services: Services): void {
       const { peer } = await readJson(req.raw, ticketBody);
       const ticket = tabs.ticket(peerId(peer));
       await noteSeeder(services, peerId(peer));
-      await services.accounts.tabLogins.note(peerId(peer), login);
+      // A gateway forwards a WebSocket without a trace, but not this request.
+      const visit = { peer: peerOf(req.raw), headers: new Map(req.raw.headers) };
+      const noted = isDirect(visit) ? { ...login, isDirect: true } : login;
+      await services.accounts.tabLogins.note(peerId(peer), noted);
       return jsonResponse({
         ticket: encodeTicket(ticket),
         expiresAt: ticket.expiresAt,
@@ -56,13 +60,14 @@ export function routeTabs(app: App, services: Services): void {
     },
   });
   routeAction(app, "POST /api/tab/blocks", {
-    summary: "Reports how many blocks a browser peer stores, for the ring diagram",
+    summary: "Reports how many blocks a browser peer stores, for the dashboard",
     access: "seeder",
     body: newsBody,
     handle: async ({ req }) => {
       const { peer, blocks } = await readJson(req.raw, newsBody);
       const userAgent = req.header("user-agent") ?? "";
-      tabs.note({ peer: peerId(peer), blocks, user: services.caller.name, userAgent });
+      const session = sessionOf(req.raw, services);
+      tabs.note({ peer: peerId(peer), blocks, user: services.caller.name, userAgent, session });
     },
   });
   route(app, "GET /api/tab/rare", {
@@ -93,6 +98,12 @@ export function routeTabs(app: App, services: Services): void {
       return listOf(rows, { url: req.url, keyOf: (tab) => `${tab.id} ${tab.address}` });
     },
   });
+}
+
+/** The ID of the browser session that came with a request, if any. */
+export function sessionOf(request: Request, { caller, config, now }: Services): string | undefined {
+  return caller.sessionId ??
+    tokenSessionsIn(request.headers, { tokens: adminTokens(config), now: now() })[0];
 }
 
 /** The session or admin token that authenticated a request. @throws {SkyringError} unauthorized */

@@ -22,7 +22,7 @@ import type { PullPorts } from "../../engine/blocks/pull.ts";
 import { LaggingPeers } from "../../../shared/blocks/lagging_peers.ts";
 import { createTransferShares } from "../../engine/blocks/transfer_shares.ts";
 import { BlockDriver } from "../../engine/blocks/block_driver.ts";
-import { makeTabBlocks } from "./node_tabs.ts";
+import { makeDirectTabs, makeTabBlocks } from "./node_tabs.ts";
 import type { EngineParts } from "./engine_parts.ts";
 
 export type NodeBlocks = ReturnType<typeof makeBlocks>;
@@ -88,7 +88,8 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
   const isLarge = () =>
     ring.placement().members.length >= (config.largePoolNodes ?? dhtReplication + 1);
   const findHolders = createDhtHolders({ ...ports, providers: host.providers, isLarge });
-  return { tabs, watched, ports: { ...ports, findHolders } };
+  const directTabs = makeDirectTabs(options.network, tabs);
+  return { tabs, directTabs, watched, ports: { ...ports, findHolders } };
 }
 
 /** What reads small ranges of leaves. */

@@ -71,6 +71,7 @@ export interface NodeEngines extends NodeCatalog {
   readonly activity: Activity;
   readonly exchange: NodeBlocks["ports"]["exchange"];
   readonly tabs: TabBlocks;
+  readonly directTabs: NodeBlocks["directTabs"];
   readonly mesh: Mesh;
   readonly chord: ChordNode;
   readonly repair: RepairService;
@@ -103,8 +104,8 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
   const { config, network, conditions } = options;
   const activity = await makeActivity(options);
   const named = await makeCatalog(options);
-  const { tabs, watched, ports } = makeBlocks(options, () => repair);
-  const repair = await makeRepair(options, { named, blocks: { watched, ports }, activity });
+  const { ports, watched, ...tabParts } = makeBlocks(options, () => repair);
+  const repair = await makeRepair(options, { named, ports, watched, ...tabParts, activity });
   const joinsUntil = performance.now() + joinMsMax;
   const useFeature = (name: string, signal: AbortSignal) => network.features.use(name, signal);
   const policies = knownPolicies({ catalog: named.catalog, useFeature });
@@ -155,7 +156,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     blockFiles: watched,
     activity,
     exchange: ports.exchange,
-    tabs,
+    ...tabParts,
     repair,
     mesh: makeMesh(options),
     chord: makeRing(options),
@@ -278,9 +279,8 @@ async function makeActivity({ config: { keepMs }, seat }: EngineParts): Promise<
 
 async function makeRepair(
   { config, network: { host, netmap, healthFile }, ...options }: EngineParts,
-  { named: { catalog, records, sync }, blocks: { watched, ports }, activity }: {
+  { named: { catalog, records, sync }, watched, ports, directTabs, activity }: NodeBlocks & {
     readonly named: NodeCatalog;
-    readonly blocks: Pick<NodeBlocks, "watched" | "ports">;
     readonly activity: Activity;
   },
 ): Promise<RepairService> {
@@ -288,6 +288,7 @@ async function makeRepair(
   return createRepairService({
     ...ports,
     store: watched,
+    directTabs,
     catalog,
     activity,
     brake: options.disk.brake,

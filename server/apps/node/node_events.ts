@@ -7,7 +7,7 @@ import { createSetBackCheck } from "../../platform/work/clock.ts";
 import { idleBeatMs } from "../../platform/work/idle_scheduler.ts";
 import { copied } from "./node_refusals.ts";
 import { auditRoster } from "./node_accounts.ts";
-import { isBarred } from "../../engine/access/people/seeders.ts";
+import { isBarred, isDirectAdmin } from "../../engine/access/people/seeders.ts";
 import { publishFileChange } from "./file_activity.ts";
 import type { NodeParts } from "./node_parts.ts";
 
@@ -21,6 +21,7 @@ export function connect(parts: NodeParts): void {
   const trouble = (event: string) => (error: unknown) => log.warn(event, { error });
   reportFacts(parts);
   host.barTabs((id) => isBarred({ accounts: engines.accounts, tokens }, { id }));
+  engines.directTabs.trust((id) => isDirectAdmin({ accounts: engines.accounts, tokens }, id));
   consensus.onRoster((roster) => void adopt(parts, roster).catch(trouble("roster_not_followed")));
   consensus.onDecided((key, value) =>
     void engines.records.decided(key, value)?.catch(trouble("catalog_merge_failed"))

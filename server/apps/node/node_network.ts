@@ -14,6 +14,7 @@ import { ConsensusDriver } from "../../engine/cluster/consensus/consensus_driver
 import { createSteadyClock, systemClock } from "../../platform/work/clock.ts";
 import { type Goodbyes, openGoodbyes } from "../../engine/cluster/membership/goodbyes.ts";
 import { createNetmap, type Netmap } from "../../engine/cluster/membership/netmap.ts";
+import { DirectSockets } from "../../platform/net/direct_visits.ts";
 import { handoverReport } from "../../engine/cluster/consensus/handover_report.ts";
 import { Features } from "../../engine/cluster/membership/features.ts";
 import { createVoters } from "../../engine/cluster/membership/voters.ts";
@@ -88,6 +89,7 @@ export interface NodeNetwork {
   readonly allowHosts: readonly string[];
   /** Accepts the pool's host names, and adds them to the certificate of --https-lan. */
   setPoolHosts(names: readonly string[]): void;
+  readonly directSockets: DirectSockets;
   readonly host: Host;
   readonly swim: SwimDriver;
   readonly goodbyes: Goodbyes;
@@ -329,15 +331,17 @@ function makeHttp(
     allowHosts.splice(config.allowHosts.length, Infinity, ...names);
     http.https?.certificate.checkNames();
   };
-  return { http, serve, allowHosts, setPoolHosts };
+  return { http, serve, allowHosts, setPoolHosts, directSockets: new DirectSockets() };
 }
 
 async function makeHost(
   options: NodeNetworkOptions,
-  { http, allowHosts, origins, secrets }: Pick<NodeNetwork, "http" | "allowHosts"> & {
-    origins: () => Netmap;
-    secrets: readonly string[];
-  },
+  { http, allowHosts, directSockets, origins, secrets }:
+    & Pick<NodeNetwork, "http" | "allowHosts" | "directSockets">
+    & {
+      origins: () => Netmap;
+      secrets: readonly string[];
+    },
 ): Promise<Host> {
   const { config, seat, disk: { database, blocks }, log, speaks, transports = sockets } = options;
   return await transports.createHost({
@@ -353,6 +357,7 @@ async function makeHost(
     noRelay: config.noRelay,
     upgrade: {
       server: http.node,
+      directSockets,
       allows: (headers) =>
         maySocketOpen(headers, {
           host: config.host,

@@ -1,9 +1,12 @@
 // Connects the parts that serve browser tabs: their connections, the blocks that they hold, and the
 // blocks that they should take. The visitors of crowd links are wired here, too.
 
-import { tabsMax } from "../../../shared/base/tab_limits.ts";
+import { tabLateMs, tabsMax } from "../../../shared/base/tab_limits.ts";
+import type { NodeId } from "../../../shared/base/ids.ts";
+import { tabMark } from "../../../shared/cluster/membership/tab_count.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import { Crowds } from "../../engine/access/links/crowds.ts";
+import { DirectTabs } from "../../engine/blocks/tabs/direct_tabs.ts";
 import { RareBlocks, type RarePorts } from "../../engine/blocks/tabs/rare_blocks.ts";
 import { TabBlocks } from "../../engine/blocks/tabs/tab_blocks.ts";
 import { TabNames } from "../../engine/blocks/tabs/tab_names.ts";
@@ -11,6 +14,15 @@ import type { NodeNetwork } from "./node_network.ts";
 import type { TabService } from "../../api/app/services.ts";
 import type { BlockDriver } from "../../engine/blocks/block_driver.ts";
 import type { Host } from "../../platform/net/host.ts";
+
+/** A page stops waiting before a tab counts as late, which would exclude it from repair. */
+const pageWaitMs = tabLateMs / 2;
+
+interface TabEngines extends Pick<RarePorts, "store" | "exchange"> {
+  readonly tabs: TabBlocks;
+  readonly directTabs: DirectTabs;
+  readonly repair: Required<Pick<RarePorts, "replicasOf" | "preloadReplicas">>;
+}
 
 /** Tracks the connected tabs. `exchange` is called only after the network runs. */
 export function makeTabBlocks(host: Host, exchange: () => BlockDriver): TabBlocks {
@@ -27,6 +39,19 @@ export function makeTabBlocks(host: Host, exchange: () => BlockDriver): TabBlock
     if (event.kind === "gone") tabs.remove(event.id);
   });
   return tabs;
+}
+
+/** The tabs that repair may use beside the nodes. */
+export function makeDirectTabs(
+  { host, directSockets }: Pick<NodeNetwork, "host" | "directSockets">,
+  tabs: TabBlocks,
+): DirectTabs {
+  const connected = (): ReadonlySet<NodeId> => {
+    const all = host.peers().filter(({ role }) => role === "tab");
+    const indirect = all.filter(({ address }) => !directSockets.has(address));
+    return new Set(all.map(({ id }) => id)).difference(new Set(indirect.map(({ id }) => id)));
+  };
+  return new DirectTabs({ tabs, connected, clock: systemClock });
 }
 
 /** The rooms of crowd links. Their counts reach the other nodes in this node's report. */
@@ -46,17 +71,21 @@ export function makeCrowds({ netmap, report }: Pick<NodeNetwork, "netmap" | "rep
 /** What the HTTP routes of tabs need. */
 export function makeTabService(
   { host, netmap, report }: Pick<NodeNetwork, "host" | "netmap" | "report">,
-  blocks: Omit<RarePorts, "clock" | "randomDigest">,
+  { tabs, directTabs, store, exchange, repair }: TabEngines,
 ): TabService {
   const rare = new RareBlocks({
-    ...blocks,
+    store,
+    exchange,
+    ring: netmap,
+    replicasOf: (cid) => repair.replicasOf(cid),
+    preloadReplicas: repair.preloadReplicas,
     clock: systemClock,
     randomDigest: () => crypto.getRandomValues(new Uint8Array(32)),
   });
   const names = new TabNames(() => performance.now());
   report.add(() => {
-    const tabs = names.largest();
-    return tabs.length === 0 ? {} : { tabs };
+    const [named, sent] = [names.largest(), tabs.sent()];
+    return { ...named.length > 0 && { tabs: named }, ...sent.length > 0 && { tabsSent: sent } };
   });
   return {
     note: (news) => names.note(news),
@@ -64,6 +93,17 @@ export function makeTabService(
       ...names.largest(),
       ...netmap.aliveOthers().flatMap((id) => netmap.profileOf(id)?.report?.tabs ?? []),
     ],
+    markOf: (session) => names.markOf(session),
+    sent: () => [
+      ...tabs.sent(),
+      ...(netmap.roster()?.members ?? []).filter(({ id }) => id !== netmap.self)
+        .flatMap(({ id }) => netmap.profileOf(id)?.report?.tabsSent ?? []),
+    ],
+    holdings: async (cids) => {
+      if (tabs.available().length === 0) return [];
+      const holdings = await directTabs.holdings(cids, AbortSignal.timeout(pageWaitMs));
+      return holdings.map(({ tab, held }) => ({ mark: tabMark(tab), held }));
+    },
     max: tabsMax,
     ticket: (peer) => host.issueTicket(peer),
     rare: (options) => rare.list(options),

@@ -1,6 +1,6 @@
 // Searches tabs for a block: this node's own tabs and those of other members. Copies in tabs are
-// not counted. A pull or repair asks for them only after every owner and every known holder has
-// failed.
+// not counted. This search asks every tab, so a pull or repair uses it only after every owner and
+// every known holder has failed.
 //
 // One request asks each member for all missing blocks. A member asks only its own tabs and passes
 // no request on. The member whose tabs gave the last block is tried first for the next one.

@@ -22,6 +22,7 @@ import { TypedEventEmitter } from "@libp2p/interface";
 import { type WebSocket, WebSocketServer } from "ws";
 import { socketMessageBytesMax } from "../../../shared/base/limits.ts";
 import { socketMultiaddr } from "./address.ts";
+import type { DirectSockets } from "./direct_visits.ts";
 import { WebSocketConnection } from "./websocket_connection.ts";
 
 /** The HTTP server that peers share, and the rule who may upgrade. */
@@ -33,6 +34,7 @@ export interface UpgradePort {
    * requests through a proxy, because they seem to come from this machine.
    */
   readonly allows: (headers: IncomingHttpHeaders) => boolean;
+  readonly directSockets?: DirectSockets;
 }
 
 const upgradePath = "/";
@@ -96,7 +98,10 @@ export class UpgradeListener extends TypedEventEmitter<ListenerEvents> implement
     const remote = socketMultiaddr(remoteAddress, request.socket.remotePort ?? 0);
     if (remote === undefined) return refuse(socket, "400 Bad Request");
     this.#websockets.handleUpgrade(request, socket, head as Buffer, (websocket) => {
-      this.#accept(websocket, remote.encapsulate("/ws"));
+      const address = remote.encapsulate("/ws");
+      const forget = this.#port.directSockets?.note(request, address.toString());
+      if (forget !== undefined) websocket.once("close", forget);
+      this.#accept(websocket, address);
     });
   };
 

@@ -64,6 +64,11 @@ const namedTab = v.object({
 /** A seeding tab that has told its node who it is. */
 export type NamedTab = Readonly<v.InferOutput<typeof namedTab>>;
 
+const sentByTab = v.pick(namedTab, ["mark", "blocks"]);
+
+/** The number of verified blocks that a member has received from a tab. */
+export type SentByTab = Readonly<v.InferOutput<typeof sentByTab>>;
+
 const crowdCounts = v.object({
   /** The link's id. */
   link: v.pipe(v.string(), v.maxLength(24)),
@@ -180,6 +185,8 @@ export const nodeReportShape = v.object({
   })),
   /** Tabs whose pages come from this member. */
   tabs: fact(v.pipe(v.array(namedTab), v.maxLength(reportedTabsMax))),
+  /** Connected tabs that have sent blocks to this member. */
+  tabsSent: fact(v.pipe(v.array(sentByTab), v.maxLength(reportedTabsMax))),
   /** Crowd links whose visitors meet at this member. */
   crowds: fact(v.pipe(v.array(crowdCounts), v.maxLength(reportedCrowdsMax))),
   /** The newest acceptance that this member knows. */
@@ -203,7 +210,7 @@ export type NodeReport = Readonly<v.InferOutput<typeof nodeReportShape>>;
 export function briefReport(
   { tabs: _tabs, crowds: _crowds, sleepers: _sleepers, absent: _absent, ...longer }: NodeReport,
 ): NodeReport {
-  const { timeGap: _timeGap, strictTime: _strictTime, ...report } = longer;
+  const { timeGap: _timeGap, strictTime: _strictTime, tabsSent: _tabsSent, ...report } = longer;
   const { awaited, collectorWaits, keysOfOldSecret, mdns, refused, stoppedWorkers } = report;
   const reason = "they may belong to files whose metadata was lost";
   return {

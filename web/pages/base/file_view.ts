@@ -45,6 +45,14 @@ export interface ContentView {
   readonly next?: string | undefined;
 }
 
+/** What seeding tabs have of a file. */
+export interface FileTabs {
+  /** The tabs that were asked, each with its blocks in the order of `pieces`. */
+  readonly asked: readonly { readonly name: string; readonly held: readonly boolean[] }[];
+  /** The number of other tabs. */
+  readonly unasked: number;
+}
+
 export interface FileView extends ContentView {
   readonly now: number;
   readonly file: FileRow;
@@ -59,6 +67,8 @@ export interface FileView extends ContentView {
   readonly whole: readonly number[] | null;
   /** Names of nodes by id, and whether they answer. */
   readonly nodes: ReadonlyMap<string, { readonly name: string; readonly answers: boolean }>;
+  /** The seeding tabs; members do not see them. */
+  readonly tabs?: FileTabs;
   /** Whether this node could ask who holds the blocks. Right after its start, it cannot. */
   readonly copiesKnown: boolean;
   readonly preview: PreviewKind;

@@ -68,6 +68,7 @@ export function Pieces({ view }: { readonly view: FileView }) {
         small="one row per node, with the blocks in file order"
       >
         <HolderRows view={view} />
+        <TabNote view={view} />
       </Section>
     </>
   );
@@ -183,7 +184,28 @@ function HolderRows({ view }: { readonly view: FileView }) {
           </>
         );
       })}
+      {view.tabs?.asked.filter(({ held }) => held.includes(true)).map(({ name, held }) => {
+        const blocks = held.filter(Boolean).length;
+        const label = `The tab ${name} stores ${counted(blocks, "extra copy")}`;
+        return (
+          <>
+            <span class="clip is-tab tone" title={name}>{name} (tab)</span>
+            <Picture svg={row(held.map((has) => has ? "tab" : "off"), { label })} />
+            <span>{whole(blocks)} extra</span>
+          </>
+        );
+      })}
     </div>
+  );
+}
+
+function TabNote({ view: { tabs } }: { readonly view: FileView }) {
+  if (!tabs?.unasked) return null;
+  return (
+    <p class="caption">
+      {counted(tabs.unasked, "seeding tab")}{" "}
+      may store extra copies. Only an admin's tab that is connected directly is listed.
+    </p>
   );
 }
 

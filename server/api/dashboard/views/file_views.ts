@@ -41,6 +41,7 @@ import { previewKind } from "../../http/previews.ts";
 import { rowOf } from "../../rest/kept_versions.ts";
 import { attachedRowsMax } from "../../../../web/pages/files/attachments.tsx";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
+import { createFileTabs } from "./tab_views.ts";
 import { parseWildcards } from "../../../../shared/names/search_words.ts";
 
 /** Blocks in one part of the map: 512 MiB in leaves of 256 KiB. */
@@ -72,6 +73,8 @@ export function createFileViews(services: Services, views: Views): FileViews {
   const { pool, caller } = services;
   const sharesOf = createShareReader(services);
   const windows = createSharedAnswers<PieceRow[]>(services.now);
+
+  const tabsOf = createFileTabs(services);
 
   /** One part of the block map. */
   function windowOf(info: FileInfo, from: number): Promise<PieceRow[]> {
@@ -176,6 +179,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
         windowBlocks: shownBlocks,
         whole: file.blocks > shownBlocks ? wholeOf(file) : null,
         nodes: views.members(),
+        ...caller.role === "admin" && { tabs: await tabsOf(rows) },
         copiesKnown: views.copiesKnown(),
         preview: content.isText ? "text" : previewKind(file.name, file.size),
         ...content,

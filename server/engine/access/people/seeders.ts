@@ -66,6 +66,29 @@ export async function isBarred(
   }
 }
 
+/**
+ * Whether a tab's ticket was requested directly, with an admin's login that is still valid. Unlike
+ * isBarred(), it needs proof: a missing or inconsistent record means no.
+ */
+export async function isDirectAdmin(
+  ports: { readonly accounts: Accounts; readonly tokens: KnownTokens },
+  peer: string,
+): Promise<boolean> {
+  const { accounts } = ports;
+  try {
+    const login = (await accounts.tabLogins.find(peer))?.login;
+    if (login?.isDirect !== true || await isBarred(ports, { id: peer })) return false;
+    if (login.tokenHash !== undefined) return true;
+    const maker = (await accounts.options.own.peek(seederRecords, peer))?.value.maker;
+    if (maker === undefined || maker.name !== login.user?.name) return false;
+    const caller = await accounts.callerOf(maker);
+    return caller?.role === "admin" && caller.isLimited !== true;
+  } catch (error) {
+    if (hasCode(error, "not_ready", "corrupt")) return false;
+    throw error;
+  }
+}
+
 /** Deletes the records of tabs that have not asked for long. @throws as OwnRecords.remove() */
 export async function dropOldSeeders({ options: { own } }: Accounts): Promise<void> {
   for await (const { id, value, isUnreadable } of own.all(seederRecords, { tolerate: true })) {

@@ -14,12 +14,14 @@ import type { OwnRecords } from "../../files/own/own_records.ts";
 import { hashOfToken } from "../auth/credentials.ts";
 import { hasElapsed } from "../../../../shared/base/trusted_time.ts";
 
-/** A user's key has none of these fields. */
+/** A user's key has no session, user or token. */
 const loginShape = v.object({
   session: v.optional(v.string()),
   /** The user of the session, and the mark of the key that signed it. */
   user: v.optional(v.object({ name: v.string(), keyMark: v.string() })),
   tokenHash: v.optional(v.string()),
+  /** Set if a browser requested the ticket directly, from the issuer's machine or LAN. */
+  isDirect: v.optional(v.boolean()),
 });
 const shape = v.object({
   login: loginShape,
@@ -133,6 +135,6 @@ function acceptedHashes({ own, others }: KnownTokens): string[] {
   return [own, ...others].map(hashOfToken);
 }
 
-function textOf({ session, user, tokenHash }: TabLogin): string {
-  return [session, user?.keyMark, tokenHash].join();
+function textOf({ session, user, tokenHash, isDirect }: TabLogin): string {
+  return [session, user?.keyMark, tokenHash, isDirect].join();
 }

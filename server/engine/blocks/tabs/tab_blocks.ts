@@ -1,6 +1,7 @@
-// Takes blocks from the tabs that are connected to this node, after all owners and holders have
-// failed. It asks the tabs who has a block, and takes it from one of them. A tab that breaks its
-// promise gets no requests for a while, and is then dropped. Its copies never count.
+// Takes blocks from the tabs that are connected to this node. After all owners and holders have
+// failed, it asks the tabs who has a block, and takes it from one of them. Before that, only
+// direct_tabs.ts may choose a tab. A tab that breaks its promise gets no requests for a while, and
+// is then dropped. Its copies never count.
 //
 // Invariants: all bytes match their CID. Few tabs are asked at once, and each gets few requests at
 // a time. After a tab has gone, only a limited number of its answers and penalties are kept.
@@ -13,6 +14,7 @@ import {
   tabHavesMax,
   tabOffencesMax,
   tabRestMs,
+  tabsMax,
   tabTriesMax,
   tabWantMs,
   tabWantsMax,
@@ -21,6 +23,10 @@ import {
   tabWordsMax,
 } from "../../../../shared/base/tab_limits.ts";
 import { sketchTabs, tabMark } from "../../../../shared/cluster/membership/tab_count.ts";
+import {
+  reportedTabsMax,
+  type SentByTab,
+} from "../../../../shared/cluster/membership/node_report.ts";
 import type { TabSketch } from "../../../../shared/cluster/membership/status.ts";
 import type { BlockExchange, WantOutcome } from "../../../../shared/peer/block_exchange.ts";
 import type { TabCopies } from "../../../../shared/peer/tab_copies.ts";
@@ -59,6 +65,8 @@ export class TabBlocks implements TabCopies {
   readonly #ports: TabBlocksPorts;
   readonly #tabs = new Map<NodeId, Tab>();
   readonly #words = new TabWords();
+  /** The blocks that each tab has sent. A count outlasts a reload of the tab's page. */
+  readonly #sent = new RecentMap<NodeId, number>(tabsMax);
   #sketch: TabSketch | undefined;
   readonly #haves = new Semaphore(() => tabHavesMax);
 
@@ -73,6 +81,35 @@ export class TabBlocks implements TabCopies {
   /** What other nodes learn about the tabs of this one. */
   sketch(): TabSketch {
     return this.#sketch ??= sketchTabs([...this.#tabs.values()].map(({ mark }) => mark));
+  }
+
+  /** The connected tabs that have sent the most blocks, as many as fit in a report. */
+  sent(): SentByTab[] {
+    return [...this.#tabs.values()]
+      .map(({ id, mark }) => ({ mark, blocks: this.#sent.get(id) ?? 0 }))
+      .filter(({ blocks }) => blocks > 0)
+      .sort((one, other) => other.blocks - one.blocks || one.mark - other.mark)
+      .slice(0, reportedTabsMax);
+  }
+
+  /** The tabs that may be asked now, the most helpful first. */
+  available(): NodeId[] {
+    return this.#awake().map(({ id }) => id);
+  }
+
+  /** Which of these blocks one tab says it has; undefined if it does not answer. */
+  async heldBy(id: NodeId, cids: readonly Cid[]): Promise<readonly boolean[] | undefined> {
+    const tab = this.#tabs.get(id);
+    return tab && await this.#ask(tab, cids);
+  }
+
+  /** A block's verified bytes from one tab; undefined if it does not send them. */
+  async takeFrom(
+    id: NodeId,
+    { cid, signal }: { readonly cid: Cid; readonly signal: AbortSignal },
+  ): Promise<Uint8Array | undefined> {
+    const tab = this.#tabs.get(id);
+    return tab && await this.#take(tab, cid, signal);
   }
 
   /** A tab was admitted. */
@@ -182,19 +219,20 @@ export class TabBlocks implements TabCopies {
   }
 
   /** Asks one tab what it has. Only a few questions run at once. */
-  async #ask(tab: Tab, cids: readonly Cid[]): Promise<void> {
+  async #ask(tab: Tab, cids: readonly Cid[]): Promise<readonly boolean[] | undefined> {
     return await this.#haves.run(async () => {
-      if (!this.has(tab.id)) return;
+      if (!this.has(tab.id)) return undefined;
       const options = { timeoutMs: tabHaveMs, lease: false };
       const answer = await this.#ports.exchange.have(tab.id, cids, options);
       const now = this.#ports.clock.now();
       if (!answer.ok) {
         if (answer.code !== "busy") this.#rest(tab);
-        return;
+        return undefined;
       }
       cids.forEach((cid, index) => {
         if (answer.held[index]) this.#words.add(cid, tab.id, now);
       });
+      return answer.held;
     });
   }
 
@@ -215,6 +253,7 @@ export class TabBlocks implements TabCopies {
     const now = this.#ports.clock.now();
     if (outcome.ok) {
       tab.gaveAt = now;
+      this.#sent.set(tab.id, (this.#sent.get(tab.id) ?? 0) + 1);
       this.#words.add(cid, tab.id, now);
       return;
     }

@@ -1,4 +1,4 @@
-// What seeding tabs have told this node about themselves, for the picture of the ring. Nothing else
+// What seeding tabs have told this node about themselves, for the dashboard. Nothing else
 // depends on it, so it is taken on trust and kept in memory.
 
 import {
@@ -25,25 +25,31 @@ export interface TabNews {
   readonly blocks: number;
   readonly user: string | undefined;
   readonly userAgent: string;
+  readonly session?: string | undefined;
 }
 
 /** The tabs whose pages come from this node. */
 export class TabNames {
   readonly #now: () => number;
   /** The one that told longest ago comes first. */
-  readonly #tabs = new Map<string, NamedTab & { readonly at: number }>();
+  readonly #tabs = new Map<string, NamedTab & Pick<TabNews, "session"> & { readonly at: number }>();
 
   constructor(now: () => number) {
     this.#now = now;
   }
 
-  note({ peer, blocks, user, userAgent }: TabNews): void {
+  note({ peer, blocks, user, userAgent, session }: TabNews): void {
     const browser = browsers.find(([, pattern]) => pattern.test(userAgent))?.[0] ?? "Browser";
     const owner = user?.slice(0, reportedTabCharactersMax - browser.length - 3).toWellFormed();
     const name = owner === undefined ? browser : `${owner}'s ${browser}`;
     this.#tabs.delete(peer);
-    this.#tabs.set(peer, { mark: tabMark(peer), name, blocks, at: this.#now() });
+    this.#tabs.set(peer, { mark: tabMark(peer), name, blocks, session, at: this.#now() });
     for (const old of [...this.#tabs.keys()].slice(0, -tabsMax)) this.#tabs.delete(old);
+  }
+
+  /** The mark of the tab that last reported with this browser session. */
+  markOf(session: string): number | undefined {
+    return [...this.#tabs.values()].findLast((tab) => tab.session === session)?.mark;
   }
 
   /** Those with the most blocks, as many as a report has room for. */

@@ -1,7 +1,8 @@
 // Fetches blocks that this node owns and lacks. For a window of wanted blocks, one question asks
 // every usable member which of them it holds. The rarest blocks come first, from several holders at
 // once, and the fastest holder is preferred. A budget limits the speed, and pushes and pulls lower
-// it. Small blocks are fetched in batches (small_blocks.ts).
+// it. Small blocks are fetched in batches (small_blocks.ts). An admin's nearby tab supplies a share
+// of the leaves (tab_share.ts).
 //
 // For a shard, the node gets the leaf as a pull does, and encodes it at its own point. If too
 // few members have a block, another form of it may be left (other_forms.ts), or a tab may have it.
@@ -28,6 +29,10 @@ import { busyRepairRate } from "../../../../shared/upkeep/replication/upkeep_rat
 import { fastestSource, rarestFirst } from "../../../../shared/upkeep/replication/plan.ts";
 import { mayReplace, type SeenShard } from "../../../../shared/upkeep/replication/shard_rule.ts";
 import { slotOfCid } from "../../../../shared/cluster/ring/slot.ts";
+import { directTabFetchesMax } from "../../../../shared/base/tab_limits.ts";
+import { assignToTabs, tabCandidates } from "../../../../shared/upkeep/replication/tab_share.ts";
+import { allInOrder } from "../../../platform/work/all_in_order.ts";
+import type { DirectTabs } from "../../blocks/tabs/direct_tabs.ts";
 import { BlockFetcher } from "../../blocks/block_fetcher.ts";
 import type { Activity } from "../../files/activity.ts";
 import { type HoldersPorts, searchHolders } from "../../blocks/holders.ts";
@@ -59,6 +64,7 @@ export interface RepairOptions extends HoldersPorts {
   readonly incoming?: Pick<IncomingCopies, "settled">;
   /** Searches for a block that no member has. */
   readonly extra?: ExtraCopies;
+  readonly directTabs?: Pick<DirectTabs, "holdings" | "fetch">;
   readonly conditions: Conditions;
 }
 
@@ -75,6 +81,9 @@ interface WindowRun {
   readonly orphans: WantedBlock[];
   readonly signal: AbortSignal;
 }
+
+/** A job, and the tab to ask first, if any. */
+type Assignment = RepairJob & { readonly tab?: NodeId };
 
 /**
  * Limits on the blocks that are planned together. A large window has its blocks close together on
@@ -116,6 +125,8 @@ export class Repair {
   /** Blocks that no tab had since `#inVainSince`; never more than are wanted. */
   readonly #inVain = new Set<Cid>();
   #inVainSince = 0;
+  /** See assignToTabs(). */
+  #owedByNodes = 0;
 
   constructor(options: RepairOptions) {
     this.#options = options;
@@ -223,9 +234,14 @@ export class Repair {
     let hasSpace = true;
     const shouldContinue = (): boolean =>
       hasSpace && !signal.aborted && conditions.hold(needs) && clock.now() <= endsAt;
-    for (const equallyRare of rarestFirst(jobs)) {
-      if (!shouldContinue()) return;
-      const remaining = await fetchSmallBlocks(equallyRare, {
+    const runOne = (job: Assignment): Promise<void> =>
+      bytesInFlight.run(async () => {
+        if (!shouldContinue()) return;
+        const work = isShardId(job.block.cid) ? this.#rebuild(job, run) : this.#fetch(job, signal);
+        if (!await work) hasSpace = false;
+      }, transferBytes(job.block));
+    const runOnNodes = async (some: readonly RepairJob[]): Promise<void> => {
+      const remaining = await fetchSmallBlocks(some, {
         shouldContinue,
         locate: async (source, cids) => {
           const reply = await talk.ask(source, { kind: "locate", cids }, signal);
@@ -237,27 +253,61 @@ export class Repair {
           return batch.filter((_, index) => outcomes[index] === "failed");
         },
       });
-      await forEachConcurrent(remaining, fetchesMax.total, (job) =>
-        bytesInFlight.run(async () => {
-          if (!shouldContinue()) return;
-          const work = isShardId(job.block.cid)
-            ? this.#rebuild(job, run)
-            : this.#fetch(job, signal);
-          if (!await work) hasSpace = false;
-        }, transferBytes(job.block)));
+      await forEachConcurrent(remaining, fetchesMax.total, runOne);
+    };
+    for (const equallyRare of rarestFirst(jobs)) {
+      if (!shouldContinue()) return;
+      const forTabs = await this.#assignToTabs(equallyRare, signal);
+      const forNodes = equallyRare.filter((job) => !forTabs.has(job));
+      const onTabs = forEachConcurrent(forTabs, directTabFetchesMax, ([job, tab]) => {
+        forTabs.delete(job);
+        return runOne({ ...job, tab });
+      });
+      // The nodes take over what the tabs have not begun, so a slow tab cannot prolong the repair.
+      const onNodes = runOnNodes(forNodes).then(() => {
+        const left = [...forTabs.keys()];
+        forTabs.clear();
+        return runOnNodes(left);
+      });
+      await allInOrder([onTabs, onNodes]);
     }
   }
 
+  async #assignToTabs(
+    jobs: readonly RepairJob[],
+    signal: AbortSignal,
+  ): Promise<Map<RepairJob, NodeId>> {
+    const candidates = tabCandidates(jobs);
+    const cids = candidates.map(({ block }) => wholeCidOf(block.cid));
+    const holdings = await this.#options.directTabs?.holdings(cids, signal) ?? [];
+    const holders = cids.map((_, at) => holdings.flatMap(({ tab, held }) => held[at] ? [tab] : []));
+    const { assigned, owed } = assignToTabs(candidates, { holders, owed: this.#owedByNodes });
+    this.#owedByNodes = owed;
+    return assigned;
+  }
+
+  /** Gets a job's whole block from its tab if it has one, and otherwise from `fromNodes`. */
+  #download(
+    { block, tab }: Assignment,
+    how: Omit<Parameters<DirectTabs["fetch"]>[1], "cid">,
+  ): Promise<Uint8Array | undefined> {
+    const { directTabs } = this.#options;
+    const asksTab = tab !== undefined && directTabs !== undefined && this.#isMissing(block);
+    if (!asksTab) return how.fromNodes(how.signal);
+    return directTabs.fetch(tab, { ...how, cid: wholeCidOf(block.cid) });
+  }
+
   /** Makes one shard. If its leaf cannot be read, it joins `orphans`. @returns false when full */
-  async #rebuild(
-    { block, holders }: RepairJob,
-    { fetcher, orphans, signal }: WindowRun,
-  ): Promise<boolean> {
+  async #rebuild(job: Assignment, { fetcher, orphans, signal }: WindowRun): Promise<boolean> {
+    const { block, holders } = job;
     if (!this.#isMissing(block)) return true;
     await this.#awaitBudget(transferBytes(block), signal);
-    const leaf = await fetcher.get(block.cid, holders).catch((error) => {
-      if (!signal.aborted && !hasCode(error, "unavailable", "busy")) throw error;
-    });
+    const fromNodes = (racing: AbortSignal) =>
+      fetcher.get(block.cid, holders).catch((error) => {
+        if (!racing.aborted && !hasCode(error, "unavailable", "busy")) throw error;
+        return undefined;
+      });
+    const leaf = await this.#download(job, { signal, fromNodes });
     if (leaf === undefined) {
       orphans.push(block);
       return true;
@@ -368,12 +418,27 @@ export class Repair {
   }
 
   /** Fetches one block. @returns false when the store is full */
-  async #fetch(job: RepairJob, signal: AbortSignal): Promise<boolean> {
-    const { block, holders } = job;
-    const { clock } = this.#options;
-    const left = holders.filter((id) => this.#options.ring.isUsable(id));
+  async #fetch(job: Assignment, signal: AbortSignal): Promise<boolean> {
+    const { block } = job;
     const bytes = transferBytes(block);
     await this.#awaitBudget(bytes, signal);
+    const fromNodes = (racing: AbortSignal) => this.#fromHolders(job, racing);
+    const got = await this.#download(job, { signal, fromNodes });
+    if (got !== undefined) {
+      const hadRoom = await this.#keep(block, got);
+      this.#options.buffers?.free(got);
+      return hadRoom;
+    }
+    this.#budget.giveBack(bytes);
+    if (!signal.aborted && this.#isMissing(block)) this.#failed(block.cid, { lost: false });
+    return true;
+  }
+
+  /** Asks the holders of a block in turn, the fastest first. */
+  async #fromHolders(job: RepairJob, signal: AbortSignal): Promise<Uint8Array | undefined> {
+    const { block, holders } = job;
+    const { clock, ring } = this.#options;
+    const left = holders.filter((id) => ring.isUsable(id));
     while (left.length > 0 && !signal.aborted && this.#isMissing(block)) {
       const source = this.#sourceOf(left);
       if (source === undefined) {
@@ -381,16 +446,10 @@ export class Repair {
         continue;
       }
       const got = await this.#want(source, job, signal);
-      if (got !== undefined) {
-        const hadRoom = await this.#keep(block, got);
-        this.#options.buffers?.free(got);
-        return hadRoom;
-      }
+      if (got !== undefined) return got;
       left.splice(left.indexOf(source), 1);
     }
-    this.#budget.giveBack(bytes);
-    if (!signal.aborted && this.#isMissing(block)) this.#failed(block.cid, { lost: false });
-    return true;
+    return undefined;
   }
 
   /** Requests blocks together, and stores them together so that they share one fsync. */

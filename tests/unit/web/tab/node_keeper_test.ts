@@ -150,7 +150,7 @@ Deno.test("a permit that cannot be renewed is no trouble while the origin is con
   }
 });
 
-Deno.test("a node that the policy does not know is told, while there is no other beside the origin", async () => {
+Deno.test("a node that the policy does not know is reported while a place is free", async () => {
   const third = { id: "third", name: "node-3", addresses: [address(3)] };
   for (const reach of [[], ["ws://127.0.0.1:2/"]]) {
     const over = new AbortController();
@@ -162,7 +162,9 @@ Deno.test("a node that the policy does not know is told, while there is no other
       tab.pool.now += 20_000;
       await tab.settle();
       const told = new Set(tab.beyond);
-      const expected = reach.length > 0 ? [] : ["ws://127.0.0.1:2/", "ws://127.0.0.1:3/"];
+      const expected = ["ws://127.0.0.1:2/", "ws://127.0.0.1:3/"].filter((url) =>
+        !reach.includes(url)
+      );
       assert.deepEqual([...told], expected);
     } finally {
       over.abort();

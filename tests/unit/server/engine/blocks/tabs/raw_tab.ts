@@ -1,6 +1,7 @@
 // A tab without a browser: a libp2p peer over WebSockets that is let in by a ticket and answers
 // for its blocks with the product's own server, or as badly as a test wants.
 
+import { once } from "node:events";
 import { generateKeyPair } from "@libp2p/crypto/keys";
 import { identify } from "@libp2p/identify";
 import type { Connection, Libp2p, PrivateKey, Stream } from "@libp2p/interface";
@@ -10,6 +11,10 @@ import { ping } from "@libp2p/ping";
 import { yamux } from "@libp2p/yamux";
 import { multiaddr } from "@multiformats/multiaddr";
 import { createLibp2p } from "libp2p";
+// @ts-types="@types/ws"
+import { WebSocket } from "ws";
+import { socketUrl } from "../../../../../../shared/peer/socket_address.ts";
+import type { SocketComponents } from "../../../../../../shared/peer/websockets.ts";
 import { asNodeId, type NodeId } from "../../../../../../shared/base/ids.ts";
 import { admissionMessageBytesMax, MiB } from "../../../../../../shared/base/limits.ts";
 import type { BlockStore } from "../../../../../../shared/blocks/block_store.ts";
@@ -29,6 +34,8 @@ export interface RawTabOptions {
   readonly address: string;
   readonly ticket: (peer: string) => Ticket | Promise<Ticket>;
   readonly privateKey?: PrivateKey;
+  /** Headers of the WebSocket's handshake, such as a browser's Origin. */
+  readonly headers?: Readonly<Record<string, string>>;
   /** Blocks of another tab, for one that comes back. */
   readonly store?: BlockStore;
   /** Takes the node's block streams instead of the product's server. */
@@ -54,7 +61,7 @@ export async function connectTab(options: RawTabOptions): Promise<RawTab> {
   const store = options.store ?? createMemoryStore({ capacityBytes: 256 * MiB, now: Date.now });
   const peer = await createLibp2p({
     privateKey,
-    transports: [websocketTransport(undefined)],
+    transports: [options.headers ? transportWith(options.headers) : websocketTransport(undefined)],
     connectionEncrypters: [noise()],
     streamMuxers: [yamux()],
     connectionGater: { denyDialMultiaddr: () => false },
@@ -77,6 +84,17 @@ export async function connectTab(options: RawTabOptions): Promise<RawTab> {
     await peer.stop();
     throw error;
   }
+}
+
+function transportWith(headers: Readonly<Record<string, string>>) {
+  const _connect = async (address: unknown) => {
+    const socket = new WebSocket(socketUrl(`${address}`) ?? "", { headers });
+    socket.binaryType = "arraybuffer";
+    await once(socket, "open");
+    return socket;
+  };
+  return (parts: SocketComponents) =>
+    Object.assign(websocketTransport(undefined)(parts), { _connect });
 }
 
 function serving(store: BlockStore): (stream: Stream) => void {

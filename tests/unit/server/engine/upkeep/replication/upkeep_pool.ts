@@ -18,6 +18,7 @@ import type { Roster } from "../../../../../../shared/cluster/ring/roster.ts";
 import { Activity } from "../../../../../../server/engine/files/activity.ts";
 import type { Catalog } from "../../../../../../server/engine/names/catalog.ts";
 import type { ExtraCopies } from "../../../../../../server/engine/blocks/extra_copies.ts";
+import type { DirectTabs } from "../../../../../../server/engine/blocks/tabs/direct_tabs.ts";
 import { fetchBlock } from "../../../../../../server/engine/blocks/pull.ts";
 import { pushBytes } from "../../../../../../server/engine/blocks/push.ts";
 import {
@@ -89,11 +90,18 @@ export interface UpkeepPool {
 const GiB = 1024 ** 3;
 const lineage = asLineage("a".repeat(64));
 
-/** `nodes` nodes, all of them members; `extra` is what their tabs have. */
+interface TabParts {
+  /** What the tabs of all nodes have. */
+  readonly extra?: ExtraCopies | undefined;
+  /** Creates the direct tabs of one node. */
+  readonly directTabs?: (() => DirectTabs) | undefined;
+}
+
+/** `nodes` nodes, all of them members. */
 export function createUpkeepPool(
   base: Clock,
   nodes = 5,
-  { extra, coded = false }: { readonly extra?: ExtraCopies; readonly coded?: boolean } = {},
+  { extra, directTabs, coded = false }: TabParts & { readonly coded?: boolean } = {},
 ): UpkeepPool {
   let jumped = 0;
   const clock: Clock = {
@@ -126,6 +134,7 @@ export function createUpkeepPool(
       roster: () => roster,
       compare,
       extra,
+      directTabs,
       lacksNothing: (id) => {
         const view = made.find((one) => one.node.id === id)?.service.view;
         return view?.known === true && view.missing === 0;
@@ -200,7 +209,7 @@ function ringOf({ pool, at, roster }: { pool: TestPool; at: number; roster: () =
   return { cutFrom, ring: { ...ring, placement: placed, fullMembers, isUsable } };
 }
 
-interface NodeParts {
+interface NodeParts extends TabParts {
   readonly pool: TestPool;
   readonly node: TestNode;
   readonly at: number;
@@ -210,7 +219,6 @@ interface NodeParts {
   readonly roster: () => Roster;
   readonly compare: (peer: NodeId) => Promise<void>;
   readonly lacksNothing: (id: NodeId) => boolean;
-  readonly extra: ExtraCopies | undefined;
 }
 
 function makeNode(parts: NodeParts): UpkeepNode {
@@ -240,6 +248,7 @@ function makeNode(parts: NodeParts): UpkeepNode {
     lacksNothing: parts.lacksNothing,
     stateOf: (id) => pool.nodes.find((one) => one.id === id)?.manner === "dead" ? "dead" : "alive",
     ...(parts.extra === undefined ? {} : { extra: parts.extra }),
+    ...parts.directTabs && { directTabs: parts.directTabs() },
     exchange: base.exchange,
     catalog: parts.catalog,
     ...referencesInMemory(node.id),
