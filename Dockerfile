@@ -10,7 +10,8 @@ COPY shared/deno.json shared/
 COPY shared/peer/deno.json shared/peer/
 COPY web/deno.json web/
 RUN deno install --quiet --frozen && echo > one.ts && deno bundle --quiet -o one.js one.ts
-COPY LICENSE ./
+COPY LICENSE *.md ./
+COPY docs docs
 COPY shared shared
 COPY web web
 COPY server server

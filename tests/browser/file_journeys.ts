@@ -181,7 +181,7 @@ export async function hurriedSearch(browser: Browser, base: string): Promise<voi
     await page.goto(`${base}/ui/files`);
     await page.keyboard.press("Control+k");
     await page.keyboard.insertText("workers");
-    await seen(page, "the page", "#found", /^Workers$/);
+    await seen(page, "the page", "#found", /^Peers and workers$/);
     await page.keyboard.press("Control+k");
     await page.keyboard.insertText("refused");
     await page.keyboard.press("Enter");

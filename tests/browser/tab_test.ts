@@ -321,7 +321,7 @@ async function insecurely(browser: Browser): Promise<void> {
       await page.locator(".ring .tabs").first().waitFor();
       assert.ok(workers.length === 1 && page.workers()[0] === workers[0], "it goes on seeding");
       await page.goto(`${base}/ui/files`);
-      await seen(page, "#seeding:not([hidden]).is-tab", /^Seeding$/);
+      await seen(page, "#seeding:not([hidden]).is-tab", /^This tab seeds$/);
       const second = await context.newPage();
       await second.goto(`${base}/ui/tab`);
       await seen(second, "#tab-notices", /Another tab in this browser is seeding/);

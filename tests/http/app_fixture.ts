@@ -258,7 +258,6 @@ export function createFixture(
     lookup,
     heal: healLines,
     ...absentServices,
-    fileCount: () => 0,
     metrics: () => [],
     ...services,
   };
@@ -362,8 +361,16 @@ function tokenServices(
 /** Stubs for the services that need a real node, which this fixture does not run. */
 const absentServices: Pick<
   Services,
-  "callNode" | "findRemoteDevice" | "thumbnails" | "fingers" | "poolSettings"
+  | "callNode"
+  | "findRemoteDevice"
+  | "thumbnails"
+  | "fingers"
+  | "poolSettings"
+  | "fileCount"
+  | "recordCount"
 > = {
+  fileCount: () => 0,
+  recordCount: () => 0,
   poolSettings: {
     get: () => 3,
     list: () =>

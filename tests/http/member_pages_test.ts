@@ -180,7 +180,12 @@ Deno.test("Connect a device offers the program of this node, and lists who syncs
     assert.match(listing, /^-rw-r--r-- .* package\/LICENSE$/m);
     assert.deepEqual(
       [...new Set(paths.map((one) => one.split("/")[1]))].sort(),
-      ["LICENSE", "deno.json", "deno.lock", "package.json", "server", "shared", "web"],
+      [
+        ...JSON.parse(await Deno.readTextFile(new URL("../../package.json", import.meta.url)))
+          .files,
+        "LICENSE",
+        "package.json",
+      ].sort(),
     );
 
     const body = { id: "ab", computer: "desk", folder: "anna", isContinuous: true, failed: 2 };
@@ -295,7 +300,7 @@ Deno.test("Recent shows an upload as one row, and filters by person and folder",
     assert.equal((await changes("folder=team/offers/tree/&details=1")).match(/saved/g).length, 12);
     assert.match(
       await changes("by=admin+token"),
-      /^The admin token or an automatic task saved b\.txt/,
+      /^Saved b\.txt/,
     );
     assert.match(await changes("by=bob&folder=anna/"), /No changes were found/);
     for (

@@ -8,8 +8,9 @@ import { type Office, withOffice } from "./office.ts";
 import { type Ask, asking } from "./team.ts";
 
 const jargon = /\b(CID|baf[ky]|(SKY|KEY)[A-Z\d]{8}|rw?-\w+-\w|(session|job):\w|actions:prefix)\S*/g;
-/** Members' routes that send no page of their own. */
-const notPages = /^\/ui\/(part\/|preview\/|events|account\/sso|files\/location|offline\/worker)/;
+/** Members' routes that send no page of their own, and the manual. */
+const notPages =
+  /^\/ui\/(help|part\/|preview\/|events|account\/sso|files\/location|offline\/worker)/;
 
 /** What a visitor can read without opening "Details", including tooltips and fields. */
 function shownText(html: string): string {
@@ -42,7 +43,8 @@ async function walk(ask: Ask, starts: readonly string[]): Promise<Map<string, st
         href.replaceAll("&amp;", "&"),
         `http://127.0.0.1${address}`,
       );
-      if (/^\/(ui|s)\//.test(pathname)) queue.push(pathname + search);
+      // The manual is a reference, which defines these terms.
+      if (/^\/(ui(?!\/help)|s)\//.test(pathname)) queue.push(pathname + search);
     }
   }
   return pages;

@@ -63,8 +63,10 @@ simulatedTest("the Space page accounts for the used space, and reclaims it", asy
     assert.equal(await post(admin, action), 400);
   }
 
-  const countStoreEvents = async () => (await admin("GET /ui/jobs")).text.split(" stored").length;
+  const countStoreEvents = async () =>
+    (await admin("GET /ui/part/overview")).text.split(/ (?:was|were) stored/).length - 1;
   const storeEvents = await countStoreEvents();
+  assert.ok(storeEvents > 0);
   assert.equal(await post(admin, "space/purge", { folder: "" }), "purged");
   assert.equal(await countStoreEvents(), storeEvents, "a purge is not listed as an upload");
   assert.equal(await post(admin, "space/uploads", { folder: "" }), "active");

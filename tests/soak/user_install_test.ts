@@ -14,7 +14,8 @@ import { until } from "../e2e/until.ts";
 
 const nobody = 65_534;
 const commandMsMax = 280_000;
-const sources = "package.json deno.json deno.lock LICENSE .gitignore server shared web";
+const sources = "package.json deno.json deno.lock LICENSE .gitignore docs server shared web " +
+  "ARCHITECTURE.md CHANGELOG.md CONTRIBUTING.md README.md SECURITY.md";
 /** It notes its calls, and says that each unit runs. The test starts the unit's command. */
 const systemctl = '#!/bin/sh\necho "$@" >> "$HOME/systemctl.log"\necho running\n';
 

@@ -57,7 +57,7 @@
     }, waitMs);
   }
   function refresh() {
-    live()?.dispatchEvent(new CustomEvent("pool-changed"));
+    for (const part of all("main [data-live]")) part.dispatchEvent(new CustomEvent("pool-changed"));
   }
   document.addEventListener("visibilitychange", () => {
     if (document.hidden) return;

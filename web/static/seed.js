@@ -100,9 +100,10 @@
     const [link, words] = [sign(), sign()?.querySelector("span")];
     if (!link || !words) return;
     const isConnected = (latest?.state.nodes.length ?? 0) > 0;
-    const text = hasFailed ? "Seeding stopped" : isConnected ? "Seeding" : "Connecting…";
-    link.hidden = !seeds;
-    link.className = `seeding tone ${isConnected ? "is-tab" : "is-wanted"}`;
+    const state = hasFailed ? "Seeding stopped" : isConnected ? "This tab seeds" : "Connecting…";
+    const text = seeds ? state : "This tab";
+    link.hidden = !seeds && link.hasAttribute("data-hides");
+    link.className = seeds ? `seeding tone ${isConnected ? "is-tab" : "is-wanted"}` : "seeding";
     if (words.textContent !== text) words.textContent = text;
   }
 

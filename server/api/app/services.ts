@@ -166,6 +166,8 @@ export interface Services {
   readonly invite: () => Promise<string>;
   /** Names in the catalog, without walking it. */
   readonly fileCount: () => number;
+  /** File sets or key-value entries in the catalog, without walking it. */
+  readonly recordCount: (kind: "set" | "key") => number;
   readonly wanted: (after: string | undefined, limit: number) => Page<MissingBlock>;
   /** A sample of the blocks that lack copies because their owners are offline. */
   readonly offlineBlocks: () => Promise<readonly OfflineBlock[]>;

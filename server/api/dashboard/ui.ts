@@ -9,7 +9,7 @@ import { type App, emptyApp } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { routeStatic } from "../app/static_files.ts";
 import { routeTabPage } from "./pool/tab_page.ts";
-import { routeAccessPage } from "./access/access.ts";
+import { routeAccessPage } from "./data/access_keys.ts";
 import { routeAccountPage } from "./access/account.ts";
 import { routeComputerPages } from "./access/computers.ts";
 import { routeDeviceApproval } from "./access/device_approval.ts";
@@ -41,7 +41,9 @@ import { routePolicyPages } from "./pool/policies.ts";
 import { routeMaintenancePage } from "./pool/maintenance.ts";
 import { routeSettingsPage } from "./pool/settings.ts";
 import { routePreview } from "./files/preview.ts";
-import { routeRecentPage } from "./files/recent.ts";
+import { routeActivity } from "./pool/activity.ts";
+import { routeFind } from "./find.ts";
+import { routeHelp } from "./help/help.ts";
 import { routeSpacePage } from "./files/space.ts";
 import { routeSharingPages } from "./files/sharing.ts";
 import { routeRingPage } from "./pool/ring_page.ts";
@@ -79,7 +81,9 @@ export function routeUi(
   routeTabPage(pages, ui);
   routeOverview(pages, ui);
   routeFilePages(pages, ui);
-  routeRecentPage(pages, ui);
+  routeFind(pages, ui);
+  routeHelp(pages, ui);
+  routeActivity(pages, ui);
   routeSpacePage(pages, ui);
   routeSharingPages(pages, ui);
   routeRingPage(pages, ui);
@@ -140,8 +144,7 @@ async function noPage(
   const html = await FailurePage({
     frame: ui.views.frame(request),
     message: "This page does not exist",
-    advice:
-      "The address may be misspelled, or belong to another release. The menu lists all pages.",
+    advice: "The address may be misspelled, or belong to another release. Ctrl-K finds any page.",
   });
   return uiResponse(String(html), { request, status: 404 });
 }

@@ -4,7 +4,7 @@
 import type { Handler } from "hono";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { type Caller, homeOf, sees } from "../../../shared/access/people/rights.ts";
-import { homeHref } from "../../../web/pages/base/frame.tsx";
+import { homeHref } from "../../../web/pages/base/menu.ts";
 import { answerAtFront, type Authentication } from "../../api/app/front.ts";
 import { seeOther } from "../../api/app/page_answer.ts";
 import type { Connection } from "../../api/http/http_sockets.ts";

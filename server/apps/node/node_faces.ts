@@ -171,6 +171,7 @@ function makeServices(
     ],
     holds: (cid) => disk.blocks.has(cid),
     fileCount: () => view.fileCount(),
+    recordCount: (kind) => engines.catalog.count(kind),
     health: options.health,
     address: options.address.pool,
     notifyUrl: config.notify,

@@ -10,12 +10,13 @@ import { type App, route } from "../../api/app/routes.ts";
 import type { Services } from "../../api/app/services.ts";
 import { packagePath } from "../../api/dashboard/access/devices.ts";
 import { isSame } from "../../engine/access/auth/signing.ts";
+import { isManualPath } from "../../platform/program/manual_files.ts";
 import { isCheckout, programFolder } from "../../platform/program/program.ts";
 
 /** The files of the program. Its folder may also contain data, settings and secrets. */
 const programPaths = isCheckout
-  ? /^(LICENSE$|deno\.(json|lock)$|package\.json$|(server|shared|web)\/)/
-  : /^(?!node_modules\/)(LICENSE|(package|tab_bundle)\.json$|.*(\.js|\/)$)/;
+  ? /^(LICENSE$|deno\.(json|lock)$|package\.json$|(docs|server|shared|web)\/)/
+  : /^(?!node_modules\/)(LICENSE|(package|tab_bundle)\.json$|manual\/|.*(\.js|\/)$)/;
 const tarBlockBytes = 512;
 
 /** Adds the route. */
@@ -54,7 +55,7 @@ async function* tarBlocks(): AsyncGenerator<Uint8Array<ArrayBuffer>> {
 async function* pathsBelow(folder: string): AsyncGenerator<string> {
   for (const entry of await readdir(join(programFolder, folder), { withFileTypes: true })) {
     const path = folder + entry.name + (entry.isDirectory() ? "/" : "");
-    if (entry.name.startsWith(".") || !programPaths.test(path)) continue;
+    if (entry.name.startsWith(".") || !(programPaths.test(path) || isManualPath(path))) continue;
     if (entry.isDirectory()) yield* pathsBelow(path);
     else if (entry.isFile()) yield path;
   }

@@ -3,12 +3,13 @@
 // A few places in the bundled scripts differ from the checkout: `changes` below names them.
 
 import { existsSync } from "node:fs";
-import { basename, join, resolve } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import libheif from "libheif-js" with { type: "text" };
 import { version } from "../../../shared/base/version.ts";
 import { denoVersion } from "../launch/deno_program.ts";
 import { bundleInto, checkout, emptyFolder } from "./bundled_folder.ts";
 import { bundleEntryOf, bundleNames, bundlePath } from "../../api/app/tab_bundle.ts";
+import { listManualFiles, packagedManualFolder } from "../../platform/program/manual_files.ts";
 import { type Change, lazyBuiltins } from "./lazy_builtins.ts";
 import { minify } from "./minify.ts";
 
@@ -69,6 +70,7 @@ const lost = changes.filter(([pattern]) => !seen.has(pattern));
 if (lost.length > 0) throw new Error(`Cannot find ${lost.join(", ")} in the bundled scripts`);
 await Deno.copyFile(bundlePath, join(folder, "tab_bundle.json"));
 await copyLibheif();
+await copyManual();
 await Deno.writeTextFile(
   join(folder, "package.json"),
   JSON.stringify(
@@ -113,6 +115,14 @@ compile that as Skyring's docs/install.md describes. The library's source code i
 `;
   const licence = await Deno.readTextFile(new URL("LICENSE", import.meta.resolve("libheif-js")));
   await Deno.writeTextFile(join(folder, "LICENSE-libheif.txt"), notice + licence);
+}
+
+async function copyManual(): Promise<void> {
+  for (const path of listManualFiles(checkout)) {
+    const copy = join(folder, packagedManualFolder, path);
+    await Deno.mkdir(dirname(copy), { recursive: true });
+    await Deno.copyFile(join(checkout, path), copy);
+  }
 }
 
 async function adapt(place: string): Promise<void> {

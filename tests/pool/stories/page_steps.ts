@@ -250,7 +250,7 @@ function parseRow(html: string): Row {
     text,
     author: /<b>(.*?)<\/b>/.exec(html)?.[1] ?? "",
     files: linkedFiles(html),
-    hasMoreFiles: / saved .*\d (more )?files?\b/.test(text),
+    hasMoreFiles: /( saved|^Saved) .*\d (more )?files?\b/.test(text),
     folder: new URLSearchParams(query.replaceAll("&amp;", "&")).get("prefix") ?? "",
     at: Date.parse(/datetime="(.*?)"/.exec(html)?.[1] ?? ""),
   };

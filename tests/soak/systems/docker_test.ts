@@ -98,7 +98,7 @@ Deno.test({
     await using _engine = await startDocker(box);
     await box.run(`head -c 3000000 /dev/urandom > sent; mkdir tree
       cp -r $CHECKOUT/{Dockerfile,.dockerignore,compose.yaml,deno.json,deno.lock,LICENSE} tree
-      cp -r $CHECKOUT/{server,shared,web} tree`);
+      cp -r $CHECKOUT/{*.md,docs,server,shared,web} tree`);
     await test.step("one node, a timed drill, and the port variables", () => checkOneNode(box));
     await test.step("Compose keeps added nodes through an upgrade", () => checkCompose(box));
   },

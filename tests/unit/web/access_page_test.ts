@@ -31,6 +31,9 @@ Deno.test("the page of access keys makes, lists and revokes them", async () => {
     { id, bucket: "photos", rights: "read", expires: now + 30 * 86_400_000, madeAt: now },
   ]);
   assert.equal((await post("/ui/access", { bucket: "photos/*.jpg" })).status, 422);
-  assert.equal((await post("/ui/access/revoke", { id })).headers.get("location"), "/ui/access");
+  assert.equal(
+    (await post("/ui/access/revoke", { id })).headers.get("location"),
+    "/ui/access#keys",
+  );
   assert.match(await page(), /No access keys\./);
 });

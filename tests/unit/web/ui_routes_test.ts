@@ -131,7 +131,7 @@ Deno.test("a node's address that is no web address makes no link", async () => {
 });
 
 Deno.test("every page has the strict policy, and pages in the navigation exist", async () => {
-  const { ask } = createFixture();
+  const { ask } = createFixture({}, { recordCount: () => 1 });
   const linked = new Set(["/"]);
   // Each entry of the navigation shows its own pages.
   for (const path of linked) {
@@ -140,8 +140,9 @@ Deno.test("every page has the strict policy, and pages in the navigation exist",
       for (const [, href = ""] of nav.matchAll(/href="([^"]+)"/g)) linked.add(href);
     }
   }
-  assert.deepEqual([...linked].sort(), [...pages].sort());
-  for (const path of linked) {
+  const unlisted = ["/ui/recent", "/ui/access", "/ui/workers", "/ui/tab"];
+  assert.deepEqual([...linked, ...unlisted].sort(), [...pages].sort());
+  for (const path of pages) {
     const answer = await ask(path);
     assert.equal(answer.status, 200, path);
     const policy = answer.headers.get("content-security-policy") ?? "";

@@ -146,13 +146,6 @@ Deno.test("a node's page collapses IDs and workers, but shows a worker that fail
   assert.doesNotMatch(list + shown, /3fa91c07be52|idle worker/);
 });
 
-Deno.test("the navigation lists internals under Advanced", async () => {
-  const html = await (await createFixture().ask("/ui/workers")).text();
-  const [, menu = ""] = /aria-current="true">Advanced<.*?"More pages"(.*?)<\/nav>/s.exec(html) ??
-    [];
-  assert.deepEqual(menu.match(/(?<=\/ui\/)\w+/g), ["ring", "peers", "workers", "sets", "keys"]);
-});
-
 Deno.test("a node that answers but is joining is not ready yet", async () => {
   const phase = { phase: "joining", since: now, because: "it asks to be a member" } as const;
   const joining = { ...node, phase, blocks: { held: 0, wanted: 0, surplus: 0 } };

@@ -2,8 +2,7 @@
 
 import { linesToPaste, type NewKey } from "../../../shared/words/access_lines.ts";
 import { InputField, SelectField } from "../base/fields.tsx";
-import { Head, Page, type PageProps } from "../base/frame.tsx";
-import { Command, CopyField } from "../base/picture.tsx";
+import { Command, CopyField, Section } from "../base/picture.tsx";
 import { KeyFields, KeyLevels, KeyTable, type ShownKey } from "./key_parts.tsx";
 import { counted } from "../base/words.ts";
 
@@ -13,40 +12,52 @@ export interface AccessView {
   readonly next: string | null;
   /** Whether keys may be missing. */
   readonly stale: boolean;
-  readonly made: (NewKey & { readonly rights: string }) | null;
 }
 
-/** The whole page. */
-export function AccessPage({ view, frame }: PageProps<AccessView>) {
-  const { items, next, stale, made } = view;
+/** A key that was just created, with its secret. */
+export type CreatedKey = NewKey & { readonly rights: string };
+
+/** The section with the keys. `view` is undefined if they cannot be read. */
+export function AccessKeys({ view }: { readonly view: AccessView | undefined }) {
+  if (view === undefined) {
+    return (
+      <Section id="keys" title="Access keys">
+        <p>
+          The keys cannot be listed right now. <a href="/ui/access#keys">Try again</a>
+        </p>
+      </Section>
+    );
+  }
+  const { items, next, stale } = view;
   const count = items.length === 0 ? "No access keys" : counted(items.length, "access key");
   return (
-    <Page view={frame} title="S3" page="access">
-      <Head
-        title={`${count}${next === null ? "" : " on this page"}.`}
-        says={stale
+    <Section id="keys" title="Access keys">
+      <p class="soft">
+        {count}
+        {next === null ? "" : " on this page"}. {stale
           ? "Some nodes did not respond, so keys may be missing."
-          : "Access keys let restic, rclone, aws and other S3 clients use the pool. Each " +
-            "top-level folder is a bucket."}
-      />
-      {made !== null && <NewKeyBox made={made} />}
+          : "They let restic, rclone, aws and other S3 clients use the pool."}
+      </p>
       <MakeForm />
       {items.length > 0 && (
         <KeyTable keys={items} now={view.now} action="/ui/access/revoke" showsOwner />
       )}
       {next !== null && (
         <div class="tools block-s">
-          <a class="btn" href={`/ui/access?${new URLSearchParams({ cursor: next })}`}>Next page</a>
+          <a class="btn" href={`/ui/access?${new URLSearchParams({ cursor: next })}#keys`}>
+            Next page
+          </a>
         </div>
       )}
-    </Page>
+    </Section>
   );
 }
 
-function NewKeyBox({ made }: { readonly made: NonNullable<AccessView["made"]> }) {
+/** Shows a new key once, with the commands that use it. */
+export function NewKeyBox({ made }: { readonly made: CreatedKey }) {
   const { endpoint, id, secret, rights } = made;
   return (
-    <section class="share is-held block-s" aria-labelledby="made">
+    <section class="share is-held block-end" aria-labelledby="made">
       <h2 id="made">New key: {rights}</h2>
       <p>Copy the secret now. It will not be shown again.</p>
       <CopyField label="Endpoint" value={endpoint} />

@@ -1,19 +1,39 @@
-// Ctrl-K on any page: finds pages, nodes and files by words. web/static/find.js opens the box, and
-// the arrow keys go through what was found. The field has no type "search", because Escape would
-// only empty it, and leave the box open.
+// Ctrl-K on any page: finds pages, actions, nodes and files by words. web/static/find.js opens the
+// box, and the arrow keys move through the results. The field has no type "search", because Escape
+// would only empty it, and leave the box open.
 
 import { formatSize } from "../../../shared/base/units.ts";
+import type { Destination } from "./destinations.ts";
 import type { FileRow } from "./pool_view.ts";
 import { fileHref, indexingWords } from "./words.ts";
 
-/** Search results. `places` has the URL and name of each matching page, node and folder. */
+/** Search results. `places` are the matching pages, actions, nodes and folders. */
 export interface FoundView {
   readonly query: string;
-  readonly places: readonly (readonly [href: string, name: string])[];
+  readonly places: readonly Destination[];
   readonly files: readonly FileRow[];
   readonly isIndexing?: boolean;
   /** The URL of the full search page. Set only if there may be more results than are shown. */
   readonly allHref?: string | undefined;
+}
+
+/** Opens the box, for those who have no keyboard or do not know the shortcut. */
+export function FindButton() {
+  return (
+    <button
+      class="find-button needs-script"
+      type="button"
+      data-sheet="find"
+      aria-label="Find"
+      aria-keyshortcuts="Control+K"
+      title="Find a page, an action or a file (Ctrl-K)"
+    >
+      <svg viewBox="0 0 16 16" aria-hidden="true">
+        <circle cx="6.5" cy="6.5" r="4.75" />
+        <path d="M10 10l4.5 4.5" />
+      </svg>
+    </button>
+  );
 }
 
 /** The box, closed at first. */
@@ -25,8 +45,8 @@ export function FindBox() {
         type="text"
         enterkeyhint="search"
         name="q"
-        aria-label="Find a page, a node or a file"
-        placeholder="A page, a node, or words in a file's name …"
+        aria-label="Find a page, an action or a file"
+        placeholder="A page, an action, or words in a file's name …"
         maxlength={256}
         autocomplete="off"
         hx-get="/ui/part/find"
@@ -43,7 +63,7 @@ export function FindBox() {
 /** The list under the field. */
 export function FoundPart({ query, places, files, isIndexing, allHref }: FoundView) {
   if (query !== "" && places.length + files.length === 0 && !isIndexing && !allHref) {
-    return <li class="soft">No names contain these words.</li>;
+    return <li class="soft">No page, action or file matches these words.</li>;
   }
   return (
     <>

@@ -3,60 +3,23 @@
 import { raw } from "hono/html";
 import type { Child } from "hono/jsx";
 import { groupDefault } from "../../../shared/base/limits.ts";
-import { FindBox } from "./find.tsx";
+import { FindBox, FindButton } from "./find.tsx";
+import { helpHref } from "./help_topics.ts";
+import { type PageName, type Place, placesOf, type Visitor } from "./menu.ts";
 import { PoolState, type PoolStateView, TitleAndIcon } from "./pool_state.tsx";
 import { Glyph } from "./picture.tsx";
 import { capital, plainDownloadAdvice } from "./words.ts";
 
-/** All pages. The navigation has one entry for each group, and the group's pages stand below it. */
-const pages = [
-  { page: "overview", href: "/", name: "Overview", group: "Overview" },
-  { page: "files", href: "/ui/files", name: "Files", group: "Files" },
-  { page: "links", href: "/ui/links", name: "Links", group: "Files" },
-  { page: "space", href: "/ui/space", name: "Space", group: "Files" },
-  { page: "buckets", href: "/ui/buckets", name: "Buckets", group: "Files" },
-  { page: "access", href: "/ui/access", name: "S3", group: "Files" },
-  { page: "people", href: "/ui/people", name: "People", group: "People" },
-  { page: "computers", href: "/ui/computers", name: "Computers", group: "People" },
-  { page: "audit", href: "/ui/audit", name: "Audit log", group: "People" },
-  { page: "nodes", href: "/ui/nodes", name: "Nodes", group: "Nodes" },
-  { page: "network", href: "/ui/network", name: "Network access", group: "Nodes" },
-  { page: "policies", href: "/ui/policies", name: "Storage policies", group: "Nodes" },
-  { page: "settings", href: "/ui/settings", name: "Settings", group: "Nodes" },
-  { page: "jobs", href: "/ui/jobs", name: "Jobs", group: "Activity" },
-  { page: "recent", href: "/ui/recent", name: "Recent", group: "Activity" },
-  { page: "backup", href: "/ui/backup", name: "Backup", group: "Activity" },
-  { page: "maintenance", href: "/ui/maintenance", name: "Maintenance", group: "Activity" },
-  { page: "wanted", href: "/ui/wanted", name: "Wanted", group: "Activity" },
-  { page: "tab", href: "/ui/tab", name: "This tab", group: "This tab" },
-  { page: "ring", href: "/ui/ring", name: "Ring", group: "Advanced" },
-  { page: "peers", href: "/ui/peers", name: "Peers", group: "Advanced" },
-  { page: "workers", href: "/ui/workers", name: "Workers", group: "Advanced" },
-  { page: "sets", href: "/ui/sets", name: "Sets", group: "Advanced" },
-  { page: "keys", href: "/ui/keys", name: "Key-value store", group: "Advanced" },
-  { page: "account", href: "/ui/account", name: "Account", group: "Account" },
-  { page: "devices", href: "/ui/devices", name: "Connect a device", group: "Account" },
-] as const;
-export type PageName = (typeof pages)[number]["page"] | "shared";
-type Place = Readonly<{ page: PageName; href: string; name: string; group: string }>;
 /** The script of the worker that seeds. */
 export const workerPath = "/static/tab-worker.js";
 export type Theme = "auto" | "light" | "dark";
 
-export interface FrameView extends PoolStateView {
+export interface FrameView extends Omit<PoolStateView, "user">, Visitor {
   readonly version: string;
   readonly group: string;
   readonly theme: Theme;
-  /** Whether the node has the scripts of the page "This tab". */
-  readonly canSeed: boolean;
-  /** Who is logged in; null for the admin token. */
-  readonly user: {
-    readonly name: string;
-    readonly displayName: string;
-    readonly isMember: boolean;
-    /** The folder that is "My files" to a member; undefined for an admin. */
-    readonly home: string | undefined;
-  } | null;
+  /** The pages that the menu omits, because they have no content yet. */
+  readonly emptyPages?: readonly PageName[];
   /** How many things on these pages are new to a member. */
   readonly unseen?: Partial<Record<PageName, number>>;
   /** The visitor's computers on which sync is waiting for the visitor to make a decision. */
@@ -91,33 +54,6 @@ export interface FrameProps {
 export interface PageProps<View> {
   readonly view: View;
   readonly frame: FrameView;
-}
-
-/** The pages that this node can show to this visitor. */
-export function placesOf({ canSeed, user }: FrameView): readonly Place[] {
-  const shown = pages.filter(({ page, group }) =>
-    (page !== "tab" || canSeed) && (group !== "Account" || user !== null)
-  );
-  if (!user?.isMember) return shown;
-  const only = (...wanted: PageName[]) =>
-    wanted.flatMap((one) => shown.filter(({ page }) => page === one));
-  const own: Omit<Place, "group">[] = [
-    { page: "files", href: homeHref(user.home), name: "My files" },
-    { page: "shared", href: "/ui/shared", name: "Shared with me" },
-    ...only("recent", "links"),
-  ];
-  return [
-    ...own.map((place) => ({ ...place, group: place.name })),
-    ...only("account", "space", "computers", "devices", "tab").map((place) => ({
-      ...place,
-      group: "Account",
-    })),
-  ];
-}
-
-/** Where a visitor's files begin. */
-export function homeHref(home: string | undefined): string {
-  return home === undefined ? "/ui/files" : `/ui/files?${new URLSearchParams({ prefix: home })}`;
 }
 
 /** Returns the URL of a syncing computer's status page. */
@@ -198,10 +134,18 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
   );
 }
 
+function menuOf({ view, page }: Pick<FrameProps, "view" | "page">): readonly Place[] {
+  return placesOf(view).filter((each) =>
+    each.page === page || !view.emptyPages?.includes(each.page)
+  );
+}
+
 function Top({ view, page }: Pick<FrameProps, "view" | "page">) {
-  const groups = Map.groupBy(placesOf(view), ({ group }) => group);
+  const groups = Map.groupBy(menuOf({ view, page }), ({ group }) => group);
   const isOnAccount = groups.get("Account")?.some((each) => each.page === page);
+  // These two have their own links at the end of the header.
   groups.delete("Account");
+  groups.delete("This tab");
   return (
     <header class="top">
       <a class="brand" href="/">
@@ -231,13 +175,11 @@ function Top({ view, page }: Pick<FrameProps, "view" | "page">) {
           })}
         </ul>
       </nav>
-      {view.canSeed && (
-        <a id="seeding" class="seeding" href="/ui/tab" data-worker={workerPath} hidden>
-          <Glyph sign="tab" />
-          <span>Seeding</span>
-        </a>
-      )}
+      <span class="top-gap"></span>
+      {view.canSeed && <TabLink view={view} page={page} />}
       <PoolState view={view} />
+      <FindButton />
+      <a class="help" href={helpHref(view.here, page)}>Help</a>
       {view.user !== null && (
         <a class="account clip" href="/ui/account" aria-current={isOnAccount ? "true" : undefined}>
           <span class="sr">Account of</span> {view.user.displayName}
@@ -247,10 +189,30 @@ function Top({ view, page }: Pick<FrameProps, "view" | "page">) {
   );
 }
 
-/** The pages of the present group, if it has several. */
+/** seed.js keeps its text up to date. Members see it only while their tab seeds. */
+function TabLink({ view, page }: Pick<FrameProps, "view" | "page">) {
+  const isMember = view.user?.isMember === true;
+  return (
+    <a
+      id="seeding"
+      class="seeding"
+      href="/ui/tab"
+      aria-current={page === "tab" ? "page" : undefined}
+      data-worker={workerPath}
+      data-hides={isMember ? "" : undefined}
+      hidden={isMember}
+    >
+      <Glyph sign="tab" />
+      <span>This tab</span>
+    </a>
+  );
+}
+
+/** The pages of the current group, if it has several. */
 function Group({ view, page }: Pick<FrameProps, "view" | "page">) {
-  const group = placesOf(view).find((each) => each.page === page)?.group;
-  const present = placesOf(view).filter((each) => each.group === group);
+  const menu = menuOf({ view, page });
+  const group = menu.find((each) => each.page === page)?.group;
+  const present = menu.filter((each) => each.group === group);
   if (present.length < 2) return null;
   return (
     <nav class="nav nav-group" aria-label="More pages">
@@ -408,7 +370,9 @@ export function Head({ above, title, says, children }: {
 
 /** A part of a page that is requested every `seconds`, and at once when the pool changes. */
 export function Live(
-  { part, seconds = 2, include, children }: {
+  { id = "live", part, seconds = 2, include, children }: {
+    /** Only the second live part of a page needs one. */
+    readonly id?: string | undefined;
     readonly part: string;
     /** Fields whose values go with each request, as a selector. */
     readonly include?: string;
@@ -418,7 +382,7 @@ export function Live(
 ) {
   return (
     <div
-      id="live"
+      id={id}
       hx-get={part}
       hx-trigger={`every ${seconds}s, pool-changed`}
       hx-include={include}

@@ -1,4 +1,4 @@
-// Buckets: the list with a form that creates one, and the settings of one bucket.
+// The "S3 buckets" page with the buckets and access keys, and the settings of one bucket.
 
 import type { BucketView } from "../../../shared/api/bucket_answers.ts";
 import { formatSize } from "../../../shared/base/units.ts";
@@ -6,6 +6,7 @@ import { settingOptions } from "../../../shared/files/buckets/bucket_settings.ts
 import { publicWords } from "../../../shared/files/buckets/public_access.ts";
 import type { FormField } from "../../../shared/files/buckets/setting_declaration.ts";
 import { settingsLine } from "../../../shared/words/bucket_words.ts";
+import { AccessKeys, type AccessView, type CreatedKey, NewKeyBox } from "../access/access.tsx";
 import { Checkbox, InputField, SizeField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { versionsHref } from "../files/kept_versions.tsx";
@@ -20,27 +21,61 @@ import { UnreadableNotice } from "../base/unreadable_notice.tsx";
 /** A bucket with the bytes that count for its quota. */
 type SizedBucket = BucketView & { readonly used: number };
 
+/** The buckets, and the top-level folders whose names S3 does not allow. */
+export interface BucketList {
+  readonly buckets: readonly SizedBucket[];
+  readonly otherFolders: readonly string[];
+}
+
+/** `list` and `keys` are undefined if they cannot be read. */
+interface BucketsView {
+  readonly list: BucketList | undefined;
+  readonly keys: AccessView | undefined;
+  readonly made?: CreatedKey | undefined;
+  readonly outcome?: FormOutcome;
+  /** The name of a new bucket that was refused, perhaps because it has keys from before. */
+  readonly name?: string | undefined;
+  readonly asksForAccess?: boolean;
+}
+
+const otherFoldersMax = 10;
+
 /** The address of the settings of a bucket. */
 export function bucketHref(name: string): string {
   return `/ui/buckets?${new URLSearchParams({ name })}`;
 }
 
-/** The page with all buckets. */
-export function BucketsPage(
-  { view: buckets, frame, outcome, name, asksForAccess }: PageProps<readonly SizedBucket[]> & {
-    readonly outcome: FormOutcome;
-    /** The name of a new bucket that was refused, perhaps because it has keys from before. */
-    readonly name: string | undefined;
-    readonly asksForAccess: boolean;
-  },
-) {
+/** The page with all buckets and access keys. */
+export function BucketsPage({ view, frame }: PageProps<BucketsView>) {
+  const { list, keys, made, outcome } = view;
   return (
-    <Page view={frame} title="Buckets" page="buckets">
-      <Head
-        title={`${buckets.length === 0 ? "No buckets" : counted(buckets.length, "bucket")}.`}
-        says="Each top-level folder is a bucket. Its settings apply to S3, WebDAV, the command line and the dashboard."
-      />
-      <Outcome {...outcome} />
+    <Page view={frame} title="S3 buckets" page="buckets">
+      <Head title="S3 buckets and access keys" />
+      {outcome && <Outcome {...outcome} />}
+      {made && <NewKeyBox made={made} />}
+      <Section id="buckets" title="Buckets" look="">
+        {list === undefined
+          ? (
+            <p>
+              The buckets cannot be listed right now. <a href="/ui/buckets">Try again</a>
+            </p>
+          )
+          : <Buckets {...view} list={list} />}
+      </Section>
+      <AccessKeys view={keys} />
+    </Page>
+  );
+}
+
+function Buckets({ list, name, asksForAccess }: BucketsView & { readonly list: BucketList }) {
+  const { buckets, otherFolders } = list;
+  return (
+    <>
+      <p class="soft">
+        {buckets.length === 0 ? "No buckets" : counted(buckets.length, "bucket")}. A bucket is a
+        top-level folder whose name S3 allows. Its settings also apply to WebDAV, the command line
+        and the dashboard.
+      </p>
       <form method="post" action="/ui/buckets/create" class="tools block-s">
         <InputField
           label="New bucket"
@@ -76,7 +111,23 @@ export function BucketsPage(
           ))}
         </Table>
       )}
-    </Page>
+      {otherFolders.length > 0 && <OtherFolders names={otherFolders} />}
+    </>
+  );
+}
+
+function OtherFolders({ names }: { readonly names: readonly string[] }) {
+  return (
+    <p class="caption said">
+      S3 clients do not see {names.slice(0, otherFoldersMax).map((name, index) => (
+        <>
+          {index > 0 && ", "}
+          <a href={bucketHref(name)}>{name}</a>
+        </>
+      ))}
+      {names.length > otherFoldersMax && " and other folders"}. To make a folder a bucket, rename it
+      to 3 to 63 lowercase letters, digits, dots and hyphens.
+    </p>
   );
 }
 

@@ -61,7 +61,7 @@ export function recentHref(
   return query.size === 0 ? path : `${path}?${query}`;
 }
 
-/** The whole page. */
+/** A member's page. Admins see the changes under "Activity". */
 export function RecentPage({ view, frame }: PageProps<RecentView>) {
   return (
     <Page view={frame} title="Recent" page="recent">
@@ -69,11 +69,20 @@ export function RecentPage({ view, frame }: PageProps<RecentView>) {
         title="Recent"
         says="Uploads, deletions and renames in the folders that you can access."
       />
+      <RecentChanges view={view} />
+    </Page>
+  );
+}
+
+/** The filters and the live list. `id` is that of the list. */
+export function RecentChanges({ id, view }: { readonly id?: string; readonly view: RecentView }) {
+  return (
+    <>
       <Filters view={view} />
-      <Live part={recentHref(view.filter, "/ui/part/recent")} seconds={30}>
+      <Live id={id} part={recentHref(view.filter, "/ui/part/recent")} seconds={30}>
         <RecentPart view={view} />
       </Live>
-    </Page>
+    </>
   );
 }
 
@@ -161,7 +170,7 @@ function Line({ change, view }: { readonly change: Change; readonly view: Recent
   const others = isRemainder ? list : recentHref({ ...details, listsFiles: !change.hasSubfolders });
   return (
     <p>
-      <b>{who}</b> {deed} {latest.map(({ name }, at) => (
+      <Deed who={who} verb={deed} /> {latest.map(({ name }, at) => (
         <>
           {at > 0 && (at === files - 1 ? " and " : ", ")}
           <a href={isDeletion ? trash : fileHref(name)}>{baseOf(name)}</a>
@@ -193,9 +202,18 @@ function RenameLine(
   const verb = from !== undefined && parentOf(from) === parentOf(to) ? "renamed" : "moved";
   return (
     <p>
-      <b>{who}</b> {verb} {from === undefined ? "a folder" : placeName(from, view)} to{" "}
+      <Deed who={who} verb={verb} /> {from === undefined ? "a folder" : placeName(from, view)} to
+      {" "}
       <a href={filesHref({ prefix: current })}>{placeName(to, view)}</a>
     </p>
+  );
+}
+
+function Deed({ who, verb }: { readonly who: string | undefined; readonly verb: string }) {
+  return who === undefined ? <>{capital(verb)}</> : (
+    <>
+      <b>{who}</b> {verb}
+    </>
   );
 }
 
@@ -207,11 +225,11 @@ function placeName(folder: string, { home }: RecentView): string {
 function wordsOf(
   { by, isDeletion }: Pick<Change, "by" | "isDeletion">,
   { user, people }: RecentView,
-): [string, string] {
+): [who: string | undefined, verb: string] {
   if (by === visitorName) return ["A visitor", "used an upload link for"];
   const verb = isDeletion ? "deleted" : "saved";
   // Neither the admin token nor a lifecycle rule leaves a name.
-  if (by === undefined) return ["The admin token or an automatic task", verb];
+  if (by === undefined) return [undefined, verb];
   const who = by === user ? "You" : authorText(by, people);
   return [by.startsWith("key ") ? capital(who) : who, verb];
 }

@@ -12,7 +12,7 @@ const places: readonly (readonly [command: RegExp, name: string, href: string])[
   [/^resize\b/, "Resize", "/ui/nodes"],
   [/^forget\b/, "Forget", "/ui/nodes"],
   [/^trash --empty\b/, "Empty the trash", "/ui/trash"],
-  [/^workers\b/, "Workers", "/ui/workers"],
+  [/^workers\b/, "Workers", "/ui/workers#workers"],
   [/^health$/, "Maintenance", "/ui/maintenance"],
   [/^backup --forget\b/, "Forget", "/ui/backup"],
   [/^(restore|holds --accept)\b/, "Undo or accept", "/"],

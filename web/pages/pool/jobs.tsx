@@ -1,4 +1,4 @@
-// What goes on: long work of all nodes with its progress and result, and what has happened.
+// The jobs of all nodes with their progress and results, and the events of nodes.
 
 import { formatDuration, formatSize } from "../../../shared/base/units.ts";
 import { jobEnded, type JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
@@ -6,13 +6,16 @@ import { isFileJob } from "../../../shared/upkeep/admin/pool_job.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
 import { Advice } from "./advice.tsx";
 import { IncidentList } from "./incident_list.tsx";
-import { Head } from "../base/frame.tsx";
-import { Ago, Glyph, Section } from "../base/picture.tsx";
+import { Ago, Details, Glyph, Section } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import { counted, whole } from "../base/words.ts";
 
 /** Here, the jobs are also those that have ended, the newest first. */
 export type JobsView = Pick<PoolView, "now" | "nodes" | "jobs" | "incidents">;
+
+const jobsMax = 100;
+/** Finished jobs beyond these are folded, so that they do not push the rest off the screen. */
+const unfoldedJobsMin = 5;
 
 const marks: Readonly<Record<JobSnapshot["state"], readonly [Sign, Tone]>> = {
   waiting: ["looking", "wanted"],
@@ -26,21 +29,32 @@ const marks: Readonly<Record<JobSnapshot["state"], readonly [Sign, Tone]>> = {
 export function JobsPart({ view }: { readonly view: JobsView }) {
   const { jobs, now } = view;
   const open = jobs.filter((job) => !jobEnded(job)).length;
+  const shown = jobs.toSorted((one, other) => Number(jobEnded(one)) - Number(jobEnded(other)))
+    .slice(0, jobsMax).map((job) => <Job job={job} now={now} />);
+  const unfolded = Math.max(open, unfoldedJobsMin);
+  // The list of recent changes beside this one has the events of files.
+  const incidents = view.incidents.filter(({ kind }) => kind !== "files");
   return (
     <>
-      <Head
-        title={open === 0 ? "No jobs are running." : `${counted(open, "job")} running.`}
-        says={jobs.length === 0
-          ? "Long operations on folders and nodes run as jobs, and are shown here."
-          : jobs.length === open
-          ? "No other job has finished yet."
-          : `${counted(jobs.length - open, "job")} finished, newest first.`}
-      />
-      {jobs.length > 0 && (
-        <ul class="jobs">{jobs.slice(0, 100).map((job) => <Job job={job} now={now} />)}</ul>
-      )}
-      <Section id="incidents" title="Events">
-        <IncidentList {...view} limit={100} />
+      <Section
+        id="jobs"
+        title="Jobs"
+        small={`${open === 0 ? "none" : whole(open)} running`}
+        look=""
+      >
+        {jobs.length === 0
+          ? <p class="caption">Long operations on folders and nodes appear here.</p>
+          : <ul class="jobs">{shown.slice(0, unfolded)}</ul>}
+        {shown.length > unfolded && (
+          <Details summary={counted(shown.length - unfolded, "earlier job")}>
+            <ul class="jobs">{shown.slice(unfolded)}</ul>
+          </Details>
+        )}
+      </Section>
+      <Section id="incidents" title="Node events">
+        {incidents.length === 0
+          ? <p class="caption">No node has joined, left or failed since this node started.</p>
+          : <IncidentList {...view} incidents={incidents} limit={100} />}
       </Section>
     </>
   );

@@ -261,7 +261,7 @@ function About({ node, view }: NodeView) {
       </Details>
       {isHere && (
         <p>
-          <a href="/ui/peers">Its connections</a> and <a href="/ui/workers">its background work</a>
+          <a href="/ui/peers">Its peers and workers</a>
         </p>
       )}
     </Fact>

@@ -1,8 +1,7 @@
 // The connections of this node: the peers, how and since when they are connected, and the traffic.
 
 import { formatRate, formatSize } from "../../../shared/base/units.ts";
-import { Head } from "../base/frame.tsx";
-import { Ago, Glyph } from "../base/picture.tsx";
+import { Ago, Glyph, Section } from "../base/picture.tsx";
 import type { PeerRow, PoolView } from "../base/pool_view.ts";
 import { Table } from "../base/table.tsx";
 import { counted, roundTrip } from "../base/words.ts";
@@ -15,19 +14,18 @@ export interface PeersView {
 /** Most rows shown; the page gives only the number of others. */
 const rowsMax = 200;
 
-/** The part that a poll replaces. */
-export function PeersPart({ view }: { readonly view: PeersView }) {
+/** The section with the connections. */
+export function Peers({ view }: { readonly view: PeersView }) {
   const { pool, peers } = view;
   if (peers.length === 0) {
     return (
-      <div class="empty">
-        <h1>No connections.</h1>
-        <p>
+      <Section id="peers" title="Peers" small="no connections" look="">
+        <p class="soft">
           {pool.nodes.length > 1
             ? "This node is trying to reach the others."
             : "No peers are connected. They appear here as soon as they connect."}
         </p>
-      </div>
+      </Section>
     );
   }
   const are = (role: string) => peers.filter((peer) => peer.role === role).length;
@@ -39,13 +37,12 @@ export function PeersPart({ view }: { readonly view: PeersView }) {
       : [`${counted(strangers, "connection", "is")} to peers outside the pool`]),
   ];
   return (
-    <>
-      <Head
-        title={`${pool.status.name} has ${counted(peers.length, "connection")}.`}
-        says={others.length === 0
+    <Section id="peers" title="Peers" small={counted(peers.length, "connection")} look="">
+      <p class="soft">
+        {others.length === 0
           ? "All connections are to nodes of this pool."
           : `${others.join("; ")}.`}
-      />
+      </p>
       <Table
         label="Connections"
         look="table-stack table-peers"
@@ -64,7 +61,7 @@ export function PeersPart({ view }: { readonly view: PeersView }) {
       {peers.length > rowsMax && (
         <p class="caption">and {counted(peers.length - rowsMax, "more connection")}</p>
       )}
-    </>
+    </Section>
   );
 }
 

@@ -3,14 +3,12 @@
 
 import type { WorkerSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { Sign, Tone } from "../../charts/glyph.ts";
-import { Head } from "../base/frame.tsx";
-import { Ago, Glyph } from "../base/picture.tsx";
+import { Ago, Glyph, Section } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { capital, counted, withTimes } from "../base/words.ts";
 
 export interface WorkersView {
   readonly now: number;
-  readonly node: string;
   readonly workers: readonly WorkerSnapshot[];
 }
 
@@ -21,8 +19,8 @@ const marks: Readonly<Record<WorkerSnapshot["state"], readonly [Sign, Tone]>> = 
   failed: ["dead", "risk"],
 };
 
-/** The part that a poll replaces. */
-export function WorkersPart({ view }: { readonly view: WorkersView }) {
+/** The section with the workers. */
+export function Workers({ view }: { readonly view: WorkersView }) {
   const failed = view.workers.filter(({ state }) => state === "failed");
   const paused = view.workers.filter(({ state }) => state === "paused");
   const state = failed.length > 0
@@ -31,20 +29,20 @@ export function WorkersPart({ view }: { readonly view: WorkersView }) {
     ? `${paused.length} paused`
     : "none failed";
   return (
-    <>
-      <Head
-        title={`${counted(view.workers.length, "background worker")}, ${state}.`}
-        says={`These workers run in the background on ${view.node}. A paused worker stays paused ` +
-          "until you resume it or restart the node."}
-      />
+    <Section
+      id="workers"
+      title="Workers"
+      small={`${counted(view.workers.length, "background worker")}, ${state}`}
+    >
+      <p class="soft">A paused worker stays paused until you resume it or restart the node.</p>
       <Table
         label="Workers"
         look="table-stack table-act table-workers"
-        columns={["Loop", "State", "Progress", "Last error", ["Action", "sr"]]}
+        columns={["Worker", "State", "Progress", "Last error", ["Action", "sr"]]}
       >
         {view.workers.map((worker) => <WorkerRow worker={worker} now={view.now} />)}
       </Table>
-    </>
+    </Section>
   );
 }
 

@@ -8,12 +8,8 @@ import {
   undefinedIf,
 } from "../../../../shared/base/errors.ts";
 import { FailurePage } from "../../../../web/pages/base/failure.tsx";
-import {
-  type FrameView,
-  LivePage,
-  type PageName,
-  type PageProps,
-} from "../../../../web/pages/base/frame.tsx";
+import { type FrameView, LivePage, type PageProps } from "../../../../web/pages/base/frame.tsx";
+import type { PageName } from "../../../../web/pages/base/menu.ts";
 import {
   countUnseenUploads,
   linkUploads,
@@ -128,7 +124,10 @@ export function failure(ui: Ui, request: Request, error: SkyringError): Response
   const status = statusOf(error.code);
   const isNode = new URL(request.url).pathname.startsWith("/ui/node");
   const needsUser = error.data["needs"] === "user";
-  const advice = needsUser
+  const given = error.data["advice"];
+  const advice = typeof given === "string"
+    ? given
+    : needsUser
     ? "Create a user for yourself, with the admin role if you like, and log in as that user."
     : status === 404
     ? isNode

@@ -5,16 +5,13 @@ import { type BucketChange, bucketChangeShape } from "../../../../shared/api/buc
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { settingOptions } from "../../../../shared/files/buckets/bucket_settings.ts";
 import { bucketHref, BucketPage, BucketsPage } from "../../../../web/pages/data/buckets.tsx";
-import {
-  bucketView,
-  bucketViews,
-  changeBucket,
-} from "../../../engine/files/buckets/bucket_changes.ts";
+import { bucketView, changeBucket } from "../../../engine/files/buckets/bucket_changes.ts";
 import type { App } from "../../app/routes.ts";
 import { formerAccessIn } from "../../../../shared/api/people_answers.ts";
 import { claimBucket } from "../../../engine/jobs/folders/reused_names.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
-import type { Ui } from "../base/page_routes.ts";
+import { type Ui, unlessRefused } from "../base/page_routes.ts";
+import { readAccessKeys, readBucketList } from "./bucket_overview.ts";
 import { reviewLimits } from "../base/limit_review.ts";
 
 const path = "/ui/buckets";
@@ -22,10 +19,6 @@ const path = "/ui/buckets";
 /** Adds the pages. */
 export function routeBucketPages(app: App, ui: Ui): void {
   const { services } = ui;
-  const sizedViews = async (signal: AbortSignal) =>
-    await Promise.all((await bucketViews(services, signal)).map(async (bucket) => (
-      { ...bucket, used: await services.buckets.usedBy(bucket.name) }
-    )));
   const page = formPage(app, {
     ui,
     path,
@@ -37,8 +30,12 @@ export function routeBucketPages(app: App, ui: Ui): void {
         return BucketPage({ view: await bucketView(services, name), frame, outcome, edits });
       }
       const asksForAccess = error?.data["formerAccess"] !== undefined;
-      const list = { view: await sizedViews(request.signal), outcome, name, asksForAccess };
-      return BucketsPage({ ...list, frame: { ...frame, here: path } });
+      const [list, keys] = await Promise.all([
+        readBucketList(services, request.signal),
+        unlessRefused(readAccessKeys(services, request.url)),
+      ]);
+      const view = { list, keys, outcome, name, asksForAccess };
+      return BucketsPage({ view, frame: { ...frame, here: path } });
     },
   });
   const save = async (

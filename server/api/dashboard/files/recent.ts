@@ -1,38 +1,21 @@
-// The "Recent" page. It is derived from the current files, the trash and the rename records, so it
-// needs no log of its own.
+// Reads the recent changes. They are derived from the current files, the trash and the rename
+// records, so they need no log of their own.
 
 import { visitorName } from "../../../../shared/access/people/account_forms.ts";
 import { homeOf } from "../../../../shared/access/people/rights.ts";
 import { tokenAuthor } from "../../../../shared/jobs/undo/authors.ts";
 import { joinHours, joinPages, newestFirst } from "../../../../shared/names/recent_changes.ts";
-import {
-  type RecentFilter,
-  RecentPage,
-  RecentPart,
-  type RecentView,
-} from "../../../../web/pages/files/recent.tsx";
+import type { RecentFilter, RecentView } from "../../../../web/pages/files/recent.tsx";
 import { linkUploads, markUploadsSeen } from "../../../engine/access/people/user_activity.ts";
 import { viewSharing } from "../../../engine/team/shares/sharing.ts";
-import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
 import { queryTime } from "../../http/requests.ts";
 import { checkedFolder } from "../../rest/folders.ts";
-import { routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
+import { unlessRefused } from "../base/page_routes.ts";
 import { visitorOf } from "../views/file_views.ts";
 
 /** The filter offers this many subfolders, besides those of the changes on the page. */
 const folderChoicesMax = 100;
-
-/** Adds the page, and its live part. */
-export function routeRecentPage(app: App, ui: Ui): void {
-  routeLive(app, ui, {
-    path: "recent",
-    access: "member",
-    read: (request) => recentView(ui.services, new URL(request.url).searchParams),
-    Page: RecentPage,
-    Part: RecentPart,
-  });
-}
 
 function parseFilter(query: URLSearchParams): RecentFilter {
   const folder = query.get("folder");
@@ -55,7 +38,8 @@ async function folderChoices({ pool, caller }: Services, folder: string): Promis
   return [...level.folders, ...own?.folders ?? []].map(({ prefix }) => prefix);
 }
 
-async function recentView(services: Services, fields: URLSearchParams): Promise<RecentView> {
+/** The changes that the filter in `fields` selects, among those that the caller may read. */
+export async function recentView(services: Services, fields: URLSearchParams): Promise<RecentView> {
   const { pool, caller } = services;
   const filter = parseFilter(fields);
   const { folder, by, before } = filter;

@@ -1,4 +1,4 @@
-// The pages of nodes: all of them, and one.
+// The pages of nodes: all of them, one of them, and the serving node's peers and workers.
 
 import type { NodeLook } from "../../../../shared/upkeep/admin/control_message.ts";
 import { asNodeId } from "../../../../shared/base/ids.ts";
@@ -7,10 +7,14 @@ import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.
 import { clusterOrders } from "../../../../web/pages/pool/cluster.tsx";
 import { NodeGone, NodePage, NodePart } from "../../../../web/pages/pool/node_page.tsx";
 import { NodesPage, NodesPart } from "../../../../web/pages/pool/nodes.tsx";
+import {
+  PeersAndWorkersPage,
+  PeersAndWorkersPart,
+} from "../../../../web/pages/pool/peers_and_workers.tsx";
 import type { PoolView } from "../../../../web/pages/base/pool_view.ts";
 import type { App } from "../../app/routes.ts";
 import { createSharedAnswers } from "../views/shared_answers.ts";
-import { page, part, type Ui, unlessRefused } from "../base/page_routes.ts";
+import { page, part, routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
 
 /** Adds the routes. @throws never */
 export function routeNodePages(app: App, ui: Ui): void {
@@ -49,6 +53,15 @@ export function routeNodePages(app: App, ui: Ui): void {
     if (node === undefined) return part(req.raw, NodeGone({ name }));
     return part(req.raw, NodePart({ node, view, look: await lookAt(node) }));
   });
+  const read = () => ({
+    pool: views.pool(),
+    peers: services.peers(),
+    now: services.now(),
+    workers: services.workers.snapshot(),
+  });
+  for (const path of ["peers", "workers"]) {
+    routeLive(app, ui, { path, read, Page: PeersAndWorkersPage, Part: PeersAndWorkersPart });
+  }
 }
 
 /** By id first: a name may be another node's id. */

@@ -1,5 +1,5 @@
-// Orders to nodes from the dashboard, and the page of jobs. Each order shows its plan first (a dry
-// run). The user confirms it with a form, and it runs as a job.
+// Orders to nodes from the dashboard. Each order shows its plan first (a dry run). The user
+// confirms it with a form, and it runs as a job.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { asNodeId } from "../../../../shared/base/ids.ts";
@@ -10,7 +10,6 @@ import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.
 import { clusterHref } from "../../../../web/pages/pool/cluster.tsx";
 import { processOf } from "../../../../web/pages/pool/node_sign.ts";
 import type { PoolView } from "../../../../web/pages/base/pool_view.ts";
-import { JobsPart, type JobsView } from "../../../../web/pages/pool/jobs.tsx";
 import {
   MachinePage,
   orderHref,
@@ -26,7 +25,7 @@ import { within } from "../../../platform/work/until_aborted.ts";
 import type { App } from "../../app/routes.ts";
 import { seeOther, uiResponse } from "../../app/page_answer.ts";
 import { readForm } from "../../app/form_fields.ts";
-import { page, refusalText, routeLivePart, type Ui } from "../base/page_routes.ts";
+import { page, refusalText, type Ui } from "../base/page_routes.ts";
 import { bytesOf, placementOf, possibleSizes } from "./sizes.ts";
 import { netmapRow } from "../../../../shared/cluster/membership/netmap.ts";
 import { drillBody } from "../../../../shared/upkeep/admin/drill.ts";
@@ -86,12 +85,6 @@ export function routeOrders(app: App, ui: Ui): void {
       return seeOther("/");
     });
   }
-  const jobs = (): JobsView => ({ ...ui.views.pool(), jobs: actions.jobs().toReversed() });
-  routeLivePart(app, ui, { path: "jobs", title: "Jobs", read: jobs, Part: JobsPart });
-  app.post("/ui/jobs/cancel", async ({ req }) => {
-    await actions.cancel((await readForm(req.raw)).get("id") ?? "");
-    return seeOther("/ui/jobs");
-  });
 }
 
 function routeStart(app: App, ui: Ui): void {

@@ -31,12 +31,8 @@ export async function renderMarkdown(text: string, name: string): Promise<string
   if (blocks.length > tokensMax) return undefined;
   const inner = blocks.flatMap(({ children }) => children ?? []);
   lowerHeadings(blocks);
-  await nameHeadings(blocks);
-  for (const token of blocks) {
-    // The policy of the pages forbids style attributes.
-    const side = /^text-align:(\w+)$/.exec(String(token.attrGet("style")))?.[1];
-    if (side !== undefined) token.attrs = [["class", `to-${side}`]];
-  }
+  await nameHeadings(blocks, idPrefix);
+  alignCells(blocks);
   for (const token of inner) {
     if (token.type === "link_open") pointLink(token, name);
     if (token.type === "image") pointPicture(token, name);
@@ -75,13 +71,22 @@ function fieldTable(fields: string, { utils: { escapeHtml } }: MarkdownIt): stri
   return `<table class="front-matter">${rows.join("")}</table>\n`;
 }
 
-async function nameHeadings(blocks: readonly Token[]): Promise<void> {
+/** Replaces the style attributes of table cells, which the pages' policy forbids, by classes. */
+export function alignCells(blocks: readonly Token[]): void {
+  for (const token of blocks) {
+    const side = /^text-align:(\w+)$/.exec(String(token.attrGet("style")))?.[1];
+    if (side !== undefined) token.attrs = [["class", `to-${side}`]];
+  }
+}
+
+/** Gives each heading the ID that it has on GitHub, after `prefix`. */
+export async function nameHeadings(blocks: readonly Token[], prefix: string): Promise<void> {
   const { default: Slugger } = await import("github-slugger");
   const names = new Slugger();
   for (const [at, token] of blocks.entries()) {
     if (token.type !== "heading_open") continue;
     const words = blocks[at + 1]?.children?.filter(({ type }) => /^(text|code_inline)$/.test(type));
-    token.attrSet("id", idPrefix + names.slug(words?.map(({ content }) => content).join("") ?? ""));
+    token.attrSet("id", prefix + names.slug(words?.map(({ content }) => content).join("") ?? ""));
   }
 }
 
@@ -120,8 +125,8 @@ function pointPicture(token: Token, from: string): void {
   }
 }
 
-/** The name in the pool that a relative address means; undefined for other addresses. */
-function nameAt(address: string, from: string): string | undefined {
+/** The path that an address in the file `from` refers to; undefined unless it is relative. */
+export function nameAt(address: string, from: string): string | undefined {
   const base = `https://pool.invalid/${from.split("/").map(urlComponent).join("/")}`;
   const url = URL.parse(address, base);
   if (url?.origin !== "https://pool.invalid") return undefined;

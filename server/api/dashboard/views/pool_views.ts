@@ -112,6 +112,8 @@ function frameOf(services: Services, request: Request): FrameView {
       isMember: role !== "admin",
       home: homeOf(services.caller),
     },
+    emptyPages: (["set", "key"] as const).filter((kind) => services.recordCount(kind) === 0)
+      .map((kind) => `${kind}s` as const),
     here: request.method === "GET" ? url.pathname + url.search : "/",
     assets: assetAddresses,
   };

@@ -1,15 +1,16 @@
-// The page of access keys for S3: the list, and the forms that make and revoke one. A new secret
-// is only in the answer to its form.
+// The forms that create and revoke S3 access keys. Only the form's response has a new secret.
 
 import { revokeUserKey } from "../../../engine/access/people/user_keys.ts";
 import { checkedGrants } from "../../../../shared/access/people/key_grants.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { AccessPage, type AccessView } from "../../../../web/pages/access/access.tsx";
+import type { CreatedKey } from "../../../../web/pages/access/access.tsx";
+import { BucketsPage } from "../../../../web/pages/data/buckets.tsx";
 import { placeToShow } from "../../../../shared/words/access_lines.ts";
 import { grantsOfAccessChoice } from "../../../../shared/words/key_words.ts";
 import { timeAfter } from "../../../../shared/base/times.ts";
-import { accessRightsText, keyPage } from "./key_rows.ts";
-import { encodeCursor, pageOf } from "../../http/requests.ts";
+import { accessRightsText } from "../access/key_rows.ts";
+import { readAccessKeys, readBucketList } from "./bucket_overview.ts";
+import { within } from "../../../platform/work/until_aborted.ts";
 import { keyPortsOf } from "../../rest/access.ts";
 import type { App } from "../../app/routes.ts";
 import {
@@ -21,21 +22,25 @@ import {
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import { readForm } from "../../app/form_fields.ts";
-import { page, type Ui } from "../base/page_routes.ts";
+import { page, type Ui, unlessRefused } from "../base/page_routes.ts";
 
 const dayMs = 86_400_000;
+/** Listing the buckets needs a quorum, and must not hold up the keys. */
+const bucketsMsMax = 2_000;
 
 /** Adds the page. @throws never */
 export function routeAccessPage(app: App, ui: Ui): void {
   const { services } = ui;
   const ports = keyPortsOf(services);
-  const show = (request: Request, made: AccessView["made"]) =>
+  const show = (request: Request, made?: CreatedKey) =>
     page(ui, request, async (frame) => {
-      const { items, next, stale } = await keyPage(services, pageOf(request.url));
-      const list = { items, next: encodeCursor(next), stale, now: ports.now() };
-      return AccessPage({ view: { ...list, made }, frame });
+      const [keys, list] = await Promise.all([
+        readAccessKeys(services, request.url),
+        within(unlessRefused(readBucketList(services, request.signal)), bucketsMsMax),
+      ]);
+      return BucketsPage({ view: { list, keys, made }, frame });
     });
-  app.get("/ui/access", ({ req }) => show(req.raw, null));
+  app.get("/ui/access", ({ req }) => show(req.raw));
   app.post("/ui/access", async ({ req: { raw } }) => {
     const wish = wishIn(await readForm(raw), ports.now());
     const key = await makeKey(ports, { wish, caller: services.caller });
@@ -46,7 +51,7 @@ export function routeAccessPage(app: App, ui: Ui): void {
     const form = await readForm(req.raw);
     const [name, id] = [form.get("name"), form.get("id") ?? ""];
     await (name === null ? revokeKey(ports, id) : revokeUserKey(services, { name, id }));
-    return seeOther("/ui/access");
+    return seeOther("/ui/access#keys");
   });
 }
 

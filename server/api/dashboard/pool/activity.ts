@@ -1,0 +1,44 @@
+// The admins' "Activity" page, and the members' "Recent" page, which is one part of it.
+
+import { RecentPage, RecentPart, type RecentView } from "../../../../web/pages/files/recent.tsx";
+import { ActivityPage } from "../../../../web/pages/pool/activity.tsx";
+import { JobsPart, type JobsView } from "../../../../web/pages/pool/jobs.tsx";
+import { within } from "../../../platform/work/until_aborted.ts";
+import { seeOther } from "../../app/page_answer.ts";
+import { readForm } from "../../app/form_fields.ts";
+import type { App } from "../../app/routes.ts";
+import { page, part, routeLive, type Ui, unlessRefused } from "../base/page_routes.ts";
+import { recentView } from "../files/recent.ts";
+
+/** Jobs matter most during an outage, so their page does not wait long for the file changes. */
+const recentMsMax = 1_000;
+
+/** Adds the pages, their live parts, and the form that cancels a job. */
+export function routeActivity(app: App, ui: Ui): void {
+  const { services, views } = ui;
+  const jobs = (): JobsView => ({
+    ...views.pool(),
+    jobs: services.nodeActions.jobs().toReversed(),
+  });
+  const read = ({ url }: Request): Promise<RecentView> =>
+    recentView(services, new URL(url).searchParams);
+  routeLive(app, ui, {
+    path: "recent",
+    access: "member",
+    read,
+    Page: ({ view, frame }) =>
+      services.caller.role === "admin"
+        ? ActivityPage({ view: { jobs: jobs(), recent: view }, frame })
+        : RecentPage({ view, frame }),
+    Part: RecentPart,
+  });
+  app.get("/ui/jobs", async ({ req }) => {
+    const recent = await within(unlessRefused(read(req.raw)), recentMsMax);
+    return page(ui, req.raw, (frame) => ActivityPage({ view: { jobs: jobs(), recent }, frame }));
+  });
+  app.get("/ui/part/jobs", ({ req }) => part(req.raw, JobsPart({ view: jobs() })));
+  app.post("/ui/jobs/cancel", async ({ req }) => {
+    await services.nodeActions.cancel((await readForm(req.raw)).get("id") ?? "");
+    return seeOther("/ui/jobs");
+  });
+}
