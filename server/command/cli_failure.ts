@@ -3,6 +3,7 @@
 
 import { type ErrorData, messageOf, SkyringError } from "../../shared/base/errors.ts";
 import { formatSize } from "../../shared/base/units.ts";
+import { lacksTemporaryFolder } from "../platform/disk/sqlite_failure.ts";
 
 /** Exit codes of the command line; they never change. */
 export const exitCodes = {
@@ -45,6 +46,7 @@ export function misuse(message: string): SkyringError {
 /** Anything thrown as a failure with an exit code and a sentence. @throws never */
 export function failureOf(error: unknown): CliFailure {
   if (error instanceof CliFailure) return error;
+  if (lacksTemporaryFolder(error)) return noTemporaryFolder(error);
   if (!(error instanceof SkyringError)) {
     return new CliFailure(exitCodes.failed, messageOf(error), { cause: error });
   }
@@ -63,6 +65,14 @@ export function failureOf(error: unknown): CliFailure {
     ...("quota" in data ? [] : adviceOf(status)),
   ].join("; ");
   return new CliFailure(exitCodeOf(status), whole, { problem: { ...data, code }, cause: error });
+}
+
+/** The failure of a command that cannot create a temporary file. */
+export function noTemporaryFolder(cause: unknown): CliFailure {
+  const text =
+    "Cannot create a temporary file: there is no writable temporary folder. Set TMPDIR " +
+    "to one, or add --tmpfs /tmp to a read-only container";
+  return new CliFailure(exitCodes.failed, text, { cause });
 }
 
 /** Describes an error that is retried automatically, without its advice to try again. */

@@ -24,6 +24,7 @@ import { isSupervised, supervisorGone } from "../launch/supervisor.ts";
 import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
 import { RecentLog } from "../../platform/work/recent_log.ts";
 import { diagnoseFailedOpen } from "../../platform/disk/failed_open.ts";
+import { ensureTemporaryFolder } from "../../platform/disk/temporary_folder.ts";
 import { exitAbruptly, stayDown, waitOutDrill } from "./downtime.ts";
 import type { NodeView } from "./node_view.ts";
 
@@ -118,6 +119,10 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
   try {
     if (config.stayDown && await hasDeparted(seat.lock.folder)) {
       return await stayDown(seat.lock.folder, log);
+    }
+    if (ensureTemporaryFolder(seat.lock.folder)) {
+      const why = "the system has no writable temporary folder";
+      log.info("temporary_files_moved", { folder: seat.lock.folder, why });
     }
     const seated = { seat, config, log };
     const drill = await waitOutDrill(seated);

@@ -13,6 +13,7 @@ import { hostname } from "node:os";
 import { basename } from "node:path";
 import * as v from "valibot";
 import { hasCode, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
+import { noTemporaryFolder } from "../../command/cli_failure.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
 import type { BackupKey } from "./backup_key.ts";
 import {
@@ -42,7 +43,8 @@ export async function lockBucket(
   const id = randomBytes(16).toString("hex");
   const written: StoredObject[] = [];
   let [count, renewedAt] = [0, Date.now()];
-  const path = await Deno.makeTempFile({ prefix: filePrefix, ...folder && { dir: folder } });
+  const path = await Deno.makeTempFile({ prefix: filePrefix, ...folder && { dir: folder } })
+    .catch((error) => Promise.reject(folder === undefined ? noTemporaryFolder(error) : error));
   const file = await Deno.open(path, { write: true });
   await file.lock(true);
   const holder = { host: hostname(), pid: Deno.pid, file: path };

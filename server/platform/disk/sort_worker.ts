@@ -8,6 +8,7 @@ import { DatabaseSync } from "node:sqlite";
 import { threadMain, type ThreadScope } from "../work/thread.ts";
 import type { Failure } from "./database_messages.ts";
 import { failureOf } from "./sqlite_failure.ts";
+import { useTemporaryFolder } from "./temporary_folder.ts";
 
 export interface SortRequest {
   readonly path: string;
@@ -25,15 +26,14 @@ function commit({ path, statements }: SortRequest): Failure | null {
   try {
     database = new DatabaseSync(path);
     // The system's temporary folder may be in memory, or on a small SD card.
-    database.exec(`PRAGMA temp_store_directory = '${dirname(path).replaceAll("'", "''")}';
-      PRAGMA temp_store = FILE; PRAGMA cache_size = -32768; PRAGMA busy_timeout = 5000;
+    using _folder = useTemporaryFolder(dirname(path));
+    database.exec(`PRAGMA temp_store = FILE; PRAGMA cache_size = -32768; PRAGMA busy_timeout = 5000;
       PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 0`);
     for (const sql of ["BEGIN IMMEDIATE", ...statements, "COMMIT"]) database.prepare(sql).run();
     return null;
   } catch (thrown) {
     return failureOf(thrown);
   } finally {
-    database?.exec("PRAGMA temp_store_directory = ''"); // it applies to the whole process
     database?.close();
   }
 }

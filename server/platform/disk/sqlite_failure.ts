@@ -22,6 +22,9 @@ const failedMapMessage = "its file system refused a shared memory map, which SQL
   "This is not a disk failure. Put the data folder directly on a local disk, or mount mergerfs " +
   "with cache.files=auto-full";
 
+/** SQLITE_IOERR_GETTEMPPATH, which SQLite also calls a "disk I/O error". */
+const noTemporaryFolderCode = 6_410;
+
 const kindByText: readonly (readonly [string, Failure["kind"]])[] = [
   ["attempt to write a readonly database", "disk"],
   ["disk I/O error", "disk"],
@@ -53,6 +56,12 @@ export function isFailedWrite(thrown: unknown): boolean {
 /** Whether the file system refused the shared memory map of a database. */
 export function isFailedMap(thrown: unknown): boolean {
   return errcodeOf(thrown) === failedMapCode;
+}
+
+/** Whether an error, or one of its causes, says that SQLite found no temporary folder. */
+export function lacksTemporaryFolder(thrown: unknown): boolean {
+  return errcodeOf(thrown) === noTemporaryFolderCode ||
+    thrown instanceof Error && lacksTemporaryFolder(thrown.cause);
 }
 
 function errcodeOf(thrown: unknown): number | undefined {
