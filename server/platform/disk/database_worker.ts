@@ -115,7 +115,7 @@ class Writer {
       freezeAccessTime(`${this.#path}-wal`);
     }
     this.#known = this.#sizes();
-    this.#files = new HeldFiles([this.#path, `${this.#path}-wal`]);
+    this.#files = new HeldFiles({ database: this.#path, log: `${this.#path}-wal` });
     return { kind: "opened", sizes: this.#known, wasUnclean, wasChecked };
   }
 
@@ -260,6 +260,8 @@ class Writer {
   }
 
   #close(): Answer {
+    this.#files?.[Symbol.dispose]();
+    this.#files = undefined;
     // The last connection to close removes the log, which marks a clean stop.
     this.#database?.close();
     this.#database = undefined;

@@ -3,27 +3,40 @@
 
 import { isMissingFile } from "./disk_errors.ts";
 
-/** The identities of files that stay open, which keeps their inode numbers from being reused. */
-export class HeldFiles {
-  readonly #inodes: ReadonlyMap<string, number | null>;
+/** The identities of a database and its log. While they are open, their inodes are not reused. */
+export class HeldFiles implements Disposable {
+  readonly #inodes = new Map<string, number | null>();
+  /**
+   * On FAT and exFAT, macOS changes a file's inode number when it is emptied, as the log is. Only
+   * the log gets a handle: closing one of the database would release this process's locks on it.
+   */
+  readonly #log: { readonly path: string; readonly file: Deno.FsFile } | undefined;
 
   /** @throws system errors */
-  constructor(paths: readonly string[]) {
+  constructor({ database, log }: Readonly<Record<"database" | "log", string>>) {
     // Windows refuses to delete or rename a file that SQLite has open.
-    const checked = Deno.build.os === "windows" ? [] : paths;
-    this.#inodes = new Map(checked.map((path) => [path, Deno.statSync(path).ino]));
+    if (Deno.build.os === "windows") return;
+    for (const path of [database, log]) this.#inodes.set(path, Deno.statSync(path).ino);
+    this.#log = { path: log, file: Deno.openSync(log) };
   }
 
   /** Returns the first path that no longer leads to its file. @throws other system errors */
   findLost(): string | undefined {
     for (const [path, inode] of this.#inodes) {
       try {
-        if (Deno.statSync(path).ino !== inode) return path;
+        const { ino } = Deno.statSync(path);
+        if (ino === inode) continue;
+        if (path !== this.#log?.path || ino !== this.#log.file.statSync().ino) return path;
+        this.#inodes.set(path, ino);
       } catch (thrown) {
         if (!isMissingFile(thrown)) throw thrown;
         return path;
       }
     }
     return undefined;
+  }
+
+  [Symbol.dispose](): void {
+    this.#log?.file.close();
   }
 }
