@@ -11,6 +11,14 @@ export const visitorHeader = "skyring-visitor";
 /** The response header with the file's CID where the ETag is not one: in S3, and for lists. */
 export const cidHeader = "skyring-cid";
 
+/**
+ * With this query parameter, a public object's Content-Encoding is sent in `encodingHeader`, so
+ * that fetch() does not decompress the object. Unlike a header, it is part of every cache's key.
+ */
+export const rawContentParameter = "skyring-raw";
+/** The response header that replaces Content-Encoding. */
+export const encodingHeader = "skyring-content-encoding";
+
 /** With `?view=block-hashes&page=N`, the URL of a download returns a BlockPage. */
 export const blockListView = "block-hashes";
 /** Distinguishes a list from the file itself, which a node sends if it does not know the view. */

@@ -260,6 +260,46 @@ edgeTest("an edge node serves only links and public files by default", async (sc
   const response = await edge("/media/a.txt");
   assert.equal(response.headers.get("content-encoding"), "gzip");
   assert.equal(String(gunzipSync(await response.bytes())), "text");
+
+  using _ = decompressEveryFetch();
+  for (const [range, end] of [[undefined, undefined], ["bytes=0-9", 10]]) {
+    const got = await edge("/media/a.txt?v=1", { headers: range ? { range } : {} });
+    assert.equal(got.headers.get("content-encoding"), "gzip");
+    assert.ok(!got.headers.has("skyring-content-encoding"));
+    assertSameBytes(await got.bytes(), packed.Body.subarray(0, end));
+  }
+
+  const lasting = { Bucket: "media", Key: "b.txt", Body: "b", CacheControl: "max-age=3600" };
+  await scene.s3.send(new PutObjectCommand(lasting));
+  for (const method of ["GET", "HEAD"]) {
+    const got = await edge("/media/b.txt", { method });
+    await got.bytes();
+    assert.match(got.headers.get("cache-control"), /max-age=3600/);
+    assert.equal(got.headers.get("deno-cdn-cache-control"), "no-store");
+  }
+});
+
+/** Makes fetch() ignore `Accept-Encoding: identity`, as it does in Deno 2.5. */
+function decompressEveryFetch(): Disposable {
+  const realFetch = globalThis.fetch;
+  globalThis.fetch = async (url, init) => {
+    const response = await realFetch(url, init);
+    if (response.headers.get("content-encoding") !== "gzip") return response;
+    const headers = [...response.headers].filter(([name]) => !/^content-(enc|len)/.test(name));
+    const body = response.body?.pipeThrough(new DecompressionStream("gzip"));
+    return new Response(body, { status: response.status, headers });
+  };
+  return { [Symbol.dispose]: () => void (globalThis.fetch = realFetch) };
+}
+
+edgeTest("an edge node does not forward what a CDN says about the visitor", async (scene) => {
+  const { url } = await scene.share({ size: 1 });
+  const headers = { "cf-connecting-ip": "192.0.2.7", "cf-ray": "1", "cdn-loop": "cloudflare" };
+  assert.equal(await statusOf(scene.start()(url, { headers })), 200);
+  assert.deepEqual(
+    new Set(scene.first.requests.join().match(/^(cf|cdn)-[\w-]+/gim)),
+    new Set(["cdn-loop"]),
+  );
 });
 
 edgeTest("with SKYRING_EDGE_API, each user's own permissions apply to the cache", async (scene) => {

@@ -5,6 +5,7 @@
 // comes from the cache. All other requests, including those for archives, are forwarded.
 
 import { Hono } from "hono/tiny";
+import { encodingHeader, rawContentParameter } from "../../shared/api/edge_protocol.ts";
 import { problemOf } from "../../shared/api/problem_document.ts";
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
 import { endToEndHeaders } from "../../shared/peer/forwarded_headers.ts";
@@ -120,10 +121,24 @@ function wrongPassword(): Response {
 async function forward(request: Request, visit: Visit): Promise<Response> {
   const question = nodeRequestOf(request, visit);
   const response = isRead(request.method)
-    ? (await sendRead(visit, question)).response
+    ? (await sendRead(visit, withRawContent(question))).response
     : await sendWrite(visit, { ...question, body: request.body });
   const isEmpty = request.method === "HEAD" || [204, 205, 304].includes(response.status);
-  return relay(response, isEmpty ? null : response.body);
+  const relayed = relay(response, isEmpty ? null : response.body);
+  const encoding = response.headers.get(encodingHeader);
+  if (encoding !== null) relayed.headers.set("content-encoding", encoding);
+  relayed.headers.delete(encodingHeader);
+  return relayed;
+}
+
+/**
+ * Deno 2.5 decompresses an object with a Content-Encoding, whatever the request accepts. Workers
+ * pass it through, and would compress it twice if the header were hidden from them.
+ */
+function withRawContent(question: NodeRequest): NodeRequest {
+  const { target } = question;
+  if (!("Deno" in globalThis) || !isBucketPath(target.replace(/\?.*/, ""))) return question;
+  return { ...question, target: target + (target.includes("?") ? "&" : "?") + rawContentParameter };
 }
 
 function nodeRequestOf({ method, url }: Request, visit: Visit): NodeRequest {

@@ -9,7 +9,7 @@ import { wantsPage } from "../../shared/peer/link_request.ts";
 import type { EdgeSettings } from "./edge_settings.ts";
 import { createEdgeHandler, type Runtime } from "./handler.ts";
 import { audienceOf } from "./public_paths.ts";
-import { forbidCompression } from "./response_body.ts";
+import { forbidCompression, forbidPlatformCache } from "./response_body.ts";
 import { fixedNodes } from "./upstream.ts";
 import type { Warn } from "./warnings.ts";
 
@@ -45,7 +45,7 @@ export function createPublicEdge(settings: EdgeSettings, warn: Warn): PublicEdge
     headers.set("x-forwarded-proto", isHttps ? "https" : "http");
     const response = await handle(request, { ...runtime, nodes, headers });
     adaptCookies(response.headers, { isHttps });
-    return forbidCompression(response);
+    return forbidPlatformCache(forbidCompression(response));
   };
 }
 

@@ -64,3 +64,12 @@ export function forbidCompression(response: Response): Response {
   }
   return response;
 }
+
+/**
+ * Keeps Deno Deploy's CDN from storing a response. It would obey an object's Cache-Control, and
+ * serve the object without asking a node, even after its deletion.
+ */
+export function forbidPlatformCache(response: Response): Response {
+  if (response.status !== 101) response.headers.set("deno-cdn-cache-control", "no-store");
+  return response;
+}

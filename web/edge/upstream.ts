@@ -4,6 +4,7 @@
 // silent, a request for its /health decides whether to keep waiting.
 
 import { SkyringError } from "../../shared/base/errors.ts";
+import { isProxyOutage } from "../../shared/peer/forwarded_headers.ts";
 import type { Warn } from "./warnings.ts";
 
 const silenceMsMax = 5_000;
@@ -81,6 +82,7 @@ export async function sendRead(upstream: Upstream, request: NodeRequest): Promis
       discard(last?.response);
       last = { response, origin, watch };
       if (response.status < 502) break;
+      noteOutage(upstream, last);
     } catch (error) {
       request.signal?.throwIfAborted();
       upstream.nodes.markFailed(origin, stop.signal.aborted ? undefined : error);
@@ -99,7 +101,9 @@ export async function sendWrite(upstream: Upstream, request: NodeRequest): Promi
       continue;
     }
     try {
-      return await send(upstream, { ...request, origin });
+      const response = await send(upstream, { ...request, origin });
+      noteOutage(upstream, { response, origin });
+      return response;
     } catch (cause) {
       request.signal?.throwIfAborted();
       // An interrupted upload causes the same error as a failed node.
@@ -115,6 +119,11 @@ export async function sendWrite(upstream: Upstream, request: NodeRequest): Promi
 /** Releases the connection of a response whose body is not needed. */
 export function discard(response: Response | undefined): void {
   response?.body?.cancel().catch(() => undefined);
+}
+
+function noteOutage({ nodes }: Upstream, { response, origin }: Omit<NodeResponse, "watch">): void {
+  if (!isProxyOutage(response)) return;
+  nodes.markFailed(origin, `a proxy responded with ${response.status}`);
 }
 
 function send(

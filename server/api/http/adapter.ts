@@ -101,6 +101,8 @@ export function createListener(
 /** As in the platform's own Request. Source: Fetch, forbidden methods */
 const refusedMethods: ReadonlySet<string> = new Set(["CONNECT", "TRACE", "TRACK"]);
 
+const checkPaths: ReadonlySet<string> = new Set(["/health", "/ready"]);
+
 interface Exchange {
   readonly incoming: IncomingMessage;
   readonly outgoing: ServerResponse;
@@ -145,6 +147,8 @@ async function responseTo(exchange: Exchange, listener: Listener): Promise<Respo
   const [{ s3, https }, { encrypted }] = [listener, connection];
   const refusal = refuseTransferCoding(incoming.headers["transfer-encoding"]);
   if (refusal !== undefined) return refusal;
+  // HTTP/1.0 needs no Host, and load balancers' checks omit it. Source: RFC 9112, 3.3
+  if (incoming.httpVersion === "1.0") incoming.headers.host ??= ownHostOf(incoming);
   const intercepted = https && await interceptForHttps(exchange, { https, encrypted });
   if (intercepted !== undefined) return intercepted;
   const route = s3 && s3RouteOf(incoming, s3.domains);
@@ -158,6 +162,11 @@ async function responseTo(exchange: Exchange, listener: Listener): Promise<Respo
   } catch (error) {
     return problemResponse(error);
   }
+}
+
+function ownHostOf({ socket: { localAddress = "", localPort = 0 } }: IncomingMessage): string {
+  const address = localAddress.replace(/^::ffff:(?=\d+\.)|%.*/gi, "");
+  return `${address.includes(":") ? `[${address}]` : address}:${localPort}`;
 }
 
 function rawRequest(exchange: Exchange, listener: Listener): RawRequest {
@@ -191,7 +200,8 @@ function readRequest(exchange: Exchange, listener: Listener): Request {
   return plainRequest({
     target: target.url,
     peer: exchange.connection.remoteAddress,
-    method,
+    // HAProxy's checks use OPTIONS unless they name a method.
+    method: method === "OPTIONS" && checkPaths.has(target.url.pathname) ? "GET" : method,
     headers: plainHeaders(headers),
     chunks: bodyOf(exchange, listener),
     signal: () => signalOf(exchange),

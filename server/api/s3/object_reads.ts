@@ -14,7 +14,11 @@ import { isUnchanged, rangeApplies } from "./s3_conditions.ts";
 import { S3Error } from "./s3_error.ts";
 import type { S3Ports, S3Request } from "./s3_request.ts";
 import { headerOf } from "./signature.ts";
-import { cidHeader } from "../../../shared/api/edge_protocol.ts";
+import {
+  cidHeader,
+  encodingHeader,
+  rawContentParameter,
+} from "../../../shared/api/edge_protocol.ts";
 import { sendBlockList, wantsBlockList } from "../rest/block_list.ts";
 
 const read = {
@@ -56,11 +60,17 @@ async function getObject(request: S3Request, ports: S3Ports): Promise<Response> 
   const { info } = file;
   const headers = objectHeaders(info, request);
   // Edge nodes cache public objects, except for those that their fetch() might decompress.
-  if (request.caller.kind === "stranger" && headers["content-encoding"] === undefined) {
+  if (request.caller.kind === "stranger") {
     // For an unsigned request, `request.query` has only the parameters of S3.
     const query = new URLSearchParams(request.target.split("?")[1]);
-    if (wantsBlockList(query)) return await sendBlockList(file, { query, pool: ports.pool });
-    headers[cidHeader] = info.cid;
+    const encoding = headers["content-encoding"];
+    if (encoding === undefined) {
+      if (wantsBlockList(query)) return await sendBlockList(file, { query, pool: ports.pool });
+      headers[cidHeader] = info.cid;
+    } else if (query.has(rawContentParameter)) {
+      headers[encodingHeader] = encoding;
+      delete headers["content-encoding"];
+    }
   }
   Object.assign(headers, versionHeader(info), lockHeaders(info), staleHeader(info));
   if (["if-match", "if-unmodified-since"].some((name) => headerOf(request, name) !== undefined)) {

@@ -24,7 +24,7 @@ import { HeldBodies } from "../gateway/held_body.ts";
 import type { EdgeBlocks } from "./edge_blocks.ts";
 import { joinSockets } from "./socket_relay.ts";
 import { createEdgeHandler, type EdgeHandler, type Runtime } from "../../../web/edge/handler.ts";
-import { forbidCompression } from "../../../web/edge/response_body.ts";
+import { forbidCompression, forbidPlatformCache } from "../../../web/edge/response_body.ts";
 import type { NodeChoice } from "../../../web/edge/upstream.ts";
 import { withReleasedBody } from "./released_body.ts";
 
@@ -89,7 +89,7 @@ export function serveEdge(options: EdgeOptions): Deno.ServeHandler<Deno.NetAddr>
     const finished = platformResponse(end.finish({ method, url }, response, left.signal.aborted));
     // The Cache-Control of an S3 object is its owner's, so it changes only where it must.
     const isKept = head.isS3 && !/gzip|br/.test(head.headers["accept-encoding"] ?? "");
-    return isKept ? finished : forbidCompression(finished);
+    return forbidPlatformCache(isKept ? finished : forbidCompression(finished));
   };
 }
 

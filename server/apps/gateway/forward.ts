@@ -14,6 +14,7 @@
 import { bytesResponse, piecesResponse } from "../../api/http/responses.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { gatewayAnswerBytesMax } from "../../../shared/base/limits.ts";
+import { isProxyOutage } from "../../../shared/peer/forwarded_headers.ts";
 import { readSmall, requestKeyHeader } from "../../api/http/requests.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { AnswerBody } from "./answer_body.ts";
@@ -124,6 +125,7 @@ async function askInTurn(passage: Carried): Promise<Response> {
     const leave = nodes.occupy(node);
     try {
       const answer = await askNode(passage, { node, reuses });
+      if (safe) refuseProxyOutage(answer);
       if (safe) await refuseOther(passage, answer);
       if (silent !== undefined && answer.status >= 300) {
         answer.body.drop();
@@ -158,6 +160,13 @@ async function askInTurn(passage: Carried): Promise<Response> {
       retriable: true,
     },
   );
+}
+
+/** A 503 may come from a node that is starting, and counts as a refusal. @throws UpstreamFailure */
+function refuseProxyOutage(answer: UpstreamAnswer): void {
+  if (answer.status === 503 || !isProxyOutage(answer)) return;
+  answer.body.drop();
+  throw new UpstreamFailure("unanswered", new Error(`its proxy responded with ${answer.status}`));
 }
 
 /** @throws {UpstreamFailure} when the answer is not the requested content */

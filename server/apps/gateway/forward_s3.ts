@@ -19,7 +19,7 @@ import { asS3Error, errorAnswer } from "../../api/s3/s3_answers.ts";
 import { plainHeaders } from "../../api/http/plain_headers.ts";
 import { causedBy } from "../../api/http/request_end.ts";
 import { carry, type ForwardOptions } from "./forward.ts";
-import { hopByHop } from "../../../shared/peer/forwarded_headers.ts";
+import { cdnVisitorHeader, hopByHop } from "../../../shared/peer/forwarded_headers.ts";
 
 /** Any node serves objects. Lists and changes stay at one node, where both are in step. */
 const objectTarget = /^\/[^/?]+\/[^?]/;
@@ -65,7 +65,7 @@ export function createS3Forward(options: ForwardOptions, hosts: S3Hosts): S3Hand
 function passedHeaders({ headers }: RawRequest): Record<string, string> {
   const passed: Record<string, string> = { [requestKeyHeader]: `"${crypto.randomUUID()}"` };
   for (const [name, value] of headers) {
-    if (hopByHop.has(name) || name === "expect") continue;
+    if (hopByHop.has(name) || name === "expect" || cdnVisitorHeader.test(name)) continue;
     const before = name === requestKeyHeader ? undefined : passed[name];
     passed[name] = before === undefined ? value : `${before},${value}`;
   }

@@ -91,7 +91,9 @@ function DenoDeploy({ url }: { readonly url: string }) {
 
 function Workers({ url }: { readonly url: string }) {
   const flags = ["--compatibility-date", compatibilityDate, "--var", `SKYRING_JOIN:${url}`];
-  const deploy = shellCommand("npx wrangler deploy skyring-edge.js --name skyring-edge", [], flags);
+  // Without --keep-vars, each deployment deletes the variables set in Cloudflare's dashboard.
+  const command = "npx wrangler deploy skyring-edge.js --name skyring-edge --keep-vars";
+  const deploy = shellCommand(command, [], flags);
   return (
     <Section id="workers" title="Cloudflare Workers">
       <ol class="steps">

@@ -53,6 +53,31 @@ Deno.test("a download goes on from another node at the same byte when its node d
   });
 });
 
+Deno.test("a read goes to another node if a proxy responds for the first", async () => {
+  let outages = 1;
+  const proxied: FakeOptions = {
+    instead: ({ url }, answer) =>
+      url.endsWith("/f") && outages-- > 0 ? new Response(null, { status: 502 }) : answer,
+  };
+  await withGateway([proxied, proxied], async ({ base, nodes }) => {
+    await store(nodes, "f", new TextEncoder().encode("text"));
+    assert.equal(await (await fetch(`${base}/api/files/f`)).text(), "text");
+    assert.equal(outages, -1);
+  });
+});
+
+Deno.test("a gateway and its node pass HAProxy's checks, which have no Host", async () => {
+  await withGateway([{}], async ({ port, nodes: [node] }) => {
+    for (const at of [port, Number(new URL(node.base).port)]) {
+      for (const check of ["GET /health", "GET /ready", "OPTIONS /ready", "OPTIONS /"]) {
+        const client = await rawSocket(at);
+        client.write(`${check} HTTP/1.0\r\n\r\n`);
+        assert.match(await client.closed(), /^HTTP\/1\.. 20[04]/, check);
+      }
+    }
+  });
+});
+
 for (const outage of ["offline", "starting"]) {
   Deno.test(`a download waits while its only node is ${outage}`, async () => {
     const bytes = randomBytes(1_500_000);
