@@ -77,7 +77,8 @@ Deno.test({
     await issue(join(temp.path, "site"), {});
     await issue(join(temp.path, "ca"), {});
     await shell(
-      `cp site/cert.pem site/key.pem site/request .; : > empty; locked="-aes256 -passout pass:example"
+      `cp site/cert.pem site/key.pem site/request .; : > empty
+      locked="-aes256 -passout pass:example"
       printf %s "$(cat cert.pem)" > joined; openssl x509 -in ca/cert.pem >> joined
       cat ca/cert.pem cert.pem > reversed
       openssl pkey -in key.pem $locked -out locked; openssl ec -in key.pem $locked -out locked-ec

@@ -10,6 +10,7 @@ import {
   proxyConfigurations,
   tunnelCommand,
   tunnelConfiguration,
+  tunnelServiceCommands,
 } from "../../shared/upkeep/admin/access_recipes.ts";
 import { tokenHolder } from "../../shared/access/people/rights.ts";
 import { createFixture, now } from "./app_fixture.ts";
@@ -217,6 +218,28 @@ Deno.test("Network access shows each way's steps, and accepts only a public name
   assert.equal(services.address.status().customUrl, outside);
 });
 
+Deno.test("Network access has untried recipes for two tunnel services", async () => {
+  const { ask, services } = createFixture();
+  const pageOf = async (query) => await (await ask(`/ui/network?${query}`)).text();
+  assert.match(await pageOf(`way=proxy&name=${name}`), /not been tried[^]*cloudflared tunnel run/);
+  const funnel = "attic.tail1234.ts.net";
+  for (const way of ["port", "proxy", "tunnel"]) {
+    const page = await pageOf(`way=${way}&name=${funnel}`);
+    assert.match(page, /not been tried[^]*tailscale funnel --bg http:/);
+    assert.doesNotMatch(page, /--https=|--proxy-protocol|reverse_proxy/);
+  }
+  const body = new URLSearchParams({ way: "proxy", name: funnel });
+  await ask("/ui/network/address", { method: "POST", body });
+  assert.equal(services.address.status().customUrl, `https://${funnel}`);
+});
+
+Deno.test("the command that deploys an edge node keeps the Worker's variables", async () => {
+  assert.match(
+    await (await createFixture().ask("/ui/edge")).text(),
+    /wrangler deploy.*--keep-vars/,
+  );
+});
+
 Deno.test("the check of a public name reports each fault", async () => {
   const addressKeys = () => ["key"];
   const { app } = createFixture({ loopback: false }, { addressKeys });
@@ -256,7 +279,8 @@ Deno.test("the check of a public name reports each fault", async () => {
 Deno.test("the manual shows the same configurations as the dashboard", async () => {
   const manual = await Deno.readTextFile(new URL("../../docs/network.md", import.meta.url));
   const proxies = Object.values(proxyConfigurations({ name, target: "127.0.0.1:8080" }));
-  for (const text of [...proxies, tunnelConfiguration, tunnelCommand(name)]) {
+  const services = Object.values(tunnelServiceCommands({ name, target: "127.0.0.1:8080" }));
+  for (const text of [...proxies, ...services, tunnelConfiguration, tunnelCommand(name)]) {
     assert.ok(manual.includes(`\n${text}\n`), text);
   }
 });

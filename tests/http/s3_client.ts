@@ -13,7 +13,12 @@ interface Key {
 type Ask = (
   method: string,
   target: string,
-  init?: { readonly headers?: Readonly<Record<string, string>>; readonly body?: string },
+  init?: {
+    readonly headers?: Readonly<Record<string, string>>;
+    readonly body?: string;
+    /** A header that is signed, but lost on the way. */
+    readonly dropped?: string;
+  },
 ) => Promise<{ readonly status: number; readonly headers: Headers; readonly text: string }>;
 
 /** A face over the fixture's pool, and a client with a key for it. */
@@ -39,7 +44,7 @@ export async function s3Client(
     hasMajority: () => true,
     poolKeys: () => [new Uint8Array(32).fill(8)],
   });
-  const ask: Ask = async (method, target, { headers = {}, body } = {}) => {
+  const ask: Ask = async (method, target, { headers = {}, body, dropped } = {}) => {
     const date = new Date(now).toISOString().replace(/[-:]|\.\d{3}/g, "");
     const all: [string, string][] = [
       ...Object.entries({ host: "x", ...headers, "x-amz-content-sha256": "UNSIGNED-PAYLOAD" }),
@@ -67,7 +72,10 @@ export async function s3Client(
       method,
       target,
       signal: new AbortController().signal,
-      headers: [...all, ["authorization", `AWS4-HMAC-SHA256 ${claim}`]],
+      headers: [...all.filter(([name]) => name !== dropped), [
+        "authorization",
+        `AWS4-HMAC-SHA256 ${claim}`,
+      ]],
       body: body === undefined ? null : new Response(body).body,
     });
     assert.notEqual(response.status, 500, `${method} ${target}`);

@@ -27,6 +27,16 @@ Deno.test("a key does what its id says, until it is revoked", async () => {
   assert.equal((await admin("GET", "/photos/a")).status, 200);
 });
 
+Deno.test("a signed header that a proxy has dropped is named in the refusal", async () => {
+  const ask = await client(createFixture());
+  await ask("PUT", "/photos");
+  const dropped = "x-amz-meta-realm_id";
+  const put = await ask("PUT", "/photos/a", { headers: { [dropped]: "7" }, body: "a", dropped });
+  assert.equal(codeOf(put), "SignatureDoesNotMatch");
+  assert.match(all(put.text, "Message")[0], /missing: x-amz-meta-realm_id\. A proxy such as Caddy/);
+  assert.equal((await ask("HEAD", "/photos/a")).status, 404);
+});
+
 Deno.test("objects keep their headers, and writes follow their conditions", async () => {
   const ask = await client(createFixture());
   await ask("PUT", "/photos");

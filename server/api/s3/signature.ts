@@ -219,11 +219,21 @@ export function checkSignature(
     }
     told ??= { StringToSign: text, CanonicalRequest: canonical };
   }
+  const cause = causeOfMismatch(request, claim);
   throw new S3Error(
     "SignatureDoesNotMatch",
-    "The request signature does not match: check the secret key",
+    `The request signature does not match: ${cause}`,
     told,
   );
+}
+
+function causeOfMismatch(request: WireRequest, { signed }: Claim): string {
+  const absent = signed.filter((name) => headerOf(request, name) === undefined);
+  if (absent.length === 0) return "check the secret key";
+  const advice = absent.some((name) => /[_.]/.test(name))
+    ? "A proxy such as Caddy or nginx may drop headers with _ or . in their names"
+    : "Check that the client sends them, and that no proxy drops them";
+  return `these signed headers are missing: ${absent.join(", ")}. ${advice}`;
 }
 
 function checkSigned({ headers }: WireRequest, { signed, expires }: Claim): void {

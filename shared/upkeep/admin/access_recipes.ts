@@ -150,3 +150,22 @@ export function tunnelCommand(
   return "ssh -N -o ExitOnForwardFailure=yes -o ServerAliveInterval=15 " +
     `-R 8480:${host}:${redirectPort} -R 8443:${host}:${httpsPort} tunnel@${name}`;
 }
+
+/** Whether a name belongs to Tailscale, where only Funnel can make it public. */
+export function isFunnelName(name: string): boolean {
+  return name.endsWith(".ts.net");
+}
+
+/** The commands of each service that publishes `target`, a node's host and port. */
+export function tunnelServiceCommands(
+  { name, target }: Readonly<Record<"name" | "target", string>>,
+): Readonly<Record<"Tailscale Funnel" | "Cloudflare Tunnel", string>> {
+  return {
+    // In this mode, Funnel sets X-Forwarded-For. With --tcp, all visitors would seem to be local.
+    "Tailscale Funnel": `tailscale funnel --bg http://${target}`,
+    "Cloudflare Tunnel": `cloudflared tunnel login
+cloudflared tunnel create skyring
+cloudflared tunnel route dns skyring ${name}
+cloudflared tunnel run --url http://${target} skyring`,
+  };
+}

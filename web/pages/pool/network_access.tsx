@@ -42,7 +42,10 @@ interface AccessView extends FormOutcome {
 const ways = {
   lan: ["This network", "HTTPS in your home, office or VPN. Needs no domain."],
   port: ["The internet, through forwarded ports", "You can open ports 80 and 443."],
-  proxy: ["The internet, through your proxy", "Caddy, nginx or Apache already uses port 443."],
+  proxy: [
+    "The internet, through your proxy",
+    "Caddy, nginx, Apache, Cloudflare Tunnel or Tailscale Funnel.",
+  ],
   tunnel: ["The internet, through a tunnel", "You cannot open a port, but can rent a small host."],
 } as const;
 const publicSteps = { port: PortSteps, proxy: ProxySteps, tunnel: TunnelSteps };

@@ -2,6 +2,7 @@
 
 import { reachOf } from "../../../shared/access/address/reach.ts";
 import {
+  isFunnelName,
   proxyConfigurations,
   tunnelCommand,
   tunnelConfiguration,
@@ -12,6 +13,7 @@ import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { Command } from "../base/picture.tsx";
 import { listed } from "../base/words.ts";
 import { RestartCommand, restartSteps } from "./restart_command.tsx";
+import { CloudflareTunnel, FunnelStep } from "./tunnel_services.tsx";
 
 /** A node, and the flags that it needs. */
 export interface NodeSetup {
@@ -101,6 +103,7 @@ export function PortSteps({ name, setup }: PublicSetup) {
 /** The steps for an existing web server. */
 export function ProxySteps({ name, setup: { node, current } }: PublicSetup) {
   const target = URL.parse(current?.localUrl ?? node.http ?? "")?.host ?? "127.0.0.1:8080";
+  if (isFunnelName(name)) return <FunnelStep name={name} target={target} />;
   return (
     <>
       <li>
@@ -115,8 +118,12 @@ export function ProxySteps({ name, setup: { node, current } }: PublicSetup) {
             <summary>{proxy}</summary>
             {proxy === "Apache" && <Command text="sudo a2enmod ssl proxy_http headers" />}
             <Command text={text} />
+            {proxy === "Caddy" && (
+              <p>Caddy 2.11.4 and later break S3 uploads whose metadata keys contain _.</p>
+            )}
           </details>
         ))}
+        <CloudflareTunnel name={name} target={target} />
         <p>
           For a proxy on another machine or in a container, replace {target}{" "}
           with the node's network address, and start the node with{" "}

@@ -6,6 +6,7 @@ import {
   type AccessWay,
   accessWays,
   flagsFor,
+  isFunnelName,
 } from "../../../../shared/upkeep/admin/access_recipes.ts";
 import type { AddressFinding } from "../../../../shared/api/address_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
@@ -39,8 +40,9 @@ export function routeNetworkAccess(app: App, ui: Ui): void {
       const nodes = services.nodes().filter(({ state }) => !isGone(state)).sort((one, other) =>
         one.name.localeCompare(other.name)
       );
-      const way = accessWays.find((one) => one === fieldOf(asked, "way"));
+      const chosen = accessWays.find((one) => one === fieldOf(asked, "way"));
       const name = publicNameIn(asked);
+      const way = chosen && chosen !== "lan" && isFunnelName(name ?? "") ? "proxy" : chosen;
       const node = fieldOf(asked, "node") || services.status().id;
       const lacksName = way !== undefined && way !== "lan" && name === undefined;
       const affected = lacksName ? [] : nodes.filter(({ id }) => way === "lan" || id === node);
@@ -82,7 +84,7 @@ function publicNameIn(asked: Asked): string | undefined {
   if (url === null || url.href !== `https://${url.hostname}/`) return undefined;
   const name = url.hostname.replace(/\.$/, "");
   const isDnsName = name.length <= 253 && /^([a-z\d][a-z\d-]*\.)+[a-z][a-z\d-]*$/.test(name);
-  return isDnsName && reachOf(url.href) === "anyone" ? name : undefined;
+  return isDnsName && (reachOf(url.href) === "anyone" || isFunnelName(name)) ? name : undefined;
 }
 
 async function readSetup(
