@@ -72,3 +72,32 @@ Deno.test("HEIC photos and previews stay within the memory budget", async () => 
   assert.equal(thumbnailWidth(photo, { shortSide: 1_280, decodedBytes: 48 * MiB }), undefined);
   assert.equal(thumbnailWidth(photo, { shortSide: 1_280, decodedBytes: 96 * MiB }), 1_707);
 });
+
+Deno.test("the HEIC decoder can call nothing outside its own memory", async () => {
+  const { Instance } = WebAssembly;
+  const created: { imports: WebAssembly.Imports; instance: WebAssembly.Instance }[] = [];
+  using cleanup = new DisposableStack();
+  cleanup.defer(() => void (WebAssembly.Instance = Instance));
+  WebAssembly.Instance = class extends Instance {
+    constructor(module: WebAssembly.Module, imports: WebAssembly.Imports) {
+      super(module, imports);
+      created.push({ imports, instance: this });
+    }
+  };
+  const file = await openHeif(mediaSample("with_thumbnail.heic"), 24 * MiB);
+  const [{ imports, instance }] = created;
+  const functions = Object.assign({}, ...Object.values(imports));
+  const { I: copy, D: resize, p: write, ...others } = functions;
+  assert.deepEqual([created.length, Object.keys(others).length], [1, 39]);
+  for (const [name, call] of Object.entries<() => unknown>(others)) {
+    assert.throws(call, new RegExp(`disabled import ${name}$`));
+  }
+
+  const memory = Object.values(instance.exports).find((one) => one instanceof WebAssembly.Memory);
+  const before = Buffer.from(memory.buffer.slice(0));
+  for (const outside of [before.length, 2 ** 31 - 1]) copy(outside, 1_024, 64);
+  assert.equal(write(2, 1_024, 1, 2_048), 52, "nothing is printed");
+  assert.deepEqual([resize(24 * MiB + 1), resize(-1), resize(0)], [0, 0, 1]);
+  assert.ok(before.equals(new Uint8Array(memory.buffer)));
+  assert.equal([...file.tiles(file.primary)][0].width, 640);
+});

@@ -5,8 +5,8 @@
 // Source: libheif's heif_image_handle.h, heif_decoding.h and heif_tiling.h
 
 import type { Size, Tile } from "../../../../shared/files/thumbnails/tile_scaling.ts";
+import { createSandbox, type Sandbox } from "./libheif_sandbox.ts";
 
-const wasmPageBytes = 65_536;
 /** heif_colorspace_RGB and heif_chroma_interleaved_RGBA. */
 const rgba = [1, 11];
 const interleavedChannel = 10;
@@ -15,10 +15,8 @@ const outputBytes = 256;
 const errorBytes = 12;
 const thumbnailsMax = 8;
 
-/** The Emscripten module: its memory, and its C functions. */
+/** The C functions of the Emscripten module. */
 interface Library {
-  readonly HEAPU8: Uint8Array;
-  readonly HEAPU32: Uint32Array;
   readonly [name: `_${string}`]: (...parameters: number[]) => number;
 }
 
@@ -36,48 +34,42 @@ let compiled: WebAssembly.Module | undefined;
  */
 export async function openHeif(bytes: Uint8Array, memoryBytesMax: number): Promise<HeifFile> {
   const { default: createLibrary } = await import("libheif-js");
+  let sandbox: Sandbox | undefined;
   const library: Library = createLibrary({
-    print: () => undefined,
-    printErr: () => undefined,
     instantiateWasm(
       this: { readonly wasmBinary: BufferSource },
-      imports: WebAssembly.Imports,
+      _emscriptenImports: WebAssembly.Imports,
       receive: (instance: WebAssembly.Instance) => WebAssembly.Exports,
     ): WebAssembly.Exports {
       compiled ??= new WebAssembly.Module(this.wasmBinary);
-      const instance = new WebAssembly.Instance(compiled, imports);
-      for (const exported of Object.values(instance.exports)) {
-        if (exported instanceof WebAssembly.Memory) limitGrowth(exported, memoryBytesMax);
-      }
-      return receive(instance);
+      sandbox = createSandbox(compiled, memoryBytesMax);
+      return receive(sandbox.instance);
     },
   });
-  return new HeifFile(library, bytes);
-}
-
-/** Emscripten's malloc() calls grow() from JavaScript, and returns null if that throws. */
-function limitGrowth(memory: WebAssembly.Memory, bytesMax: number): void {
-  const grow = memory.grow.bind(memory);
-  memory.grow = (pages: number): number => {
-    if (memory.buffer.byteLength + pages * wasmPageBytes <= bytesMax) return grow(pages);
-    throw new RangeError("Cannot decode the picture: it needs too much memory");
-  };
+  if (sandbox === undefined) throw new Error("Cannot load libheif: it has bypassed its sandbox");
+  sandbox.seal();
+  return new HeifFile(bytes, { library, memory: sandbox.memory });
 }
 
 /** An open file. Every method throws if the file is damaged or needs too much memory. */
 export class HeifFile {
   readonly primary: HeifImage;
   readonly #library: Library;
+  readonly #memory: WebAssembly.Memory;
   /** The addresses at which C functions store their error and their output parameter. */
   readonly #error: number;
   readonly #output: number;
 
-  constructor(library: Library, bytes: Uint8Array) {
+  constructor(
+    bytes: Uint8Array,
+    { library, memory }: { readonly library: Library; readonly memory: WebAssembly.Memory },
+  ) {
     this.#library = library;
+    this.#memory = memory;
     this.#error = this.#allocate(errorBytes);
     this.#output = this.#allocate(outputBytes);
     const start = this.#allocate(bytes.length);
-    library.HEAPU8.set(bytes, start);
+    new Uint8Array(memory.buffer).set(bytes, start);
     const context = this.#call("heif_context_alloc");
     this.#check("heif_context_read_from_memory_without_copy", context, start, bytes.length, 0);
     this.#check("heif_context_get_primary_image_handle", context, this.#output);
@@ -93,7 +85,9 @@ export class HeifFile {
       this.#output,
       thumbnailsMax,
     );
-    return Array.from({ length: count }, (_, index) => this.#outputWord(index)).map((id) => {
+    // A corrupted decoder can return any number.
+    const length = Math.min(count, thumbnailsMax);
+    return Array.from({ length }, (_, index) => this.#outputWord(index)).map((id) => {
       this.#check("heif_image_handle_get_thumbnail", handle, id, this.#output);
       return this.#outputImage();
     });
@@ -154,7 +148,7 @@ export class HeifFile {
       width: this.#call("heif_image_get_width", image, interleavedChannel),
       height: this.#call("heif_image_get_height", image, interleavedChannel),
       rowBytes: this.#outputWord(0),
-      data: this.#library.HEAPU8.subarray(start),
+      data: new Uint8Array(this.#memory.buffer, start),
     };
     this.#call("heif_image_release", image);
   }
@@ -170,7 +164,11 @@ export class HeifFile {
   }
 
   #outputWord(index: number): number {
-    return this.#library.HEAPU32[this.#output / 4 + index] ?? 0;
+    return this.#wordAt(this.#output + 4 * index);
+  }
+
+  #wordAt(address: number): number {
+    return new DataView(this.#memory.buffer).getUint32(address, true);
   }
 
   #allocate(bytes: number): number {
@@ -182,7 +180,7 @@ export class HeifFile {
   /** Calls a function that returns a heif_error, which WebAssembly passes as a first parameter. */
   #check(name: string, ...parameters: number[]): void {
     this.#call(name, this.#error, ...parameters);
-    const code = this.#library.HEAPU32[this.#error / 4];
+    const code = this.#wordAt(this.#error);
     if (code !== 0) throw new Error(`Cannot decode the picture: ${name} failed with code ${code}`);
   }
 
