@@ -93,8 +93,8 @@ const baseLetters: Readonly<Record<string, string>> = {
 };
 
 /**
- * A name in the form that searches compare: case-folded and without accents. The file index stores
- * this form, so a change needs a new index version. @throws never
+ * A name case-folded and without accents. Lists are sorted by this form and the file index stores
+ * it, so a change needs a new index version. Searches use foldForSearch(). @throws never
  */
 export function foldName(name: string): string {
   const lower = name.toLowerCase();

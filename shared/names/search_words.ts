@@ -1,6 +1,7 @@
-// Matches names against the words of a search, ignoring case and accents.
+// Matches names against the words of a search, ignoring case, accents and typography.
 
-import { foldName, lastSegment } from "../base/name.ts";
+import { lastSegment } from "../base/name.ts";
+import { foldForSearch } from "./search_fold.ts";
 
 /**
  * Text that a path must contain, or a pattern for its whole last segment. A pattern is stored as
@@ -13,22 +14,22 @@ export type SearchWord = string | readonly string[];
  * does neither, because names may contain those characters.
  */
 export function parseWildcards(typed: string): SearchWord {
-  const word = typed.replace(/^["“„]|["“”]$/g, "") || typed;
+  const word = foldForSearch(typed).replace(/^["']|["']$/g, "") || typed;
   return word.includes("*") ? word.split("*") : word;
 }
 
 /** The folded texts that every matching path contains. An index uses them to find candidates. */
 export function literalsOf(words: readonly SearchWord[]): string[] {
-  return words.flat().map(foldName).filter((text) => text !== "");
+  return words.flat().map(foldForSearch).filter((text) => text !== "");
 }
 
 /** Returns a function that tests whether a path matches all the words. */
 export function createMatcher(words: readonly SearchWord[]): (name: string) => boolean {
   const literals = literalsOf(words);
   const patterns = words.filter((word) => typeof word !== "string")
-    .map((parts) => parts.map(foldName));
+    .map((parts) => parts.map(foldForSearch));
   return (name) => {
-    const path = foldName(name);
+    const path = foldForSearch(name);
     return literals.every((text) => path.includes(text)) &&
       patterns.every((parts) => matchesPattern(path.replace(/\/$/, ""), parts));
   };

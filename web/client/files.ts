@@ -4,15 +4,9 @@
 import { only } from "../../shared/base/bytes.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { namesAtOnceMax } from "../../shared/base/limits.ts";
-import {
-  allowed,
-  checkMark,
-  checkName,
-  checkOldName,
-  encodeName,
-  foldName,
-} from "../../shared/base/name.ts";
+import { allowed, checkMark, checkName, checkOldName, encodeName } from "../../shared/base/name.ts";
 import { dateOf, type FileAttributes, kindOf, modeOf } from "../../shared/files/file_attributes.ts";
+import { foldForSearch } from "../../shared/names/search_fold.ts";
 import { streamOf } from "../../shared/peer/byte_stream.ts";
 import type { Ask, CallOptions, Connection } from "./connection.ts";
 import { changedDownload, type OldCopy } from "./changed_leaves.ts";
@@ -527,9 +521,9 @@ function isFound(
   name: string,
   { prefix, words }: { readonly prefix: string; readonly words: string },
 ): boolean {
-  const folded = foldName(name);
+  const folded = foldForSearch(name);
   return name.startsWith(prefix) &&
-    words.split(/\s+/).every((word) => folded.includes(foldName(word)));
+    words.split(/\s+/).every((word) => folded.includes(foldForSearch(word)));
 }
 
 /** The requested bytes of a file. @throws {SkyringError} range_unsatisfiable */

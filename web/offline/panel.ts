@@ -3,6 +3,7 @@
 
 import { formatSize } from "../../shared/base/units.ts";
 import { counted, whole } from "../../shared/base/words.ts";
+import { foldForSearch } from "../../shared/names/search_fold.ts";
 import { escapeMarkup } from "../charts/svg.ts";
 import type { Mark, OfflineFile, OfflineState } from "../tab/offline_store.ts";
 import { fileUrl } from "./file_response.ts";
@@ -42,7 +43,7 @@ export function listMarkup(
   if (state.isLoggedOut) return `<p><a href="/login">Log in</a> to download your files again.</p>`;
   return state.marks.map((mark) => {
     const own = files.filter(({ name }) => isMarked(name, [mark]));
-    const found = own.filter(({ name }) => name.toLowerCase().includes(filter.toLowerCase()));
+    const found = own.filter(({ name }) => foldForSearch(name).includes(foldForSearch(filter)));
     const rows = found.slice(0, rowsPerMarkMax).map((file) => rowMarkup(file, { mark, state }));
     const more = found.length - rows.length;
     const name = escapeMarkup(mark.name);

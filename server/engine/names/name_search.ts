@@ -3,7 +3,6 @@
 // to continue.
 
 import { searchNamesAtOnce, searchNamesMax } from "../../../shared/base/limits.ts";
-import { foldName } from "../../../shared/base/name.ts";
 import { fileKey } from "../../../shared/files/file_record.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { compareAsListed } from "../../../shared/access/people/rights.ts";
@@ -13,6 +12,7 @@ import { trees } from "./index/index_tables.ts";
 import { searchWords } from "./index/word_search.ts";
 import { nextTurn } from "../../platform/work/clock.ts";
 import { pastUnlisted } from "../../../shared/names/own_names.ts";
+import { foldForSearch } from "../../../shared/names/search_fold.ts";
 import { createMatcher, type SearchWord } from "../../../shared/names/search_words.ts";
 
 /** Records that a list reads or decodes in one turn: a thousand would delay all else by 10 ms. */
@@ -61,7 +61,9 @@ export async function findNames(
   query: NameQuery & Partial<Search>,
 ): Promise<FoundNames> {
   const { within, after, limit, skips = () => false } = query;
-  const words = query.words.filter((word) => typeof word !== "string" || foldName(word) !== "");
+  const words = query.words.filter((word) =>
+    typeof word !== "string" || foldForSearch(word) !== ""
+  );
   const search = { ...query, words, skips };
   const indexed = words.length > 0 && await searchIndex(catalog, search);
   if (indexed) return indexed;

@@ -1,6 +1,7 @@
 // Keeps a node's latest log lines in memory for the dashboard. Secrets are removed before a line is
 // stored, so a search cannot reveal them either.
 
+import { createMatcher } from "../../../shared/names/search_words.ts";
 import { addressFolder, settingsFolder } from "../../../shared/names/own_names.ts";
 import type { CallInput, CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { createLog, type Log, type LogFields, type LogLevel, logLevels } from "./log.ts";
@@ -62,10 +63,11 @@ export class RecentLog implements Log {
     this.#outputs = [this.#open(level), memory];
   }
 
-  /** The lines at or above `level` that contain all `words`, ignoring case. */
+  /** The lines at or above `level` that contain all `words`, as a file search matches. */
   read({ level, words }: CallInput<"log.read">): CallOutput<"log.read"> {
+    const matches = createMatcher(words);
     const found = logLevels.slice(logLevels.indexOf(level)).flatMap((one) => this.#lines[one])
-      .filter(({ text }) => words.every((word) => text.toLowerCase().includes(word.toLowerCase())))
+      .filter(({ text }) => matches(text))
       .sort((one, other) => other.id - one.id);
     return {
       lines: found.slice(0, shownLinesMax),

@@ -1,16 +1,21 @@
 // Index queries that find names by words or by content, and read quota usage.
 
-import { folderOf, foldName } from "../../../../shared/base/name.ts";
+import { folderOf } from "../../../../shared/base/name.ts";
 import { hiddenFrom, isUnlistedName } from "../../../../shared/names/own_names.ts";
 import { type IndexTables, prefixRange, type Tree } from "./index_tables.ts";
 import { contentHash, type IndexedRecord } from "./record_facts.ts";
+import {
+  fixedLengthPiecesOf,
+  foldForSearch,
+  spellingsOf,
+} from "../../../../shared/names/search_fold.ts";
 import {
   createMatcher,
   literalsOf,
   type SearchWord,
 } from "../../../../shared/names/search_words.ts";
 
-/** A search for the names whose paths contain all the words, ignoring case and accents. */
+/** A search for the names whose paths contain all the words, as foldForSearch() folds them. */
 export interface WordQuery {
   readonly table: "names" | "folders";
   readonly tree: Tree;
@@ -38,9 +43,11 @@ interface Candidates<Cursor> {
 
 /** The limit on trigrams per search. More would cost index lookups but rarely narrow the result. */
 const trigramsMax = 24;
+/** The same for pieces of one or two characters, each of which costs many lookups. */
+const shortPiecesMax = 8;
 /**
- * The limit on trigrams that a word of one or two characters expands to. A word with more is so
- * common that a plain scan finds it quickly.
+ * The limit on the alternatives for one piece of a word. A short piece with more is so common that
+ * a plain scan finds it quickly. A trigram with more spellings consists of punctuation.
  */
 const alternativesMax = 200;
 /** The fewest names that are sampled to find out which trigrams most names contain. */
@@ -72,6 +79,7 @@ function scanNames(
   // ignores case only for ASCII, so all non-ASCII names pass. A `%` or `_` in the search word needs
   // no escaping, since it only lets more names through to the exact check.
   const [longest = ""] = literalsOf(query.words).sort((one, other) => other.length - one.length);
+  const pattern = `%${longest.replaceAll("-", "-%")}%`; // A hyphen matches several.
   const mayMatch = "tree = ?5 AND (name LIKE ?6 OR length(name) < octet_length(name))";
   const sql = `SELECT json_group_array(name) FILTER (WHERE ${mayMatch}) AS names, count(*) AS count,
     max(name) AS last FROM (SELECT name, tree FROM ${table} INDEXED BY ${table}_path
@@ -79,7 +87,7 @@ function scanNames(
   const names: string[] = [];
   let { rows } = query;
   for (const prefix of prefixes) {
-    const params = [...prefixRange(prefix), after, rows, tree, `%${longest}%`];
+    const params = [...prefixRange(prefix), after, rows, tree, pattern];
     const read = tables.get<Candidates<string>>(sql, ...params);
     if (!read?.count) continue;
     names.push(...filterMatches(read, query));
@@ -99,25 +107,39 @@ function compileSearch(
   tables: IndexTables,
   { table, words }: Pick<WordQuery, "table" | "words">,
 ): string {
-  const folded = literalsOf(words);
-  const trigrams = folded.flatMap((word) => [...word.matchAll(/(?=(\P{C}{3}))/gu)])
-    .map(([, trigram = ""]) => trigram);
+  const pieces = [...new Set(literalsOf(words).flatMap(fixedLengthPiecesOf))];
+  const trigrams = pieces.flatMap((piece) => [...piece.matchAll(/(?=(\P{C}{3}))/gu)])
+    .map(([, trigram = ""]) => trigram)
+    .filter((trigram) => spellingsOf(trigram).length <= alternativesMax);
   const step = Math.ceil(trigrams.length / trigramsMax);
+  const alternatives = pieces.filter((piece) => /^\P{C}{1,2}$/u.test(piece)).slice(
+    0,
+    shortPiecesMax,
+  )
+    .flatMap((piece) => anyTrigramStartingWith(tables, table, piece) ?? []);
+  const required = omitCommonTrigrams(tables, table, trigrams.filter((_, at) => at % step === 0));
+  return [...required.map(anySpelling), ...alternatives].join(" AND ");
+}
+
+/** Matches the indexed trigrams that begin with a short text. Undefined if there are too many. */
+function anyTrigramStartingWith(
+  tables: IndexTables,
+  table: WordQuery["table"],
+  text: string,
+): string | undefined {
   const nextTerm = `SELECT term FROM ${table}_terms WHERE term >= ? LIMIT 1`;
-  const alternatives = folded.filter((word) => /^\P{C}{1,2}$/u.test(word)).flatMap((word) => {
-    // Always include one term, the word padded to three characters. Otherwise, if no indexed
-    // trigram began with the word, the OR list would be empty, which is a syntax error.
-    const terms = [[...word, "/", "/"].slice(0, 3).join("")];
-    for (let from = word; terms.length <= alternativesMax;) {
+  // Always include one term, the text padded to three characters. Otherwise, if no indexed trigram
+  // began with it, the OR list would be empty, which is a syntax error.
+  const terms = [[...text, "/", "/"].slice(0, 3).join("")];
+  for (const start of spellingsOf(text)) {
+    for (let from = start;;) {
       const term = tables.get<{ term: string }>(nextTerm, from)?.term;
-      if (!term?.startsWith(word)) return [`(${terms.map(quote).join(" OR ")})`];
-      terms.push(term);
+      if (!term?.startsWith(start)) break;
+      if (terms.push(term) > alternativesMax) return undefined;
       from = `${term}\x01`;
     }
-    return [];
-  });
-  const required = omitCommonTrigrams(tables, table, trigrams.filter((_, at) => at % step === 0));
-  return [...required.map(quote), ...alternatives].join(" AND ");
+  }
+  return anyOf(terms);
 }
 
 /**
@@ -136,7 +158,7 @@ function omitCommonTrigrams(
   );
   if (rare.length === 0 || rare.length === trigrams.length) return trigrams;
   const sql = `SELECT rowid FROM ${table}_text WHERE ${table}_text MATCH ? LIMIT 1 OFFSET ?`;
-  return tables.get(sql, rare.map(quote).join(" AND "), candidatesMax) ? trigrams : rare;
+  return tables.get(sql, rare.map(anySpelling).join(" AND "), candidatesMax) ? trigrams : rare;
 }
 
 /** Reads evenly spaced names, folded for search. */
@@ -148,12 +170,16 @@ function sampleNames(tables: IndexTables, table: WordQuery["table"]): string[] {
   const sql = `SELECT name FROM ${table} WHERE id >= ? ORDER BY id LIMIT 1`;
   return Array.from(
     { length: Math.floor(last.id / stride) },
-    (_, at) => foldName(tables.get<{ name: string }>(sql, (at + 1) * stride)?.name ?? ""),
+    (_, at) => foldForSearch(tables.get<{ name: string }>(sql, (at + 1) * stride)?.name ?? ""),
   );
 }
 
-function quote(trigram: string): string {
-  return `"${trigram.replaceAll('"', '""')}"`;
+function anySpelling(trigram: string): string {
+  return anyOf(spellingsOf(trigram));
+}
+
+function anyOf(trigrams: readonly string[]): string {
+  return `(${trigrams.map((trigram) => `"${trigram.replaceAll('"', '""')}"`).join(" OR ")})`;
 }
 
 /** Searches the next `rows` candidates of the trigram index, which are not in name order. */
@@ -190,7 +216,7 @@ function filterMatches(
     if (prefix === undefined || name.startsWith(hiddenFrom(prefix))) return false;
     if (isUnlistedName(name) || !matches(name)) return false;
     if (table === "names") return true;
-    const path = foldName(name);
+    const path = foldForSearch(name);
     // For a folder, require a match that ends in the last path segment. Otherwise all subfolders of
     // a matching folder would match too.
     const start = folderOf(path.slice(0, -1)).length;

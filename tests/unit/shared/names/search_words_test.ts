@@ -9,6 +9,7 @@ Deno.test("a pattern matches the whole last segment, and a plain word any part o
   assert.deepEqual(find("tax/*.pdf"), ["tax/Été.PDF"]);
   assert.deepEqual(find("ete*"), ["tax/Été.PDF"]);
   assert.deepEqual(find('"syntax', 'aba"', "“*.pdf”"), ["syntax/aba.pdf"]);
+  assert.deepEqual(find("«syntax", "aba»", "‚*.pdf‘"), ["syntax/aba.pdf"]);
   assert.deepEqual(find('"'), []);
   assert.deepEqual(find("a*a"), []);
   assert.deepEqual(find("*"), names);

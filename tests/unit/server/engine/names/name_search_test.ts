@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { fc } from "../../../../property.ts";
 import { foldName } from "../../../../../shared/base/name.ts";
 import { searchNamesMax } from "../../../../../shared/base/limits.ts";
+import { foldForSearch } from "../../../../../shared/names/search_fold.ts";
 import { findNames } from "../../../../../server/engine/names/name_search.ts";
 
 const value = { stamp: [0, 0], body: new Uint8Array() };
@@ -100,8 +101,8 @@ Deno.test("findNames() folds Latin, Greek and Turkish names", async () => {
   }
 });
 
-Deno.test("foldName() is idempotent, since search words are folded more than once", () => {
+Deno.test("foldForSearch() is idempotent, since search words are folded more than once", () => {
   const text = Array.from({ length: 0x20000 }, (_, code) => String.fromCodePoint(code)).join(" ");
-  const folded = foldName(text);
-  assert.ok(foldName(folded) === folded);
+  const folded = foldForSearch(text);
+  assert.ok(foldForSearch(folded) === folded);
 });
