@@ -101,8 +101,8 @@ export function checkAccess(question: AccessQuestion, config: HttpConfig): Claim
 export function notLetIn(question: AccessQuestion): SkyringError {
   const isKey = keyIdIn(sentToken(question) ?? "") !== undefined;
   const detail = isKey
-    ? "Access denied: this key is wrong, expired or revoked, or suspended until its user logs in " +
-      "or is reinstated"
+    ? "Access denied: this key is wrong, expired, paused or revoked, or suspended until its " +
+      "user logs in or is reinstated"
     : isDrive(question)
     ? "Access denied: WebDAV needs a key, not your login password. Create a key on the " +
       "dashboard's Account page, and enter its secret as the password"

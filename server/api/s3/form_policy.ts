@@ -9,7 +9,7 @@ import { S3Error } from "./s3_error.ts";
 import { credentialOf, sign, signingKey } from "./signature.ts";
 import { hasOldSignature } from "./signature_v2.ts";
 import type { SignerPorts } from "./s3_request.ts";
-import { requireKey } from "./signer.ts";
+import { checkWithKey } from "./signer.ts";
 
 /** The fields before the file, by their names in lower case. */
 export type FormFields = ReadonlyMap<string, string>;
@@ -67,14 +67,15 @@ export async function formSigner(fields: FormFields, ports: SignerPorts): Promis
       "Cannot check the form: it must include a policy, an access key ID and a signature",
     );
   }
-  const { caller, secrets } = await requireKey(ports, id);
-  // Only base64 is a policy, so the signature of a request can never pass for that of a form.
-  const isRight = /^[A-Za-z0-9+/=\r\n]+$/.test(policy) &&
-    (scope === undefined
-      ? hasOldSignature(policy, { signature, secrets })
-      : secrets.some((secret) => isSame(signature, sign(signingKey(secret, scope), policy))));
-  if (isRight) return caller;
-  throw new S3Error("SignatureDoesNotMatch", "The signature does not match this form's policy");
+  return await checkWithKey(ports, id, ({ caller, secrets }) => {
+    // Only base64 is a policy, so the signature of a request can never pass for that of a form.
+    const isRight = /^[A-Za-z0-9+/=\r\n]+$/.test(policy) &&
+      (scope === undefined
+        ? hasOldSignature(policy, { signature, secrets })
+        : secrets.some((secret) => isSame(signature, sign(signingKey(secret, scope), policy))));
+    if (isRight) return caller;
+    throw new S3Error("SignatureDoesNotMatch", "The signature does not match this form's policy");
+  });
 }
 
 /** Checks the fields by the policy. `now` in ms. @throws {S3Error} */

@@ -21,23 +21,29 @@ export async function signerOf(
 ): Promise<Signer> {
   const old = readOldClaim(request);
   if (old !== undefined) {
-    const { caller, secrets } = await requireKey(ports, old.id);
     const hostedBucket = place.hosted === undefined ? undefined : place.bucket;
-    checkOldSignature(request, { claim: old, secrets, hostedBucket, now: ports.now() });
-    return { caller };
+    return await checkWithKey(ports, old.id, ({ caller, secrets }) => {
+      checkOldSignature(request, { claim: old, secrets, hostedBucket, now: ports.now() });
+      return { caller };
+    });
   }
   const claim = readClaim(request);
-  const { caller, secrets } = await requireKey(ports, claim.id);
-  checkTime(claim, ports.now());
-  return {
-    caller,
-    claim,
-    seal: checkSignature(request, { claim, secrets, known: ports.signingKeys }),
-  };
+  return await checkWithKey(ports, claim.id, ({ caller, secrets }) => {
+    checkTime(claim, ports.now());
+    const seal = checkSignature(request, { claim, secrets, known: ports.signingKeys });
+    return { caller, claim, seal };
+  });
 }
 
-/** The key with an id. @throws {S3Error} InvalidAccessKeyId; {SkyringError} not_ready */
-export async function requireKey(ports: SignerPorts, id: string): Promise<LiveKey> {
+/**
+ * Looks up a key, and runs `check` on a signature with it.
+ * @throws {S3Error} InvalidAccessKeyId, and as `check`; {SkyringError} not_ready
+ */
+export async function checkWithKey<Result>(
+  ports: SignerPorts,
+  id: string,
+  check: (key: LiveKey) => Result,
+): Promise<Result> {
   // The key of this node's own settings is the only one that the pool cannot have revoked.
   if (id !== ports.rootKey?.id && !ports.isInStep()) {
     const text =
@@ -46,10 +52,18 @@ export async function requireKey(ports: SignerPorts, id: string): Promise<LiveKe
   }
   const key = await liveKey(ports, id) ??
     (isUserKeyId(id) ? await userKey(ports, id) : undefined);
-  if (key !== undefined) return key;
-  throw new S3Error("InvalidAccessKeyId", "This access key is unknown, expired or revoked", {
-    AWSAccessKeyId: id,
-  });
+  const refusal = (text: string) => new S3Error("InvalidAccessKeyId", text, { AWSAccessKeyId: id });
+  if (key === undefined) throw refusal("This access key is unknown, expired, paused or revoked");
+  try {
+    return check(key);
+  } catch (error) {
+    const isMismatch = error instanceof S3Error && error.code === "SignatureDoesNotMatch";
+    if (!isMismatch || !key.isOutdated) throw error;
+    throw refusal(
+      "This access key is paused or outdated, because the pool's secret has changed: ask an " +
+        "admin to resume or replace it",
+    );
+  }
 }
 
 async function userKey(

@@ -66,7 +66,7 @@ const advice: Readonly<Partial<Record<RefusalCause, string>>> = {
   token:
     "The temporary credentials have expired or are incomplete; save new ones in the --secret-file",
   account: "The provider has disabled the account or the bucket; check its billing page",
-  credentials: "Check the access key and its secret",
+  credentials: "Check the access key and its secret, and that the key is still active",
   bucket_in_host: "The host name already selects a bucket. Remove the bucket from the host, and " +
     "write https://HOST/BUCKET/PREFIX",
 };

@@ -67,13 +67,17 @@ export async function signs(
   endpoint: string,
   key: { id: string; secret: string },
 ): Promise<boolean> {
+  let refusal = "";
   const status = await until("an answer from S3", async () => {
-    const { $metadata, Body } = await sdkClient({ ...key, endpoint })
+    const { $metadata, Body, name, message } = await sdkClient({ ...key, endpoint })
       .send(new GetObjectCommand({ Bucket: "anna", Key: "a.txt" })).catch((error) => error);
     await Body?.transformToString();
+    refusal = `${name}: ${message}`;
     return $metadata.httpStatusCode !== 503 && $metadata.httpStatusCode;
   });
   assert.ok([200, 403].includes(status), `S3: ${status}`);
+  // These keys have the right secret, so their owner must not be sent to look for a typing error.
+  if (status === 403) assert.match(refusal, /^InvalidAccessKeyId: .*paused/);
   return status === 200;
 }
 

@@ -155,7 +155,7 @@ function requireOnePool(answers: readonly Answer[]): void {
     const fault = refusing.token === undefined
       ? "requires a token; pass it with --token-stdin, --token or SKYRING_TOKEN"
       : keyIdIn(refusing.token) !== undefined
-      ? "does not accept this key; it is wrong, expired or revoked"
+      ? "does not accept this key; it is wrong, expired, paused or revoked"
       : 'does not accept this token; use the one in the file "token" in a node\'s data folder';
     const message = `Cannot log in: ${refusing.url} ${fault}`;
     throw new CliFailure(exitCodes.notAllowed, message);

@@ -60,6 +60,8 @@ export interface MadeKey extends KeyFacts {
 export interface LiveKey {
   readonly caller: Caller;
   readonly secrets: readonly string[];
+  /** True if the secret that its owner got is not among them, as after a revocation. */
+  readonly isOutdated?: boolean | undefined;
 }
 
 /** A wish for a key. Without `chosen`, its id and secret are new. */
@@ -270,7 +272,7 @@ export async function liveKey(ports: KeyPorts, id: string): Promise<LiveKey | un
     mayWrite: grants.some(({ access }) => access === "write"),
     isBucketAdmin: key.facts.isAdmin,
   };
-  return { caller, secrets: key.secrets };
+  return { caller, secrets: key.secrets, isOutdated: key.isOutdated };
 }
 
 /** The rights of a key in one form, however they are stored. */
