@@ -59,6 +59,8 @@ interface Run extends BackupPorts, RunOrder, RunResult {
   readonly totals: FileTotals & { failed: number };
   /** Why the pool could not supply some content, by its root. */
   readonly missing: DiskMap;
+  /** The roots that this pass has seen. `poolBytes` counts the content of identical files once. */
+  readonly seen: DiskMap;
   readonly pool: PoolBlocks;
   readonly largeFiles: Semaphore;
   /** Stops the files that are waiting, so that they do not time out one after another. */
@@ -70,6 +72,9 @@ interface Run extends BackupPorts, RunOrder, RunResult {
   /** The progress of the current pass: one listing of the pool, with the copying of its blocks. */
   progress: BackupProgress;
 }
+
+/** Reports bytes that the backup already has. */
+type OnSkip = (bytes: number) => void;
 
 /** How old the pool's own records may be when a run ends, and in a checkpoint. */
 const ownAgeMsMax = { run: 60_000, checkpoint: 6 * 3_600_000 };
@@ -88,6 +93,7 @@ export async function runBackup(ports: BackupPorts, order: RunOrder): Promise<Ru
   const { own } = order;
   await own.refresh(ownAgeMsMax.run);
   using missing = new DiskMap();
+  using seen = new DiskMap();
   const run: Run = {
     ...ports,
     ...order,
@@ -96,6 +102,7 @@ export async function runBackup(ports: BackupPorts, order: RunOrder): Promise<Ru
     counts: new RecordCounts(ports),
     totals: { files: 0, bytes: 0, failed: 0 },
     missing,
+    seen,
     failed: new AbortController(),
     fetching: new Map(),
     room: new Semaphore(() => roomBytes),
@@ -136,6 +143,7 @@ async function* savedPages(run: Run): AsyncGenerator<readonly SavedRecord[]> {
     using missingBefore = new DiskMap();
     for (const cid of missing.keys()) missingBefore.add(cid);
     missing.clear();
+    run.seen.clear();
     await copyListing(run, records);
     if (pass < passesMax && missing.keys().some((cid) => !missingBefore.has(cid))) {
       run.progress.end();
@@ -223,11 +231,14 @@ async function saveBlocks(run: Run, record: SavedRecord): Promise<void> {
   const contents = allContentsOf(record);
   for (const content of contents) {
     if (missing.has(content.cid)) continue;
+    // A short key keeps the table small, and a collision would only affect the progress bar.
+    const isDuplicate = !run.seen.add(content.cid.slice(-12));
+    const onSkip = (bytes: number): void => run.progress.skip(isDuplicate ? 0 : bytes);
     try {
-      if (codecOf(content.cid) === "raw") await saveLeaf(run, content);
-      else if (writer.contents?.isWhole(content)) run.progress.skip(content.size);
-      else if (content.size <= roomBytes) await saveTree(run, content);
-      else await run.largeFiles.run(() => saveTree(run, content));
+      if (codecOf(content.cid) === "raw") await saveLeaf(run, content, onSkip);
+      else if (writer.contents?.isWhole(content)) onSkip(content.size);
+      else if (content.size <= roomBytes) await saveTree(run, content, onSkip);
+      else await run.largeFiles.run(() => saveTree(run, content, onSkip));
     } catch (error) {
       // A lost block costs one file. A pool that does not answer ends the run.
       if (!isLoss(error)) {
@@ -246,7 +257,7 @@ function isLoss(error: unknown): boolean {
   return hasCode(error, "unavailable", "not_found", "corrupt", "bad_block");
 }
 
-async function saveTree(run: Run, content: Content): Promise<void> {
+async function saveTree(run: Run, content: Content, onSkip: OnSkip): Promise<void> {
   const { writer } = run;
   const tracker = writer.contents?.track(content);
   const loadInner = async (cid: Cid) => {
@@ -259,10 +270,10 @@ async function saveTree(run: Run, content: Content): Promise<void> {
     run.signal.throwIfAborted();
     const wanted: DagBlock[] = [];
     for (const leaf of batch.filter((block) => block.kind === "leaf")) {
-      if (tracker?.add(leaf.cid)) run.progress.skip(leaf.size);
+      if (tracker?.add(leaf.cid)) onSkip(leaf.size);
       else wanted.push(leaf);
     }
-    await forEachConcurrent(wanted, blocksAtOnce, (leaf) => saveLeaf(run, leaf));
+    await forEachConcurrent(wanted, blocksAtOnce, (leaf) => saveLeaf(run, leaf, onSkip));
     for (const { cid } of wanted) tracker?.add(cid);
     // Blocks that the backup has need no I/O, but the timer that renews the lock must still run.
     if (content.size > roomBytes) await nextTurn();
@@ -283,9 +294,10 @@ function countRecord({ counts, totals, missing }: Run, record: SavedRecord): voi
 async function saveLeaf(
   run: Run,
   leaf: { readonly cid: Cid; readonly size: number },
+  onSkip: OnSkip,
 ): Promise<void> {
-  const { writer, progress } = run;
-  if (writer.has(leaf.cid)) return progress.skip(leaf.size);
+  const { writer } = run;
+  if (writer.has(leaf.cid)) return onSkip(leaf.size);
   const leave = await run.room.take(leaf.size);
   try {
     // Another file may have brought it while this one waited.

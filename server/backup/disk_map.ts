@@ -27,11 +27,12 @@ export class DiskMap implements Disposable {
     return this.get(key) !== undefined;
   }
 
-  /** Adds an entry, unless its key already has one. */
-  add(key: string, value = ""): void {
-    if (this.has(key)) return;
+  /** Adds an entry, unless its key already has one. @returns whether it did */
+  add(key: string, value = ""): boolean {
+    if (this.has(key)) return false;
     this.#database.run("INSERT INTO entry (key, value) VALUES (?, ?)", key, value);
     this.#size++;
+    return true;
   }
 
   /** @returns whether the key had an entry */

@@ -2,7 +2,7 @@
 // must learn whether it continues when the command ends early.
 
 import { hasCode, SkyringError } from "../../shared/base/errors.ts";
-import { counted, whole } from "../../shared/base/words.ts";
+import { counted, countedOf, whole } from "../../shared/base/words.ts";
 import type { JobProgress, Stayed } from "../../web/client/operations.ts";
 import { within } from "../platform/work/until_aborted.ts";
 import { type ExitCode, exitCodes } from "./cli_failure.ts";
@@ -29,7 +29,7 @@ export async function withJobProgress<Result>(
   try {
     return await work(({ id, done, total }) => {
       job = id;
-      progress.label(total ? `${whole(done)} of ${counted(total, "file")}` : counted(done, "file"));
+      progress.label(total ? countedOf({ done, total }, "file") : counted(done, "file"));
     }).finally(progress.end);
   } catch (error) {
     if (cancelsOnInterrupt && signal.aborted) {

@@ -157,7 +157,8 @@ export function progressLine(
   const isComparing = bytesPerSecond < 1 && donePerSecond >= 1;
   const rate = isComparing ? "unchanged" : formatRate(bytesPerSecond);
   const width = Math.max(10, terminal.columns - 1);
-  if (total === undefined) {
+  // The total can be an estimate, and files can grow. Once it is passed, the rest is unknown.
+  if (total === undefined || done > total) {
     const line = done === 0 ? label : `${label}  ${formatSize(done)}  ${rate}`;
     return cut(line, terminal, width);
   }

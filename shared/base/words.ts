@@ -14,6 +14,14 @@ export function counted(count: number, noun: string, verb?: string): string {
   return verb === undefined ? subject : `${subject} ${agreeing(count, verb)}`;
 }
 
+/** `3 of 10 files`. A total that was counted in advance can be too low, so it grows with `done`. */
+export function countedOf(
+  { done, total }: { readonly done: number; readonly total: number },
+  noun: string,
+): string {
+  return `${whole(done)} of ${counted(Math.max(done, total), noun)}`;
+}
+
 /** The same text with a capital letter first. */
 export function capital(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);

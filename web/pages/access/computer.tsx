@@ -150,12 +150,14 @@ function Question({ computer, question: { id, folder, text, choices, suspicious 
 
 function Progress({ files, filesTotal, bytes, bytesTotal }: NonNullable<SyncDetails["progress"]>) {
   if (filesTotal === 0) return <p>Looking for changes.</p>;
+  // A file can grow while it is synced.
+  const allBytes = Math.max(bytes, bytesTotal);
   return (
     <label class="field">
       <span>
-        {whole(files)} of {counted(filesTotal, "file")}, {sizeOf(bytes, bytesTotal)}
+        {whole(files)} of {counted(filesTotal, "file")}, {sizeOf(bytes, allBytes)}
       </span>
-      <progress value={bytes + files} max={bytesTotal + filesTotal}></progress>
+      <progress value={bytes + files} max={allBytes + filesTotal}></progress>
     </label>
   );
 }

@@ -1,7 +1,7 @@
 // `holds`, and `restore FOLDER/@TIME`: mass changes, and a folder as it was before one.
 
 import { formatSize } from "../../../../shared/base/units.ts";
-import { counted, listed, whole } from "../../../../shared/base/words.ts";
+import { counted, countedOf, listed, whole } from "../../../../shared/base/words.ts";
 import { operationAuthor } from "../../../../shared/jobs/undo/authors.ts";
 import {
   acceptCommand,
@@ -149,7 +149,7 @@ export async function restoreFolder(command: Command, asked: PastFolder): Promis
   const paused = await readPaused(command, folder);
   const progress = startProgress({ label: "begins", total: undefined, terminal, now });
   const onProgress = ({ done, total }: { readonly done: number; readonly total: number }) =>
-    progress.label(`${whole(done)} of ${counted(total, "file")}`);
+    progress.label(countedOf({ done, total }, "file"));
   const job = await client.files.undo.restore(folder, asked.at, {
     by,
     trashNewer,

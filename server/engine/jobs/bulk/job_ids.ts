@@ -3,7 +3,7 @@
 
 import type { JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
-import { counted, whole } from "../../../../shared/base/words.ts";
+import { countedOf } from "../../../../shared/base/words.ts";
 import type { Caller } from "../../../../shared/access/people/rights.ts";
 
 const [randomDigits, tagDigits] = [8, 4];
@@ -33,11 +33,11 @@ export function redactJob(job: JobSnapshot, caller: Caller): JobSnapshot {
   const expected = jobIdFor(caller, job.id.slice(0, randomDigits));
   const isOwn = job.id.startsWith(caller.isLimited ? expected : expected.slice(0, -tagDigits));
   if (isOwn || caller.role === "admin") return job;
-  const { kind, blocks: { done, total }, error } = job;
+  const { kind, blocks, error } = job;
   return {
     ...job,
     what: kind,
-    note: `${whole(done)} of ${counted(total, "file")}`,
+    note: countedOf(blocks, "file"),
     error: error && { ...error, detail: "The job has failed; an admin can see the details" },
   };
 }

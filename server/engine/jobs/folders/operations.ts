@@ -5,7 +5,7 @@ import type { JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
 import { utf8Of } from "../../../../shared/base/bytes.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
-import { counted, whole } from "../../../../shared/base/words.ts";
+import { counted, countedOf } from "../../../../shared/base/words.ts";
 import { type Failure, newTally, type Tally } from "../../../../shared/files/tally.ts";
 import { isSplitError } from "../../../../shared/jobs/folders/folder_split.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
@@ -345,8 +345,7 @@ function reporterOf(
   run: BulkRun,
   { kind, plan, tally }: { readonly kind: AnyKind; readonly plan: Plan; readonly tally: Tally },
 ): (state?: Pick<Summary, "isComplete">) => Summary["shown"] {
-  const count = (): string =>
-    `${whole(tally.files)} of ${counted(Math.max(tally.files, plan.total), "file")}`;
+  const count = (): string => countedOf({ done: tally.files, total: plan.total }, "file");
   // Changes that are in flight at a cancellation may take effect without being counted.
   run.cancellationNote = () =>
     kind.cancellationNote?.(tally, plan) ?? `${kind.verb} at least ${count()}`;

@@ -14,7 +14,7 @@
 import * as v from "valibot";
 import { nothing } from "../../../../shared/base/bytes.ts";
 import { isRefusal, SkyringError } from "../../../../shared/base/errors.ts";
-import { counted, whole } from "../../../../shared/base/words.ts";
+import { counted, countedOf, whole } from "../../../../shared/base/words.ts";
 import { isImplied } from "../../../../shared/files/file_labels.ts";
 import type { FileRecord } from "../../../../shared/files/file_record.ts";
 import { isChangedAfter } from "../../../../shared/files/later_changes.ts";
@@ -132,7 +132,7 @@ export async function restoreFolder(
     const files = { done: Math.min(done.files, total.files), total: total.files };
     const bytes = { done: Math.min(done.bytes, total.bytes), total: total.bytes };
     run.report({
-      note: `${whole(files.done)} of ${counted(total.files, "file")}`,
+      note: countedOf({ done: files.done, total: total.files }, "file"),
       blocks: files,
       bytes,
     });

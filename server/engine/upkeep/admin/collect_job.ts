@@ -8,7 +8,7 @@
 import { hasCode, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
-import { counted, whole } from "../../../../shared/base/words.ts";
+import { counted, countedOf } from "../../../../shared/base/words.ts";
 import { isGone, type Liveness } from "../../../../shared/cluster/membership/status.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
 import type { Control } from "./control.ts";
@@ -139,7 +139,7 @@ function walkReporter(run: CollectRun): (node: NodeId, records: Progress | undef
     if (records === undefined || records.total === 0) return void walks.delete(node);
     walks.set(node, records);
     const work = walks.values().reduce((one, other) => one.done <= other.done ? one : other);
-    const note = `checked ${whole(work.done)} of ${counted(work.total, "name")}`;
+    const note = `checked ${countedOf(work, "name")}`;
     run.report?.({ state: "running", note, work });
   };
 }

@@ -9,7 +9,7 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import { toHex } from "../../../../shared/base/hash.ts";
 import { asNodeId, type NodeId } from "../../../../shared/base/ids.ts";
 import { silenceMsMax } from "../../../../shared/base/limits.ts";
-import { counted, listed, whole } from "../../../../shared/base/words.ts";
+import { counted, countedOf, listed, whole } from "../../../../shared/base/words.ts";
 import { stateWord } from "../../../../shared/cluster/membership/state_word.ts";
 import { isGone } from "../../../../shared/cluster/membership/status.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
@@ -131,7 +131,7 @@ async function runForget(
   const onProgress: LossQuery["onProgress"] = (work, unit) =>
     run.report({
       state: "running",
-      note: `checked ${whole(work.done)} of ${counted(work.total, unit)}`,
+      note: `checked ${countedOf(work, unit)}`,
       work,
     });
   let gone = new Set<NodeId>();

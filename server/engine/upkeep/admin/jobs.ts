@@ -296,6 +296,8 @@ export class Jobs {
     job.snapshot = {
       ...before,
       ...report,
+      blocks: withinTotal(report.blocks ?? before.blocks),
+      bytes: withinTotal(report.bytes ?? before.bytes),
       note: (report.note ?? before.note).slice(0, 512),
       updatedAt: now,
       timeLeftMs: timeLeft(progress, job.base, now),
@@ -408,4 +410,9 @@ function timeLeft(
   // When all bytes have moved, other steps may follow, and they have no rate.
   if (left <= 0 || moved <= 0 || now <= base.at) return null;
   return Math.round(left / moved * (now - base.at));
+}
+
+/** Raises a total that the job has passed, because data was added meanwhile. Zero means unknown. */
+function withinTotal({ done, total }: Progress): Progress {
+  return { done, total: total === 0 ? 0 : Math.max(done, total) };
 }

@@ -9,7 +9,7 @@ import { jobEnded, type JobSnapshot } from "../../../../shared/upkeep/admin/job.
 import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { isThinner } from "../../../../shared/upkeep/policies/form.ts";
-import { counted, whole } from "../../../../shared/base/words.ts";
+import { counted, countedOf } from "../../../../shared/base/words.ts";
 import type { CatalogEntry } from "../../../../shared/names/catalog_entry.ts";
 import type { Conversion } from "../../../../shared/upkeep/policies/conversion.ts";
 import {
@@ -295,7 +295,7 @@ class ConversionRun {
 
   #progress(): string {
     const [[done], [total = 0] = []] = [this.#done, this.#total];
-    return `${whole(done)} of ${counted(Math.max(done, total), "file")} converted`;
+    return `${countedOf({ done, total }, "file")} converted`;
   }
 
   #report(): void {

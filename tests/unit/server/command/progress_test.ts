@@ -140,3 +140,10 @@ Deno.test("startProgress() counts unchanged blocks for the time left, but not fo
   }
   assert.match(written.at(-1) ?? "", /50.0 MB of 100 MB +unchanged +5 s left$/);
 });
+
+Deno.test("progressLine() drops a total that has been passed", () => {
+  const state = { label: "backing up", total: 137e6, bytesPerSecond: 5e6 };
+  const { terminal } = fakeTerminal();
+  assert.match(progressLine({ ...state, done: 137e6 }, terminal), /100 % {2}137 MB of 137 MB/);
+  assert.equal(progressLine({ ...state, done: 442e6 }, terminal), "backing up  442 MB  5.00 MB/s");
+});

@@ -10,6 +10,7 @@ import {
 } from "../../../../../../server/engine/upkeep/admin/jobs.ts";
 import { SkyringError } from "../../../../../../shared/base/errors.ts";
 import { jobsRunningMax } from "../../../../../../shared/base/limits.ts";
+import { countedOf } from "../../../../../../shared/base/words.ts";
 import type { JobSnapshot } from "../../../../../../shared/upkeep/admin/job.ts";
 import { inFolder } from "../../../../../temp_folder.ts";
 import { until } from "../../../../../e2e/until.ts";
@@ -193,4 +194,21 @@ Deno.test("Jobs runs on a full disk only those kinds that may be lost", () =>
     assert.equal((await ends(bench, id)).state, "done");
     await assert.rejects(jobs.start("leave", { what: "leave" }), /the disk is full/);
     await database.stop();
+  }));
+
+Deno.test("a job's progress never passes its total, unless that is unknown", () =>
+  inFolder(async (folder) => {
+    const bench = await open(folder);
+    bench.jobs.register("copy", (run) => {
+      const blocks = { done: 12, total: 10 };
+      run.report({ blocks, bytes: { done: 7, total: 0 }, note: countedOf(blocks, "file") });
+      return Promise.resolve();
+    });
+    const { id } = await bench.jobs.start("copy", { what: "copy", params: {} });
+    await ends(bench, id);
+    const { blocks, bytes, note } = bench.told.find((job) => job.blocks.done > 0);
+    assert.deepEqual([blocks, bytes], [{ done: 12, total: 12 }, { done: 7, total: 0 }]);
+    assert.equal(note, "12 of 12 files");
+    await bench.jobs.stop();
+    await bench.database.stop();
   }));
