@@ -136,11 +136,16 @@ async function offerToMove(page, plain) {
   await queryStore(page, plain, 'values.put("content", "block")');
   await page.evaluate(`localStorage.setItem("skyring-offline", "yes");
     document.cookie = "${httpFilesCookie}=${plain}; Path=/"`);
+  await page.evaluate(`new Promise((resolve) => {
+    indexedDB.open("skyring-frames").onsuccess = ({ target }) => resolve(target.result.close());
+  })`);
   await page.goto(plain.replace("http", "https"));
   await shoot(page, "https-offer");
   await page.getByRole("link", { name: "Move them here" }).click();
   await page.locator("body[data-https='']:not(:has(.offline-hint)) main").waitFor();
   assert.equal(await countStoredRows(page, plain), 0);
+  const databases = await page.evaluate("indexedDB.databases()");
+  assert.ok(!databases.some(({ name }) => name === "skyring-frames"), "video frames are deleted");
 }
 
 async function keepOverHttp(page, url) {

@@ -6,6 +6,7 @@
 
 (() => {
   const offlineName = "skyring-offline";
+  const framesName = "skyring-frames";
   const httpFilesCookie = "skyring-http-files";
   const arrivalHash = "#from-http?";
   const isSecure = location.protocol === "https:";
@@ -43,6 +44,9 @@
     await fetch(new URL("/skyring-ca.crt", target), { mode: "no-cors", cache: "no-store" });
     // The page of a link or invitation would not download the offline files again.
     if (!isDashboard && !isLogin) return location.replace(target);
+    // A logout over HTTPS could not reach the video frames either (kept_frames.js).
+    indexedDB.deleteDatabase(framesName);
+    localStorage.removeItem(framesName);
     const handover = await takeOfflineSelection();
     document.cookie = `${httpFilesCookie}=; Max-Age=0; Path=/`;
     if (isDashboard) handover.set("wasOpen", "1");

@@ -1,12 +1,17 @@
-// Removes offline files once the session has ended, as OfflineStore.removeFiles() does. The login
-// form embeds this script, because it is the only page that a removed user can still open.
+// Removes video frames and offline files once the session has ended, the latter as
+// OfflineStore.removeFiles() does. The login form embeds this script, because it is the only page
+// that a removed user can still open.
 
 (async () => {
-  const name = "skyring-offline";
-  if (localStorage.getItem(name) === null) return;
+  const [name, framesName] = ["skyring-offline", "skyring-frames"];
+  const hasFiles = localStorage.getItem(name) !== null;
+  if (!hasFiles && localStorage.getItem(framesName) === null) return;
   // The form also appears during a valid session, such as after a link from another site.
   const { status, headers } = await fetch("/api/me", { cache: "no-store" });
   if (status !== 401 || !headers.has("skyring-version")) return;
+  indexedDB.deleteDatabase(framesName);
+  localStorage.removeItem(framesName);
+  if (!hasFiles) return;
   const opening = indexedDB.open(name);
   opening.onupgradeneeded = () => opening.transaction?.abort();
   opening.onsuccess = () => {

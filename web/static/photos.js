@@ -1,6 +1,6 @@
 // The grid of pictures (web/pages/files/photo_grid.tsx): loads the thumbnails that are in sight,
 // adds the next page while one scrolls, and has the viewer. Pages of links contain it, so it needs
-// no other script than video_frame.js.
+// no other script than video_frame.js. Only the dashboard has kept_frames.js.
 
 (() => {
   const grid = () => document.getElementById("photos");
@@ -17,6 +17,9 @@
   const retryMs = 5_000;
   /** @type {(url: string) => Promise<string | undefined>} */
   const drawFirstFrame = Reflect.get(globalThis, "skyringDrawFirstFrame");
+  /** @typedef {Promise<string | undefined>} Frame */
+  /** @type {((cid: string, draw: () => Frame) => Frame) | undefined} */
+  const keptFrame = Reflect.get(globalThis, "skyringKeptFrame");
 
   // ---- thumbnails. The style sheet hides them, so the browser asks for none by itself.
   /** @type {WeakSet<Element>} */
@@ -106,7 +109,9 @@
     isDrawingVideo = true;
     const url = link.getAttribute("data-photo") ?? "";
     // Browsers report a broken connection like an unknown format, so any failure is retried once.
-    const src = await drawFirstFrame(url) ?? await drawFirstFrame(url);
+    const draw = async () => await drawFirstFrame(url) ?? await drawFirstFrame(url);
+    const cid = link.getAttribute("data-cid");
+    const src = await (cid && keptFrame ? keptFrame(cid, draw) : draw());
     if (src !== undefined) {
       const picture = make("img", { src, alt: "", className: "is-shown", draggable: false });
       asked.add(picture);
@@ -251,11 +256,25 @@
   const thumbnailOf = (link) => link.querySelector("img.is-shown")?.getAttribute("src");
 
   /**
+   * Creates a picture for the stage. The style sheet needs its proportions, so that the backdrop of
+   * a transparent picture does not fill the whole stage.
+   * @param {string} src @param {string} alt
+   */
+  function makePicture(src, alt) {
+    const picture = make("img", { src, alt, draggable: false });
+    picture.addEventListener("load", () => {
+      picture.style.setProperty("--ratio", `${picture.naturalWidth / picture.naturalHeight || 1}`);
+      picture.classList.add("is-loaded");
+    });
+    return picture;
+  }
+
+  /**
    * Loads a picture on top of the current one. Calls neither callback if the user has moved on.
    * @param {string} src @param {{ onLoad?: () => void, onError: () => void }} callbacks
    */
   function overlay(src, { onLoad, onError }) {
-    const picture = make("img", { src, alt: current?.title ?? "", draggable: false });
+    const picture = makePicture(src, current?.title ?? "");
     picture.addEventListener("load", () => {
       if (!picture.isConnected) return;
       // An original that is still loading on top of this picture must stay.
@@ -274,7 +293,7 @@
   /** @param {HTMLAnchorElement} link @param {HTMLAnchorElement | undefined} following */
   function showPicture(link, following) {
     const small = thumbnailOf(link);
-    setStage(...small ? [make("img", { src: small, alt: "" })] : []);
+    setStage(...small ? [makePicture(small, "")] : []);
     const fail = () => showFailure("This picture cannot be shown. It may be damaged or too large.");
     overlay(sourceOf(link), {
       onLoad() {

@@ -8,6 +8,7 @@ import failures from "../../../web/static/failures.js" with { type: "text" };
 import fileField from "../../../web/static/file_field.js" with { type: "text" };
 import find from "../../../web/static/find.js" with { type: "text" };
 import icon from "../../../web/static/icon.svg" with { type: "text" };
+import keptFrames from "../../../web/static/kept_frames.js" with { type: "text" };
 import list from "../../../web/static/list.js" with { type: "text" };
 import live from "../../../web/static/live.js" with { type: "text" };
 import offlineLoader from "../../../web/static/offline_loader.js" with { type: "text" };
@@ -51,8 +52,8 @@ const assets: ReadonlyMap<string, Asset> = new Map([
   [
     "files.js",
     asset(
-      [fileField, find, list, rowMenu, senderScript(), upload, viewerScript, seed, slider, times]
-        .concat(visit, httpsSwitch, offlineLoader).join("\n"),
+      [fileField, find, list, rowMenu, senderScript(), upload, keptFrames, viewerScript, seed]
+        .concat(slider, times, visit, httpsSwitch, offlineLoader).join("\n"),
       script,
     ),
   ],

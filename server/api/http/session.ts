@@ -4,6 +4,7 @@
 //
 // The session of a user lies in the same cookie. It has a `~` (engine/access/auth/credentials.ts).
 
+import { hash } from "node:crypto";
 import { isSame } from "../../engine/access/auth/signing.ts";
 import type { Login } from "../../engine/access/people/accounts.ts";
 import { expiryOfSession, nameIn, sessionMs } from "../../engine/access/auth/credentials.ts";
@@ -78,6 +79,12 @@ export function securedSessionCookies(headers: Headers, port: number): string[] 
   return sessionsIn(headers).filter(({ name }) => name === sessionName(options)).map((
     { name, value },
   ) => `${name}=${value}; Max-Age=${sessionMs / 1_000}; ${attributes(options)}`);
+}
+
+/** A hash that changes whenever a browser logs in or out. It is no credential. @throws never */
+export function loginMarkOf(headers: Headers): string {
+  const sessions = sessionsIn(headers).map(({ value }) => value).sort();
+  return hash("sha256", `login mark ${sessions.join(" ")}`).slice(0, 16);
 }
 
 /** The sessions of users that a request carries. Nothing about them is checked. */

@@ -24,6 +24,8 @@ export interface FrameView extends Omit<PoolStateView, "user">, Visitor {
   readonly unseen?: Partial<Record<PageName, number>>;
   /** The visitor's computers on which sync is waiting for the visitor to make a decision. */
   readonly waitingComputers?: readonly { readonly id: string; readonly name: string }[] | undefined;
+  /** Identifies this browser's login to the script that keeps video frames. */
+  readonly loginMark?: string;
   /** The address of this page; a form returns to it. */
   readonly here: string;
   /** The HTTPS base URL to which this page moves, if the browser trusts the pool CA. */
@@ -98,6 +100,7 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
           ))}
         </head>
         <body
+          data-login-mark={view.loginMark}
           data-offline-script={view.assets.offline}
           data-https={view.https ? view.https.url + view.here.slice(1) : ""}
         >

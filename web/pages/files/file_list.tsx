@@ -140,6 +140,7 @@ export function FileGrid({ view }: { readonly view: FilesView }) {
             href={fileHref(name)}
             file={{
               size,
+              cid,
               bytes,
               thumbnail: `${bytes}?view=thumbnail&v=${mark}`,
               preview: `${bytes}?view=preview&v=${mark}`,

@@ -13,6 +13,8 @@ const ownPreviewBytesMax = 500e3;
 /** A file's size, and the URLs of its content and of its smaller pictures. */
 interface TileFile {
   readonly size: number;
+  /** Lets the browser keep a video's frame. Links omit it, since their visitors never log out. */
+  readonly cid?: string;
   readonly bytes: string;
   readonly thumbnail: string;
   readonly preview: string;
@@ -52,6 +54,7 @@ export function Tile({ id, name, href, file, children }: TileProps) {
         title={name}
         data-photo={kind && file?.bytes}
         data-kind={kind}
+        data-cid={kind === "video" ? file?.cid : undefined}
         data-preview={preview}
       >
         <span class={`thumb icon-${iconOf(name)}`}>

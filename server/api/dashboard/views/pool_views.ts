@@ -6,6 +6,7 @@ import type { ClusterView, PoolView, RingSummary } from "../../../../web/pages/b
 import { signOf } from "../../../../web/charts/glyph.ts";
 import { readWord } from "../../app/gateway_word.ts";
 import type { Services } from "../../app/services.ts";
+import { loginMarkOf } from "../../http/session.ts";
 import { assetAddresses } from "../../app/static_files.ts";
 import { createRingReader, type RingReader } from "./ring_view.ts";
 import { canSeed } from "../../app/tab_bundle.ts";
@@ -115,6 +116,7 @@ function frameOf(services: Services, request: Request): FrameView {
     emptyPages: (["set", "key"] as const).filter((kind) => services.recordCount(kind) === 0)
       .map((kind) => `${kind}s` as const),
     here: request.method === "GET" ? url.pathname + url.search : "/",
+    loginMark: loginMarkOf(request.headers),
     assets: assetAddresses,
   };
 }
