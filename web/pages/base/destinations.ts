@@ -1,7 +1,7 @@
 // The pages and actions that Ctrl-K finds. Each is found by its name, and by other words that
 // people might type for it.
 
-import { foldName } from "../../../shared/base/name.ts";
+import { foldForSearch } from "../../../shared/names/search_fold.ts";
 import { helpPath } from "./help_topics.ts";
 import { type PageName, placesOf, type Visitor } from "./menu.ts";
 
@@ -72,7 +72,7 @@ export function findDestinations(
   typed: readonly string[],
   { visitor, nodes }: { readonly visitor: Visitor; readonly nodes: readonly ManagedNode[] },
 ): Destination[] {
-  const words = typed.map(foldName);
+  const words = typed.map(foldForSearch);
   const isAdmin = !visitor.user?.isMember;
   const entries: Entry[] = [
     ...placesOf(visitor).map((
@@ -85,9 +85,9 @@ export function findDestinations(
   ];
   // A node's name alone finds the node, and not each of its actions.
   const nodeActions = (isAdmin ? nodes : []).flatMap((node) =>
-    words.every((word) => foldName(node.name).includes(word)) ? [] : actionsOf(node)
+    words.every((word) => foldForSearch(node.name).includes(word)) ? [] : actionsOf(node)
   );
-  const isInName = ([, name]: Entry, word: string): boolean => foldName(name).includes(word);
+  const isInName = ([, name]: Entry, word: string): boolean => foldForSearch(name).includes(word);
   const isKeyword = ([, , keywords]: Entry, word: string): boolean =>
     ` ${keywords}`.includes(` ${word}`);
   const isNamed = (entry: Entry): boolean => words.every((word) => isInName(entry, word));
