@@ -20,7 +20,8 @@ const drawing = `<svg xmlns="http://www.w3.org/2000/svg" width="400" height="400
 
 const keptCids = `(async () => {
   if (!(await indexedDB.databases()).some(({ name }) => name === "skyring-frames")) return [];
-  const resultOf = (request) => new Promise((done) => request.onsuccess = () => done(request.result));
+  const resultOf = (request) =>
+    new Promise((resolve) => request.onsuccess = () => resolve(request.result));
   const database = await resultOf(indexedDB.open("skyring-frames"));
   const keys = await resultOf(database.transaction("frames").objectStore("frames").getAllKeys());
   database.close();
