@@ -100,7 +100,7 @@ const peerOf = async (page: Page) => await page.locator("#tab-browser code").get
 
 async function joins({ page }: Watched, base: string): Promise<void> {
   await page.goto(base);
-  await page.getByRole("link", { name: "This tab" }).click();
+  await page.getByRole("banner").getByRole("link", { name: "This tab" }).click();
   await seen(page, "h1", /This tab can seed/);
   assert.deepEqual(await tabsOf(base), [], "nothing happens unasked");
   await page.getByRole("button", { name: "Seed from this tab" }).click();
@@ -143,6 +143,7 @@ async function looksUp({ page }: Watched, base: string): Promise<void> {
   const { owners }: { owners: string[] } = await answer.json();
   const { items } = await (await fetch(`${base}/api/nodes`)).json();
   const names = owners.map((owner) => items.find(({ id }: { id: string }) => id === owner).name);
+  await page.getByText("Diagnostics").click();
   await page.getByLabel("Find who owns").fill(keptName);
   await page.getByRole("button", { name: "Look up" }).click();
   await seen(page, "#tab-found", new RegExp(`Owners.*${names.join(".*")}.*Route.*\\d m?s`));

@@ -246,6 +246,7 @@ export function createFixture(
     tabs: fixtureTabs,
     invite: () => Promise.resolve("skyring-invite"),
     offlineBlocks: () => Promise.resolve([]),
+    blockMap: () => Promise.resolve(undefined),
     wanted: () => ({ items: [], next: null }),
     holds: (cid) => pool.holds(cid),
     providers: () => Promise.resolve([{ id: "12D3KooWB", addresses: ["/ip4/127.0.0.1/tcp/1"] }]),

@@ -45,7 +45,8 @@ Deno.test("routes and pages plan, refuse and set a policy, and files say their c
     assert.deepEqual([dry.status, dry.value.plan.after.cost], [200, 1.5]);
     const { value: { items, suggestion } } = await send("GET /api/policies");
     assert.deepEqual([items, suggestion.after.need], [[], 4]);
-    assert.match(await (await ask("/")).text(), /With the erasure code 4\+2, this pool would hold/);
+    const offer = /With the erasure code 4\+2, this pool would hold/;
+    assert.doesNotMatch(await (await ask("/")).text(), offer, "an empty pool has no need for it");
     const plan = await (await ask("/ui/policies/plan?folder=in&form=2")).text();
     assert.match(plan, /Only 1 node failure would be tolerated, instead of 2.*name="force"/);
     assert.match(plan, /in\/ has no files yet.*erasure feature/);

@@ -124,10 +124,10 @@ Deno.test("the overview says how many tabs seed, those of several nodes once", a
     ],
   });
   const page = await (await ask("/ui/part/overview")).text();
-  assert.match(page, /3 tabs seed: their copies are extra/);
+  assert.match(page, /3 tabs seed\./);
   assert.equal(page.match(/class="tabs is-tab"/g)?.length, 1);
   const cards = await (await ask("/ui/part/nodes")).text();
   assert.equal(cards.match(/2 tabs connected/g)?.length, 2, "no card of the dead one");
   const none = await (await createFixture().ask("/ui/part/overview")).text();
-  assert.doesNotMatch(none, /tabs is-tab|seed: what/);
+  assert.doesNotMatch(none, /tabs is-tab|tabs? seeds?\./);
 });

@@ -3,7 +3,8 @@
 // keeps the document, so the connections to the nodes stay.
 //
 // The page "This tab" talks to the worker through two events of the document: it sends
-// `skyring-tab-order` (without an order, to get the state) and hears `skyring-tab-word`.
+// `skyring-tab-order` (without an order, to get the state) and hears `skyring-tab-word`. On other
+// pages, a button with `data-tab-order` starts or pauses it.
 
 (() => {
   /** @typedef {import("../tab/messages.ts").TabOrder} TabOrder */
@@ -120,6 +121,10 @@
     orderedAt = performance.now();
     running.postMessage(order);
     if (order.t === "start" || order.t === "add") askToKeep();
+  });
+  document.addEventListener("click", ({ target }) => {
+    const t = target instanceof HTMLElement ? target.dataset["tabOrder"] : undefined;
+    if (t) document.dispatchEvent(new CustomEvent("skyring-tab-order", { detail: { t } }));
   });
   function resume() {
     if (wasSeeding()) begin();

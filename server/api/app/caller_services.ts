@@ -39,6 +39,7 @@ export function servicesOf(node: Services, caller: Caller): Services {
     history: new PoolHistory(),
     status: () => ({ ...node.status(), workers: [] }),
     offlineBlocks: () => Promise.resolve([]),
+    blockMap: () => Promise.resolve(undefined),
     wanted: () => ({ items: [], next: null }),
     holds: (cid) => content.knows(cid) && node.holds(cid),
     async holders(cids: readonly Cid[], options) {

@@ -9,6 +9,7 @@ import type { Ticket } from "../../../shared/peer/admission.ts";
 import type { FindDevice } from "../../engine/access/people/device_logins.ts";
 import type { Sets } from "../../engine/files/sets/set_service.ts";
 import type { HealLine } from "../../engine/upkeep/replication/heal.ts";
+import type { BlockMapper } from "../../engine/upkeep/replication/block_mapper.ts";
 import type { OfflineBlock } from "../../engine/upkeep/replication/offline_blocks.ts";
 import type { Walk } from "../../engine/cluster/chord/ring_walk.ts";
 import type { Lookup } from "../../engine/files/lookup.ts";
@@ -171,6 +172,7 @@ export interface Services {
   readonly wanted: (after: string | undefined, limit: number) => Page<MissingBlock>;
   /** A sample of the blocks that lack copies because their owners are offline. */
   readonly offlineBlocks: () => Promise<readonly OfflineBlock[]>;
+  readonly blockMap: BlockMapper;
   /**
    * The answering nodes that hold each block, in the order of the blocks. With `isQuick`, a
    * member's folders are not searched, so a block of theirs may get none.

@@ -162,6 +162,7 @@ function makeServices(
     workers,
     invite: () => Promise.resolve(inviteOf(options)),
     offlineBlocks: () => engines.repair.offlineBlocks(),
+    blockMap: engines.repair.blockMap,
     wanted: (after, limit) => engines.repair.wantedPage(after, limit),
     holders: (cids) => engines.holdersOf(cids),
     metrics: () => [

@@ -206,7 +206,7 @@ Deno.test("a folder has at least the copies of the pool's weakest block", async 
 
 Deno.test("the legend of the ring has only the signs that are on it", async () => {
   const html = await (await createFixture().ask("/")).text();
-  const legend = /How to read the ring.*?<\/section>/s.exec(html)?.[0] ?? "";
-  assert.match(legend, /seeding/);
+  const legend = /How to read this.*?<\/details>/s.exec(html)?.[0] ?? "";
+  assert.match(legend, /online/);
   assert.doesNotMatch(legend, /leaving|paused|browser tab/);
 });

@@ -1,13 +1,10 @@
-// The last hour: a ribbon with a column for each minute, and the ring of a past one. It also links
-// to the failure drill.
+// The last hour: a ribbon with a column for each minute, and the ring of a past one.
 
 import { ribbon } from "../../charts/ribbon.ts";
 import { ring } from "../../charts/ring.ts";
-import { answers } from "./node_sign.ts";
 import { Picture } from "../base/picture.tsx";
 import type { CopiesView, PoolView, RingSummary } from "../base/pool_view.ts";
 import { counted } from "../base/words.ts";
-import { orderHref } from "./order.tsx";
 
 /** The last column of the ribbon, which is the present minute. */
 export const lastMinute = 59;
@@ -38,13 +35,15 @@ export function PastRing(
   );
 }
 
-/** The ribbon. `ago` is the minute whose ring is shown; 0 is now. */
+/** The folded ribbon. `ago` is the minute whose ring is shown; 0 is now. */
 export function LastHour({ view, ago }: { readonly view: PoolView; readonly ago: number }) {
   const { minutes, now } = view;
   const known = minutes.flatMap(({ least }) => least ?? []);
-  const victim = victimOf(view);
   return (
-    <div class="hour">
+    <details class="details hour" id="hour" open={ago > 0}>
+      <summary>
+        {ago === 0 ? "Replay the last hour" : `Replaying ${counted(ago, "minute")} ago`}
+      </summary>
       {known.length > 0 && (
         <Picture
           svg={ribbon(minutes, {
@@ -75,23 +74,10 @@ export function LastHour({ view, ago }: { readonly view: PoolView; readonly ago:
       <p class="caption">
         {known.length > 0 &&
           "The last hour: one column per minute, showing the lowest number of copies of any block."}
-        {minutes.length > 1 && " The slider shows the ring at an earlier time."}
-        {victim !== null && (
-          <a
-            class="btn"
-            href={orderHref(victim, "kill")}
-          >
-            Kill a node…
-          </a>
-        )}
+        {minutes.length > 1
+          ? " The slider shows the ring at an earlier time."
+          : " This node has only just started."}
       </p>
-    </div>
+    </details>
   );
-}
-
-/** A node that the pool can lose now: another one than this, while all nodes answer. */
-function victimOf(view: PoolView): string | null {
-  const { nodes, status } = view;
-  if (nodes.length < 4 || !nodes.every((node) => answers(node, view))) return null;
-  return nodes.findLast(({ id }) => id !== status.id)?.id ?? null;
 }

@@ -4,7 +4,7 @@
 import { keySample } from "../../charts/key.ts";
 import { Checkbox } from "../base/fields.tsx";
 import { Frame, type FrameView } from "../base/frame.tsx";
-import { Fact, Picture } from "../base/picture.tsx";
+import { Details, Picture } from "../base/picture.tsx";
 
 export interface TabView {
   /** The address of the page's script. */
@@ -110,26 +110,26 @@ function Side({ names }: { readonly names: readonly string[] }) {
         </div>
         <datalist id="tab-names">{names.map((name) => <option value={name}></option>)}</datalist>
       </form>
-      <form class="fact" id="tab-find">
-        <h2>
-          <label for="tab-key">Find who owns a file or block</label>
-        </h2>
-        <div class="field-line">
-          <input
-            class="input"
-            id="tab-key"
-            maxlength={1024}
-            placeholder="A file's name"
-            autocomplete="off"
-          />
-          <button class="btn" type="submit" id="tab-look-up" disabled>Look up</button>
-        </div>
-        <p>While it seeds, this tab can look up owners by querying nodes along the ring.</p>
-        <dl class="kv" id="tab-found" aria-live="polite"></dl>
-      </form>
-      <Fact title="This browser">
+      <Details summary="Diagnostics">
         <dl class="kv" id="tab-browser"></dl>
-      </Fact>
+        <form class="fact block-s" id="tab-find">
+          <h2>
+            <label for="tab-key">Find who owns a file or block</label>
+          </h2>
+          <div class="field-line">
+            <input
+              class="input"
+              id="tab-key"
+              maxlength={1024}
+              placeholder="A file's name"
+              autocomplete="off"
+            />
+            <button class="btn" type="submit" id="tab-look-up" disabled>Look up</button>
+          </div>
+          <p>While it seeds, this tab can look up owners by querying nodes along the ring.</p>
+          <dl class="kv" id="tab-found" aria-live="polite"></dl>
+        </form>
+      </Details>
     </div>
   );
 }

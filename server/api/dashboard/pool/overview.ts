@@ -9,6 +9,7 @@ import { type App, route } from "../../app/routes.ts";
 import { text } from "../../../../shared/api/fields.ts";
 import { page, part, type Ui } from "../base/page_routes.ts";
 import { needsBackupReminder } from "../../../engine/files/own/backup_reports.ts";
+import { createLaneReader } from "../views/lane_views.ts";
 import { watchSpareSpace } from "./spare_space.ts";
 
 /** Adds the page and its live part. */
@@ -16,14 +17,15 @@ export function routeOverview(app: App, ui: Ui): void {
   const { services, views } = ui;
   const steady = createSteadyHeadline();
   const spareSpaceOf = watchSpareSpace(services);
-  const overview = (request: Request) => {
+  const lanesOf = createLaneReader(services);
+  const overview = async (request: Request) => {
+    const lanes = await lanesOf(request);
     const view = views.pool(request);
     const asked = new URL(request.url).searchParams.get("minute") ?? String(lastMinute);
     const ago = lastMinute - queryInteger(asked, { name: "minute", min: 0, max: lastMinute });
     const ring = ago === 0 ? undefined : views.ringAt(ago);
     const gain = services.policies.known().suggestion;
     const past = ring === undefined ? null : { ago, ring };
-    const namedTabs = services.tabs.named();
     const crowds = services.crowds.inPool().map(({ visitors }) => visitors).filter(Boolean);
     const lacksBackup = (view.files ?? 0) > 0 && needsBackupReminder(services.own);
     return {
@@ -35,7 +37,7 @@ export function routeOverview(app: App, ui: Ui): void {
       headline: steady(headlineOf(view), view.now),
       past,
       gain,
-      namedTabs,
+      lanes,
       crowds,
     };
   };
@@ -45,8 +47,11 @@ export function routeOverview(app: App, ui: Ui): void {
     answers: "text/html",
     statuses: [200, 303],
     handle: ({ req: { raw } }) => (
-      page(ui, raw, (frame) => OverviewPage({ ...overview(raw), frame }))
+      page(ui, raw, async (frame) => OverviewPage({ ...await overview(raw), frame }))
     ),
   });
-  app.get("/ui/part/overview", ({ req }) => part(req.raw, OverviewPart(overview(req.raw))));
+  app.get(
+    "/ui/part/overview",
+    async ({ req }) => part(req.raw, OverviewPart(await overview(req.raw))),
+  );
 }

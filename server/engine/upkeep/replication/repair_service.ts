@@ -13,6 +13,7 @@ import { SlotHolds } from "../../../../shared/upkeep/replication/trim_rule.ts";
 import type { Channel } from "../../../platform/net/network.ts";
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
 import { BadBlocks, type BadBlocksOptions } from "./bad_blocks.ts";
+import { type BlockMapper, createBlockMapper } from "./block_mapper.ts";
 import { checkAllBlocks, type CheckRun } from "./full_check.ts";
 import { type CollectOptions, Collector } from "./collect.ts";
 import { CopyCounter, type CopyCounterOptions } from "./copy_counter.ts";
@@ -88,6 +89,7 @@ export interface RepairService {
   /** Some files with a block that this node has looked for and found nowhere. */
   lostFiles(limit: number): readonly string[];
   offlineBlocks(): Promise<readonly OfflineBlock[]>;
+  readonly blockMap: BlockMapper;
   wantedPage(after: string | undefined, limit: number): {
     readonly items: readonly SoughtBlock[];
     readonly next: string | null;
@@ -187,6 +189,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
         heal: (signal) => heal.run(signal),
       }),
     offlineBlocks: () => sampleOfflineBlocks(upkeep),
+    blockMap: createBlockMapper({ ...upkeep, ownGaps: (asked) => copies.gaps(asked) }),
     lostFiles: (limit) =>
       [...new Set([...references.wanted.lostFiles(limit), ...copies.unreadableFiles()])].slice(
         0,
