@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
+import { fieldsOfForm } from "../http/html_forms.ts";
 import { type Ask, asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { type LocalNode, LocalPool } from "./local_pool.ts";
@@ -15,7 +16,9 @@ simulatedTest(
     await using pool = await LocalPool.start({ nodes: 1 });
     await pool.add(["--capacity=2GiB", `--read-token=${readToken}`]);
     await pool.settled();
-    for (const step of [settings, notifications, savedSettings, maintenance, newToken]) {
+    for (
+      const step of [settings, untouchedForms, notifications, savedSettings, maintenance, newToken]
+    ) {
       await test.step(step.name, () => step(pool));
     }
   },
@@ -36,6 +39,72 @@ async function settings(pool: LocalPool): Promise<void> {
   assert.match(words, /read-token secret, not shown the command line/);
   assert.match(words, /settings have the default.* keep Time until unused blocks/);
   for (const secret of [testToken, readToken]) assert.ok(!text.includes(secret));
+}
+
+/** The fields of each form that posts to `action`, as a browser sends them without an edit. */
+function formsIn(html: string, action: string): URLSearchParams[] {
+  return html.split("<form ").filter((form) => form.startsWith(`method="post" action="${action}"`))
+    .map((form) => {
+      const fields = fieldsOfForm(form, action);
+      for (const [, name, value] of form.matchAll(/name="(value)"[^>]* value="([^"]*)"/g)) {
+        fields.set(name, value);
+      }
+      const [, unit] = /<option value="(\w+)" selected/.exec(form) ?? [];
+      if (unit !== undefined) fields.set("unit", unit);
+      return fields;
+    });
+}
+
+async function untouchedForms(pool: LocalPool): Promise<void> {
+  const admin = at(pool.node(0));
+  const formsAt = async (path: string, action: string) =>
+    formsIn((await admin(`GET ${path}`)).text, action);
+  const [storage, own] = ["/ui/settings/storage", "/ui/node/settings"];
+  const shown = (forms: URLSearchParams[]) =>
+    forms.map((form) => `${form.get("value")} ${form.get("unit") ?? ""}`.trim());
+  const defaults = ["30 days", "50%", "3", "days", "7 days"];
+  assert.deepEqual(shown(await formsAt("/ui/settings", storage)), defaults);
+  assert.deepEqual(
+    shown(await formsAt(own, own)).sort(),
+    [...defaults, "1 days", "", "info"].sort(),
+  );
+
+  await admin("PUT /api/repair/limit", { body: { bytesPerSecond: 1_234_567 } });
+  await admin("PUT /api/address", { body: { address: "https://pool.example" } });
+  const state = async () => [
+    ...await Promise.all(
+      ["settings", "repair/limit", "audit"].map(async (path) =>
+        (await admin(`GET /api/${path}`)).json
+      ),
+    ),
+    (await admin(`GET ${own}`)).text.includes("Reset<"),
+  ];
+  const before = await state();
+  for (const action of [storage, "/ui/settings/repair", "/ui/settings/address", own]) {
+    const forms = await formsAt(action === own ? own : "/ui/settings", action);
+    // The other forms of these sections are the buttons that remove a value.
+    const filled = action === storage || action === own ? forms : [forms[0]];
+    for (const body of filled) {
+      const { headers } = await admin(`POST ${action}`, { body });
+      assert.match(headers.get("location") ?? "", /done=unchanged/, String(body));
+    }
+  }
+  assert.deepEqual(await state(), before);
+  await admin("PUT /api/repair/limit", { body: { bytesPerSecond: null } });
+  await admin("PUT /api/address", { body: { address: null } });
+
+  const [retention] = await formsAt("/ui/settings", storage);
+  const saved = async (edits: Record<string, string>) => {
+    await post(admin, storage, { ...Object.fromEntries(retention), ...edits });
+    const { value, source } = (await admin("GET /api/settings")).json.items[0];
+    return `${value} from ${source}`;
+  };
+  assert.equal(await saved({ pin: "1" }), "30d from pool");
+  assert.equal(await saved({ reset: "1" }), "30d from node");
+  assert.equal(await saved({ unit: "weeks" }), "210d from pool");
+  assert.equal(await saved({}), "210d from pool", "a stale page overwrites nothing");
+  assert.equal(await saved({ reset: "1" }), "210d from pool", "a lower value needs confirmation");
+  assert.equal(await saved({ value: "", confirmed: "1" }), "30d from node");
 }
 
 async function savedSettings(pool: LocalPool): Promise<void> {

@@ -21,6 +21,7 @@ import {
 import type { LiveSettings } from "../../engine/upkeep/admin/live_settings.ts";
 import { type LossPorts, loweringRefused } from "../../engine/upkeep/admin/setting_losses.ts";
 import { minutesWarning } from "../../../shared/words/setting_words.ts";
+import { spellDuration } from "../../../shared/base/duration_words.ts";
 import { configKeys } from "./node_settings.ts";
 
 /**
@@ -75,11 +76,13 @@ export class SavedSettings {
 
   list(live?: LiveSettings): CallOutput<"settings.read"> {
     const { settings } = this.config();
+    const next = this.#configWith(this.#saved);
     return editable.flatMap((key) =>
       settings.filter(({ flag }) => flag === settingTable[key].flag).map((setting) => ({
         ...setting,
         allowed: settingTable[key].allowed,
         saved: this.#saved[setting.flag] ?? "",
+        configured: configuredText(next, key),
         isFixed: isPinned(setting),
         needsRestart: key !== "logLevel",
         isPending: this.#saved[setting.flag] !== this.#active[setting.flag],
@@ -130,6 +133,16 @@ export class SavedSettings {
     }
     return config;
   }
+}
+
+/** A setting's value in the syntax of its flag; empty if its default is not a value. */
+function configuredText(config: Config, key: typeof editable[number]): string {
+  const { flag } = settingTable[key];
+  const given = config.settings.find((one) => one.flag === flag)?.value;
+  const value = config[key];
+  if (typeof given === "string" || typeof value !== "number") return given ?? String(value ?? "");
+  const poolFlag = poolFlags.find((one) => one === flag);
+  return poolFlag === undefined ? spellDuration(value) : formatSetting(poolFlag, value);
 }
 
 /** The fields of a setting that differ while the pool's value replaces the node's. */

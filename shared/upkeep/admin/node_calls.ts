@@ -50,6 +50,8 @@ export const nodeCalls = {
       allowed: text,
       /** The value saved in the dashboard; empty if there is none. */
       saved: text,
+      /** The value after the next start, even if it is the default. 0.9.0 does not send it. */
+      configured: v.optional(text),
       /** The setting's effective value and its source. Both are null if the default applies. */
       value: v.nullable(text),
       origin: v.nullable(text),

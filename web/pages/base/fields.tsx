@@ -108,6 +108,11 @@ export function PasteOrUpload(
   );
 }
 
+/** Sends what a field showed along with it, so that saving changes only what was edited. */
+export function Shown({ field, value }: Readonly<Record<"field" | "value", string>>) {
+  return <input type="hidden" name={`shown-${field}`} value={value} />;
+}
+
 /** Values that a form sends without showing them. */
 export function Hidden(values: Readonly<Record<string, string | number>>) {
   return (

@@ -7,7 +7,7 @@ import { publicWords } from "../../../shared/files/buckets/public_access.ts";
 import type { FormField } from "../../../shared/files/buckets/setting_declaration.ts";
 import { settingsLine } from "../../../shared/words/bucket_words.ts";
 import { AccessKeys, type AccessView, type CreatedKey, NewKeyBox } from "../access/access.tsx";
-import { Checkbox, InputField, SizeField } from "../base/fields.tsx";
+import { Checkbox, InputField, Shown, SizeField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { versionsHref } from "../files/kept_versions.tsx";
 import { policiesHref } from "../pool/policies.tsx";
@@ -264,11 +264,6 @@ interface FieldProps {
   readonly value: string;
   /** The saved value, if `value` may be an unsaved edit. */
   readonly stored?: string;
-}
-
-/** What a field showed goes along with it, so that "Save" changes only what was edited. */
-function Shown({ field, value }: Omit<FieldProps, "label">) {
-  return <input type="hidden" name={`shown-${field}`} value={value} />;
 }
 
 function Days(field: FieldProps) {

@@ -8,12 +8,14 @@ import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { Hidden } from "../base/fields.tsx";
 import { Crumbs, Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
-import { ConfirmLowering, SettingField, type UnconfirmedSetting } from "./setting_fields.tsx";
 import {
-  durationFlags,
-  settingLabels,
-  spellSettingText,
-} from "../../../shared/words/setting_words.ts";
+  ConfirmLowering,
+  ResetButton,
+  SaveButton,
+  SettingField,
+  type UnconfirmedSetting,
+} from "./setting_fields.tsx";
+import { durationFlags, spellSettingText } from "../../../shared/words/setting_words.ts";
 
 /** The section on a node's page. `settings` is null if the node does not tell them. */
 export function NodeSettings(
@@ -89,7 +91,7 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
       <Head
         above={<Crumbs href={`/ui/nodes/${id}`} group={name} here="Settings" />}
         title={`Settings of ${name}.`}
-        says="Leave a field empty to use skyring.json or the default. Addresses, credentials and paths can only be set on the node's machine."
+        says="“Reset” returns to the value in skyring.json, or to the default. Addresses, credentials and paths can only be set on the node's machine."
       />
       {!unconfirmed && <Outcome {...view} />}
       {unconfirmed && (
@@ -110,7 +112,9 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
         Set retention, copies and timeouts{" "}
         <a href="/ui/settings#storage">once for the pool</a>, so that all nodes agree.
       </p>
-      {settings.map(({ flag, help, allowed, value, origin, saved, isFixed, needsRestart }) => (
+      {settings.map((
+        { flag, help, allowed, value, origin, saved, configured, isFixed, needsRestart },
+      ) => (
         <form method="post" action="/ui/node/settings" class="setting" id={flag}>
           <Hidden node={id} flag={flag} />
           <div>
@@ -131,10 +135,11 @@ export function EditSettingsPage({ view, frame }: PageProps<EditView>) {
           </div>
           {!isFixed && (
             <>
-              <SettingField flag={flag} value={saved} />
-              <button type="submit" class="btn">
-                Save<span class="sr">: {settingLabels[flag] ?? flag}</span>
-              </button>
+              <SettingField flag={flag} value={configured ?? saved} />
+              <span class="acts">
+                <SaveButton flag={flag} />
+                {saved !== "" && <ResetButton flag={flag} />}
+              </span>
             </>
           )}
         </form>

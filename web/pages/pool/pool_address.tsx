@@ -1,7 +1,7 @@
 // The section of the settings page that shows and sets the pool's address.
 
 import type { AddressStatus } from "../../../shared/api/address_answers.ts";
-import { InputField } from "../base/fields.tsx";
+import { InputField, Shown } from "../base/fields.tsx";
 import { Section } from "../base/picture.tsx";
 import { listed } from "../base/words.ts";
 import { Advice } from "./advice.tsx";
@@ -27,7 +27,15 @@ export function AddressSection({ customUrl, lanUrl, answering, standby, advice }
         .local name breaks links and drives that use the old one.
       </p>
       <form method="post" action="/ui/settings/address" class="tools">
-        <InputField label="URL or .local name" name="address" maxlength={300} required grows />
+        <InputField
+          label="URL or .local name"
+          name="address"
+          value={url ?? ""}
+          maxlength={300}
+          required
+          grows
+        />
+        <Shown field="address" value={url ?? ""} />
         <button type="submit" class="btn">Set the address</button>
       </form>
       {customUrl !== null && (

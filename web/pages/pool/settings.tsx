@@ -2,20 +2,21 @@
 
 import type { AddressStatus } from "../../../shared/api/address_answers.ts";
 import { formatRate } from "../../../shared/base/units.ts";
-import { Checkbox, InputField, SizeField } from "../base/fields.tsx";
+import { Checkbox, InputField, Shown, SizeField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { CopyField, Section } from "../base/picture.tsx";
 import { listed } from "../base/words.ts";
 import type { PoolSetting } from "../../../shared/api/setting_answers.ts";
-import {
-  describeSource,
-  settingHelp,
-  settingLabels,
-  spellSettingText,
-} from "../../../shared/words/setting_words.ts";
+import { describeSource, settingHelp, settingLabels } from "../../../shared/words/setting_words.ts";
 import { AddressSection } from "./pool_address.tsx";
-import { ConfirmLowering, SettingField, type UnconfirmedSetting } from "./setting_fields.tsx";
+import {
+  ConfirmLowering,
+  ResetButton,
+  SaveButton,
+  SettingField,
+  type UnconfirmedSetting,
+} from "./setting_fields.tsx";
 
 interface SettingsView {
   readonly address: AddressStatus;
@@ -126,8 +127,8 @@ function Storage({ settings }: Pick<SettingsView, "settings">) {
   return (
     <Section id="storage" title="Retention, copies and timeouts">
       <p>
-        A change applies to all nodes at once. With an empty field, each node uses its own setting.
-        To change the copies of existing files, set a <a href="/ui/policies">storage policy</a>.
+        A change applies to all nodes at once. To change the copies of existing files, set a{" "}
+        <a href="/ui/policies">storage policy</a>.
       </p>
       {settings.map((one) => (
         <form method="post" action="/ui/settings/storage" class="setting">
@@ -135,15 +136,19 @@ function Storage({ settings }: Pick<SettingsView, "settings">) {
           <div>
             <p>{settingHelp[one.name]}.</p>
             <p class="caption said">
-              <b>{spellSettingText(one.name, one.value)}</b>: {describeSource(one)}. Setting name:
-              {" "}
-              <code>{one.name}</code>
+              <code>{one.name}</code>: {describeSource(one)}.
             </p>
           </div>
-          <SettingField flag={one.name} value={one.source === "node" ? "" : one.value} />
-          <button type="submit" class="btn">
-            Set<span class="sr">: {settingLabels[one.name]}</span>
-          </button>
+          <SettingField flag={one.name} value={one.value} />
+          <span class="acts">
+            <SaveButton flag={one.name} />
+            {one.source !== "node" && <ResetButton flag={one.name} />}
+            {(one.source === "merge" || one.source === "node" && one.differing.length > 0) && (
+              <button type="submit" class="btn btn-bare" name="pin" value="1">
+                Use on all nodes<span class="sr">: {settingLabels[one.name]}</span>
+              </button>
+            )}
+          </span>
         </form>
       ))}
     </Section>
@@ -151,6 +156,7 @@ function Storage({ settings }: Pick<SettingsView, "settings">) {
 }
 
 function RepairLimit({ pool, own, node }: SettingsView["repair"] & { readonly node: string }) {
+  const rate = pool === null ? "" : typedRate(pool);
   return (
     <Section id="repair" title="Repair limit">
       <p class="block-end">
@@ -167,10 +173,11 @@ function RepairLimit({ pool, own, node }: SettingsView["repair"] & { readonly no
         <SizeField
           label="Download rate per node"
           name="rate"
-          placeholder="5Mbit/s"
-          required
+          value={rate}
+          placeholder="no limit; for example 5Mbit/s"
           grows
         />
+        <Shown field="rate" value={rate} />
         <button type="submit" class="btn">Set the limit</button>
       </form>
       {pool !== null && (
@@ -180,6 +187,12 @@ function RepairLimit({ pool, own, node }: SettingsView["repair"] & { readonly no
       )}
     </Section>
   );
+}
+
+/** A rate as its admin probably typed it. */
+function typedRate(bytesPerSecond: number): string {
+  const megabits = bytesPerSecond / 125_000;
+  return Number.isInteger(megabits) ? `${megabits}Mbit/s` : formatRate(bytesPerSecond);
 }
 
 /** Formats a rate in bytes per second and in Mbit/s, the unit that internet providers use. */

@@ -103,6 +103,11 @@ export function refuseSizeSlip(text: string): void {
   if (slip !== undefined) throw new SkyringError("bad_setting", `Cannot use ${text}: ${slip}`);
 }
 
+/** Whether a field differs from what its page showed. Scripts do not send that, so theirs does. */
+export function isEdited(fields: URLSearchParams, name: string): boolean {
+  return fields.get(name) !== fields.get(`shown-${name}`);
+}
+
 /** A field without the spaces around it; "" if it is missing. */
 export function fieldOf({ fields }: Pick<Asked, "fields">, name: string): string {
   return fields.get(name)?.trim() ?? "";

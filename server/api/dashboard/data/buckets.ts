@@ -9,7 +9,7 @@ import { bucketView, changeBucket } from "../../../engine/files/buckets/bucket_c
 import type { App } from "../../app/routes.ts";
 import { formerAccessIn } from "../../../../shared/api/people_answers.ts";
 import { claimBucket } from "../../../engine/jobs/folders/reused_names.ts";
-import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
+import { type Asked, fieldOf, formPage, isEdited } from "../base/form_page.ts";
 import { type Ui, unlessRefused } from "../base/page_routes.ts";
 import { readAccessKeys, readBucketList } from "./bucket_overview.ts";
 import { reviewLimits } from "../base/limit_review.ts";
@@ -74,10 +74,6 @@ function lockIn(asked: Asked): object {
       "to lock each new version, choose a mode and a number of days";
   if (fault) throw new SkyringError("bad_setting", `Cannot set object lock: ${fault}`);
   return { lock: mode === "" ? {} : { retention: { mode, days: Number(days) } } };
-}
-
-function isEdited(fields: URLSearchParams, name: string): boolean {
-  return fields.get(name) !== fields.get(`shown-${name}`);
 }
 
 /** The settings whose fields were edited. */

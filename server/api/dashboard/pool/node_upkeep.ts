@@ -13,7 +13,12 @@ import type { Services } from "../../app/services.ts";
 import { wordsOf } from "../../rest/file_views.ts";
 import { formPage } from "../base/form_page.ts";
 import { refusalText, routeLive, type Ui } from "../base/page_routes.ts";
-import { readSettingForm, unconfirmedSetting } from "./setting_forms.ts";
+import {
+  isUntouched,
+  readSettingForm,
+  unchangedWords,
+  unconfirmedSetting,
+} from "./setting_forms.ts";
 
 /** Adds the routes for a node's log, settings and restart. */
 export function routeNodeUpkeep(app: App, ui: Ui): void {
@@ -24,7 +29,7 @@ export function routeNodeUpkeep(app: App, ui: Ui): void {
   formPage(app, {
     ui,
     path: "/ui/node/settings",
-    done: { saved: "The setting was saved." },
+    done: { saved: "The setting was saved.", unchanged: unchangedWords },
     async render({ frame, outcome, fields, error }) {
       const node = nodeIn(services, fields);
       const settings = await callNode(node.id, "settings.read", {});
@@ -33,6 +38,7 @@ export function routeNodeUpkeep(app: App, ui: Ui): void {
     },
   }).form("/ui/node/settings", async (asked) => {
     const { id, name } = nodeIn(services, asked.fields);
+    if (isUntouched(asked)) return `/ui/node/settings?node=${id}&done=unchanged`;
     const { flag, value } = readSettingForm(asked);
     const change = { flag, value, isConfirmed: asked.fields.has("confirmed") };
     const deed = { action: "node.setting", subject: name, detail: `${flag} ${value || "unset"}` };

@@ -15,16 +15,24 @@ import { sessionCookie } from "../../http/session.ts";
 import { changeAddress } from "../../rest/address.ts";
 import { changeRepairLimit } from "../../rest/repair.ts";
 import { checkedToken, tokenFormPath } from "../../rest/token.ts";
-import { fieldOf, formPage } from "../base/form_page.ts";
+import { fieldOf, type FormPage, formPage, isEdited } from "../base/form_page.ts";
 import type { Ui } from "../base/page_routes.ts";
 import { changeSetting } from "../../rest/settings.ts";
-import { readSettingForm, unconfirmedSetting } from "./setting_forms.ts";
+import {
+  isUntouched,
+  readSettingForm,
+  unchangedWords,
+  unconfirmedSetting,
+} from "./setting_forms.ts";
 import { checkForm } from "../../http/requests.ts";
 import { addressBody } from "../../../../shared/api/address_answers.ts";
 
 const path = "/ui/settings";
 const notifyForm = v.object({ url: v.pipe(v.string(), v.maxLength(2_048)) });
+const unchangedPath = `${path}?done=unchanged`;
 const done = {
+  unchanged: unchangedWords,
+  reset: "The setting was reset, so each node uses its own value.",
   saved: "The address was saved. Send a test message to check that it works.",
   removed: "The address was removed.",
   set: "The setting was saved for all nodes.",
@@ -82,25 +90,7 @@ export function routeSettingsPage(app: App, ui: Ui): void {
     }
     return `${path}?done=tested`;
   });
-  page.form(`${path}/storage`, async (asked) => {
-    const { flag, value } = readSettingForm(asked);
-    await changeSetting(services, {
-      flag,
-      value: value || null,
-      force: asked.fields.has("confirmed"),
-    });
-    return `${path}?done=set`;
-  });
-  page.form(`${path}/address`, async (asked) => {
-    const { address } = checkForm(addressBody, { address: fieldOf(asked, "address") || null });
-    await changeAddress(services, address);
-    return `${path}?done=address`;
-  });
-  page.form(`${path}/repair`, async (asked) => {
-    const limit = parseLimit(fieldOf(asked, "rate"));
-    await changeRepairLimit(services, limit);
-    return `${path}?done=${limit === null ? "unlimited" : "limited"}`;
-  });
+  routeValueForms(page, ui);
   page.form(`${path}/token`, (asked) => page.show(asked, { newToken: randomSecret() }));
   page.form(tokenFormPath, async (asked) => {
     const token = checkedToken(fieldOf(asked, "token"), config);
@@ -113,6 +103,37 @@ export function routeSettingsPage(app: App, ui: Ui): void {
     }
     return answer;
   });
+}
+
+/** The forms whose fields show the current value. */
+function routeValueForms(page: Pick<FormPage<never>, "form">, { services }: Ui): void {
+  page.form(`${path}/storage`, async (asked) => {
+    if (isUntouched(asked)) return unchangedPath;
+    const { flag, value } = readSettingForm(asked);
+    await changeSetting(services, {
+      flag,
+      value: value || null,
+      force: asked.fields.has("confirmed"),
+    });
+    return `${path}?done=${value === "" ? "reset" : "set"}`;
+  });
+  page.form(`${path}/address`, async (asked) => {
+    if (isKept(asked.fields, "address")) return unchangedPath;
+    const { address } = checkForm(addressBody, { address: fieldOf(asked, "address") || null });
+    await changeAddress(services, address);
+    return `${path}?done=address`;
+  });
+  page.form(`${path}/repair`, async (asked) => {
+    if (isKept(asked.fields, "rate")) return unchangedPath;
+    const limit = parseLimit(fieldOf(asked, "rate"));
+    await changeRepairLimit(services, limit);
+    return `${path}?done=${limit === null ? "unlimited" : "limited"}`;
+  });
+}
+
+/** A script that omits the field removes the value. */
+function isKept(fields: URLSearchParams, name: string): boolean {
+  return fields.has(name) && !isEdited(fields, name);
 }
 
 /** Returns bytes per second, or null for an empty field. @throws {SkyringError} bad_setting */
