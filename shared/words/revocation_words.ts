@@ -29,14 +29,21 @@ export function describeCredential({ kind, label, owner }: CredentialRow): strin
 
 /** The effects of a plan on nodes and logins, one paragraph each. */
 export function describeRevocation(plan: RevocationPlan): string[] {
-  const { revoked, survivors, expelled, historiesLost = 0, histories = [] } = plan;
-  const names = (nodes: typeof revoked): string => listed(nodes.map(({ name }) => name));
-  const reachable = revoked.filter(({ isOnline }) => isOnline);
-  const offline = survivors.filter(({ isOnline }) => !isOnline);
+  const { revoked } = plan;
   return [
     revoked.length === 0
       ? "No node is removed."
       : `Shuts out ${names(revoked)}. Nothing is erased, so the files stored there stay readable.`,
+    ...describeOtherEffects(plan),
+  ];
+}
+
+/** The same without the first paragraph, which names the nodes that are shut out. */
+export function describeOtherEffects(plan: RevocationPlan): string[] {
+  const { revoked, survivors, expelled, historiesLost = 0, histories = [] } = plan;
+  const reachable = revoked.filter(({ isOnline }) => isOnline);
+  const offline = survivors.filter(({ isOnline }) => !isOnline);
+  return [
     historiesLost > 0 &&
     `${counted(historiesLost, "file")} may lose earlier versions or a copy in the trash, ` +
       `such as ${histories[0]}.`,
@@ -59,4 +66,8 @@ export function describeUnconfirmed(names: readonly string[]): string {
   return `Not confirmed by ${listed(names)}. ` +
     "An offline node accepts the old credentials until it reaches the pool, and a node with " +
     "--control self keeps its own token.";
+}
+
+function names(nodes: RevocationPlan["revoked"]): string {
+  return listed(nodes.map(({ name }) => name));
 }

@@ -26,6 +26,7 @@ export async function orders(browser: Browser, base: string): Promise<void> {
     await seen(page, "the plan of the slider", ".plan", new RegExp(`uses .* of ${slid}`));
     await page.getByLabel("New size").fill("3GiB");
     await seen(page, "the plan", ".plan", /What moves.* of 3\.22 GB/s);
+    await seen(page, "the effect", "#plan .notice", /^n1 (grows|shrinks) to 3\.22 GB, and /);
     assert.deepEqual(await faults(page), []);
     await shoot(page, "journey-resize");
     await page.getByRole("button", { name: "Resize", exact: true }).click();
@@ -65,7 +66,7 @@ export async function leave(browser: Browser, base: string): Promise<void> {
     await seen(page, "the job", ".jobs", /[Rr]emove n1 from the pool/);
     await seen(page, "its end", ".jobs", /[Rr]emove n1 from the pool[^]*done/);
     await page.goto(`${base}/ui/nodes`);
-    await seen(page, "the rest", "h1", /^All 2 nodes are seeding|^2 nodes respond/);
+    await seen(page, "the rest", "h1", /^All 2 nodes are (up to date|online)/);
     assert.equal(await page.locator(".card").count(), 2);
     assert.deepEqual(errors, []);
   });
@@ -103,7 +104,7 @@ export async function stopAndForget(browser: Browser, base: string): Promise<voi
     assert.equal(await page.locator(".order .cmd").count(), 0, "the page has the button");
     await shoot(page, "journey-forget");
     await page.getByRole("button", { name: "Forget it" }).click();
-    await seen(page, "the rest", "h1", /^1 node responds/);
+    await seen(page, "the rest", "h1", /^The only node is/);
     assert.equal(await page.locator(".card").count(), 1);
   });
 }

@@ -22,6 +22,7 @@ export type Incident =
     readonly repaired: { readonly blocks: number; readonly at: number } | null;
   }
   | { readonly kind: "joined"; readonly name: string; readonly from: number }
+  | { readonly kind: "revoked"; readonly name: string; readonly until: number }
   | { readonly kind: "left"; readonly name: string; readonly from: number; readonly until: number }
   | {
     readonly kind: "files";
@@ -41,6 +42,8 @@ export type Incident =
 /** The pool at one moment. */
 export interface PoolMoment {
   readonly now: number;
+  /** How many revocations the pool has had. Nodes that disappear as it rises were shut out. */
+  readonly revocations?: number;
   readonly nodes: readonly {
     readonly id: string;
     readonly name: string;
@@ -94,6 +97,7 @@ export class PoolHistory {
   /** The last expelled node, whose copies are still being made again. */
   #repairing: Writable<"away"> | null = null;
   #mostShort = 0;
+  #revocations = 0;
 
   /** Incidents, the last one first. */
   incidents(): readonly Incident[] {
@@ -154,7 +158,7 @@ export class PoolHistory {
   }
 
   /** Compares the pool with the moment before. */
-  look({ now, nodes, copies }: PoolMoment): void {
+  look({ now, nodes, copies, revocations = 0 }: PoolMoment): void {
     const before = this.#minutes.at(-1);
     const minute = this.#minuteOf(now);
     const least = copies === null ? minute.least : Math.min(minute.least ?? Infinity, copies.least);
@@ -165,8 +169,9 @@ export class PoolHistory {
     for (const [id, known] of this.#nodes) {
       if (ids.has(id)) continue;
       this.#nodes.delete(id);
-      this.#gone(known, now);
+      this.#gone(known, { now, isRevoked: revocations > this.#revocations });
     }
+    this.#revocations = revocations;
     this.#isFirst = nodes.length === 0 && this.#isFirst;
     // A smaller pool wants fewer copies, so none lacks although none was made.
     if (nodes.length < replicasDefault) this.#repairing = null;
@@ -212,9 +217,14 @@ export class PoolHistory {
     this.#minuteOf(now).went.push(name);
   }
 
-  #gone({ name, incident, leavingSince }: Known, now: number): void {
+  #gone(
+    { name, incident, leavingSince }: Known,
+    { now, isRevoked }: { readonly now: number; readonly isRevoked: boolean },
+  ): void {
+    if (isRevoked) keep(this.#incidents, { kind: "revoked", name, until: now });
     if (incident === null) {
-      keep(this.#incidents, { kind: "left", name, from: leavingSince ?? now, until: now });
+      const from = leavingSince ?? now;
+      if (!isRevoked) keep(this.#incidents, { kind: "left", name, from, until: now });
       this.#minuteOf(now).went.push(name);
       return;
     }

@@ -43,3 +43,17 @@ simulatedTest("a revoked token stays invalid on a failing disk, and on later nod
     assert.ok(await accepts(node, token) && !await accepts(node, testToken));
   }
 });
+
+simulatedTest("the dialogue and the events name a lost node, and say what it means", async () => {
+  await using pool = await LocalPool.start({ nodes: 3, flags: [secretFlag] });
+  const [first, lost] = [pool.node(0), pool.node(2)];
+  const [admin, { id }] = [bearer(first.url, testToken), lost.running];
+  await waitFor(20_000);
+  const { text } = await admin(`GET /ui/revoke?node=${id}&disk-only=1`);
+  assert.match(text, /<h1>Revoke access for n2\?.*Whoever has the disk can still read/s);
+  await admin("POST /api/revocation", {
+    body: { token, nodes: [id], diskOnly: true, force: true },
+  });
+  await waitFor(3_000);
+  assert.match((await bearer(first.url, token)("GET /ui/jobs")).text, /n2<\/b> was revoked/);
+});

@@ -16,3 +16,11 @@ Deno.test("Advice() leaves out the commands whose buttons follow it", () => {
     "If it has left files, add `--trash-newer`. Add a node. Or run `skyring health --accept`.";
   assert.equal(String(Advice({ text, hasButtons: true })), "They are kept. Add a node.");
 });
+
+Deno.test("Advice() links a node's `forget` to that node's dialogue", () => {
+  assert.equal(
+    String(Advice({ text: "Run `skyring forget vm-3`." })),
+    'Use <a href="/ui/node?order=forget&amp;node=vm-3">Forget vm-3</a>.',
+  );
+  assert.match(String(Advice({ text: "Run `skyring forget --force NODE`." })), /Stop or remove/);
+});

@@ -10,7 +10,8 @@ const places: readonly (readonly [command: RegExp, name: string, href: string])[
   [/^policy\b/, "Storage policies", "/ui/policies"],
   [/^invite\b/, "Add a machine", "/ui/node/add"],
   [/^resize\b/, "Resize", "/ui/nodes"],
-  [/^forget\b/, "Forget", "/ui/nodes"],
+  [/^forget (?!--)([\w.-]+)$/, "Forget $1", "/ui/node?order=forget&node=$1"],
+  [/^forget\b/, "Stop or remove", "/ui/nodes"],
   [/^trash --empty\b/, "Empty the trash", "/ui/trash"],
   [/^workers\b/, "Workers", "/ui/workers#workers"],
   [/^health$/, "Maintenance", "/ui/maintenance"],
@@ -39,8 +40,6 @@ export function Advice(
   const sentences: readonly string[] = text.match(sentence) ?? [];
   const kept = sentences.filter((one) => !hasButtons || !ofButtons.test(one));
   const parts = kept.join("").trimEnd().split(codeSpan);
-  const placeOf = (command = "") =>
-    places.find(([pattern]) => pattern.test(command.replace(/^skyring /, "")));
   return (
     <>
       {parts.map((part, index) => {
@@ -48,9 +47,19 @@ export function Advice(
           const isLink = placeOf(parts[index + 1]) !== undefined;
           return isLink ? part.replace(/\brun $/, "use ").replace(/\bRun $/, "Use ") : part;
         }
-        const [, name, href] = placeOf(part) ?? [];
+        const { name, href } = placeOf(part) ?? {};
         return href === undefined ? <code>{asInstalled(part)}</code> : <a href={href}>{name}</a>;
       })}
     </>
   );
+}
+
+/** `$1` in a place's name and address stands for the argument that its pattern captures. */
+function placeOf(command = ""): Record<"name" | "href", string> | undefined {
+  for (const [pattern, name, href] of places) {
+    const [match, argument = ""] = pattern.exec(command.replace(/^skyring /, "")) ?? [];
+    if (match === undefined) continue;
+    return { name: name.replace("$1", argument), href: href.replace("$1", argument) };
+  }
+  return undefined;
 }

@@ -70,6 +70,14 @@ function said(incident: Incident, { nodes, now }: Omit<Lately, "incidents">): Sa
           : `moved its copies to other nodes in ${sinceText(tookMs)} and left the pool.`,
       };
     }
+    case "revoked":
+      return {
+        sign: "dead",
+        subject: incident.name,
+        href,
+        at: incident.until,
+        words: "was revoked, and can no longer connect to the pool.",
+      };
     case "files":
       return filesSaid(incident);
   }

@@ -12,6 +12,7 @@ import { Checkbox, Hidden, SelectField } from "../base/fields.tsx";
 import { Crumbs, type FrameView, Head, Page, type PageProps } from "../base/frame.tsx";
 import { Picture, Refusal, Section, Term, TextNotice } from "../base/picture.tsx";
 import type { RingSummary } from "../base/pool_view.ts";
+import { gainedBytes, ResizeEffect } from "./resize_effect.tsx";
 import { SizeForm } from "./size_form.tsx";
 import { agreeing, counted, listed, percent } from "../base/words.ts";
 import { isGone } from "../../../shared/cluster/membership/status.ts";
@@ -57,6 +58,10 @@ export interface SharesAfter {
   /** Its share of all copies afterwards. */
   readonly all: ReadonlyMap<string, number>;
 }
+
+type PlanView =
+  & Pick<OrderView, "kind" | "node" | "ring" | "replicas" | "after">
+  & Partial<Pick<OrderView, "bytes">>;
 
 /** The title, the explanation and the button of an order. */
 export interface OrderWords {
@@ -156,7 +161,7 @@ export function MachinePage(
           );
         })}
         <a href={`/ui/revoke?node=${node.id}`}>
-          <b>This machine is lost</b> It was stolen, sold or thrown away: revoke its access.
+          <b>It is lost</b> Revoke its access, because it was stolen, sold or thrown away.
         </a>
       </nav>
       {children}
@@ -179,7 +184,7 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
         : { node, stopHref: view.stopHref, chosen: kind }}
       {...(kind === "resize" ? { form: <SizeForm {...view} /> } : {})}
       advice={kind === "resize"
-        ? "Choose another size, or add a node."
+        ? `Choose another size${view.plan === null ? "" : ", or add a node"}.`
         : kind === "leave"
         ? "Add a node, or increase the capacity of another node."
         : ""}
@@ -197,6 +202,9 @@ export function OrderPage({ view, frame }: PageProps<OrderView>) {
       )}
       {view.plan?.colocation && (
         <ColocationNotice warning={view.plan.colocation} href={orderHref(node.id, kind)} />
+      )}
+      {kind === "resize" && view.plan !== null && refusal === null && (
+        <ResizeEffect view={view} plan={view.plan} />
       )}
       {view.plan !== null && <Plan view={view} plan={view.plan} />}
       {view.checking !== undefined && (
@@ -241,7 +249,8 @@ const words: Readonly<Record<OrderKind, (name: string) => OrderWords>> = {
   }),
   resize: (name) => ({
     title: `Resize ${name}?`,
-    says: "With more space, the node gets more blocks; with less, some move to other nodes.",
+    says: `With more space, ${name} takes blocks from the other nodes. ` +
+      "With less, it hands some over. Files stay readable meanwhile.",
     deed: "Resize",
   }),
   forget: (name) => ({
@@ -253,14 +262,7 @@ const words: Readonly<Record<OrderKind, (name: string) => OrderWords>> = {
 };
 
 /** What would move, what is at risk, and the pool before and after. */
-export function Plan(
-  { view, plan }: {
-    readonly view:
-      & Pick<OrderView, "kind" | "node" | "ring" | "replicas" | "after">
-      & Partial<Pick<OrderView, "bytes">>;
-    readonly plan: MovePlan;
-  },
-) {
+export function Plan({ view, plan }: { readonly view: PlanView; readonly plan: MovePlan }) {
   const { node, ring: shape } = view;
   const kind = view.kind === "kill" ? "stop" : view.kind;
   // The plan counts members, including those that are offline.
@@ -275,12 +277,7 @@ export function Plan(
   const moved = stops ? plan.heldBytes : plan.bytes;
   const needed = stops ? plan.heldBytes : plan.neededBytes;
   const bytes = view.bytes ?? node.capacity;
-  // A node that grows fetches its new blocks later, so their size follows from its share.
-  const share = view.after?.all.get(node.id) ?? node.share;
-  const grown = node.share > 0 ? plan.keptBytes * share / node.share : plan.keptBytes;
-  const gained = kind === "resize" && bytes > node.capacity
-    ? Math.max(0, grown - plan.keptBytes)
-    : 0;
+  const gained = kind === "resize" ? gainedBytes(view, plan) : 0;
   return (
     <>
       {shape !== null && kind !== "stop" && <BeforeAfter view={view} shape={shape} />}

@@ -8,16 +8,19 @@ import type {
 } from "../../../shared/api/revocation_answers.ts";
 import {
   describeCredential,
-  describeRevocation,
+  describeOtherEffects,
   describeUnconfirmed,
 } from "../../../shared/words/revocation_words.ts";
 import { Checkbox } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
-import { CopyField, Details, Section, withCode } from "../base/picture.tsx";
+import { CopyField, Details, Section, TextNotice, withCode } from "../base/picture.tsx";
+import { listed } from "../base/words.ts";
 
 interface RevokeView {
   readonly request: RevokeRequest;
+  /** The names of the nodes that would be shut out. */
+  readonly names: readonly string[];
   /** Null if the request cannot be planned. */
   readonly plan: RevocationPlan | null;
   /** Shown before it takes effect, so that a lost response locks nobody out. */
@@ -37,18 +40,30 @@ const pausedRowsMax = 200;
 
 /** The plan of a revocation, with the form that confirms it. */
 export function RevokePage({ view, frame }: PageProps<RevokeView>) {
-  const { request, plan, refusal } = view;
-  const title = request.nodes.length > 0
-    ? "This machine is lost"
-    : "Replace the pool's credentials";
+  const { request, names, plan, refusal } = view;
+  const title = names.length > 0
+    ? `Revoke access for ${listed(names)}?`
+    : "Replace the pool secret and admin token?";
+  const removal = names.length > 0 ? `${listed(names)} will be shut out of the pool. ` : "";
   return (
-    <Page view={frame} title={title} page="nodes" look="settings">
-      <Head title={title} says="Review the effects. Nothing changes until you confirm." />
+    <Page view={frame} title={title} page={names.length > 0 ? "nodes" : "settings"} look="settings">
+      <Head
+        title={title}
+        says={`${removal}Everyone is logged out, and the admin token is replaced. Nothing ` +
+          "changes until you confirm below."}
+      />
       <Outcome refusal={refusal} told={null} />
       {plan && (
         <>
+          {names.length > 0 && (
+            <TextNotice sign="dead" tone="risk">
+              <b>Whoever has the disk can still read the files on it, unless it is encrypted.</b>
+              {" "}
+              Revoking cannot erase anything on {listed(names, "or")}.
+            </TextNotice>
+          )}
           <Section id="effects" title="Nodes and logins">
-            {describeRevocation(plan).map((line) => <p class="block-end">{withCode(line)}</p>)}
+            {describeOtherEffects(plan).map((line) => <p class="block-end">{withCode(line)}</p>)}
           </Section>
           <Preview id="paused" title="Paused until the owner decides" rows={plan.paused} />
           <Preview id="kept" title="Kept, even for whoever has the disk" rows={plan.kept} />
@@ -154,7 +169,9 @@ function Options({ request }: Pick<RevokeView, "request">) {
   );
 }
 
-function Confirmation({ request, plan, token }: RevokeView & { readonly plan: RevocationPlan }) {
+function Confirmation(
+  { request, names, plan, token }: RevokeView & { readonly plan: RevocationPlan },
+) {
   return (
     <Section id="confirm" title="Confirm">
       <form method="post" action="/ui/revoke" class="stack">
@@ -173,7 +190,9 @@ function Confirmation({ request, plan, token }: RevokeView & { readonly plan: Re
           </Checkbox>
         )}
         <div class="acts">
-          <button type="submit" class="btn btn-risk">Revoke access</button>
+          <button type="submit" class="btn btn-risk">
+            {names.length > 0 ? `Revoke access for ${listed(names)}` : "Replace them"}
+          </button>
           <a class="btn" href="/ui/nodes">Cancel</a>
         </div>
       </form>

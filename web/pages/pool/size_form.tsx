@@ -60,8 +60,8 @@ export function SizeForm({ node, size, bytes, steps }: SizeFormProps) {
             hidden
           />
           <div class="split soft">
-            <span>At least {labels[0]}</span>
-            <span>At most {labels.at(-1)}</span>
+            <span>{labels[0]}</span>
+            <span>{labels.at(-1)}</span>
           </div>
         </>
       )}

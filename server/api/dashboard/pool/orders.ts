@@ -2,7 +2,7 @@
 // confirms it with a form, and it runs as a job.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { asNodeId } from "../../../../shared/base/ids.ts";
+import { asNodeId, idEnding } from "../../../../shared/base/ids.ts";
 import { replicasDefault } from "../../../../shared/base/limits.ts";
 import type { MovePlan } from "../../../../shared/upkeep/admin/job.ts";
 import { isOnlyRelay } from "../../../../shared/upkeep/health/link_problems.ts";
@@ -108,18 +108,30 @@ function stopHrefOf(node: NodeSnapshot, pool: PoolView): string {
   return process === undefined ? orderHref(node.id, "stop") : clusterHref("stop", process.name);
 }
 
-function nodeOf(ui: Ui, id: string): NodeSnapshot {
-  const node = ui.services.nodes().find((each) => each.id === id) ?? formerNode(ui, id);
+function nodeOf(ui: Ui, asked: string): NodeSnapshot {
+  const node = ui.services.nodes().find(({ id }) => id === asked) ?? namedNode(ui, asked);
   if (node === undefined) throw new SkyringError("not_found", "Cannot find that node");
   return node;
 }
 
-/** A row for an expelled node, which an operator can still start or forget. */
-function formerNode(ui: Ui, id: string): NodeSnapshot | undefined {
+/**
+ * Finds a node as the advice of the health report names it: by its name or the end of its ID. It
+ * may be an expelled node, which an operator can still start or forget.
+ */
+function namedNode(ui: Ui, asked: string): NodeSnapshot | undefined {
   const { problems, expelled } = ui.services.health.report();
-  const named = [...problems.flatMap(({ forget }) => forget), ...expelled];
-  const name = named.find((node) => node.id === id)?.name;
-  if (name === undefined) return undefined;
+  const members = ui.services.nodes();
+  const matches = [...members, ...problems.flatMap(({ forget }) => forget), ...expelled]
+    .filter(({ id, name }) => id === asked || name === asked || idEnding(id) === asked);
+  const [first] = matches;
+  // A former member may be known only by the end of its ID.
+  if (first === undefined || matches.some(({ id }) => idEnding(id) !== idEnding(first.id))) {
+    return undefined;
+  }
+  return members.find(({ id }) => id === first.id) ?? formerNode(first);
+}
+
+function formerNode({ id, name }: Pick<NodeSnapshot, "id" | "name">): NodeSnapshot {
   const member = { id: asNodeId(id), since: 0, capacity: 0, zone: "" };
   const unseen = { tokens: 0, share: 0, roundTripMs: null, lastSeenAt: 0 };
   return netmapRow({ member, profile: undefined, keptName: name, state: "dead", ...unseen });

@@ -1,4 +1,4 @@
-// The dialogue "This machine is lost", and the page of what remains to be replaced afterwards.
+// The dialogue that revokes a lost machine, and the page of what remains to be replaced afterwards.
 
 import { decisionBody, type RevokeRequest } from "../../../../shared/api/revocation_answers.ts";
 import { isRefusal } from "../../../../shared/base/errors.ts";
@@ -26,12 +26,18 @@ export function routeRevocationPages(app: App, ui: Ui): void {
       const token = asked.error && fieldOf(asked, "token") || randomSecret();
       try {
         const plan = await revokeMachines(services, request);
-        return RevokePage({ frame, view: { request, token, plan, refusal: outcome.refusal } });
-      } catch (error) {
-        if (!isRefusal(error)) throw error;
+        const names = plan.revoked.map(({ name }) => name);
         return RevokePage({
           frame,
-          view: { request, token, plan: null, refusal: `${error.message}.` },
+          view: { request, names, token, plan, refusal: outcome.refusal },
+        });
+      } catch (error) {
+        if (!isRefusal(error)) throw error;
+        const nodes = services.nodes();
+        const names = request.nodes.map((one) => nodes.find(({ id }) => id === one)?.name ?? one);
+        return RevokePage({
+          frame,
+          view: { request, names, token, plan: null, refusal: `${error.message}.` },
         });
       }
     },

@@ -8,6 +8,7 @@ import { formatSize, parseSize, sizeAdvice } from "../../../../shared/base/units
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { type Placement, placement } from "../../../../shared/cluster/ring/placement.ts";
 import type { NodeActions } from "../../../engine/upkeep/admin/node_actions.ts";
+import { capacityMin } from "../../../engine/upkeep/admin/resize.ts";
 
 /** A node takes no new blocks beyond this share of its capacity. */
 const fullShare = .9;
@@ -62,8 +63,15 @@ export async function diskRoom(id: string, actions: NodeActions): Promise<number
 }
 
 /** The bytes of a typed size. The page shows the present one rounded. @throws bad_setting */
-export function bytesOf(size: string, { capacity }: Pick<NodeSnapshot, "capacity">): number {
+export function bytesOf(
+  size: string,
+  { name, capacity }: Pick<NodeSnapshot, "name" | "capacity">,
+): number {
   const bytes = size.trim() === formatSize(capacity) ? capacity : parseSize(size);
-  if (bytes !== undefined && bytes > 0) return bytes;
-  throw new SkyringError("bad_setting", `Cannot use size: ${sizeAdvice(size)}`);
+  if (bytes === undefined || bytes <= 0) {
+    throw new SkyringError("bad_setting", `Cannot use size: ${sizeAdvice(size)}`);
+  }
+  if (bytes >= capacityMin) return bytes;
+  const reason = `a node needs at least ${formatSize(capacityMin)}`;
+  throw new SkyringError("bad_setting", `Cannot give ${name} only ${formatSize(bytes)}: ${reason}`);
 }

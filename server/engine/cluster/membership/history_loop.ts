@@ -14,7 +14,7 @@ const everyMs = 1_000;
 export function createHistoryWorker(options: {
   readonly history: PoolHistory;
   readonly nodes: () => readonly NodeSnapshot[];
-  readonly roster: () => Pick<Roster, "lineage" | "epoch"> | undefined;
+  readonly roster: () => Pick<Roster, "lineage" | "epoch" | "revocation"> | undefined;
   /** Whether this node has heard from the others since its start. */
   readonly settled: () => boolean;
   readonly now: () => number;
@@ -39,6 +39,7 @@ export function createHistoryWorker(options: {
       const least = pool?.blocks.findIndex((blocks) => blocks > 0) ?? -1;
       history.look({
         now: now(),
+        revocations: at.revocation?.generation ?? 0,
         nodes: rows.map(({ id, name, state, phase }) => ({
           id,
           name,

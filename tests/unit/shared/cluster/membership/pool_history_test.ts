@@ -13,10 +13,12 @@ const start = 1_700_000_040_000;
 function pass(history: PoolHistory, span: readonly [from: number, to: number], pool: {
   readonly nodes: Readonly<Record<string, Liveness | "leaving">>;
   readonly short?: number;
+  readonly revocations?: number;
 }) {
   for (let second = span[0]; second < span[1]; second++) {
     history.look({
       now: start + second * 1_000,
+      revocations: pool.revocations ?? 0,
       nodes: Object.entries(pool.nodes).map(([id, state]) => ({
         id,
         name: `node-${id}`,
@@ -100,4 +102,12 @@ Deno.test("PoolHistory counts files by folder, and keeps news of nodes beside th
   const [last] = history.incidents();
   assert.ok(last?.kind === "files");
   assert.deepEqual([last.folder, last.name, last.count], ["last/", "last/b", 2]);
+});
+
+Deno.test("PoolHistory tells a revoked node from one that leaves afterwards", () => {
+  const history = new PoolHistory();
+  pass(history, [0, 2], { nodes: { a: "alive", b: "alive", c: "alive" }, revocations: 1 });
+  pass(history, [2, 4], { nodes: { a: "alive", b: "alive" }, revocations: 2 });
+  pass(history, [4, 6], { nodes: { a: "alive" }, revocations: 2 });
+  assert.deepEqual(kinds(history), ["left", "revoked"]);
 });
