@@ -225,7 +225,7 @@ async function withoutScript(browser: Browser, base: string): Promise<void> {
       assert.ok((await page.locator("h1").innerText()).length > 3, name);
     }
     await page.goto(`${base}/ui/file?name=notes%2Fhello.md`);
-    await page.getByRole("link", { name: "Copies…" }).click();
+    await page.getByRole("link", { name: "Change the copies…" }).click();
     await page.getByLabel("Copies or erasure code").fill("2");
     await page.getByRole("button", { name: "Change" }).click();
     const info = await (await fetch(`${base}/api/files/notes/hello.md?view=info`)).json();

@@ -112,7 +112,7 @@ async function submitWhileUnreachable(page, url: string): Promise<void> {
   await page.context().setOffline(true);
   await page.locator("#cut:not([hidden])").waitFor();
   await page.getByLabel("Words in the name").fill("typed");
-  await page.getByRole("button", { name: "Search" }).click();
+  await page.getByLabel("Words in the name").press("Enter");
   assert.match(await page.locator("#failure").innerText(), /node did not respond/);
   assert.equal(await page.getByLabel("Words in the name").inputValue(), "typed");
   await shoot(page, "failure-plain-form");

@@ -26,7 +26,7 @@ export async function upload(browser: Browser, base: string): Promise<void> {
     await until("the file stored", async () => {
       const says = await row.innerText();
       assert.ok(!says.includes("not stored"), says);
-      return /stored, \d cop/.test(says);
+      return /stored with \d cop/.test(says);
     });
     const shown: number[] = await page.evaluate("barValues");
     const values = new Set(shown.filter((value) => value > 0 && value < 100));
@@ -52,7 +52,7 @@ async function visitMeanwhile(page: Page): Promise<void> {
   });
   await page.evaluate(`(${dropFiles})(${JSON.stringify([{ name: "late.txt", text: "late" }])})`);
   await page.getByRole("link", { name: "Nodes", exact: true }).click();
-  await seen(page, "another page", "h1", /^All 3 nodes are seeding|^3 nodes respond/);
+  await seen(page, "another page", "h1", /^All 3 nodes are (up to date|online)/);
   assert.equal(new URL(page.url()).pathname, "/ui/nodes");
   assert.deepEqual(await faults(page), [], "with an upload");
   await shoot(page, "journey-upload-elsewhere");
@@ -63,7 +63,7 @@ async function visitMeanwhile(page: Page): Promise<void> {
   const upload = page.locator(".up", { has: page.getByLabel("late.txt", { exact: true }) });
   assert.doesNotMatch(await upload.innerText(), /stored/);
   goOn();
-  await until("the file stored", async () => /stored, /.test(await upload.innerText()));
+  await until("the file stored", async () => /stored with /.test(await upload.innerText()));
   const uploads = page.locator("#uploads");
   await uploads.getByRole("button", { name: "Close" }).click();
   await page.route("**/api/files/stopped.txt*", () => undefined);
@@ -81,7 +81,7 @@ export async function taken(browser: Browser, base: string): Promise<void> {
     const read = async () => await (await fetch(`${base}/api/files/arrived%20later.txt`)).text();
     assert.equal(await read(), "later");
     await page.getByRole("button", { name: "Replace it" }).click();
-    await seen(page, "the answer", ".up", /stored, /);
+    await seen(page, "the answer", ".up", /stored with /);
     assert.equal(await read(), "other");
 
     const requests: string[] = [];
@@ -100,6 +100,9 @@ export async function previews(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, errors }) => {
     await page.goto(`${base}/ui/file?name=notes%2Fhello.md`);
     await seen(page, "Markdown", ".prose", /^hello\s+<script>1<\/script>$/);
+    const top = async (selector: string) => (await page.locator(selector).boundingBox())?.y ?? NaN;
+    // Tab follows the document's order, so that must be the visible order too.
+    assert.ok(await top(".prose") < await top(".prose >> xpath=following::*[@id='blocks']"));
     await page.goto(`${base}/ui/file?name=${encodeURIComponent(hostileName)}`);
     assert.equal(await page.frameLocator("iframe").locator("body").innerText(), "text");
     await page.goto(`${base}/ui/files?prefix=evil%2F`);
@@ -152,7 +155,7 @@ export async function search(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, errors }) => {
     await page.goto(`${base}/ui/files`);
     await page.getByLabel("Words in the name").fill("HELLO note");
-    await page.getByRole("button", { name: "Search" }).click();
+    await page.keyboard.press("Enter");
     await seen(page, "what was found", ".sum", /^1 result for “HELLO note”/);
     await seen(page, "the name", ".table", /hello\.md/);
     await page.goto(`${base}/ui/files`);
@@ -221,7 +224,8 @@ export async function selection(browser: Browser, base: string): Promise<void> {
     await page.keyboard.type("nine\n");
     await seen(page, "the new name", ".table-files", /nine\.txt/);
     await moveByMenu(page);
-    await page.getByRole("link", { name: "New folder…" }).click();
+    await page.getByText("New…").click();
+    await page.getByRole("link", { name: "Folder", exact: true }).click();
     await page.getByLabel("Name of the folder").fill("still empty");
     await page.getByRole("button", { name: "Create", exact: true }).click();
     await seen(page, "the new folder", "main", /still empty\n.*This folder is empty/s);

@@ -51,7 +51,7 @@ async function interrupt(page: Page, { office, line, path, choose }: Journey) {
   await save();
   const before = line.sent;
   await choose();
-  await seen(page, "the end", ".up", /stored, \d cop|Uploaded, /);
+  await seen(page, "the end", ".up", /stored with \d cop|Uploaded, /);
   assert.equal(Math.floor((line.sent - before) / 1e6), Math.floor(2 * partBytesUsual / 1e6));
   return bytes;
 }

@@ -125,6 +125,14 @@ async function checkHeicDecoder({ folder, run }: Omit<Place, "spawn">, port: num
   assert.equal(await looksOf(await response.bytes()), "320x240 rgbw");
 }
 
+/** The package has its own copy of the manual. */
+async function checkManual(folder: string, port: number): Promise<void> {
+  const token = await Deno.readTextFile(join(folder, "share/skyring/data/token"));
+  const headers = { authorization: `Bearer ${token.trim()}` };
+  const response = await fetch(`http://127.0.0.1:${port}/ui/help/docs/backup.md`, { headers });
+  assert.match(await response.text(), /<h1 id="help-backup">/);
+}
+
 Deno.test({
   ...needing(["node", "npm"], "npx skyring, deno install and a single file run nodes"),
   fn: () =>
@@ -157,6 +165,7 @@ Deno.test({
           "from anywhere",
         );
         await checkHeicDecoder({ folder, run }, port);
+        await checkManual(folder, port);
         const [, name = ""] = /Skyring node (\S+) of/.exec(said) ?? [];
         await run("skyring", ["stop", name]);
         assert.equal((await node.status).code, 0, heard.text);

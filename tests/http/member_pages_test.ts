@@ -43,7 +43,7 @@ Deno.test("a member starts in their own folder, and hears nothing of blocks or c
         page,
       );
     }
-    assert.match(await wordsOn(admin, "/ui/files?prefix=anna/"), /Copies Pieces/);
+    assert.match(await wordsOn(admin, "/ui/files?prefix=anna/"), /Name (Shared with )?Copies Size/);
   }));
 
 Deno.test("Recent says who changed what, and only in the visitor's folders", () =>

@@ -152,13 +152,15 @@ async function work(team: Team): Promise<void> {
 async function cooperate(team: Team): Promise<void> {
   const [anna, ben] = [pageOf(team, "anna"), pageOf(team, "ben")];
   await follow(anna, "My files");
-  await follow(anna, "New text file…");
+  await anna.getByText("New…").click();
+  await follow(anna, "Text file");
   await press(anna, "Write");
   await anna.getByLabel("Text", { exact: true }).fill("# Trip\n- [x] map");
   await press(anna, "Save");
   await seen(anna, "the text", ".prose", /Trip/);
   await anna.goto(`${team.bases[0]}/ui/files?prefix=anna%2F`); // as by a bookmark
-  await follow(anna, "New folder…");
+  await anna.getByText("New…").click();
+  await follow(anna, "Folder");
   await anna.getByLabel("Name of the folder").fill("trip");
   await press(anna, /^Create$/);
   await follow(anna, "Share…");

@@ -23,9 +23,6 @@ export interface PiecesOptions {
   /** How many of them give a block. By default 1. */
   readonly need?: number;
   readonly label: string;
-  readonly size?: "small" | "large";
-  /** The used part of the width, 0 to 1, which compares the sizes of files. */
-  readonly part?: number;
   /** Blocks between the marks where an inner block begins; 0 for none. */
   readonly seams?: number;
 }
@@ -58,10 +55,8 @@ export function pieces(cells: readonly Piece[], options: PiecesOptions): string 
     fills.surplus += boxPath(x, 0, [width, 1.9]);
   });
   const label = escapeMarkup(options.label);
-  const size = options.size === undefined ? "" : ` pieces-${options.size === "large" ? "l" : "s"}`;
-  const width = options.part === undefined ? "" : ` width="${fine(options.part * 100)}%"`;
   const box = `viewBox="0 0 ${count} 21.5" preserveAspectRatio="none"`;
-  return `<svg class="pieces${size}"${width} ${box} ` +
+  return `<svg class="pieces" ${box} ` +
     `role="img" aria-label="${label}"><title>${label}</title>` +
     `<path class="p-track" d="${track}"/>${fillPaths(fills)}${seamPath(count, seams)}</svg>`;
 }

@@ -152,6 +152,13 @@
     const heal = from?.closest("[data-heal]");
     if (heal instanceof HTMLButtonElement) healPool(heal);
     if (from?.closest("[data-try]") !== null && from !== null) refresh();
+    for (const menu of all(".menu[open]")) {
+      const button = menu.querySelector("summary");
+      if (button?.contains(from)) continue;
+      menu.removeAttribute("open");
+      // A sheet returns the focus to where it was, and the menu's links are hidden by then.
+      if (menu.contains(from)) button?.focus();
+    }
     const opener = from?.closest("[data-sheet]");
     const sheet = document.getElementById(opener?.getAttribute("data-sheet") ?? "");
     if (sheet instanceof HTMLDialogElement) {
@@ -166,6 +173,10 @@
     }
     // A click outside the sheet's content hits the dialog itself.
     if (from instanceof HTMLDialogElement) from.close();
+  });
+
+  document.addEventListener("keydown", ({ key }) => {
+    if (key === "Escape") all(".menu[open] > summary").forEach((button) => button.click());
   });
 
   // ---- over plain HTTP, the browser may block a download without telling the page
@@ -253,7 +264,7 @@
     const counted = (field, noun) => `${told[field]} ${noun}${told[field] === 1 ? "" : "s"}`;
     if (told["kind"] !== "report") {
       return `${told["nodesDone"]} of ${counted("nodes", "node")} checked, ` +
-        `${counted("blocksRestored", "block")} restored, ${told["blocksWanted"]} still missing`;
+        `${counted("blocksRestored", "block")} restored, ${told["blocksWanted"]} wanted`;
     }
     const dead = Number(told["nodesDead"]);
     const lost = Number(told["blocksLost"]);

@@ -425,7 +425,7 @@
     if (status === 200 || status === 201) {
       upload.sent = upload.file.size;
       lineOf(upload).bar.value = 100;
-      const { least = 0, zones } = answer?.replicas ?? {};
+      const { least = 0 } = answer?.replicas ?? {};
       link(upload);
       settle(
         upload,
@@ -433,8 +433,8 @@
         list?.hasAttribute("data-member")
           ? "stored"
           : answer?.need
-          ? `stored, ${least + answer.need - 1} shards of each block`
-          : `stored, ${plural(least, "copy", "copies")} in ${plural(zones, "zone", "zones")}`,
+          ? `stored with ${least + answer.need - 1} shards of each block`
+          : `stored with ${plural(least, "copy", "copies")}`,
       );
     } else if (status === 412) {
       // The name was taken after the first check, perhaps by the same file.

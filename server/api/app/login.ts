@@ -190,7 +190,7 @@ export function lonePage(html: unknown, status: number): Response {
     headers: {
       "content-security-policy": `default-src 'none'; style-src '${styleHash}'; ` +
         "form-action 'self'; base-uri 'none'; frame-ancestors 'none'; object-src 'none'; " +
-        `script-src '${loginScriptHash}'; connect-src 'self'`,
+        `script-src '${loginScriptHash}'; connect-src 'self'; img-src data:`,
       "x-frame-options": "DENY",
       // The form needs its Origin header, which `no-referrer` would turn into `null`.
       "referrer-policy": "same-origin",

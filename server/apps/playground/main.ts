@@ -46,7 +46,7 @@ Deno.serve({
     headers: {
       "content-type": "text/html; charset=utf-8",
       "content-security-policy":
-        "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'",
+        "default-src 'none'; img-src data:; style-src 'unsafe-inline'; form-action 'self'",
     },
   });
 });

@@ -93,7 +93,7 @@ Deno.test("the page of a node has what the node itself tells, and works for a si
   const { ask } = createFixture();
   const page = async (name: string) => await (await ask(`/ui/nodes/${name}`)).text();
   const alive = await page("node-1");
-  assert.match(alive, /node-1 is still missing 2 of 3 blocks\..*Next blocks to fetch.*a\.txt/s);
+  assert.match(alive, /node-1 still wants 2 of its 3 blocks\..*Next blocks to fetch.*a\.txt/s);
   assert.match(alive, /connected to node-2.*running: 1 wanted/s);
   assert.match(alive, /Resize….*Stop or remove…/s);
   const dead = await page("node-2");
@@ -199,7 +199,7 @@ Deno.test("a folder has at least the copies of the pool's weakest block", async 
   const shown = async (copies: FilesView["copies"]) =>
     String(await FilesPart({ view: { ...base, copies } }));
   assert.match(await shown({ short: 0, least: 3 }), /Every block .* all its copies.*>all</s);
-  assert.match(await shown({ short: 4, least: 2 }), /too few copies now.*>2 or more</s);
+  assert.match(await shown({ short: 4, least: 2 }), /too few copies now.*>at least 2</s);
   assert.match(await shown({ short: 4, least: 0 }), /may be unreadable.*>see inside</s);
   assert.match(await shown(null), /The copies are being counted.*>counting…</s);
 });
@@ -209,4 +209,52 @@ Deno.test("the legend of the ring has only the signs that are on it", async () =
   const legend = /How to read this.*?<\/details>/s.exec(html)?.[0] ?? "";
   assert.match(legend, /online/);
   assert.doesNotMatch(legend, /leaving|paused|browser tab/);
+});
+
+Deno.test("a node's dialogue opens by its name, unless two nodes have that name", async () => {
+  assert.match(
+    await (await createFixture().ask("/ui/node?order=forget&node=node-2")).text(),
+    /Forget node-2\?.*name="node" value="12D3KooWB"/s,
+  );
+  const { ask } = createFixture({}, { nodes: () => [node, { ...node, id: "12D3KooWB" }] });
+  assert.equal((await ask("/ui/node?order=forget&node=node-1")).status, 404);
+});
+
+Deno.test("a resize names its node, and leads with its effect or its refusal", async () => {
+  const { ask } = createFixture({}, { nodes: () => [{ ...node, id: "node-1" }] });
+  const planOf = async (size: string) => {
+    const query = new URLSearchParams({ node: "node-1", order: "resize", size });
+    const html = await (await ask(`/ui/node?${query}`)).text();
+    return html.replace(/.*id="plan"[^>]*>/s, "").replace(/<[^>]*>/g, "");
+  };
+  assert.match(await planOf("100 GB"), /^node-1 grows to 100 GB, and /);
+  assert.match(await planOf("50"), /^Cannot use 50: the unit is missing.* Choose another size\./);
+  assert.match(
+    await planOf("50 B"),
+    /^Cannot give node-1 only 50 B: a node needs at least 1.05 MB/,
+  );
+});
+
+Deno.test("an open folder keeps its layout while pictures arrive", async () => {
+  const fixture = createFixture();
+  await put(fixture);
+  const read = async (path: string) => await (await fixture.ask(path)).text();
+  const page = await read("/ui/files");
+  assert.doesNotMatch(page, /<th[^>]*>By</, "no file has an author");
+  const [poll = ""] = /\/ui\/part\/files[^"]*/.exec(page) ?? [];
+  for (const name of "bcd") {
+    await fixture.ask(`/api/files/${name}.jpg`, { method: "PUT", body: "x" });
+  }
+  assert.match(await read(poll), /table-files.*d\.jpg/s);
+  assert.match(await read("/ui/files"), /id="photos"/);
+});
+
+Deno.test("a file's page has its preview before its blocks, and a poll leaves it alone", async () => {
+  const fixture = createFixture();
+  await put(fixture);
+  const read = async (path: string) => await (await fixture.ask(`${path}?name=a.txt`)).text();
+  assert.match(await read("/ui/file"), /<h1>.*class="preview".*id="blocks"/s);
+  const polled = await read("/ui/part/file");
+  assert.match(polled, /<h1>.*id="blocks" hx-swap-oob/s);
+  assert.doesNotMatch(polled, /class="preview"/);
 });

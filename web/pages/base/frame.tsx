@@ -152,8 +152,9 @@ function Top({ view, page }: Pick<FrameProps, "view" | "page">) {
   return (
     <header class="top">
       <a class="brand" href="/">
-        {raw(logo)}Skyring{" "}
-        {view.group !== groupDefault && <span class="quiet clip">{view.group}</span>}
+        {raw(logo)}
+        <span class="brand-name">Skyring</span>{" "}
+        {view.group !== groupDefault && <span class="quiet clip hide-s">{view.group}</span>}
       </a>
       <nav class="nav" aria-label="Pages">
         <ul>

@@ -4,6 +4,9 @@
 import { raw } from "hono/html";
 import type { Child } from "hono/jsx";
 import styleSheet from "../../static/style.css" with { type: "text" };
+import icon from "../../static/icon.svg" with { type: "text" };
+
+const iconUrl = `data:image/svg+xml,${encodeURIComponent(icon)}`;
 
 /** The whole document around `children`. With `isHidden`, search engines do not list it. */
 export function LonePage(
@@ -27,6 +30,8 @@ export function LonePage(
           {isHidden && <meta name="robots" content="noindex" />}
           {goesTo && <meta http-equiv="refresh" content={`0; url=${goesTo}`} />}
           <title>{title} · Skyring</title>
+          {/* Otherwise the browser asks for /favicon.ico, which needs a login. */}
+          {style === styleSheet && <link rel="icon" href={iconUrl} />}
           <style>{raw(style)}</style>
         </head>
         <body>{children}</body>

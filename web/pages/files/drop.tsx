@@ -30,13 +30,13 @@ export function Drop({ folder, nodes, room, writable, children }: {
     : `, with ${counted(Math.min(3, Math.max(1, nodes)), "copy")} of each file`;
   return (
     <section class="drop" aria-label="Add files" data-drop={folder}>
-      <span class="acts">
+      <div class="acts">
         <UploadButton>Upload files</UploadButton>
         <button class="btn hide-s needs-script" type="button" data-pick="folder" disabled>
           Upload folder
         </button>
         {children}
-      </span>
+      </div>
       <span class={writable ? "hide-s" : undefined}>
         {writable
           ? `Or drop files anywhere on this page. ${formatSize(room)} is free${copies}.`

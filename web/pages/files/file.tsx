@@ -26,7 +26,7 @@ import {
   TextNotice,
   When,
 } from "../base/picture.tsx";
-import { BlockList, Pieces } from "./pieces_part.tsx";
+import { BlockList, Blocks } from "./file_blocks.tsx";
 import type { FileView } from "../base/file_view.ts";
 import { KeptVersions } from "./kept_versions.tsx";
 import { ShareBox } from "./share_box.tsx";
@@ -48,6 +48,11 @@ const fewBlocks = 200;
 export function FilePage({ view, frame }: PageProps<FileView>) {
   const { file, preview } = view;
   const isMember = view.home !== undefined;
+  const blocks = !isMember && (
+    <div id="blocks">
+      <Blocks view={view} />
+    </div>
+  );
   return (
     <Page
       view={frame}
@@ -57,8 +62,9 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
     >
       <Refusal text={view.refusal} />
       <Live part={partOf(view)} seconds={5}>
-        <FilePart view={view} />
+        <FileHead view={view} />
       </Live>
+      {!isShownFirst(view) && blocks}
       <div class={`cols block ${preview === "none" ? "" : "cols-21"}`}>
         {(preview !== "none" || view.isEditable) && (
           <div class="content">
@@ -72,6 +78,7 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
             ? (
               <Details>
                 <About view={view} />
+                <Identity view={view} />
               </Details>
             )
             : <About view={view} />}
@@ -81,16 +88,24 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
           )}
         </div>
       </div>
+      {isShownFirst(view) && blocks}
       <KeptVersions {...view} />
       <Versions {...view} />
-      {!isMember && file.blocks > 1 && <DagPart view={view} />}
-      {!isMember && <BlockList view={view} />}
+      {!isMember && (
+        <div class="block">
+          <Details summary="Structure, CIDs and download command">
+            <Identity view={view} />
+            {file.blocks > 1 && <DagPart view={view} />}
+            <BlockList view={view} />
+          </Details>
+        </div>
+      )}
       <FileSheets {...view} />
     </Page>
   );
 }
 
-/** Whether people want to see the content before its pieces: they are few, and it can be read. */
+/** Whether people want to see the content before its blocks: they are few, and it can be read. */
 function isShownFirst({ file, preview, copiesKnown }: FileView): boolean {
   const isRead = !copiesKnown || file.replicas.least > 0;
   return preview !== "none" && isRead && file.blocks <= fewBlocks;
@@ -144,8 +159,21 @@ function partOf({ file, from }: FileView): string {
   return `/ui/part/file?${new URLSearchParams({ name: file.name, from: String(from) })}`;
 }
 
-/** The part that a poll replaces. */
+/** The response to a poll. The preview between its two parts must keep playing. */
 export function FilePart({ view }: { readonly view: FileView }) {
+  return (
+    <>
+      <FileHead view={view} />
+      {view.home === undefined && (
+        <div id="blocks" hx-swap-oob="innerMorph">
+          <Blocks view={view} />
+        </div>
+      )}
+    </>
+  );
+}
+
+function FileHead({ view }: { readonly view: FileView }) {
   const { file, home, people } = view;
   const facts = (
     <>
@@ -169,31 +197,37 @@ export function FilePart({ view }: { readonly view: FileView }) {
               <button type="submit" class="btn" name="pick" value={file.name}>Move…</button>
             </form>
           )}
-          <a class="btn" href="#copy" data-sheet="copy">Duplicate…</a>
-          {home === undefined && <a class="btn" href="#copies" data-sheet="copies">Copies…</a>}
+          <a class="btn" href="#copy" data-sheet="copy">Copy…</a>
           {view.mayWrite && <a class="btn btn-risk" href="#delete" data-sheet="delete">Delete…</a>}
         </div>
       </Head>
       {file.stale && <MaybeOld what="version" />}
-      {home === undefined
-        ? <Pieces view={view} />
-        : view.copiesKnown && file.replicas.least === 0 && (
-          <TextNotice sign="dead" tone="risk">
-            <b>{fileSentence(view)}</b> Try again later, or tell an admin.
-          </TextNotice>
-        )}
+      {home !== undefined && view.copiesKnown && file.replicas.least === 0 && (
+        <TextNotice sign="dead" tone="risk">
+          <b>{fileSentence(view)}</b> Try again later, or tell an admin.
+        </TextNotice>
+      )}
     </>
   );
 }
 
 /** The same part after the file was renamed or deleted. */
-export function FileGone({ name }: { readonly name: string }) {
+export function FileGone(
+  { name, isMember }: { readonly name: string; readonly isMember: boolean },
+) {
   return (
-    <div class="empty">
-      <h1>{name} no longer exists.</h1>
-      <p>Somebody renamed or deleted it while this page was open.</p>
-      <a class="btn" href="/ui/files">All files</a>
-    </div>
+    <>
+      <div class="empty">
+        <h1>{name} no longer exists.</h1>
+        <p>Somebody renamed or deleted it while this page was open.</p>
+        <a class="btn" href="/ui/files">All files</a>
+      </div>
+      {!isMember && (
+        <div id="blocks" hx-swap-oob="innerMorph">
+          <p hidden></p>
+        </div>
+      )}
+    </>
   );
 }
 
@@ -304,8 +338,13 @@ function About({ view }: { readonly view: FileView }) {
           <Term name="Code">{code}: any {need} shards can rebuild a block</Term>
         )}
         <Term name={code === undefined ? "Copies" : "Shards"}>
-          {wanted} wanted; {view.copiesKnown ? existWords(file) : "the number is not known yet"}
+          {wanted} required; {view.copiesKnown ? existWords(file) : "the number is not known yet"}
           {view.copiesKnown && file.replicas.estimated && " (estimated)"}
+          {view.home === undefined && (
+            <>
+              . <a href="#copies" data-sheet="copies" aria-label="Change the copies…">Change…</a>
+            </>
+          )}
         </Term>
         {file.mtime !== undefined && <Term name="Changed">{exactTime(file.mtime)}</Term>}
         <Term name="Stored">
@@ -313,21 +352,31 @@ function About({ view }: { readonly view: FileView }) {
           {file.by && ` by ${authorText(file.by, view.people)}`}
           {file.writer && ` through ${file.writer}`}
         </Term>
+      </dl>
+    </Section>
+  );
+}
+
+function Identity({ view: { file, links } }: { readonly view: FileView }) {
+  return (
+    <>
+      <dl class="kv kv-after">
         <Term name="Root">
           <code>
             <a href={`/ipfs/${file.cid}`}>{file.cid}</a>
           </code>
         </Term>
-        <Term name="Tree">{treeWords(file.blocks, view.links)}</Term>
+        <Term name="Tree">{treeWords(file.blocks, links)}</Term>
       </dl>
       <Command text={cliCommand("download", [file.name])} />
-    </Section>
+    </>
   );
 }
 
 function existWords({ need, replicas: { least, zones } }: FileView["file"]): string {
   if (need === undefined) {
-    return `at least ${least} ${agreeing(least, "exists")}, in ${counted(zones, "zone")}`;
+    const where = zones > 1 ? `, in ${counted(zones, "zone")}` : "";
+    return `at least ${least} ${agreeing(least, "exists")}${where}`;
   }
   return least === 0 ? `some blocks have fewer than ${need}` : `at least ${least + need - 1} exist`;
 }
@@ -350,7 +399,7 @@ function DagPart({ view }: { readonly view: FileView }) {
   const shape = { leaves: file.blocks, links };
   const words = levelWords(dagLevels(shape));
   return (
-    <Section id="dag" title="Its structure" small={words}>
+    <Section id="dag" title="Its structure" small={words} look="block-s">
       <Picture
         svg={dag({
           ...shape,

@@ -2,8 +2,6 @@
 // Rows can be selected; web/static/list.js adds keys, and the forms work without it.
 
 import type { Child } from "hono/jsx";
-import { nounFor } from "../../../shared/base/plurals.ts";
-import { pieces } from "../../charts/pieces.ts";
 import { pips } from "../../charts/pips.ts";
 import {
   type FolderRow,
@@ -35,7 +33,7 @@ const orderNames = {
 
 /** Where the list is: a folder, an order and a place, or a search. @throws never */
 export function filesHref(
-  at: Partial<Record<"prefix" | "q" | "cursor" | "order" | "look" | "from", string>>,
+  at: Partial<Record<"prefix" | "q" | "cursor" | "order" | "look" | "shown" | "from", string>>,
   path = "/ui/files",
 ): string {
   const given = Object.entries(at).filter(([key, value]) =>
@@ -85,8 +83,7 @@ function shownName(name: string, { level, prefix, home }: FilesView): string {
 /** The table. */
 export function FileTable({ view }: { readonly view: FilesView }) {
   const { items } = view;
-  const largest = Math.max(1, ...items.map(({ size }) => size));
-  const ofBlocks: Column[] = [["Copies", "copy-cell"], ["Pieces", "hide-s"]];
+  const copies: Column = ["Copies", "copy-cell"];
   return (
     <Table
       label="Files"
@@ -95,23 +92,22 @@ export function FileTable({ view }: { readonly view: FilesView }) {
         ["Select", "pick sr"],
         sorted("name", view),
         ...view.shares.size > 0 ? ["Shared with"] : [],
-        ...view.home === undefined ? ofBlocks : [],
+        ...view.home === undefined ? [copies] : [],
         sorted("size", view),
         sorted("changed", view),
-        "By",
+        ...hasAuthors(view) ? ["By"] : [],
         ["Contents and actions", "sr"],
       ]}
     >
       {view.folders.map((folder) => <Folder folder={folder} view={view} />)}
-      {items.map((file, index) => (
-        <Row file={file} view={view}>
-          {view.home === undefined && (
-            <Copies file={file} pieces={view.pieces[index] ?? []} largest={largest} view={view} />
-          )}
-        </Row>
-      ))}
+      {items.map((file) => <Row file={file} view={view} />)}
     </Table>
   );
+}
+
+/** Changes by the admin token have no author, so a pool without users has no such column. */
+function hasAuthors({ folders, items }: FilesView): boolean {
+  return folders.some(({ by }) => by) || items.some(({ by }) => by);
 }
 
 /** The grid. */
@@ -286,12 +282,9 @@ function Folder({ folder, view }: { readonly folder: FolderRow; readonly view: F
       </td>
       <Shared name={prefix} view={view} />
       {view.home === undefined && (
-        <>
-          <td class="copy-cell">
-            <span class="copies">{folderCopies(view)}</span>
-          </td>
-          <td class="hide-s"></td>
-        </>
+        <td class="copy-cell">
+          <span class="copies">{folderCopies(view)}</span>
+        </td>
       )}
       <Facts size={least + formatSize(bytes)} at={changedAt} by={by} view={view} />
       <td class="num">
@@ -321,7 +314,7 @@ function folderCopies({ copies, copiesKnown, nodes }: FilesView) {
       </>
     );
   }
-  return copies.least > 0 ? `${copies.least} or more` : "see inside";
+  return copies.least > 0 ? `at least ${copies.least}` : "see inside";
 }
 
 function Facts({ size, at, by, view }: {
@@ -334,19 +327,16 @@ function Facts({ size, at, by, view }: {
     <>
       <td class="num size-cell">{size}</td>
       <td class="num date-cell">{at > 0 && <When at={at} now={view.now} />}</td>
-      <td class="clip by-cell" title={by && view.home !== undefined ? authorName(by) : by}>
-        {authorText(by, view.people)}
-      </td>
+      {hasAuthors(view) && (
+        <td class="clip by-cell" title={by && view.home !== undefined ? authorName(by) : by}>
+          {authorText(by, view.people)}
+        </td>
+      )}
     </>
   );
 }
 
-/** `children` are the cells about its blocks. */
-function Row({ file, view, children }: {
-  readonly file: FileRow;
-  readonly view: FilesView;
-  readonly children?: Child;
-}) {
+function Row({ file, view }: { readonly file: FileRow; readonly view: FilesView }) {
   const isAway = view.home !== undefined && view.copiesKnown && file.replicas.least === 0;
   return (
     <tr id={`row-${file.name}`} draggable="true">
@@ -358,7 +348,7 @@ function Row({ file, view, children }: {
         </a>
       </td>
       <Shared name={file.name} view={view} />
-      {children}
+      {view.home === undefined && <Copies file={file} view={view} />}
       <Facts
         size={formatSize(file.size)}
         at={file.mtime ?? file.modifiedAt}
@@ -379,47 +369,23 @@ function Row({ file, view, children }: {
   );
 }
 
-function Copies(
-  { file, pieces: along, largest, view }: {
-    readonly file: FileRow;
-    readonly pieces: readonly number[];
-    /** The size of the largest file shown. */
-    readonly largest: number;
-    readonly view: FilesView;
-  },
-) {
+function Copies({ file, view }: { readonly file: FileRow; readonly view: FilesView }) {
   const holders = holdersFor(file, view.nodes);
   const { due, need, code } = holders;
   const least = Math.min(holders.of(file.replicas.least), due);
   const tone = least >= due ? "" : least <= need ? "is-risk tone" : "is-wanted tone";
   return (
-    <>
-      <td class="copy-cell">
-        {view.copiesKnown
-          ? (
-            <span class={`copies ${tone}`} title={code && `Shards of the erasure code ${code}`}>
-              <Picture svg={pips(least, due, need)} />
-              {file.replicas.estimated && "about "}
-              {least === 0 && need > 1 ? `under ${need}` : least} of {due}
-            </span>
-          )
-          : <span class="quiet nowrap">not known yet</span>}
-      </td>
-      <td class="hide-s bars">
-        {view.copiesKnown && along.length > 0 && (
-          <Picture
-            svg={pieces(along.map((copies) => ({ copies: Math.min(holders.of(copies), due) })), {
-              replicas: due,
-              need,
-              size: "small",
-              // The square root, because beside one large file all others would be dots.
-              part: Math.max(.04, Math.sqrt(file.size / largest)),
-              label: piecesLabel(file, along.map(holders.of)),
-            })}
-          />
-        )}
-      </td>
-    </>
+    <td class="copy-cell">
+      {view.copiesKnown
+        ? (
+          <span class={`copies ${tone}`} title={code && `Shards of the erasure code ${code}`}>
+            <Picture svg={pips(least, due, need)} />
+            {file.replicas.estimated && "about "}
+            {least === 0 && need > 1 ? `under ${need}` : least} of {due}
+          </span>
+        )
+        : <span class="quiet nowrap">not known yet</span>}
+    </td>
   );
 }
 
@@ -431,11 +397,4 @@ export function downloadHref(name: string): string {
 /** Address of a file's bytes. @throws never */
 export function bytesHref(name: string): string {
   return `/api/files/${encodeName(name)}`;
-}
-
-function piecesLabel(file: FileRow, along: readonly number[]): string {
-  const [least, most] = [Math.min(...along), Math.max(...along)];
-  const copies = least === most ? String(least) : `${least} to ${most}`;
-  const noun = nounFor(most, file.need === undefined ? "copy" : "shard");
-  return `${counted(file.blocks, "block")}, ${copies} ${noun} each`;
 }

@@ -28,10 +28,10 @@ export function FileSheets({ file, nodes, home }: FileView) {
       <Sheet
         id="copy"
         action="/ui/file/copy"
-        title={`Duplicate ${file.name}?`}
-        says="The duplicate uses no extra space until you change one of the two files."
+        title={`Copy ${file.name}?`}
+        says="The new file uses no extra space until you change one of the two files."
         given={given}
-        deed="Duplicate"
+        deed="Copy"
       >
         <NameField label="Name of the copy" value={copyName(file.name)} />
       </Sheet>
@@ -39,7 +39,7 @@ export function FileSheets({ file, nodes, home }: FileView) {
         <Sheet
           id="copies"
           action="/ui/file/copies"
-          title="How many copies?"
+          title={`How many copies of ${baseOf(file.name)}?`}
           says={"Each copy or shard is on a different node, in a different zone if possible. The " +
             `pool has ${counted(nodes.size, "node")}.`}
           given={given}
@@ -82,8 +82,7 @@ function NameField({ label, value }: { readonly label: string; readonly value: s
   );
 }
 
-/** `a/b.txt` becomes `a/b copy.txt`. */
-/** The name that a copy of a file gets by default. */
+/** The name that a copy of a file gets by default: `a/b.txt` becomes `a/b copy.txt`. */
 export function copyName(name: string): string {
   const slash = name.lastIndexOf("/") + 1;
   const dot = name.lastIndexOf(".");

@@ -71,8 +71,13 @@ export function FilesPage(
       <div class="file-tools">
         {view.may.write && (
           <Drop {...view} folder={folder} nodes={home === undefined ? view.nodes : undefined}>
-            <a class="btn" href="#new-folder" data-sheet="new-folder">New folder…</a>
-            <a class="btn" href="#new-text" data-sheet="new-text">New text file…</a>
+            <details class="menu">
+              <summary class="btn">New…</summary>
+              <div class="row-menu">
+                <a href="#new-folder" data-sheet="new-folder">Folder</a>
+                <a href="#new-text" data-sheet="new-text">Text file</a>
+              </div>
+            </details>
           </Drop>
         )}
         <Search prefix={prefix} query={query} />
@@ -217,8 +222,10 @@ export function Search({ prefix, query }: Pick<FilesView, "prefix" | "query">) {
             value={query}
             placeholder="Search, e.g. tax *.pdf"
             maxlength={256}
+            enterkeyhint="search"
           />
-          <button type="submit" class="btn">Search</button>
+          {/* Without a button, Enter would not submit from the checkbox. */}
+          <button type="submit" hidden>Search</button>
           <a class="btn btn-bare" href="/ui/trash">Trash</a>
         </div>
         {prefix !== "" && (
@@ -261,8 +268,10 @@ function Picked({ view }: { readonly view: FilesView }) {
   );
 }
 
-function partOf({ prefix, query, cursor, order, look, from }: FilesView): string {
-  const place = { prefix, q: query, cursor: cursor ?? "", order, look, from: String(from) };
+/** `shown` keeps the layout, which would otherwise flip while uploads change the mix of files. */
+function partOf({ prefix, query, cursor, order, look, isGrid, from }: FilesView): string {
+  const shown = look !== "" || query !== "" ? "" : isGrid ? "grid" : "list";
+  const place = { prefix, q: query, cursor: cursor ?? "", order, look, shown, from: String(from) };
   return filesHref(place, "/ui/part/files");
 }
 

@@ -38,8 +38,6 @@ export type FilesLook = "" | "list" | "grid";
 export interface FilesView extends ListView<FileRow> {
   /** Words that names must contain, as the user typed them. */
   readonly query: string;
-  /** Copies along each file of `items`; empty where they were not counted. */
-  readonly pieces: readonly (readonly number[])[];
   /** What is directly below `prefix`; null in a search. */
   readonly level: LevelView | null;
   /** The folders on this page. In search results, matching folders appear on the first page. */

@@ -177,7 +177,7 @@ export function Figures({ node: { blocks } }: { readonly node: NodeSnapshot }) {
         <div>
           <dt>
             <Picture svg={keySample(kind)} />
-            {{ held: "held", wanted: "still missing", surplus: "not needed" }[kind]}
+            {kind}
           </dt>
           <dd>{whole(blocks[kind])}</dd>
         </div>

@@ -177,7 +177,7 @@ function nodeSentence({ node, view }: NodeView): string {
   const doing = doingWords[phase];
   if (doing !== undefined) return `${name} ${doing}.`;
   if (wanted > 0) {
-    return `${name} is still missing ${whole(wanted)} of ${counted(held + wanted, "block")}.`;
+    return `${name} still wants ${whole(wanted)} of its ${counted(held + wanted, "block")}.`;
   }
   if (held === 0) return `${name} is ready, and stores no blocks yet.`;
   return `${name} has ${held === 1 ? "its only block" : `all ${whole(held)} of its blocks`}.`;

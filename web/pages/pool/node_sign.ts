@@ -5,10 +5,11 @@
 
 import { type Sign, signOf } from "../../charts/glyph.ts";
 import { isNamed } from "../../../shared/cluster/membership/netmap.ts";
+import type { Phase } from "../../../shared/cluster/membership/phase.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { urlComponent } from "../../../shared/base/well_formed.ts";
 import type { ClusterProcess, PoolView } from "../base/pool_view.ts";
-import { sinceText } from "../base/words.ts";
+import { capital, sinceText } from "../base/words.ts";
 
 /** What decides a node's sign besides its row in the netmap. */
 export type Seen = Pick<PoolView, "cluster" | "settled">;
@@ -68,16 +69,22 @@ export function phaseWord(node: NodeSnapshot, seen: Seen): string {
   if (node.state === "dead") return "Offline";
   if (node.refused !== undefined) return "Other version";
   if (node.state === "left") return "Stopped";
-  return node.phase.phase.charAt(0).toUpperCase() + node.phase.phase.slice(1);
+  return capital(phaseName(node.phase.phase));
 }
 
-/** A few words under the node's name in the ring; none while it seeds. @throws never */
+/** What the dashboard calls a phase. Only tabs "seed" here; JSON and commands keep the phase. */
+export function phaseName(phase: Phase): string {
+  if (phase === "seeding") return "up to date";
+  return phase === "picking blocks" ? "checking blocks" : phase;
+}
+
+/** A few words under the node's name in the ring; none while it is up to date. @throws never */
 export function ringNote(node: NodeSnapshot, at: Seen & Pick<PoolView, "now">): string {
   if (isPaused(node, at)) return `paused${silence(node, at)}`;
   if (isAwaited(node, at)) return "not seen yet";
   if (node.state === "alive") {
     // One word, because there is no room for more beside a ring on a phone.
-    return node.phase.phase === "seeding" ? "" : node.phase.phase.replace(/ .*/, "");
+    return node.phase.phase === "seeding" ? "" : phaseName(node.phase.phase).replace(/ .*/, "");
   }
   if (node.state === "left") return node.refused === undefined ? "stopped" : "other version";
   return `${node.state === "suspect" ? "silent" : "offline"}${silence(node, at)}`;

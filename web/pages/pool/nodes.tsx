@@ -7,7 +7,7 @@ import { type ClusterOrder, Processes, Told } from "./cluster.tsx";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { HealButton } from "./maintenance.tsx";
 import { barOf, NodeCard, OrderLinks } from "./node_card.tsx";
-import { answers, isPaused, nodeHref, phaseWord, signIn } from "./node_sign.ts";
+import { answers, isPaused, nodeHref, phaseName, phaseWord, signIn } from "./node_sign.ts";
 import { Glyph, Legend, Picture } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import {
@@ -69,8 +69,8 @@ export function NodesPart({ view }: { readonly view: PoolView }) {
           <Legend
             items={[
               [{ key: "held" }, "held"],
-              [{ key: "wanted" }, "still missing"],
-              [{ key: "surplus" }, "not needed"],
+              [{ key: "wanted" }, "wanted"],
+              [{ key: "surplus" }, "surplus"],
             ]}
           />
         </div>
@@ -86,20 +86,18 @@ export function NodesPart({ view }: { readonly view: PoolView }) {
 function nodesSentence(view: PoolView): string {
   const { nodes } = view;
   const answering = nodes.filter((node) => answers(node, view));
-  const seeding = answering.filter(({ phase }) => phase.phase === "seeding").length;
-  if (seeding === nodes.length && seeding > 1) return `All ${seeding} nodes are seeding.`;
-  const busy = new Map<string, number>();
-  for (const { phase } of answering) {
-    if (phase.phase !== "seeding") busy.set(phase.phase, (busy.get(phase.phase) ?? 0) + 1);
-  }
-  const told = answering.length === nodes.length
-    ? counted(nodes.length, "node", "responds")
+  const busy = answering.filter((node) => !isQuiet(node));
+  const all = nodes.length === 1 ? "The only node is" : `All ${nodes.length} nodes are`;
+  if (answering.length === nodes.length && busy.length === 0) return `${all} up to date.`;
+  const online = answering.length === nodes.length
+    ? `${all} online`
     : `${answering.length} of ${counted(nodes.length, "node")} ${
-      agreeing(answering.length, "responds")
-    }`;
-  const doing = [...busy].map(([phase, count]) => `${count} ${phase}`);
-  if (seeding > 0) doing.unshift(`${seeding} seeding`);
-  return `${told}: ${listed(doing)}.`;
+      agreeing(answering.length, "is")
+    } online`;
+  const doing = [...Map.groupBy(busy, ({ phase }) => phaseName(phase.phase))].map(([phase, some]) =>
+    `${some.length === 1 ? some[0]?.name : some.length} ${agreeing(some.length, "is")} ${phase}`
+  );
+  return doing.length === 0 ? `${online}.` : `${online}; ${listed(doing)}.`;
 }
 
 function silentSentence(view: PoolView): string {
@@ -134,10 +132,10 @@ function NodeRows({ view }: { readonly view: PoolView }) {
       look="table-stack table-nodes"
       columns={[
         "Node",
-        "Phase",
+        "State",
         "Capacity",
         ["Full", "num"],
-        ["Stored", "num hide-s"],
+        ["Held", "num hide-s"],
         ["Wanted", "num hide-s"],
         ["Round trip", "num hide-s"],
         ["Actions", "hide-s sr"],

@@ -38,7 +38,7 @@ export function Peers({ view }: { readonly view: PeersView }) {
   ];
   return (
     <Section id="peers" title="Peers" small={counted(peers.length, "connection")} look="">
-      <p class="soft">
+      <p class="soft block-end">
         {others.length === 0
           ? "All connections are to nodes of this pool."
           : `${others.join("; ")}.`}

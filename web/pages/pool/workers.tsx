@@ -34,7 +34,9 @@ export function Workers({ view }: { readonly view: WorkersView }) {
       title="Workers"
       small={`${counted(view.workers.length, "background worker")}, ${state}`}
     >
-      <p class="soft">A paused worker stays paused until you resume it or restart the node.</p>
+      <p class="soft block-end">
+        A paused worker stays paused until you resume it or restart the node.
+      </p>
       <Table
         label="Workers"
         look="table-stack table-act table-workers"

@@ -76,7 +76,8 @@ export function routeFilePages(app: App, ui: Ui): void {
       "not_found",
       files.one(name, { ...windowOf(req.raw), isPart: true }),
     );
-    return part(req.raw, view === undefined ? FileGone({ name }) : FilePart({ view }));
+    const isMember = services.caller.role !== "admin";
+    return part(req.raw, view === undefined ? FileGone({ name, isMember }) : FilePart({ view }));
   });
   openTo(app, "member").get("/ui/part/share", async ({ req }) => {
     const file = await undefinedIf(

@@ -107,7 +107,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
       const from = queryInteger(asked.get("from") ?? "0", { name: "from", min: 0, max: 2 ** 31 });
       const look = lookOf(asked.get("look"));
       const { level, page, folders, isGrid } = query === ""
-        ? await levelPage(pool, { prefix, order, from, look })
+        ? await levelPage(pool, { prefix, order, from, look: look || lookOf(asked.get("shown")) })
         : { level: null, ...await foundPage(pool, request, prefix), isGrid: look === "grid" };
       const quotaLeft = may(caller, "write", folder) ? await roomInQuota(services, folder) : 0;
       const seen = views.pool();
@@ -126,7 +126,6 @@ export function createFileViews(services: Services, views: Views): FileViews {
         isIndexing: !folders.isWhole,
         cursor: asked.get("cursor"),
         items: page.items,
-        pieces: page.pieces ?? [],
         shares: await sharesOf(request, { folder, folders: folders.items, items: page.items }),
         user: caller.name,
         holds: await holdsAt(services, prefix),
@@ -247,13 +246,9 @@ async function roomInQuota({ buckets }: Services, folder: string): Promise<numbe
 async function foundPage(pool: Pool, { url }: Request, prefix: string) {
   const words = wordsOf(url, "q").map(parseWildcards);
   const place = pageOf(url);
-  const found = await pool.list({ prefix, words, pieces: true, ...place });
-  const isFile = found.items.map(({ name }) => !name.endsWith("/")); // the others mark folders
-  const page = {
-    ...found,
-    items: found.items.filter((_, index) => isFile[index]),
-    pieces: (found.pieces ?? []).filter((_, index) => isFile[index]),
-  };
+  const found = await pool.list({ prefix, words, ...place });
+  const items = found.items.filter(({ name }) => !name.endsWith("/")); // the others mark folders
+  const page = { ...found, items };
   const scope = place.after === undefined ? [prefix] : [];
   return { page, folders: await pool.findFolders(scope, { words, limit: pageRows }) };
 }
@@ -283,8 +278,8 @@ async function levelPage(
     return isAlbum(sample, folderCount * sample.length / fileCount);
   };
   const isGrid = look === "" ? await looksLikeAlbum() : look === "grid";
-  const counting = isGrid ? { counted: false } : { pieces: true };
-  const page = await pool.list({ names, prefix, after: undefined, limit: pageRows, ...counting });
+  const query = { names, prefix, after: undefined, limit: pageRows, counted: !isGrid };
+  const page = await pool.list(query);
   const level: LevelView = { rows: folderCount + fileCount, isWhole, ...total };
   return { level, page, folders: { items: folders, isWhole }, isGrid };
 }

@@ -1,5 +1,5 @@
-// The blocks of a file: a bar, one row for each node that holds some, and a list by name. A large
-// file is shown in parts, so that a view costs the same for any size.
+// The blocks of a file: a chart of their copies with one row for each node that holds some, and a
+// list by CID. A large file is shown in parts, so that a view costs the same for any size.
 
 import { pieces as piecesBar } from "../../charts/pieces.ts";
 import { row, type RowCell } from "../../charts/row.ts";
@@ -9,12 +9,12 @@ import type { FileView } from "../base/file_view.ts";
 import { Legend, Picture, Section } from "../base/picture.tsx";
 import type { PieceRow } from "../base/pool_view.ts";
 import { Table } from "../base/table.tsx";
-import { counted, whole } from "../base/words.ts";
+import { capital, counted, whole } from "../base/words.ts";
 
 const blocksListed = 100;
 
-/** The bar and the holders: the part that a poll replaces. */
-export function Pieces({ view }: { readonly view: FileView }) {
+/** The chart, which a poll replaces. */
+export function Blocks({ view }: { readonly view: FileView }) {
   const { file, pieces } = view;
   const holders = holdersFor(file, view.nodes.size);
   const { due, need, wanted, noun, nouns, code } = holders;
@@ -23,54 +23,49 @@ export function Pieces({ view }: { readonly view: FileView }) {
     coming: comingOf(piece, view),
     extra: piece.holders.length > wanted,
   }));
+  const least = Math.min(due, ...cells.map(({ copies }) => copies));
+  const rebuild = code === undefined ? "" : `; any ${need} shards can rebuild a block (${code})`;
+  const size = formatBinarySize(file.chunkBytes);
   return (
-    <>
-      <Section
-        id="pieces"
-        title="Pieces"
-        small={`${counted(file.blocks, "block")} of ${
-          formatBinarySize(file.chunkBytes)
-        } in order, ` +
-          `one lane per ${noun}${
-            code === undefined ? "" : `; any ${need} can rebuild a block (${code})`
-          }`}
-        look=""
-      >
-        {view.whole !== null && <WholeBar view={view} sections={view.whole} holders={holders} />}
-        {cells.length > 0 && (
+    <Section
+      id="block-chart"
+      title="Blocks"
+      small={`${counted(file.blocks, "block")} of up to ${size}, in file order${rebuild}`}
+      look=""
+    >
+      {view.whole !== null && <WholeBar view={view} sections={view.whole} holders={holders} />}
+      {cells.length > 0 && (
+        <div class="holders">
+          <b>{capital(nouns)}</b>
           <Picture
             svg={piecesBar(cells, {
               replicas: due,
               need,
-              size: "large",
               label: barLabel(cells, holders),
               seams: cells.length > view.links ? view.links : 0,
             })}
           />
-        )}
-        <Axis view={view} />
-        <Legend
-          items={[
-            [{ key: "whole" }, `all ${nouns}`],
-            [{ key: "coming" }, `a ${noun} being transferred`],
-            ...(due > 1
-              ? [[{ key: "risk" }, code ? "no shard to spare" : "one copy left"] as const]
-              : []),
-            [{ key: "lost" }, code ? "too few shards" : "no copy found"],
-            [{ key: "extra" }, "more than required"],
-          ]}
-        />
-        <Windows view={view} />
-      </Section>
-      <Section
-        id="holders"
-        title="Nodes that store it"
-        small="one row per node, with the blocks in file order"
-      >
-        <HolderRows view={view} />
-        <TabNote view={view} />
-      </Section>
-    </>
+          <span>{least} of {due}</span>
+          <HolderRows view={view} />
+          <span></span>
+          <Axis view={view} />
+          <span></span>
+        </div>
+      )}
+      <Legend
+        items={[
+          [{ key: "whole" }, `all ${nouns}`],
+          [{ key: "coming" }, `a wanted ${noun}`],
+          ...(due > 1
+            ? [[{ key: "risk" }, code ? "no shard to spare" : "one copy left"] as const]
+            : []),
+          [{ key: "lost" }, code ? "too few shards" : "no copy found"],
+          [{ key: "extra" }, `a surplus ${noun}`],
+        ]}
+      />
+      <TabNote view={view} />
+      <Windows view={view} />
+    </Section>
   );
 }
 
@@ -95,7 +90,9 @@ function WholeBar({ view, sections, holders }: {
   return (
     <>
       {cells.length > 0 && (
-        <Picture svg={piecesBar(cells, { replicas: due, need, size: "large", label: words })} />
+        <Picture
+          svg={piecesBar(cells, { replicas: due, need, label: words })}
+        />
       )}
       <p class="caption block-end">{words}</p>
       <h3>Blocks {whole(from + 1)} to {whole(from + pieces.length)}</h3>
@@ -106,10 +103,14 @@ function WholeBar({ view, sections, holders }: {
 /** The blocks by name, as they were when the page was made. */
 export function BlockList({ view }: { readonly view: FileView }) {
   return (
-    <details class="block-s">
-      <summary>Block CIDs, starting at block {whole(view.from)}</summary>
+    <Section
+      id="cids"
+      title="Block CIDs"
+      small={`starting at block ${whole(view.from)}`}
+      look="block-s"
+    >
       <BlockTable view={view} />
-    </details>
+    </Section>
   );
 }
 
@@ -128,7 +129,7 @@ function barLabel(
   const said = [...counts].sort(([left], [right]) => right - left)
     .map(([copies, count]) => `${whole(count)} have ${copies} of ${due} ${nouns}`);
   const extra = cells.filter((cell) => cell.extra).length;
-  const more = extra > 0 ? `; ${whole(extra)} have more than required` : "";
+  const more = extra > 0 ? `; ${whole(extra)} have surplus ${nouns}` : "";
   return `${counted(cells.length, "block")}: ${said.join(", ")}${more}`;
 }
 
@@ -164,9 +165,8 @@ function HolderRows({ view }: { readonly view: FileView }) {
   const sides = sidesOf(pieces);
   const rows = [...nodes].filter(([id]) => sides.has(id))
     .sort(([, left], [, right]) => left.name < right.name ? -1 : 1);
-  if (rows.length === 0) return <p class="caption">No online node has any of its blocks.</p>;
   return (
-    <div class="holders">
+    <>
       {rows.map(([id, { name, answers }]) => {
         const { cells, held, wanted } = sides.get(id) ?? { cells: [], held: 0, wanted: 0 };
         return (
@@ -174,7 +174,7 @@ function HolderRows({ view }: { readonly view: FileView }) {
             <a href={`/ui/nodes/${id}`} class="clip" title={name}>{name}</a>
             <Picture
               svg={row(cells, {
-                label: `${name} stores ${counted(held, "block")}, is missing ${wanted}`,
+                label: `${name} stores ${counted(held, "block")}, and wants ${wanted}`,
               })}
             />
             <span class={wanted > 0 || !answers ? "is-wanted tone" : ""}>
@@ -195,7 +195,7 @@ function HolderRows({ view }: { readonly view: FileView }) {
           </>
         );
       })}
-    </div>
+    </>
   );
 }
 
