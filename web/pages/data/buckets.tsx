@@ -91,7 +91,7 @@ function Buckets({ list, name, asksForAccess }: BucketsView & { readonly list: B
       </form>
       {buckets.length > 0 && (
         <Table
-          label="Buckets"
+          label="List of buckets"
           look="table-stack table-pairs"
           columns={["Bucket", ["Size", "num"], "Access", "Settings"]}
         >

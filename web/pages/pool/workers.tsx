@@ -38,7 +38,7 @@ export function Workers({ view }: { readonly view: WorkersView }) {
         A paused worker stays paused until you resume it or restart the node.
       </p>
       <Table
-        label="Workers"
+        label="List of workers"
         look="table-stack table-act table-workers"
         columns={["Worker", "State", "Progress", "Last error", ["Action", "sr"]]}
       >
