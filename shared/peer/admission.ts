@@ -48,6 +48,13 @@ export const refusalReasons = [
 ] as const;
 export type RefusalReason = typeof refusalReasons[number];
 
+/** The reasons that mean that two nodes have no secret in common. */
+export const secretRefusals: readonly RefusalReason[] = [
+  "no_secret",
+  "secret_here_missing",
+  "wrong_secret",
+];
+
 const macs = v.pipe(v.array(bytesOf(macBytes)), v.maxLength(secretsMax));
 
 const ticketShape = v.strictObject({

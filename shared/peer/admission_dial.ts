@@ -98,7 +98,7 @@ export async function dialExchange(
   );
   mail.send(encodeAdmission({ t: "proof", macs }));
   const welcome = await hear(mail, "welcome");
-  if (!welcome.ok) return welcome;
+  if (!welcome.ok) return { ...welcome, speaks: welcome.speaks ?? other };
   const beginning = beginningOf(challenge.message, "member");
   let key: Uint8Array | undefined;
   if (role === "member") {

@@ -31,7 +31,7 @@ export type ExchangeOutcome =
     readonly ok: false;
     readonly reason: RefusalReason;
     readonly by: "us" | "them";
-    /** The peer's protocol, if that is the reason. */
+    /** What the peer said about its program, if the reason is its version or its secret. */
     readonly speaks?: Speaks | undefined;
     /** The peer's proof for the refusal, not yet checked. */
     readonly proof?: StartProof | undefined;

@@ -19,6 +19,15 @@ import {
 const protocolNumber = v.pipe(v.number(), v.safeInteger(), v.minValue(1));
 const versionText = v.pipe(v.string(), v.regex(/^[0-9A-Za-z.+-]{1,32}$/));
 
+const offerShape = v.object({
+  /** A one-time X25519 key, in hex. */
+  publicKey: v.pipe(v.string(), v.maxLength(64)),
+  sealed: v.pipe(v.string(), v.maxLength(512)),
+});
+
+/** A pool's first secret, encrypted to one node's identity. */
+export type SecretOffer = v.InferOutput<typeof offerShape>;
+
 /** Unknown fields are ignored: a later version may say more. */
 export const speaksShape = v.object({
   /** The oldest protocol that it speaks, and the newest if that is another one. */
@@ -31,6 +40,8 @@ export const speaksShape = v.object({
   needs: v.exactOptional(featureNames),
   /** Sent only to a survivor of the latest revocation, which may have missed it. */
   generation: v.exactOptional(v.pipe(v.number(), v.safeInteger())),
+  /** Sent only to a node that was a member when the pool generated its first secret. */
+  firstSecret: v.exactOptional(offerShape),
 });
 
 /** What a program says about itself. */

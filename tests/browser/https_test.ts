@@ -166,12 +166,11 @@ async function keepOverHttp(page, url) {
 async function readSteps(page, url) {
   await page.goto(url);
   await follow(page.getByRole("link", { name: "Set up network access" }));
-  await follow(page.getByRole("button", { name: "Show the steps" }));
   await seen(
     page,
     "the node's state",
     "main",
-    /--host=0\.0\.0\.0 --https-lan.*only from its own machine/s,
+    /--host is set by the command line.*--host=0\.0\.0\.0 --https-lan/s,
   );
   await shoot(page, "https-lan");
   await page.getByLabel("through a tunnel").check();

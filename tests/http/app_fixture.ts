@@ -220,7 +220,7 @@ export function createFixture(
     undoFor,
     operations,
     poolRecords: noPoolRecords,
-    hasSecret: true,
+    hasSecret: () => true,
     sets: noSets,
     keys: createKeyPool(() => now).keys,
     config: { ...usualConfig, ...config },

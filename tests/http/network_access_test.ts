@@ -188,7 +188,7 @@ Deno.test("reachOf() tells private hosts from public ones that resemble them", (
 Deno.test("Network access shows each way's steps, and accepts only a public name", async () => {
   const { ask, services } = createFixture();
   const steps = {
-    lan: "--https-lan",
+    lan: "This network",
     port: `--https=${name}`,
     proxy: `ServerName ${name}`,
     tunnel: "--proxy-protocol",
@@ -202,8 +202,10 @@ Deno.test("Network access shows each way's steps, and accepts only a public name
   const reopened = await ask("/ui/network/address?way=lan");
   assert.equal(reopened.headers.get("location"), "/ui/network?way=lan");
   for (const hasSecret of [false, true]) {
-    const page = await createFixture({}, { hasSecret }).ask(`/ui/network?way=proxy&name=${name}`);
-    assert.equal((await page.text()).includes("Stop all nodes"), !hasSecret);
+    const page = await createFixture({}, { hasSecret: () => hasSecret }).ask(
+      `/ui/network?way=proxy&name=${name}`,
+    );
+    assert.equal((await page.text()).includes("Create the secret"), !hasSecret);
   }
   const use = (name) =>
     ask("/ui/network/address", {

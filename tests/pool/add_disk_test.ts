@@ -1,6 +1,7 @@
 // Adds a large second disk to one of three machines, and follows the pool's advice.
 
 import assert from "node:assert/strict";
+import { readProcessConfig } from "../../server/apps/launch/process_config.ts";
 import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
@@ -25,6 +26,9 @@ simulatedTest("the pool warns of two copies on one machine, and offers a safe si
   const steps = await page(`${guide}&size=60GB`);
   assert.ok(steps.includes(`--data=${kitchen.folder} --data=/mnt/b`));
   assert.ok(!steps.includes(testToken));
+  const flag = /--disk-capacity=[^\s<]+/.exec(steps)?.[0] ?? "";
+  const capacityOf = (folder: string) => readProcessConfig([flag, `--data=${folder}`]).capacity;
+  assert.deepEqual([capacityOf("/mnt/b"), capacityOf(kitchen.folder)], [60e9, 10 * 2 ** 30]);
   assert.match(steps, /53 % of all blocks would have two.*zone kitchen.*>Use 3.00 GB</);
   assert.match(await page(`${guide}&size=3.00 GB`), /no block has two copies on one machine/);
   assert.match(await page(`${guide}&size=much`), /Cannot use size/);
@@ -35,4 +39,12 @@ simulatedTest("the pool warns of two copies on one machine, and offers a safe si
   assert.match(await run("resize --dry-run n3 60GB"), /53 % of all.*limit n3 to 3.00 GB/s);
   assert.match(await run("resize n3 60GB"), /53 % of all blocks have two/);
   assert.doesNotMatch(await run("resize n3 3GB") + await run("health"), /of all blocks have two/);
+});
+
+Deno.test("--disk-capacity reads paths with commas, and refuses what it cannot read", () => {
+  const read = (text: string) => readProcessConfig([`--disk-capacity=${text}`]).diskCapacities;
+  assert.deepEqual([...read("/a,b=c/=4TB, /d=1.5GB")], [["/a,b=c", 4e12], ["/d", 1.5e9]]);
+  for (const text of ["4TB", "disk=4TB", "/a=4", "/a=4TB,/b", "/a=1,5TB"]) {
+    assert.throws(() => read(text), /Cannot use disk-capacity/, text);
+  }
 });

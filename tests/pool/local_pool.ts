@@ -69,6 +69,8 @@ export class LocalNode {
   readonly log: string[] = [];
   /** What later starts use in place of the configuration, for values that have no flag. */
   overrides: Partial<Config> = {};
+  /** The default flags that later starts omit, such as `--host`. */
+  omitted: readonly string[] = [];
   readonly #machine: Machine | undefined;
   #process: Process | undefined;
   readonly #args: readonly string[];
@@ -132,7 +134,8 @@ export class LocalNode {
   }
 
   async #start(flags: readonly string[], process?: Process): Promise<void> {
-    const config = { ...readProcessConfig([...this.#args, ...flags]), ...this.overrides };
+    const args = this.#args.filter((arg) => !this.omitted.includes(arg.replace(/=.*/, "")));
+    const config = { ...readProcessConfig([...args, ...flags]), ...this.overrides };
     const seat = await takeSeat(config, Date.now, process && noClaims);
     const write = (line: string) => {
       if (process?.isAlive === false) return;
@@ -141,7 +144,10 @@ export class LocalNode {
     const log = createLog({ format: "text", level: "info", write, now: Date.now });
     try {
       const transports = process && simulatedTransports;
-      this.#started = { seat, node: await startNode({ config, seat, log, transports }) };
+      const node = await startNode({ config, seat, log, transports });
+      this.#started = { seat, node };
+      // Nodes under data/ find each other by this file.
+      if (this.overrides.dataRoot) await seat.lock.publish({ ...seat.info, p2p: [...node.p2p] });
     } catch (error) {
       await seat.lock.release();
       throw error;

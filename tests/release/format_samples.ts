@@ -250,6 +250,12 @@ const greeting = { nonce: bytes(32), boot: id, start: { starts: 2, signature: by
 const speaks = { protocol: 8, newest: 9, version: "1.0.0", knows: ["links"], needs: ["links"] };
 const admissions = {
   "hello": { t: "hello", role: "member", ...greeting, speaks },
+  "hello with a first secret": {
+    t: "hello",
+    role: "member",
+    ...greeting,
+    speaks: { ...speaks, firstSecret: { publicKey: "ab".repeat(32), sealed: "c2VjcmV0" } },
+  },
   "hello of a tab": { t: "hello", role: "tab", nonce: bytes(32), boot: id, ticket },
   "challenge": { t: "challenge", ...greeting, speaks: { protocol: 8, version: "0.1.0" } },
   "proof": { t: "proof", macs: [bytes(32)] },

@@ -194,7 +194,7 @@ export interface Services {
   readonly retiredKeys: () => readonly Uint8Array[];
   readonly revocations: Revocations;
   /** Whether these keys follow from a secret of the group, and not from the pool's id. */
-  readonly hasSecret: boolean;
+  readonly hasSecret: () => boolean;
   /** What operators do to nodes; and jobs. */
   readonly nodeActions: NodeActions;
   /**

@@ -62,7 +62,7 @@ export function routeBackup(app: App, services: Services): void {
       await audit(services, { action: "backup.keys", subject: "" });
       const text = (key: Uint8Array) => Buffer.from(key).toString("base64");
       const keys = { access: accessKeys().map(text), links: text(shareKey()) };
-      return jsonResponse({ keys, hasSecret });
+      return jsonResponse({ keys, hasSecret: hasSecret() });
     },
   });
 }

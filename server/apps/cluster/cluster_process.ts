@@ -21,6 +21,7 @@ import { formatCount, formatSize } from "../../../shared/base/units.ts";
 import { askLine, isYes } from "../../platform/work/question.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { bypassProxy } from "../launch/proxy_bypass.ts";
+import { ensurePoolSecret } from "../../platform/disk/generated_secret.ts";
 import { markIfFirstSecret } from "../../platform/disk/first_secret.ts";
 import { choosePoolSecret, outdatedInvitationWarning } from "../../platform/disk/pool_secret.ts";
 
@@ -46,7 +47,7 @@ export async function shareSecrets(
     (config.join.length > 0 || await readSecret(founder, "token") !== undefined);
   const needsSecret = beyond || isInvited || (config.https.length > 0 && !isExistingWithoutSecret);
   const secrets = config.secrets ??
-    (needsSecret ? [(await ensureSecret(founder, "secret")).text] : undefined);
+    (needsSecret ? [await ensurePoolSecret(founder, Date.now())] : undefined);
   if (config.token !== undefined) return { ...config, secrets, token: config.token };
   const token = await ensureSecret(founder, "token");
   if (token.made && beyond) console.log(`token ${token.text} (shown once)`);

@@ -95,6 +95,7 @@ export function resolveConfig(sources: ConfigSources): Config {
   const config: Config = {
     ...rest,
     data: disks[0],
+    capacity: (disks[0] && values.diskCapacities.get(resolve(disks[0]))) || values.capacity,
     disks,
     group: invited.group ?? values.group,
     join: invited.addresses,

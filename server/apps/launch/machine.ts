@@ -48,7 +48,8 @@ export function machineZone(advertise: readonly string[]): string {
   }, advertise);
 }
 
-function hostOf(address: string): string {
+/** The host of a multiaddr or a URL; empty if the text is neither. */
+export function hostOf(address: string): string {
   if (address.startsWith("/")) return address.split("/")[2] ?? "";
   return URL.canParse(address) ? new URL(address).hostname.replace(/^\[|\]$/g, "") : "";
 }

@@ -4,7 +4,7 @@
 
 import { existsSync } from "node:fs";
 import { constants } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 import { messageOf } from "../../../shared/base/errors.ts";
 import process from "node:process";
 import { waitFor } from "../../../shared/peer/wait.ts";
@@ -62,6 +62,10 @@ export async function runNodes(given: readonly string[]): Promise<number> {
     warn: (line) => warnings.push(line),
   });
   const { config } = readSettings(args);
+  for (const folder of config.diskCapacities.keys()) {
+    if (config.disks.some((disk) => resolve(disk) === folder)) continue;
+    warnings.push(`--disk-capacity has no effect on ${folder}, which is not given in --data`);
+  }
   for (const line of warnings) say(line, config);
   const stopping = new AbortController();
   onStopSignals(() => stopping.abort());
@@ -71,6 +75,7 @@ export async function runNodes(given: readonly string[]): Promise<number> {
   const isNew = (disk: string) => !holdsNode(disk) && !existsSync(usedNotePath(config, disk));
   // A new disk in the first place must not found a pool beside that of the others.
   const disks = config.disks.toSorted((one, other) => Number(isNew(one)) - Number(isNew(other)));
+  const withoutSecret = disks.filter((disk) => !existsSync(join(disk, "secret")));
   const ends: Promise<number>[] = [];
   let sibling: Sibling | undefined;
   for (const disk of disks) {
@@ -89,7 +94,8 @@ export async function runNodes(given: readonly string[]): Promise<number> {
     const child = start();
     ends.push(keepRunning(child, { ...launch, disk, start }));
     const started = await whenListening(child, disk);
-    if (started && sibling && started.secret !== sibling.secret) {
+    // The disks of a pool without a secret each generate one for --host, and then agree on one.
+    if (started && sibling && started.secret !== sibling.secret && !withoutSecret.includes(disk)) {
       say(
         `${disk} has a different pool secret than the other disks. If it was first started ` +
           "alone, it holds a separate pool: to add this disk, use a new folder on it instead",

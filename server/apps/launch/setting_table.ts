@@ -3,6 +3,7 @@
 // Only config.ts reads this table.
 
 import { isIP } from "node:net";
+import { isAbsolute, resolve } from "node:path";
 import { readAddressRange } from "../../platform/net/address_ranges.ts";
 import { Buffer } from "node:buffer";
 import { groupDefault, MiB, replicasDefault, replicasMax } from "../../../shared/base/limits.ts";
@@ -76,6 +77,18 @@ function label(flag: string, help: string): Setting<string | undefined> {
     help,
     read: readLabel,
   });
+}
+
+/** A path may contain commas and equals signs, so an item ends only after a size. */
+function readDiskCapacities(text: string): ReadonlyMap<string, number> | undefined {
+  const items = [...text.matchAll(/\s*(.+?)=(\d[\d.]* ?[a-z]*)\s*(?:,|$)/giy)];
+  const capacities = new Map<string, number>();
+  for (const [, folder = "", size = ""] of items) {
+    const bytes = within(parseSize(size), MiB);
+    if (bytes === undefined || !isAbsolute(folder)) return undefined;
+    capacities.set(resolve(folder), bytes);
+  }
+  return items.map(([item]) => item).join("") === text ? capacities : undefined;
 }
 
 function readLabel(text: string): string | undefined {
@@ -310,6 +323,12 @@ export const settingTable = {
     read: (text) => within(parseSize(text), MiB),
     doubt: sizeDoubt,
     fallback: capacityDefaultBytes,
+  }),
+  diskCapacities: setting<ReadonlyMap<string, number>>("disk-capacity", "LIST", {
+    allowed: "FOLDER=SIZE with the folder's full path, separated by commas, as in /mnt/b=4TB",
+    help: "capacity of single data folders, in place of --capacity: /mnt/b=4TB,/mnt/c=2TB",
+    read: readDiskCapacities,
+    fallback: new Map(),
   }),
   replicas: setting<number>("replicas", "N", {
     allowed: `1 to ${replicasMax}`,

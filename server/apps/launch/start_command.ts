@@ -85,12 +85,17 @@ export function startOf(config: Config, environment: Environment = process.env):
 }
 
 /**
- * The command that starts the same nodes, and one more in `added`. `current` is the node's folder.
+ * The command that starts the same nodes, and one more in `added`. `current` is the node's folder,
+ * and `capacities` has the bytes of all folders that do not use --capacity.
  * @throws {SkyringError} bad_setting
  */
 export function commandWithDisk(
   start: Start,
-  { current, added }: { readonly current: string; readonly added: string },
+  { current, added, capacities = new Map() }: {
+    readonly current: string;
+    readonly added: string;
+    readonly capacities?: ReadonlyMap<string, number>;
+  },
 ): StartCommand {
   const { kind } = start;
   const disks = start.disks.length > 0 ? start.disks : [current];
@@ -99,7 +104,23 @@ export function commandWithDisk(
     throw new SkyringError("bad_setting", text);
   }
   requireNewFolder(added, disks);
-  return commandOf({ ...start, kind, disks: [...disks, resolve(added)] });
+  const { flag } = settingTable.diskCapacities;
+  const sizes = [...capacities].map(([folder, bytes]) => `${resolve(folder)}=${exactSize(bytes)}`);
+  return commandOf({
+    ...start,
+    kind,
+    disks: [...disks, resolve(added)],
+    flags: start.flags.filter((one) => !one.startsWith(`--${flag}=`))
+      .concat(sizes.length === 0 ? [] : `--${flag}=${sizes.join()}`),
+    variables: start.variables.filter((name) => name !== environmentName(flag)),
+  });
+}
+
+/** A size in the largest unit that needs no rounding. */
+function exactSize(bytes: number): string {
+  const units = { TiB: 2 ** 40, TB: 1e12, GiB: 2 ** 30, GB: 1e9, MiB: 2 ** 20, MB: 1e6 };
+  const [unit, size] = Object.entries(units).find(([, size]) => bytes % size === 0) ?? ["", 1];
+  return `${bytes / size}${unit}`;
 }
 
 /**

@@ -1,6 +1,7 @@
 // How a node without a pool begins: it looks for one, and may found its own.
 
 import { toHex } from "../../../shared/base/hash.ts";
+import { secretRefusals } from "../../../shared/peer/admission.ts";
 import type { ConsensusBeginning } from "../../engine/cluster/consensus/consensus_driver.ts";
 import type { Log } from "../../platform/work/log.ts";
 import type { Config } from "../launch/config.ts";
@@ -13,11 +14,11 @@ type Founds = Extract<ConsensusBeginning, { kind: "begin" }>["founds"];
 /** A node that knows of a pool founds none, unless an operator says that it has ended. */
 export function foundsOf({ config, seat, disk }: {
   readonly config: Pick<Config, "noMdns" | "newPool">;
-  readonly seat: Pick<Seat, "join">;
+  readonly seat: Pick<Seat, "join" | "sibling">;
   readonly disk: Pick<NodeDisk, "returns">;
 }): Founds {
   if (seat.join.length > 0 || disk.returns) return config.newPool ? "if alone" : "never";
-  return config.noMdns ? "at once" : "if alone";
+  return config.noMdns && seat.sibling.length === 0 ? "at once" : "if alone";
 }
 
 /** The order to join a pool, or to found one. */
@@ -43,8 +44,7 @@ export function yieldToOtherPool(
     readonly log: Log;
   },
 ): void {
-  const isOther = (["wrong_secret", "no_secret", "secret_here_missing"] as const)
-    .some((reason) => host.refusals().has(reason));
+  const isOther = secretRefusals.some((reason) => host.refusals().has(reason));
   const { roster, founds } = consensus.status();
   if (!isOther || roster !== undefined || !founds || disk.returns) return;
   consensus.start(beginningOf({ disk, seat }, "never"));
@@ -52,13 +52,4 @@ export function yieldToOtherPool(
     "waiting. To join that pool, run `skyring invite` on one of its nodes, and restart this node " +
     "with --join INVITATION. To create a separate pool, use another --group";
   log.error("other_secret", { help });
-}
-
-/** The remedy to log when only one of two nodes has a secret. */
-export function refusalHelp({ reason }: { readonly reason: string }): { readonly help?: string } {
-  if (!/\b(no_secret|secret_here_missing)$/.test(reason)) return {};
-  return {
-    help: "if both nodes belong to one pool, restart the one that has no secret with " +
-      "--secret-file and the file named secret in the other's data folder",
-  };
 }

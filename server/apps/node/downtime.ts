@@ -50,7 +50,7 @@ export async function waitOutDrill(seated: Seated): Promise<"none" | "ended" | "
   await publishDown(seated);
   const ended = Promise.withResolvers<void>();
   const token = await readPoolToken({ folder, log }) ?? seat.token;
-  const listener = { host: config.host, token, log, onStart: ended.resolve };
+  const listener = { host: drill?.host ?? config.host, token, log, onStart: ended.resolve };
   const closePort = drill && config.control === "any"
     ? await listenForStart({ ...listener, id: drill.id, port: drill.p2pPort })
     : undefined;

@@ -25,6 +25,7 @@ import { isMarkedForErasure } from "../../engine/cluster/membership/departed.ts"
 import { eraseAndReport } from "./node_erasure.ts";
 import { adopt, connect, refresh, refreshDelay, watchClock } from "./node_events.ts";
 import { makeParts, type NodeParts, type StartOptions } from "./node_parts.ts";
+import { avoidTakenName } from "./name_clash.ts";
 import { listWorkers } from "./node_workers.ts";
 
 type NodeOptions = Pick<NodeNetworkOptions, "config" | "seat" | "log" | "speaks" | "transports">;
@@ -84,7 +85,7 @@ export async function startNode(
   };
   try {
     await startParts(parts, stopping);
-    stopping.push(watchClock(parts, restart));
+    stopping.push(watchClock(parts, restart), await avoidTakenName(parts, restart));
     parts.network.scheduler.allowIdle();
   } catch (error) {
     await stop();
@@ -104,7 +105,8 @@ export async function startNode(
   });
   const running = { id, bootId, http: local, dashboard, invite, p2p, line, look, stop };
   const { features, scheduler, http: { certificate } } = network;
-  return { ...running, view, features, scheduler, certificate, exited: exit.promise };
+  const { host } = options.config;
+  return { ...running, host, view, features, scheduler, certificate, exited: exit.promise };
 }
 
 function withSavedSettings(given: NodeOptions): StartOptions {
@@ -112,6 +114,7 @@ function withSavedSettings(given: NodeOptions): StartOptions {
     ? given.log
     : new RecentLog(() => given.log, given.config.logLevel);
   const settings = new SavedSettings(given.config, { folder: given.seat.lock.folder, log });
+  settings.checkNetwork(given.seat);
   const config = settings.config();
   return { ...given, log, settings, config, live: makeLiveSettings(config) };
 }
@@ -131,7 +134,7 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   parts.reach.http = publicUrlOf(config) ?? local;
   // A certificate is most often for the advertised name alone.
   parts.reach.local = isSecure ? parts.reach.http : local;
-  stopping.push(() => host.stop());
+  stopping.push(() => network.handover.stop(), () => host.stop());
   await host.start();
   stopping.push(() => engines.exchange.stop());
   swim.start();
@@ -141,6 +144,8 @@ async function startParts(parts: NodeParts, stopping: (() => unknown)[]): Promis
   });
   const saved = consensus.roster();
   if (saved !== undefined) await adopt(parts, saved);
+  // The pool of a node that has lost its database may still exist, so its neighbours keep waiting.
+  else if (!disk.returns) await parts.seat.lock.publishWait(parts.seat.awaits);
   const leaving = parts.control.leaving() === "proposed";
   consensus.start(leaving ? { kind: "leave" } : beginningOf(parts, foundsOf(parts)));
   stopping.push(async () => {

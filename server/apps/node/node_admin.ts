@@ -1,8 +1,23 @@
 // Connects the dashboard's calls for logs, settings, restarts and backups to the parts of a node.
 
-import type { CallNode } from "../../../shared/upkeep/admin/node_calls.ts";
+import type {
+  CallNode,
+  CallOutput,
+  NetworkSwitches,
+} from "../../../shared/upkeep/admin/node_calls.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { routeCalls } from "../../engine/upkeep/admin/call_router.ts";
+import { type CallHandlers, routeCalls } from "../../engine/upkeep/admin/call_router.ts";
+import {
+  type NetworkPorts,
+  planNetwork,
+  prepareNetworkJob,
+  runNetworkJob,
+} from "../../engine/upkeep/admin/network_job.ts";
+import type { JobParams } from "../../engine/upkeep/admin/jobs.ts";
+import { isOwnIp } from "../../platform/net/lan_discovery.ts";
+import { isLoopback } from "../../platform/net/loopback.ts";
+import { hostOf } from "../launch/machine.ts";
+import { obstacleTo, withSwitches } from "../launch/network_switches.ts";
 import { runRestart } from "../../engine/upkeep/admin/restart_job.ts";
 import { poolNotifyUrl } from "../../engine/upkeep/health/notify_address.ts";
 import { mayBindLowPorts } from "../../platform/net/bind_check.ts";
@@ -67,17 +82,27 @@ export function makeAdmin(
         await assertLocksAllow(parts, change.flag);
         await settings.save(change, lossPortsOf(parts));
       },
-      "disk.command": ({ folder }) =>
-        commandWithDisk(startOf(config), { current: seat.lock.folder, added: folder }),
+      "disk.command": ({ folder: added, bytes }) => ({
+        ...commandWithDisk(startOf(config), {
+          current: seat.lock.folder,
+          added,
+          capacities: new Map([
+            ...config.diskCapacities,
+            ...bytes ? [[added, bytes] as const] : [],
+          ]),
+        }),
+        setsSize: true,
+      }),
       "https.command": (choice) => ({
         ...restartForAccess(choice, {
-          config,
+          config: settings.base,
           start: pinnedStart(startOf(config), { folder: seat.lock.folder, port: seat.port }),
           mayBindLowPorts: mayBindLowPorts(),
         }),
         mode: httpsModeOf(config),
         localUrl: localUrl({ host: config.host, port: seat.port }),
       }),
+      ...networkCalls(parts, () => callNode),
       "blocks.unused": () => parts.engines.repair.measureUnused(),
       "restart.state": () => ({
         bootId,
@@ -88,7 +113,11 @@ export function makeAdmin(
       "restart.now"(start) {
         if (start.bootId === bootId) setTimeout(parts.restart, restartDelayMs);
       },
-      "restart.job": ({ node }) => startRestart({ ...parts, callNode }, node),
+      async "restart.job"({ node: only }) {
+        const nodes = view.nodes().filter(({ id }) => id === (only ?? id));
+        const what = `restart ${only === undefined ? "all nodes" : nodes[0]?.name}`;
+        await startRestart({ ...parts, callNode }, { what, ids: nodes.map(({ id }) => id) });
+      },
       "backup.status": () => ({ allowedFolder: config.backupFolder, plans: backups.status() }),
       "backup.test": (form) => setup.test(form),
       "backup.draft": ({ draft }) => setup.draft(draft),
@@ -100,12 +129,57 @@ export function makeAdmin(
       "backup.browse": (place) => backups.browse(place),
     },
   });
-  const ports = { call: callNode, nodes: view.nodes, clock: systemClock };
-  control.jobs.register("restart", (run) => runRestart(ports, run), {
-    runningMax: 1,
-    mayBeLost: true,
-  });
+  const ports = restartPorts(parts, callNode);
+  // Both jobs have one kind, so that only one of them restarts nodes at a time.
+  control.jobs.register(
+    "restart",
+    (run) => "network" in run.params ? runNetworkJob(ports, run) : runRestart(ports, run),
+    { runningMax: 1, mayBeLost: true },
+  );
   return { callNode, backups };
+}
+
+function restartPorts({ view, network: { self, host } }: AdminParts, call: CallNode): NetworkPorts {
+  const isElsewhere = (member: string): boolean =>
+    host.peers().some(({ id, via, address }) =>
+      id === member &&
+      (via !== undefined || !isLoopback(hostOf(address)) && !isOwnIp(hostOf(address)))
+    );
+  return { self, call, nodes: view.nodes, clock: systemClock, isElsewhere };
+}
+
+function networkCalls(
+  parts: AdminParts,
+  router: () => CallNode,
+): Pick<CallHandlers, Extract<keyof CallHandlers, `network.${string}`>> {
+  return {
+    "network.read": (wish) => readNetwork(parts, wish),
+    "network.save": (wish) => parts.settings.saveNetwork(wish),
+    "network.secret": () => parts.network.handover.generate(),
+    "network.plan": (wish) => planNetwork(restartPorts(parts, router()), wish),
+    async "network.job"(wish) {
+      const job = await prepareNetworkJob(restartPorts(parts, router()), wish);
+      return { id: await startRestart({ ...parts, callNode: router() }, job) };
+    },
+  };
+}
+
+function readNetwork(
+  { config, settings, network, disk }: AdminParts,
+  wish: NetworkSwitches,
+): CallOutput<"network.read"> {
+  const next = withSwitches(settings.base, wish);
+  return {
+    ...settings.network(),
+    ...obstacleTo(wish, { base: settings.base, kind: startOf(config).kind }),
+    bootId: disk.identity.bootId,
+    hasSecret: network.keyring.secrets().length > 0,
+    isOpen: !isLoopback(config.host),
+    isPublic: config.public,
+    mode: httpsModeOf(config),
+    needsRestart: next.host !== config.host || next.httpsLan !== config.httpsLan,
+    obeysOthers: config.control === "any",
+  };
 }
 
 function makeBackups(parts: AdminParts): NodeBackups {
@@ -127,12 +201,16 @@ function makeBackups(parts: AdminParts): NodeBackups {
   });
 }
 
-/** Starts a job that restarts one node or all nodes. It fails if any of them forbids restarts. */
+/** Starts a job that restarts these nodes, and returns its ID. Each must permit restarts. */
 async function startRestart(
   { view, control, network: { self }, callNode }: AdminParts & { readonly callNode: CallNode },
-  only: string | undefined,
-): Promise<void> {
-  const nodes = view.nodes().filter(({ id }) => id === (only ?? id))
+  { what, ids, params }: {
+    readonly what: string;
+    readonly ids: readonly string[];
+    readonly params?: JobParams;
+  },
+): Promise<string> {
+  const nodes = view.nodes().filter(({ id }) => ids.includes(id))
     .sort((one, other) => Number(one.id === self) - Number(other.id === self));
   if (nodes.length === 0) throw new SkyringError("not_found", "Cannot find that node");
   const starts = await Promise.all(nodes.map(async ({ id }) => {
@@ -153,6 +231,6 @@ async function startRestart(
       }
     }),
   );
-  const what = `restart ${only === undefined ? "all nodes" : nodes[0]?.name}`;
-  await control.jobs.start("restart", { what, params: { starts: starts.join() } });
+  const job = { what, params: { ...params, starts: starts.join() } };
+  return (await control.jobs.start("restart", job)).id;
 }

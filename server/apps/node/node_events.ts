@@ -2,7 +2,8 @@
 // activity, what the other nodes are told, and when the node restarts itself.
 
 import type { Roster } from "../../../shared/cluster/ring/roster.ts";
-import { refusalHelp, yieldToOtherPool } from "./beginning.ts";
+import { yieldToOtherPool } from "./beginning.ts";
+import { createRefusalLog } from "./refusal_log.ts";
 import { createSetBackCheck } from "../../platform/work/clock.ts";
 import { idleBeatMs } from "../../platform/work/idle_scheduler.ts";
 import { copied } from "./node_refusals.ts";
@@ -27,6 +28,7 @@ export function connect(parts: NodeParts): void {
     void engines.records.decided(key, value)?.catch(trouble("catalog_merge_failed"))
   );
   host.onDiscovered((found) => engines.mesh.discovered(found));
+  host.onPeer(createRefusalLog(log, netmap.nameOf));
   host.onPeer((event) => {
     scheduler.noteActivity();
     if (event.kind === "gone") {
@@ -34,7 +36,6 @@ export function connect(parts: NodeParts): void {
       // It may have answered clients just before, without telling the other catalogs.
       engines.settle([event.id]).catch((error) => log.debug("votes_not_settled", { error }));
     }
-    if (event.kind === "refused") log.warn("peer_refused", { ...event, ...refusalHelp(event) });
     if (event.kind === "refused") yieldToOtherPool(parts);
     if (event.kind === "copied_identity") fail(copied(parts.seat, event.address));
     if (event.kind === "restored_disk") parts.restored.shownBy(event.id);
@@ -78,11 +79,12 @@ function reportFacts({ network, engines, disk, clock, control }: NodeParts): voi
 
 /** Passes a new roster to every part that depends on the membership. */
 export async function adopt(
-  { network, engines, log, events }: NodeParts,
+  { network, engines, log, events, seat }: NodeParts,
   roster: Roster,
 ): Promise<void> {
   auditRoster(roster, { network, accounts: engines.accounts })
     .catch((error) => log.warn("audit_not_stored", { error }));
+  seat.lock.publishWait(undefined).catch((error) => log.warn("not_published", { error }));
   network.netmap.setRoster(roster);
   const members = roster.members.length;
   log.info("roster_adopted", { epoch: roster.epoch, members });

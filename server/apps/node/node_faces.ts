@@ -180,7 +180,7 @@ function makeServices(
     links: engines.links,
     crowds: makeCrowds(network),
     revocations: makeRevocations(options),
-    hasSecret: options.seat.secrets?.[0] !== undefined,
+    hasSecret: () => network.keyring.secrets().length > 0,
     rootKey: config.rootKey,
     callNode: options.callNode,
     nodeActions: options.control.actions,

@@ -4,7 +4,7 @@
 import { HybridClock } from "../../../shared/cluster/consensus/clock.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
-import { version } from "../../../shared/base/version.ts";
+import { receivesFirstSecret, version } from "../../../shared/base/version.ts";
 import type { Prng } from "../../../shared/base/prng.ts";
 import { needing, ownSpeech, type Speaks } from "../../../shared/peer/speech.ts";
 import { type Config, publicUrlOf } from "../launch/config.ts";
@@ -35,7 +35,9 @@ import { urlAddress } from "../../platform/net/address.ts";
 import { createHost, type Host, type HostOptions } from "../../platform/net/host.ts";
 import { swimChannelLimits, SwimDriver } from "../../engine/cluster/membership/swim_driver.ts";
 import type { NodeDisk } from "./node_disk.ts";
-import { type Seat } from "./seat.ts";
+import { neighboursOf, type Seat } from "./seat.ts";
+import { SecretHandover } from "../../engine/cluster/membership/secret_handover.ts";
+import { readGeneratedSecret } from "../../platform/disk/generated_secret.ts";
 import { maySocketOpen } from "../../api/http/socket_origins.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { type HealthFile, openHealthFile } from "../../engine/upkeep/health/health_file.ts";
@@ -109,6 +111,7 @@ export interface NodeNetwork {
   /** How long this process has slept since its start, in milliseconds. */
   readonly sleptMs: () => number;
   readonly keyring: Keyring;
+  readonly handover: SecretHandover;
   /** A host with this node's identity that needs no disk. Use it only after `host` has stopped. */
   createBareHost(): Promise<Host>;
   /** Signs share links. @throws {SkyringError} not_ready */
@@ -172,7 +175,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
       options.disk.blocks.noteDiskFull().catch(fail);
     },
   });
-  const keys = await makeKeys(options, { consensus, host, secrets });
+  const keys = await makeKeys(options, { consensus, host, netmap, secrets });
   const features = new Features({
     consensus,
     placing: netmap.roster,
@@ -211,10 +214,12 @@ async function currentSecrets(
 
 async function makeKeys(
   options: NodeNetworkOptions,
-  { consensus, host, secrets }: Pick<NodeNetwork, "consensus" | "host"> & {
+  { consensus, host, netmap, secrets }: Pick<NodeNetwork, "consensus" | "host" | "netmap"> & {
     readonly secrets: readonly string[];
   },
-): Promise<Pick<NodeNetwork, "keyring" | "shareKey" | "accessKeys" | "createBareHost">> {
+): Promise<
+  Pick<NodeNetwork, "keyring" | "handover" | "shareKey" | "accessKeys" | "createBareHost">
+> {
   const { config, seat, log, disk: { identity }, transports = sockets } = options;
   const { folder } = seat.lock;
   const keyring = new Keyring({
@@ -235,10 +240,42 @@ async function makeKeys(
   );
   return {
     keyring,
+    handover: await openHandover(options, { consensus, host, netmap, keyring }),
     shareKey: () => keyring.keys().share,
     accessKeys: () => keyring.keys().access,
     createBareHost: () => transports.createHost(bareHostOptions(options, keyring.secrets())),
   };
+}
+
+async function openHandover(
+  { config, seat: { lock: { folder } }, log, disk: { identity } }: NodeNetworkOptions,
+  { consensus, host, netmap, keyring }: Pick<
+    NodeNetwork,
+    "consensus" | "host" | "netmap" | "keyring"
+  >,
+): Promise<SecretHandover> {
+  const handover = new SecretHandover({
+    group: config.group,
+    folder,
+    self: { id: identity.id, privateKey: identity.privateKey.raw },
+    keyring,
+    host,
+    roster: () => consensus.roster(),
+    isConfigured: config.secrets !== undefined,
+    outdatedMembers: () =>
+      host.connected().filter((id) => !receivesFirstSecret(netmap.profileOf(id)?.version ?? ""))
+        .map(netmap.nameOf),
+    neighbours: async () =>
+      await Promise.all(
+        (await neighboursOf(config, folder)).map((other) => readGeneratedSecret(other.folder)),
+      ),
+    log,
+  });
+  await handover.open();
+  host.keys.handover = handover;
+  host.onPeer(({ kind }) => void (kind === "admitted" && handover.review()));
+  consensus.onRoster(() => handover.review());
+  return handover;
 }
 
 /** Who belongs to the pool and who answers. */
@@ -344,7 +381,7 @@ async function makeHost(
     },
 ): Promise<Host> {
   const { config, seat, disk: { database, blocks }, log, speaks, transports = sockets } = options;
-  return await transports.createHost({
+  const host: Host = await transports.createHost({
     ...bareHostOptions(options, secrets),
     holds: (cid) => blocks.has(cid),
     onChannelFailure: (channel, error) => log.warn("channel_failed", { channel, error }),
@@ -363,13 +400,14 @@ async function makeHost(
           host: config.host,
           port: seat.port,
           allowHosts,
-          hasSecret: seat.secrets !== undefined,
+          hasSecret: host.keys.current.proofs.length > 0,
           members: () => origins().snapshot(),
         }),
     },
     mdns: !config.noMdns,
     public: config.public,
   });
+  return host;
 }
 
 function bareHostOptions(

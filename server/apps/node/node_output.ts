@@ -16,12 +16,15 @@ import { outdatedInvitationWarning } from "../../platform/disk/pool_secret.ts";
 import { emptyPoolCode } from "../../../shared/upkeep/health/disk_advice.ts";
 import { startOf } from "../launch/start_command.ts";
 
+const openAdvice = 'choose "Open to my network" in the dashboard';
 const newsDelay = { ms: 1_000, idleMs: idlePollMs };
 
 /** What a running node can tell of itself. */
 export interface NodeFace {
   /** Peer id. */
   readonly id: string;
+  /** The address on which it listens, which the dashboard may have set. */
+  readonly host: string;
   /** HTTP base URL for this machine. */
   readonly http: string;
   /** A new address that opens the dashboard once. */
@@ -50,7 +53,7 @@ export function announce(node: NodeFace, place: Place & { readonly log: Log }): 
   if (config.https.length > 0 && place.seat.secrets === undefined) {
     log.warn("https_without_secret", {
       why: "the pool is public but has no secret, so anyone who knows its ID can derive its keys",
-      help: "set --secret on all nodes; existing links and keys keep working",
+      help: "create one under Network access in the dashboard; links and keys keep working",
     });
   }
   const chosen = place.seat.secrets?.[0];
@@ -99,11 +102,10 @@ function tellNews(node: NodeFace, { seat }: Place): () => void {
   });
 }
 
-function nodeBanner(node: NodeFace, { seat, config }: Place): string {
+function nodeBanner(node: NodeFace, { seat }: Place): string {
   const token = tokenWords(seat);
-  const isLocal = isLoopback(config.host);
-  const local =
-    "run `deno task node` again. To let other machines join, start with --host 0.0.0.0.";
+  const isLocal = isLoopback(node.host);
+  const local = `run \`deno task node\` again. For other machines, ${openAdvice}.`;
   return banner({
     title: `Skyring ${version}: node ${seat.name} is running.`,
     rows: {
@@ -137,10 +139,10 @@ function welcome(node: NodeFace, { seat, config }: Place): string {
     ...(node.line === null ? [] : [["line", node.line] as const]),
     ["data", seat.lock.folder],
     ...(token === undefined ? [] : [["token", token] as const]),
-    isLoopback(config.host)
+    isLoopback(node.host)
       ? [
         "join",
-        "deno task node, on this machine; start with --host 0.0.0.0 to let other machines join",
+        `deno task node, on this machine; for other machines, ${openAdvice}`,
       ]
       : isInCluster
       ? ["join", "deno task cli invite prints the command for another machine"]

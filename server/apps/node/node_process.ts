@@ -13,7 +13,7 @@ import type { Log } from "../../platform/work/log.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
 import { publishWithChain, readProcessConfig } from "../launch/process_config.ts";
-import { takeSeat } from "./seat.ts";
+import { renewSeat, takeSeat } from "./seat.ts";
 import { noteUsedFolder, requireUsedFolder, withEmptyPoolWarning } from "./used_folders.ts";
 import { announce, type NodeFace } from "./node_output.ts";
 import { createProcessLog, isForPerson, isRelayed, tellPerson } from "../launch/process_output.ts";
@@ -113,7 +113,7 @@ function withRemedy(error: unknown): unknown {
 
 async function runSeated(start: StartNode, config: Config, log: Log): Promise<number> {
   await requireUsedFolder(config);
-  const seat = await withEmptyPoolWarning(await takeSeat(config, () => Date.now()), config);
+  let seat = await withEmptyPoolWarning(await takeSeat(config, () => Date.now()), config);
   // A service may have no home folder that it can write to.
   const note = () => noteUsedFolder(config).catch((error) => log.debug("not_noted", { error }));
   try {
@@ -132,19 +132,20 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
     for (let settings = drill === "none" ? config : later;; settings = later) {
       const node = await start({ config: settings, seat, log });
       await note();
-      const { id, bootId, http, line, certificate } = node;
+      const { id, bootId, host, http, line, certificate } = node;
       const info = { ...seat.info, id, bootId, http, p2p: [...node.p2p], line };
       await publishWithChain(seat.lock, { info, certificate, log });
       // It heeds signals before it says that it runs.
       const told = untilTold(node, log);
       const endNews = announce(node, { seat, config, log });
       const code = await told.finally(endNews);
-      if (code === "killed") return await exitAbruptly(seated, { id });
-      if (typeof code === "object") return await exitAbruptly(seated, { ...code, id });
+      if (code === "killed") return await exitAbruptly(seated, { id, host });
+      if (typeof code === "object") return await exitAbruptly(seated, { ...code, id, host });
       await note();
       if (code === 0 && config.stayDown) return await stayDown(seat.lock.folder, log);
       if (code !== "again") return code === "told" ? 0 : code;
       await stopInTime(node, log, restartMsMax);
+      seat = await renewSeat(seat, config);
     }
   } finally {
     await seat.lock.release();

@@ -22,13 +22,13 @@ interface RevocationParts extends CommonParts, NodeTokens {
 
 /** Creates the upkeep of credentials. Call it before the network starts. */
 export async function makeCredentials(
-  { seat: { lock: { folder } }, network: { keyring, consensus, accessKeys } }: Pick<
+  { seat: { lock: { folder } }, network: { keyring, handover, consensus, accessKeys } }: Pick<
     CommonParts,
     "seat" | "network"
   >,
   { own, catalog }: NodeEngines,
 ): Promise<CredentialUpkeep> {
-  return new CredentialUpkeep({
+  const credentials = new CredentialUpkeep({
     own,
     catalog,
     folder,
@@ -38,6 +38,8 @@ export async function makeCredentials(
     roster: () => consensus.roster(),
     now: Date.now,
   });
+  handover.onChange((mark) => credentials.followFirstSecret(mark));
+  return credentials;
 }
 
 /** The service behind the routes and pages of revocations. */

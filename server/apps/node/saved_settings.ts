@@ -3,8 +3,12 @@
 // can always pin a value.
 
 import { join } from "node:path";
-import type { CallInput, CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
+import type {
+  CallInput,
+  CallOutput,
+  NetworkSwitches,
+} from "../../../shared/upkeep/admin/node_calls.ts";
+import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { writeDurably } from "../../platform/disk/durable_file.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import type { RecentLog } from "../../platform/work/recent_log.ts";
@@ -22,12 +26,15 @@ import type { LiveSettings } from "../../engine/upkeep/admin/live_settings.ts";
 import { type LossPorts, loweringRefused } from "../../engine/upkeep/admin/setting_losses.ts";
 import { minutesWarning } from "../../../shared/words/setting_words.ts";
 import { spellDuration } from "../../../shared/base/duration_words.ts";
+import { dashboardOrigin as origin, withSwitches } from "../launch/network_switches.ts";
+import { openPort, type Seat } from "./seat.ts";
 import { configKeys } from "./node_settings.ts";
 
 /**
  * The settings that the dashboard can change. It excludes addresses, discovery, credentials and
  * paths, which could lock the admin out; settings that limit a stolen admin token, such as `notify`
- * and `lock-max`; and the zone, which is fixed when a node joins.
+ * and `lock-max`; and the zone, which is fixed when a node joins. The two network switches are
+ * saved beside these.
  */
 const editable = [
   "keepVersionsMs",
@@ -39,7 +46,6 @@ const editable = [
   "repairRate",
   "logLevel",
 ] as const;
-const origin = "the dashboard";
 
 type Saved = Readonly<Record<string, string | undefined>>;
 
@@ -51,6 +57,7 @@ export class SavedSettings {
   readonly #turn = new Semaphore(() => 1);
   #saved: Saved = {};
   #active: Saved = {};
+  #networkFailure: string | null = null;
 
   /** Loads settings.json. An invalid file is logged and ignored, so that the node still starts. */
   constructor(base: Config, { folder, log }: { readonly folder: string; readonly log: RecentLog }) {
@@ -72,6 +79,45 @@ export class SavedSettings {
   /** The configuration in effect. */
   config(): Config {
     return this.#configWith(this.#active);
+  }
+
+  /**
+   * Falls back to the settings without the network switches if the node cannot listen with them.
+   * Call it before config(), while the seat's ports are closed.
+   */
+  checkNetwork({ secrets, port, p2pPort }: Pick<Seat, "secrets" | "port" | "p2pPort">): void {
+    const { host, blockPort } = this.config();
+    if (host === this.#base.host) return;
+    try {
+      const taken = [port, p2pPort, blockPort].find((one) => one && !openPort(host, one));
+      if (taken !== undefined) this.#networkFailure = `another program uses port ${taken}`;
+    } catch (error) {
+      this.#networkFailure = messageOf(error);
+    }
+    if (secrets === undefined) this.#networkFailure = "it has no pool secret";
+    if (this.#networkFailure === null) return;
+    this.#active = withSwitchTexts(this.#active, { network: false, httpsLan: false });
+    const help = `this node accepts only its own machine, because ${this.#networkFailure}; ` +
+      'fix that, and choose "Open to my network" again';
+    this.#log.warn("network_not_opened", { help });
+  }
+
+  /** The configuration without anything that the dashboard has saved. */
+  get base(): Config {
+    return this.#base;
+  }
+
+  network(): Pick<CallOutput<"network.read">, "saved" | "inEffect" | "failure"> {
+    const [saved, inEffect] = [switchesIn(this.#saved), switchesIn(this.#active)];
+    return { saved, inEffect, failure: this.#networkFailure };
+  }
+
+  /** Saves the network switches for the next start. @throws {SkyringError} disk_failed */
+  saveNetwork(switches: NetworkSwitches): Promise<void> {
+    return this.#turn.run(async () => {
+      await this.#write(withSwitchTexts(this.#saved, switches));
+      this.#log.info("network_saved", { ...switches });
+    });
   }
 
   list(live?: LiveSettings): CallOutput<"settings.read"> {
@@ -112,16 +158,20 @@ export class SavedSettings {
         const to = next[configKeys[flag]];
         if (to < from) throw await loweringRefused(ports, { flag, from, to, needsRestart: true });
       }
-      await writeDurably(this.#path, `${JSON.stringify(saved, null, 2)}\n`);
-      this.#saved = saved;
+      await this.#write(saved);
       if (!setting.needsRestart) this.#active = { ...this.#active, [flag]: saved[flag] };
       this.#log.info("setting_saved", { flag, value });
       this.#log.setLevel(next.logLevel);
     });
   }
 
+  async #write(saved: Saved): Promise<void> {
+    await writeDurably(this.#path, `${JSON.stringify(saved, null, 2)}\n`);
+    this.#saved = saved;
+  }
+
   #configWith(saved: Saved): Config {
-    let config = this.#base;
+    let config = withSwitches(this.#base, switchesIn(saved));
     for (const key of editable) {
       const { flag } = settingTable[key];
       const text = saved[flag];
@@ -143,6 +193,15 @@ function configuredText(config: Config, key: typeof editable[number]): string {
   if (typeof given === "string" || typeof value !== "number") return given ?? String(value ?? "");
   const poolFlag = poolFlags.find((one) => one === flag);
   return poolFlag === undefined ? spellDuration(value) : formatSetting(poolFlag, value);
+}
+
+function switchesIn(saved: Saved): NetworkSwitches {
+  return { network: saved["network"] === "true", httpsLan: saved["https-lan"] === "true" };
+}
+
+function withSwitchTexts(saved: Saved, { network, httpsLan }: NetworkSwitches): Saved {
+  const text = (isOn: boolean): string | undefined => isOn ? "true" : undefined;
+  return { ...saved, network: text(network), "https-lan": text(httpsLan) };
 }
 
 /** The fields of a setting that differ while the pool's value replaces the node's. */

@@ -4,10 +4,12 @@
 //
 // Nodes side by side under data/ share one secret, so that they admit each other, and one token, so
 // that one login and one gateway serve all. When two nodes start together, the later one waits for
-// the earlier one, so that they never found two groups.
+// the earlier one, so that they never found two groups. But a node does not wait for nodes that are
+// themselves waiting for a pool on this machine: it may be the one that they are waiting for.
 
 import { holdsDatabase } from "../../platform/disk/renewal.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
+import { hostname } from "node:os";
 import { basename, dirname, join } from "node:path";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
@@ -32,13 +34,19 @@ import {
 import { founderVariable } from "../launch/supervisor.ts";
 import { diskNumberVariable, siblingVariable } from "../launch/disk_plan.ts";
 import { findDrillFolder } from "../launch/drill_mark.ts";
-import { machineZone } from "../launch/machine.ts";
+import { hostOf, machineZone } from "../launch/machine.ts";
 import { PortClaims } from "./port_claims.ts";
 import { isPrimaryNode } from "../launch/https_setup.ts";
 import { keyIdIn } from "../../../shared/access/people/account_forms.ts";
 import { choosePoolSecret } from "../../platform/disk/pool_secret.ts";
 import { refuseErasedFolder } from "../../engine/cluster/membership/departed.ts";
 import type { Advice } from "../../../shared/upkeep/health/problem.ts";
+import {
+  ensurePoolSecret,
+  readGeneratedSecret,
+  storeGeneratedSecret,
+} from "../../platform/disk/generated_secret.ts";
+import { isOwnIp } from "../../platform/net/lan_discovery.ts";
 import { markIfFirstSecret } from "../../platform/disk/first_secret.ts";
 
 const defaultPort = 8080;
@@ -61,8 +69,10 @@ export interface Seat {
   readonly zone: string;
   /** From --join, or the nodes under data/. A new node with any of these never founds a group. */
   readonly join: readonly string[];
-  /** Addresses of the node on another disk of the same command. They are only dialled. */
+  /** Addresses that are only dialled: of another disk's node, or of neighbours without a pool. */
   readonly sibling: readonly string[];
+  /** Where the pool behind `join` is, for the neighbours of a node under data/. */
+  readonly awaits?: FolderInfo["awaits"];
   /** As configured, newest first; a revocation overrides them. Undefined: loopback peers only. */
   readonly secrets: readonly string[] | undefined;
   readonly token: string;
@@ -122,10 +132,7 @@ export async function takeSeat(
         ? undefined
         : await requirePort("line-port", config.linePort, { claims, host: config.lineHost }),
       zone: config.zone ?? machineZone(config.advertise),
-      join: config.join.length > 0
-        ? config.join
-        : await findNeighbours(config, { ...info, folder: lock.folder }),
-      sibling: Deno.env.get(siblingVariable)?.split(",") ?? [],
+      ...await choosePeers(config, { ...info, folder: lock.folder }),
       // After the neighbours have started, because they have their tokens by then.
       ...await takeSecrets(config, lock.folder),
       info,
@@ -134,6 +141,15 @@ export async function takeSeat(
     await lock.release();
     throw error;
   }
+}
+
+/** The seat for a restart within the process. The node may have a new name or secret by then. */
+export async function renewSeat(seat: Seat, config: Config): Promise<Seat> {
+  const { folder } = seat.lock;
+  const name = await nameIn(folder, config);
+  const stored = await readSecret(folder, "secret");
+  const secrets = config.secrets ?? (stored === undefined ? seat.secrets : [stored]);
+  return { ...seat, name, secrets, tokenMade: false, info: { ...seat.info, name } };
 }
 
 /** `index`: how many nodes of this machine have taken their places before. */
@@ -223,8 +239,27 @@ export function openPort(hostname: string, port: number): number | undefined {
   }
 }
 
-/** P2p addresses of the group's nodes under data/. It waits for nodes that started earlier. */
-async function findNeighbours(config: Config, own: FolderHolder): Promise<readonly string[]> {
+/** The nodes to join, and those that are only dialled. */
+async function choosePeers(
+  config: Config,
+  own: FolderHolder,
+): Promise<Pick<Seat, "join" | "sibling" | "awaits">> {
+  const sibling = Deno.env.get(siblingVariable)?.split(",") ?? [];
+  if (config.join.length > 0) {
+    const awaits = config.join.every(isOnThisMachine) ? "local pool" : "remote pool";
+    return { join: config.join, sibling, awaits: isBesideOthers(config) ? awaits : undefined };
+  }
+  const neighbours = (await findNeighbours(config, own)).filter(({ p2p }) => p2p.length > 0);
+  const addresses = neighbours.flatMap(({ p2p }) => p2p);
+  if (neighbours.every(({ awaits }) => awaits === "local pool")) {
+    return { join: [], sibling: [...sibling, ...addresses] };
+  }
+  const isRemote = neighbours.some(({ awaits }) => awaits === "remote pool");
+  return { join: addresses, sibling, awaits: isRemote ? "remote pool" : "local pool" };
+}
+
+/** The group's nodes under data/. It waits for nodes that started earlier. */
+async function findNeighbours(config: Config, own: FolderHolder): Promise<readonly FolderHolder[]> {
   if (!isBesideOthers(config) || Deno.env.get(founderVariable) === "1") return [];
   const waitMs = await holdsDatabase(own.folder) ? neighbourWaitMs : newNodeWaitMs;
   const began = performance.now();
@@ -232,13 +267,19 @@ async function findNeighbours(config: Config, own: FolderHolder): Promise<readon
     // It may have started earlier, and would not wait for this node then. It may also be no node.
     const isUnsure = performance.now() - began < neighbourWaitMs &&
       await hasUnnamedHolder(config.dataRoot);
-    const others = (await holdersIn(config.dataRoot))
-      .filter((other) => other.group === config.group && other.bootId !== own.bootId);
+    const others = await neighboursOf(config, own.folder);
     const waiting = isUnsure ||
       others.some((other) => other.p2p.length === 0 && !other.isDown && startedEarlier(other, own));
-    if (!waiting || performance.now() - began > waitMs) return others.flatMap((other) => other.p2p);
+    if (!waiting || performance.now() - began > waitMs) return others;
     await waitFor(neighbourPollMs);
   }
+}
+
+/** The group's other running nodes under data/; none if `folder` is elsewhere. */
+export async function neighboursOf(config: Config, folder: string): Promise<FolderHolder[]> {
+  if (!isBesideOthers(config)) return [];
+  return (await holdersIn(config.dataRoot))
+    .filter((other) => other.group === config.group && other.folder !== folder);
 }
 
 function isBesideOthers({ data, dataRoot }: Config): boolean {
@@ -261,24 +302,21 @@ async function takeSecrets(
     (await readSecret(folder, "token") ?? await secretOfNeighbours("token", config)) === undefined;
   const beyond = isNewPublicPool || !isLoopback(config.host) ||
     others.some((address) => !joinsLoopback(address));
-  const find = async (name: SecretName, given: string | undefined) => {
-    const text = given ?? await readSecret(folder, name) ?? await secretOfNeighbours(name, config);
-    if (text !== undefined) await keepSecret(folder, name, text);
-    return text;
-  };
   if (
     beyond || config.secrets || config.invitedSecret || await secretOfNeighbours("secret", config)
   ) {
     await markIfFirstSecret(folder, Date.now());
   }
-  const secret = await find("secret", await choosePoolSecret(folder, config)) ??
-    (beyond ? (await ensureSecret(folder, "secret")).text : undefined);
+  const secret = await choosePoolSecret(folder, config) ?? await inheritSecret(config, folder) ??
+    (beyond ? await ensurePoolSecret(folder, Date.now()) : undefined);
   // The command line reads SKYRING_TOKEN too, so a shell may have a member's key in it.
   if (keyIdIn(config.token ?? "") && config.token !== await readSecret(folder, "token")) {
     const text = "Cannot use a user's key as the admin token: unset SKYRING_TOKEN, or omit --token";
     throw new SkyringError("bad_setting", text);
   }
-  await find("token", config.token);
+  const token = config.token ?? await readSecret(folder, "token") ??
+    await secretOfNeighbours("token", config);
+  if (token !== undefined) await keepSecret(folder, "token", token);
   const { text, made } = await ensureSecret(folder, "token");
   const isShown = !isLoopback(config.host) ||
     (config.linePort !== undefined && !isLoopback(config.lineHost));
@@ -304,11 +342,29 @@ async function secretOfNeighbours(name: SecretName, config: Config): Promise<str
   return undefined;
 }
 
+/** Stores and returns a neighbour's pool secret. A generated one is recorded as such. */
+async function inheritSecret(config: Config, folder: string): Promise<string | undefined> {
+  for (const neighbour of await neighboursOf(config, folder)) {
+    const generated = await readGeneratedSecret(neighbour.folder);
+    const secret = generated?.secret ?? await readSecret(neighbour.folder, "secret");
+    if (secret === undefined) continue;
+    if (generated === undefined) await writeSecret(folder, "secret", secret);
+    else await storeGeneratedSecret(folder, { ...generated, members: undefined });
+    return secret;
+  }
+  return undefined;
+}
+
 async function keepSecret(folder: string, name: SecretName, text: string): Promise<void> {
   if (await readSecret(folder, name) !== text) await writeSecret(folder, name, text);
 }
 
 function joinsLoopback(address: string): boolean {
-  if (address.startsWith("/")) return isLoopback(address.split("/")[2] ?? "");
-  return URL.canParse(address) && isLoopback(new URL(address).hostname);
+  return isLoopback(hostOf(address));
+}
+
+function isOnThisMachine(address: string): boolean {
+  const host = hostOf(address);
+  return isLoopback(host) || isOwnIp(host) ||
+    host.replace(/\.local$/, "") === hostname().toLowerCase().replace(/\.local$/, "");
 }

@@ -1,15 +1,21 @@
 // Marks a used data folder that gets its first pool secret. Until then, links and S3 keys were
 // derived from the pool's lineage. The mark stays until they have been carried over to the secret.
 
+import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import * as v from "valibot";
 import { parseJsonAs } from "../work/json.ts";
-import { readIfThere, writeDurably } from "./durable_file.ts";
+import { readIfThere, removeIfThere, writeDurably } from "./durable_file.ts";
 import { holdsDatabase } from "./renewal.ts";
 import { readSecret } from "./secret_file.ts";
 
 const markFile = "first-secret.json";
-const shape = v.object({ at: v.number(), lineage: v.optional(v.string()) });
+const shape = v.object({
+  at: v.number(),
+  lineage: v.optional(v.string()),
+  /** The pool keys, in base64, of generated secrets that the node gave up for another member's. */
+  replaced: v.optional(v.array(v.string())),
+});
 
 /** When the folder got its secret, and the lineage of its pool at that time. */
 export type FirstSecret = v.InferOutput<typeof shape>;
@@ -18,6 +24,22 @@ export type FirstSecret = v.InferOutput<typeof shape>;
 export async function markIfFirstSecret(folder: string, at: number): Promise<void> {
   if (await readSecret(folder, "secret") !== undefined || !await holdsDatabase(folder)) return;
   await writeMark(folder, { at });
+}
+
+/** Call it before a running node stores a secret. @throws {SkyringError} disk_failed */
+export async function markNewSecret(
+  folder: string,
+  { replaced, ...first }: {
+    readonly at: number;
+    readonly lineage: string;
+    readonly replaced: readonly Uint8Array[];
+  },
+): Promise<FirstSecret> {
+  const earlier = parseJsonAs(shape, await readIfThere(join(folder, markFile)));
+  const keys = replaced.map((key) => Buffer.from(key).toString("base64"));
+  const mark = { ...first, ...earlier, replaced: [...earlier?.replaced ?? [], ...keys] };
+  await writeMark(folder, mark);
+  return mark;
 }
 
 /** Reads the mark. The first call adds the lineage, which a later merge would change. */
@@ -34,8 +56,8 @@ export async function openFirstSecret(
 }
 
 /** Removes the mark. If a crash brings it back, the work is repeated without effect. */
-export function clearFirstSecret(folder: string): Promise<void> {
-  return Deno.remove(join(folder, markFile));
+export async function clearFirstSecret(folder: string): Promise<void> {
+  await removeIfThere(join(folder, markFile));
 }
 
 function writeMark(folder: string, mark: FirstSecret): Promise<void> {

@@ -9,6 +9,7 @@ import * as v from "valibot";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { parseJsonAs } from "../work/json.ts";
+import { Semaphore } from "../work/semaphore.ts";
 import { usedNotesFolder } from "./used_notes.ts";
 import { isDiskFull, isMissingFile } from "./disk_errors.ts";
 import { explainDiskError } from "./disk_failure.ts";
@@ -40,6 +41,8 @@ const infoSchema = v.object({
   startedAt: v.number(),
   /** True during a failure drill. */
   isDown: v.optional(v.boolean()),
+  /** Set while a new node waits for a pool that it will not found itself. */
+  awaits: v.optional(v.picklist(["local pool", "remote pool"])),
 });
 
 /** The process that holds a data folder, and its addresses. */
@@ -55,6 +58,8 @@ export interface FolderLock {
   readonly folder: string;
   /** Replaces node.json. @throws {SkyringError} disk_failed */
   publish(info: FolderInfo): Promise<void>;
+  /** Sets `awaits` in node.json, now and in later versions. @throws {SkyringError} disk_failed */
+  publishWait(awaits: FolderInfo["awaits"]): Promise<void>;
   /** Unlocks the folder and removes node.json. May be called twice. */
   release(): Promise<void>;
 }
@@ -82,15 +87,30 @@ export async function tryLockFolder(folder: string): Promise<FolderLock | undefi
     if (!isDiskFull(error)) throw failed(folder, error);
   }
   let held = true;
+  let published: FolderInfo | undefined;
+  let awaits: FolderInfo["awaits"];
+  const turn = new Semaphore(() => 1);
+  const write = (): Promise<void> =>
+    turn.run(async () => {
+      if (!held || published === undefined) return;
+      const text = JSON.stringify({ ...published, awaits }, undefined, 2) + "\n";
+      await writeDurably(join(folder, infoFile), text);
+    });
   return {
     folder,
     publish: (info) => {
-      const text = JSON.stringify(info, undefined, 2) + "\n";
-      return writeDurably(join(folder, infoFile), text);
+      published = info;
+      return write();
+    },
+    publishWait: async (next) => {
+      if (next === awaits) return;
+      awaits = next;
+      await write();
     },
     release: async () => {
       if (!held) return;
       held = false;
+      await write(); // only waits for an earlier write
       await unlessAbsent(folder, Deno.remove(join(folder, infoFile)));
       file.close();
     },

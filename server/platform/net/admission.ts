@@ -15,6 +15,7 @@ import { tabConnectionsMax, tabsMax } from "../../../shared/base/tab_limits.ts";
 import {
   admissionProtocol,
   type RefusalReason,
+  secretRefusals,
   type Ticket,
 } from "../../../shared/peer/admission.ts";
 import { isRestored, type StartProof } from "../../../shared/peer/start_proof.ts";
@@ -192,7 +193,7 @@ export class Admission {
     }
   }
 
-  /** Closes the connections that a revocation has invalidated. */
+  /** Closes the connections that a new pool secret has invalidated. */
   dismissRevoked(): void {
     for (const [connection, { standing, ...shown }] of this.#entries) {
       if (standing.kind !== "admitted") continue;
@@ -240,11 +241,12 @@ export class Admission {
 
   #turnAway(
     connection: Connection,
-    { clash, ...why }: {
+    { clash, version, ...why }: {
       reason: RefusalReason;
       by: "us" | "them";
       detail?: string;
       clash?: VersionClash | undefined;
+      version?: string | undefined;
     },
   ) {
     const entry = this.#entries.get(connection);
@@ -256,8 +258,15 @@ export class Admission {
       kind: "refused",
       id: peerOf(connection),
       reason: why.by === "us" ? text : `refused by peer: ${text}`,
+      refusal: { code: why.reason, by: why.by, version },
       ...(clash === undefined ? {} : { clash }),
     });
+    connection.close().catch((error) => connection.abort(error));
+  }
+
+  /** Closes a connection that failed only because the pool's first secret is being handed over. */
+  #postpone(connection: Connection): void {
+    this.#settle(connection, { kind: "refused", reason: "wrong_secret", by: "us" });
     connection.close().catch((error) => connection.abort(error));
   }
 
@@ -351,12 +360,17 @@ export class Admission {
 
   #contextOf(connection: Connection): AcceptContext & DialContext {
     const { proofs, tickets, generation } = this.#options.keys.forPeer(peerOf(connection));
+    const firstSecret = this.#options.keys.handover?.offerFor(peerOf(connection));
     return {
       ...this.#options,
       proofs,
       tickets,
       equal: equalInConstantTime,
-      speaks: { ...this.#speech(), ...generation > 0 && { generation } },
+      speaks: {
+        ...this.#speech(),
+        ...generation > 0 && { generation },
+        ...firstSecret && { firstSecret },
+      },
       remoteId: peerOf(connection),
       loopback: this.#options.isLoopback(connection.remoteAddr),
       start: this.#options.proofs.own,
@@ -387,6 +401,8 @@ export class Admission {
       const { role, bootId, start, speaks, key } = outcome;
       const peer = peerOf(connection);
       if (!this.#options.keys.allows(peer, outcome)) {
+        // This node got its first secret during the exchange.
+        if (key === undefined) return this.#postpone(connection);
         return this.#turnAway(connection, { reason: "wrong_secret", by: "us" });
       }
       // Checked again, because other peers may have been admitted since.
@@ -401,7 +417,7 @@ export class Admission {
     const { reason, by, proof } = outcome;
     if (reason === "wrong_secret") this.#options.keys.noteRefusal(peerOf(connection));
     if (proof !== undefined) void this.#weigh(proof, connection);
-    this.#turnAway(connection, { reason, by });
+    this.#turnAway(connection, { reason, by, version: outcome.speaks?.version });
   }
 
   async #converse(
@@ -421,6 +437,11 @@ export class Admission {
     if (outcome.ok && outcome.role === "member" && this.#options.keys.hear(outcome)) {
       this.dismissRevoked();
       await this.#options.keys.saved();
+    }
+    if (!outcome.ok && secretRefusals.includes(outcome.reason)) {
+      const { speaks } = outcome;
+      const handshake = { peer: peerOf(connection), speaks, isLoopback: context.loopback };
+      if (await this.#options.keys.handover?.resolve(handshake)) return this.#postpone(connection);
     }
     const isTab = outcome.ok && outcome.role === "tab";
     this.#conclude(connection, isTab ? { ...outcome, key: context.proofs[0] } : outcome);

@@ -63,7 +63,7 @@ export async function acceptExchange(
   const judged = hello.message.role === "member"
     ? judgeProofs(transcript, { ...context, macs: proof.message.macs, side: "dialler" })
     : judgeTab(hello.message.ticket, context);
-  if (!judged.ok) return refuse(mail, judged.reason);
+  if (!judged.ok) return { ...refuse(mail, judged.reason), speaks: other };
   const macs = judged.key === undefined
     ? []
     : [proofOf(transcript, { key: judged.key, side: "acceptor" })];

@@ -7,7 +7,7 @@ import { dialableAddress, endpointOf, isStrangersAddress } from "./address.ts";
 
 export interface DialPolicyOptions {
   /** Whether this side has a secret or a ticket to show. */
-  readonly hasProof: boolean;
+  readonly hasProof: () => boolean;
   readonly public: boolean;
   /** `local`: all nodes, and strangers too, are on this machine. */
   readonly profile: "local" | "normal";
@@ -27,7 +27,7 @@ export interface DialPolicy {
 export function createDialPolicy(options: DialPolicyOptions): DialPolicy {
   const named = new Set<string>();
   const allows = (address: Multiaddr) =>
-    options.hasProof || options.public || options.isLoopback(address);
+    options.hasProof() || options.public || options.isLoopback(address);
   return {
     allows,
     mayDial(address) {

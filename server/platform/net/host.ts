@@ -122,7 +122,8 @@ export class Host implements Network {
     this.#options = options;
     this.keys = new PeerKeys(keys);
     const { isLoopback = isLoopbackAddress } = options;
-    const hasProof = keys.proofs.length > 0 || options.ticket !== undefined;
+    const hasSecret = (): boolean => this.keys.current.proofs.length > 0;
+    const hasProof = (): boolean => hasSecret() || options.ticket !== undefined;
     this.#policy = createDialPolicy({ ...options, hasProof, isLoopback });
     this.#now = options.now ?? Date.now;
     this.self = asNodeId(peerIdFromPrivateKey(options.privateKey).toString());
@@ -146,7 +147,7 @@ export class Host implements Network {
       isLoopback,
       connectionsOf: (id) => this.#admission.connectionsOf(id),
       // Without a secret only this machine is admitted, and a relayed peer may be anywhere.
-      relays: () => keys.proofs.length === 0 ? [] : this.#relay.candidates(this.timing),
+      relays: () => hasSecret() ? this.#relay.candidates(this.timing) : [],
       dial: (addresses, how) => this.#connect(addresses, how),
       dialBeside: (address, how) =>
         this.#connect([address], { ...how, label: `${address}`, beside: address }),

@@ -3,6 +3,7 @@
 
 import type { NodeId } from "../../../shared/base/ids.ts";
 import type { PeerRole } from "../../../shared/peer/caller.ts";
+import type { PeerRefusal } from "../../../shared/peer/refusal_advice.ts";
 import type { VersionClash } from "../../../shared/peer/speech.ts";
 
 /**
@@ -95,6 +96,8 @@ export type PeerEvent =
     readonly kind: "refused";
     readonly id: NodeId | undefined;
     readonly reason: string;
+    /** Set if a handshake failed. */
+    readonly refusal?: PeerRefusal;
     /** Set if the reason is the version of one of the two programs. */
     readonly clash?: VersionClash;
   }

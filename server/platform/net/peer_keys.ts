@@ -2,13 +2,28 @@
 // admits only the survivors, so that one that was offline can fetch the roster with the new secret.
 
 import type { NodeId } from "../../../shared/base/ids.ts";
-import type { Speaks } from "../../../shared/peer/speech.ts";
+import type { SecretOffer, Speaks } from "../../../shared/peer/speech.ts";
 import { type GroupKeys, includesKey } from "./group_keys.ts";
 
 /** What a peer showed in its handshake. */
 interface Shown {
   readonly key?: Uint8Array | undefined;
   readonly speaks?: Pick<Speaks, "generation"> | undefined;
+}
+
+/** A handshake between two nodes that have no secret in common. */
+export interface FailedHandshake {
+  readonly peer: NodeId;
+  readonly speaks: Speaks | undefined;
+  /** Whether the connection can only be from this machine. */
+  readonly isLoopback: boolean;
+}
+
+/** Passes a pool's first secret between its members. */
+export interface Handover {
+  offerFor(peer: NodeId): SecretOffer | undefined;
+  /** Takes the peer's offer, if any. True if a later handshake should succeed. Never rejects. */
+  resolve(handshake: FailedHandshake): Promise<boolean>;
 }
 
 interface RevokedKeys {
@@ -20,6 +35,8 @@ interface RevokedKeys {
 
 /** One node's keys for admission. */
 export class PeerKeys {
+  /** Set before the network starts. Tabs and edge nodes have none. */
+  handover: Handover | undefined;
   #current: GroupKeys;
   #revoked: RevokedKeys = { generation: 0, retired: [], survivors: [] };
   /** The highest generation that an admitted node has announced. */
@@ -37,7 +54,7 @@ export class PeerKeys {
     return this.#current;
   }
 
-  /** Applies a revocation. The caller then closes the connections that allows() rejects. */
+  /** Applies a new secret. The caller then closes the connections that allows() rejects. */
   replace(current: GroupKeys, revoked: RevokedKeys): void {
     this.#current = current;
     this.#revoked = revoked;
@@ -86,7 +103,8 @@ export class PeerKeys {
   allows(peer: NodeId, { key, speaks }: Shown): boolean {
     // Until this node has the roster, any peer without the new secret may be the revoked one.
     if (this.#isBehind() && (speaks?.generation ?? 0) < this.#heard) return false;
-    return key === undefined || includesKey(this.forPeer(peer).proofs, key);
+    if (key === undefined) return this.#current.proofs.length === 0;
+    return includesKey(this.forPeer(peer).proofs, key);
   }
 
   #isBehind(): boolean {

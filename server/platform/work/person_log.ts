@@ -11,6 +11,7 @@ const phrases: ReadonlyMap<string, string> = new Map([
   ["mesh.join_failed", "cannot join yet"],
   ["mesh.alone", "no other node is connected"],
   ["looking_for_pool", "looking for the pool"],
+  ["secret_stored", "the pool now has a secret"],
   ["token_changed", "the pool has a new admin token"],
   ["node_left", "this node has left the pool"],
   [
@@ -28,6 +29,8 @@ const sentences: ReadonlySet<string> = new Set([
   "error",
   "address",
 ]);
+/** The `help` of these events says all that their other fields do. */
+const selfExplaining: ReadonlySet<string> = new Set(["peer_refused"]);
 const repeatMs = 60_000;
 /** Peers can cause warnings that differ, so those of one event are limited, too. */
 const linesOfEventMax = 5;
@@ -51,7 +54,8 @@ export function createPersonLog({ tell, now, nameOf, isInCluster }: PersonLogOpt
     if (label === "" && (isInCluster || !phrases.has(event))) return;
     if (isInCluster && /^gateway_(node_silent|netmap_failed)$/.test(event)) return;
     const words = phrases.get(event) ?? event.replace(/[_.]/g, " ");
-    const details = Object.entries(fields)
+    const { help } = fields;
+    const details = Object.entries(help && selfExplaining.has(event) ? { help } : fields)
       .filter(([name, value]) => value !== undefined && name !== "stack")
       .map(([name, value]) => `${sentences.has(name) ? "" : `${name} `}${plainValue(value)}`);
     const text = printable([capital(label + words), details.join("; ")].filter(Boolean).join(": "))

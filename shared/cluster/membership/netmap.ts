@@ -49,6 +49,23 @@ export function isNamed({ id, name }: Pick<NodeSnapshot, "id" | "name">, text: s
   return name === text || name === longName(text, id);
 }
 
+/**
+ * Whether a member that joined before `self` has its name, and how many of those must still rename
+ * themselves. `members` are in the roster's order, and lack a name until they have been heard from.
+ */
+export function judgeName(
+  self: string,
+  members: readonly { readonly id: string; readonly name: string | undefined }[],
+): { readonly verdict: "free" | "taken" | "unknown"; readonly renaming: number } {
+  const index = members.findIndex(({ id }) => id === self);
+  const earlier = members.slice(0, index).flatMap(({ name }) => name ?? []);
+  const renaming = earlier.length - new Set(earlier).size;
+  // A pool of one may still merge into another.
+  if (index < 0 || members.length === 1) return { verdict: "unknown", renaming };
+  if (earlier.some((name) => name === members[index]?.name)) return { verdict: "taken", renaming };
+  return { verdict: renaming > 0 || earlier.length < index ? "unknown" : "free", renaming };
+}
+
 function longName(name: string, id: string): string {
   return `${name}-${idEnding(id)}`;
 }

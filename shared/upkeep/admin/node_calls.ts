@@ -17,6 +17,32 @@ const startCommand = v.object({
   /** Environment variables that the admin must set first, since their values are not shown. */
   variables: v.array(text),
 });
+const httpsMode = v.nullable(v.picklist(["https", "https-lan", "tls-cert"]));
+const switches = v.object({ network: flag, httpsLan: flag });
+/** A node's network settings, and what the switches in the call's input would do to them. */
+const networkState = v.object({
+  bootId: text,
+  hasSecret: flag,
+  /** Whether it listens beyond loopback. */
+  isOpen: flag,
+  /** Whether it runs with --public. */
+  isPublic: flag,
+  mode: httpsMode,
+  saved: switches,
+  /** The switches that this start uses. */
+  inEffect: switches,
+  /** Why this start has fallen back to loopback. */
+  failure: v.nullable(text),
+  needsRestart: flag,
+  /** Why the switches would not have their whole effect. */
+  obstacle: v.nullable(text),
+  isSwitchable: flag,
+  /** False with `--control self`. */
+  obeysOthers: flag,
+});
+
+/** What "Open to my network" saves on each node. */
+export type NetworkSwitches = v.InferOutput<typeof switches>;
 
 /**
  * The input and output schemas of each remote call. A node started with `--control self` accepts
@@ -74,8 +100,9 @@ export const nodeCalls = {
   /** The command that restarts the nodes of this machine with one more data folder. */
   "disk.command": {
     isRead: true,
-    input: v.object({ folder: v.pipe(text, v.maxLength(1_024)) }),
-    output: startCommand,
+    input: v.object({ folder: v.pipe(text, v.maxLength(1_024)), bytes: v.optional(number) }),
+    /** 0.9.0 ignores `bytes`, and omits `setsSize`. */
+    output: v.object({ ...startCommand.entries, setsSize: v.optional(flag) }),
   },
   /** The command that restarts the nodes of this machine with other flags for HTTPS. */
   "https.command": {
@@ -93,11 +120,31 @@ export const nodeCalls = {
       /** The ports of --https after that restart. */
       ports: v.object({ redirectPort: v.number(), httpsPort: v.number() }),
       /** The flag with which the node serves HTTPS now. */
-      mode: v.nullable(v.picklist(["https", "https-lan", "tls-cert"])),
+      mode: httpsMode,
       /** The node's URL on its own machine. */
       localUrl: text,
     }),
   },
+  "network.read": { isRead: true, input: switches, output: networkState },
+  "network.save": { input: switches, output: nothing },
+  /** Generates the pool's secret if it has none. The node then hands it to the other members. */
+  "network.secret": { input: nothing, output: nothing },
+  /** What the switches would do to all nodes, and why they cannot be changed now. */
+  "network.plan": {
+    isRead: true,
+    input: switches,
+    output: v.object({
+      refusal: v.nullable(text),
+      nodes: v.array(v.object({
+        id: text,
+        name: text,
+        takesPart: flag,
+        obstacle: v.nullable(text),
+        state: v.nullable(networkState),
+      })),
+    }),
+  },
+  "network.job": { input: switches, output: v.object({ id: text }) },
   /** The size of the blocks that await deletion, and when the last is due; 0 if there are none. */
   "blocks.unused": {
     isRead: true,

@@ -16,7 +16,8 @@ import { PeerStream } from "./peer_stream.ts";
 import { currentProcess, type Process } from "./world.ts";
 import { deriveGroupKeys, includesKey } from "../../../server/platform/net/group_keys.ts";
 import { PeerKeys } from "../../../server/platform/net/peer_keys.ts";
-import { secretsMax } from "../../../shared/peer/admission.ts";
+import { type RefusalReason, secretsMax } from "../../../shared/peer/admission.ts";
+import { ownSpeech, type Speaks } from "../../../shared/peer/speech.ts";
 
 const redialMs = 1_000;
 /** A silent connection closes after this long: the earliest that connection_monitor.ts does it. */
@@ -132,7 +133,8 @@ export class SimulatedHost {
       throw unreachable(address, "no reply to the handshake");
     }
     const token = this.#links.get(peer.self)?.token;
-    if (token === undefined || peer.#links.get(this.self)?.token !== token) this.#connect(peer);
+    const isLinked = token !== undefined && peer.#links.get(this.self)?.token === token;
+    if (!isLinked && !this.#connect(peer)) throw await this.#refuse(peer);
     return peer.self;
   }
 
@@ -152,7 +154,7 @@ export class SimulatedHost {
 
   peers() {
     return [...this.#links].map(([id, { peer, since }]) => {
-      const [address] = peer.addresses();
+      const address = peer.addresses()[0]?.replace("0.0.0.0", "127.0.0.1");
       return { id, role: "member", address, direction: "outbound", since, bytesIn: 0, bytesOut: 0 };
     });
   }
@@ -181,7 +183,39 @@ export class SimulatedHost {
     for (const [id, link] of this.#links) if (!this.keys.allows(id, link.shown)) this.#drop(link);
   }
 
-  #connect(other: SimulatedHost): void {
+  /** Both ends act on a handshake that has failed for lack of a common secret. */
+  async #refuse(other: SimulatedHost): Promise<Error> {
+    const [ours, theirs] = [this, other].map(({ keys }) => keys.current.proofs.length);
+    const code: RefusalReason = !ours
+      ? "no_secret"
+      : theirs
+      ? "wrong_secret"
+      : "secret_here_missing";
+    this.keys.noteRefusal(other.self);
+    const ends = [[this, other, "them"], [other, this, "us"]] as const;
+    const speeches = ends.map(([host, peer]) => peer.#speechFor(host.self));
+    // Neither end waits for the other, which may crash meanwhile.
+    const [own] = ends.map(([host, { self: id }, by], index) =>
+      host.process.run(async () => {
+        const speaks = speeches[index];
+        if (await host.keys.handover?.resolve({ peer: id, speaks, isLoopback: true })) return;
+        const refusal = { code, by, version: speaks?.version };
+        for (const listener of host.#listeners) {
+          listener({ kind: "refused", id, reason: code, refusal });
+        }
+      })
+    );
+    await own;
+    return notAdmitted(other.self, code);
+  }
+
+  #speechFor(peer: NodeId): Speaks {
+    const firstSecret = this.keys.handover?.offerFor(peer);
+    return { ...this.options.speech?.() ?? ownSpeech, ...firstSecret && { firstSecret } };
+  }
+
+  /** @returns false if the two have no secret in common */
+  #connect(other: SimulatedHost): boolean {
     const offered = this.keys.forPeer(other.self).proofs.slice(0, secretsMax);
     const accepted = other.keys.forPeer(this.self).proofs;
     const key = accepted.find((one) => includesKey(offered, one));
@@ -189,10 +223,7 @@ export class SimulatedHost {
     const [token, ends] = [{}, [[this, other], [other, this]] as const];
     const isAdmitted = (key !== undefined || offered.length + accepted.length === 0) &&
       ends.every(([host, peer]) => host.keys.allows(peer.self, shownTo(host, peer)));
-    if (!isAdmitted) {
-      this.keys.noteRefusal(other.self);
-      throw notAdmitted(other.self, "wrong_secret");
-    }
+    if (!isAdmitted) return false;
     for (const [host, peer] of ends) {
       const shown = shownTo(host, peer);
       if (host.keys.hear(shown)) host.process.run(() => host.dismissRevoked());
@@ -212,6 +243,7 @@ export class SimulatedHost {
     for (const [host, { self: id }] of ends) {
       host.process.run(() => host.#announce({ kind: "admitted", id, role: "member" }));
     }
+    return true;
   }
 
   #open(id: NodeId, protocol: string): PeerStream {

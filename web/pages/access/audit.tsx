@@ -72,6 +72,8 @@ const deeds: Readonly<Record<string, string>> = {
   "voters.set": "set the number of voters",
   "policy.set": "set the storage policy",
   "policy.unset": "unset the storage policy",
+  "network.set": "set the pool's network access to",
+  "network.secret": "created the secret of",
   "node.invite": "created an invite for a node",
   "node.leave": "started the removal of the node",
   "node.restart": "restarted",

@@ -230,24 +230,6 @@ export function MaybeOld(
   );
 }
 
-/** Warns that an address leads nowhere from another machine, and says how to change that. */
-export function OnlyHere({ start }: { readonly start: "node" | "cluster" }) {
-  return (
-    <div class="is-wanted">
-      <p class="line tone">
-        <Glyph sign="looking" />
-        <span>
-          <b>This works only on the computer that runs Skyring.</b>{" "}
-          For other machines, start Skyring like this:
-        </span>
-      </p>
-      <Command
-        text={`${start === "node" ? "deno task node" : "deno task cluster"} --host 0.0.0.0`}
-      />
-    </div>
-  );
-}
-
 /** Renders the Markdown code spans of a text. */
 export function withCode(text: string) {
   return text.split("`").map((part, index) => index % 2 === 0 ? part : <code>{part}</code>);

@@ -7,7 +7,7 @@ import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts"
 import { SelectField, SizeField, TextField } from "../base/fields.tsx";
 import { Crumbs, Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
-import { Command, OnlyHere, TextNotice } from "../base/picture.tsx";
+import { Command, TextNotice } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import { NodeCard } from "./node_card.tsx";
 import { caDownloadCommand, type PoolCaView, withPoolCa } from "../access/trust_steps.tsx";
@@ -26,7 +26,6 @@ export interface Invitation {
   readonly isLocal: boolean;
   /** True if the token contains an address that a machine on another network can reach. */
   readonly hasPublicAddress: boolean;
-  readonly start: "node" | "cluster";
 }
 
 interface MachineView extends FormOutcome, Record<"system" | "name" | "data" | "capacity", string> {
@@ -124,7 +123,7 @@ function ForwardingSteps() {
 
 function Steps(view: MachineView & Invitation) {
   const { system, name, data, capacity, site } = view;
-  const { token, packageUrl, hasLanHttps, known, isLocal, start } = view;
+  const { token, packageUrl, hasLanHttps, known, isLocal } = view;
   const isWindows = system === "windows";
   // Without --system, Windows starts the node only at logon. The firewall rule needs a fixed port.
   const install = isWindows
@@ -137,9 +136,10 @@ function Steps(view: MachineView & Invitation) {
   return (
     <div class="stack">
       {isLocal && (
-        <div class="share">
-          <OnlyHere start={start} />
-        </div>
+        <TextNotice sign="looking" tone="wanted">
+          <b>These commands work only on the computer that runs Skyring.</b>{" "}
+          For another machine, first choose <a href="/ui/network">Open to my network</a>.
+        </TextNotice>
       )}
       <ol class="steps">
         {site === "remote" && (
@@ -176,9 +176,7 @@ function Steps(view: MachineView & Invitation) {
           )}
         </li>
       </ol>
-      <Live part={`/ui/part/node/arrivals?${new URLSearchParams({ known })}`}>
-        <Waiting />
-      </Live>
+      <AwaitArrivals known={known} />
     </div>
   );
 }
@@ -198,6 +196,15 @@ function installCommands({ system, site, ca, packageUrl }: MachineView & Invitat
 function quote(text: string, system: string): string {
   // On Windows, double a trailing backslash, which would otherwise escape the closing quote.
   return system === "windows" ? `"${text.replace(/\\$/, "\\\\")}"` : shellWord(text);
+}
+
+/** Lists new nodes as they join. */
+export function AwaitArrivals({ known }: Pick<Invitation, "known">) {
+  return (
+    <Live part={`/ui/part/node/arrivals?${new URLSearchParams({ known })}`}>
+      <Waiting />
+    </Live>
+  );
 }
 
 /** The nodes that have joined since the commands were shown. */

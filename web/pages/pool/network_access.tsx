@@ -6,14 +6,12 @@ import type { AccessWay } from "../../../shared/upkeep/admin/access_recipes.ts";
 import type { AddressFinding } from "../../../shared/api/address_answers.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { qrCode } from "../../charts/qr_code.ts";
-import { TrustSteps, type TrustView } from "../access/trust_steps.tsx";
 import { Hidden, SelectField, TextField } from "../base/fields.tsx";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Picture, Section, TextNotice } from "../base/picture.tsx";
+import { LocalNetwork, type LocalNetworkView } from "./local_network.tsx";
 import {
-  checkLanSetup,
-  LanRestarts,
   type NodeSetup,
   PortSteps,
   ProxySteps,
@@ -23,30 +21,26 @@ import {
 
 interface AccessView extends FormOutcome {
   readonly origins: Origins;
+  readonly lan: LocalNetworkView;
   readonly choice: {
-    readonly way: AccessWay | undefined;
+    readonly way: Exclude<AccessWay, "lan"> | undefined;
     readonly node: string;
     readonly name: string;
   };
   readonly nodes: readonly NodeSnapshot[];
-  /** The nodes that the choice affects; none until it is complete. */
-  readonly setups: readonly NodeSetup[];
+  /** All members, including those that are offline. */
+  readonly members: readonly NodeSnapshot[];
+  /** The node that the choice affects; undefined until it is complete. */
+  readonly setup: NodeSetup | undefined;
   readonly findings: readonly AddressFinding[] | null;
   readonly customUrl: string | null;
   readonly hasSecret: boolean;
-  /** Whether this page was requested over HTTPS. */
-  readonly isEncrypted: boolean;
-  readonly trust: TrustView | undefined;
 }
 
 const ways = {
-  lan: ["This network", "HTTPS in your home, office or VPN. Needs no domain."],
-  port: ["The internet, through forwarded ports", "You can open ports 80 and 443."],
-  proxy: [
-    "The internet, through your proxy",
-    "Caddy, nginx, Apache, Cloudflare Tunnel or Tailscale Funnel.",
-  ],
-  tunnel: ["The internet, through a tunnel", "You cannot open a port, but can rent a small host."],
+  port: ["Through forwarded ports", "You can open ports 80 and 443."],
+  proxy: ["Through your proxy", "Caddy, nginx, Apache, Cloudflare Tunnel or Tailscale Funnel."],
+  tunnel: ["Through a tunnel", "You cannot open a port, but can rent a small host."],
 } as const;
 const publicSteps = { port: PortSteps, proxy: ProxySteps, tunnel: TunnelSteps };
 const findingLooks = {
@@ -58,8 +52,8 @@ const findingLooks = {
 
 /** The whole page. */
 export function NetworkAccessPage({ view, frame }: PageProps<AccessView>) {
-  const { origins, choice: { way, name }, setups: [setup] } = view;
-  const Steps = way === undefined || way === "lan" ? undefined : publicSteps[way];
+  const { origins, choice: { way, node, name }, setup } = view;
+  const Steps = way && publicSteps[way];
   return (
     <Page view={frame} title="Network access" page="network" look="narrow">
       <Head
@@ -67,23 +61,27 @@ export function NetworkAccessPage({ view, frame }: PageProps<AccessView>) {
         says={`${describeAccess(origins)} They start with ${origins.link.url}.`}
       />
       <Outcome {...view} />
-      <Question {...view} />
-      {way && setup && (
+      <LocalNetwork {...view.lan} />
+      <Section id="internet" title="The internet" look="block stack">
+        <Question {...view} />
+      </Section>
+      {way && Steps && setup && (
         <Section id="steps" title={ways[way][0]} look="block stack">
-          {Steps
-            ? (
-              <ol class="steps">
-                {!view.hasSecret && <SecretStep />}
-                <li>
-                  <b>Review the login policy</b> under{" "}
-                  <a href="/ui/people">People</a>, because the login page becomes public too.
-                  Consider requiring a second factor.
-                </li>
-                <Steps name={name} setup={setup} />
-                <FinalSteps {...view} />
-              </ol>
-            )
-            : <LanSteps {...view} />}
+          <ol class="steps">
+            {!view.hasSecret && (
+              <SecretStep
+                nodes={view.members}
+                fields={<Hidden way={way} node={node} name={name} />}
+              />
+            )}
+            <li>
+              <b>Review the login policy</b> under{" "}
+              <a href="/ui/people">People</a>, because the login page becomes public too. Consider
+              requiring a second factor.
+            </li>
+            <Steps name={name} setup={setup} />
+            <FinalSteps {...view} />
+          </ol>
         </Section>
       )}
       <p class="caption">
@@ -121,10 +119,10 @@ function Question({ choice, nodes }: AccessView) {
   return (
     <form action="/ui/network#steps" class="stack access-ways">
       <fieldset>
-        <legend class="sr">Who should reach this pool</legend>
+        <legend class="sr">How the internet reaches this pool</legend>
         {Object.entries(ways).map(([way, [label, hint]]) => (
           <label class="check">
-            <input type="radio" name="way" value={way} checked={way === (choice.way ?? "lan")} />
+            <input type="radio" name="way" value={way} checked={way === (choice.way ?? "port")} />
             <span>
               <b>{label}.</b> <span class="soft">{hint}</span>
             </span>
@@ -146,50 +144,9 @@ function Question({ choice, nodes }: AccessView) {
         />
       </div>
       <div class="acts">
-        <button type="submit" class="btn btn-main">Show the steps</button>
+        <button type="submit" class="btn">Show the steps</button>
       </div>
     </form>
-  );
-}
-
-function LanSteps({ setups, trust, isEncrypted, hasSecret }: AccessView) {
-  const browser: AddressFinding = isEncrypted
-    ? { state: "passed", text: "This browser uses HTTPS." }
-    : { state: "pending", text: "This browser still uses HTTP." };
-  const findings = setups.map(checkLanSetup);
-  const restarts = findings.filter(({ state }) => state !== "passed").length;
-  return (
-    <>
-      {hasSecret && restarts > 1 && (
-        <p>Restart one machine at a time, so that the pool stays available.</p>
-      )}
-      <ol class="steps">
-        {/* A single node generates its own secret when it first listens on the network. */}
-        {!hasSecret && setups.length > 1 && <SecretStep />}
-        <LanRestarts setups={setups} />
-        <li>
-          <b>Trust the pool's certificate on each device.</b>{" "}
-          Its browser then moves to HTTPS by itself. Members see the steps when they log in; send
-          them the fingerprint that the node prints or logs.
-          {trust
-            ? (
-              <details class="configuration">
-                <summary>Steps for this device</summary>
-                <TrustSteps {...trust} />
-              </details>
-            )
-            : " The steps for this device appear here after the restart."}
-        </li>
-        <li>
-          <b>Reload this page to check the result.</b>
-          <Findings findings={[...findings, browser]} />
-        </li>
-      </ol>
-      <p>
-        Links and invitations keep using HTTP, so that guests can open them without the certificate.
-        Others on this network can read that traffic.
-      </p>
-    </>
   );
 }
 

@@ -1,5 +1,6 @@
 // The steps on "Network access" that an admin takes outside the dashboard.
 
+import type { Child } from "hono/jsx";
 import { reachOf } from "../../../shared/access/address/reach.ts";
 import {
   isFunnelName,
@@ -7,7 +8,6 @@ import {
   tunnelCommand,
   tunnelConfiguration,
 } from "../../../shared/upkeep/admin/access_recipes.ts";
-import type { AddressFinding } from "../../../shared/api/address_answers.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { Command } from "../base/picture.tsx";
@@ -29,50 +29,25 @@ interface PublicSetup {
 }
 
 /** Whether a node serves HTTPS to other machines. */
-export function checkLanSetup({ node: { name, http }, current }: NodeSetup): AddressFinding {
-  if (current === undefined) {
-    return { state: "unknown", text: `${name} is offline, or needs an upgrade.` };
-  }
-  const { mode, localUrl } = current;
-  if (mode === null) return { state: "pending", text: `${name} has no HTTPS yet.` };
-  return mode !== "https" && reachOf(http ?? localUrl) === "machine"
-    ? { state: "pending", text: `${name} accepts connections only from its own machine.` }
-    : { state: "passed", text: `${name} runs with --${mode}.` };
+export function isLanReady({ node: { http }, current }: NodeSetup): boolean {
+  if (!current?.mode) return false;
+  return current.mode === "https" || reachOf(http ?? current.localUrl) !== "machine";
 }
 
-/** Gives all nodes the same first secret. Nodes with and without one refuse each other. */
-export function SecretStep() {
+/** Creates the pool's first secret. `fields` lead back to the chosen steps. */
+export function SecretStep(
+  { nodes, fields }: { readonly nodes: readonly NodeSnapshot[]; readonly fields: Child },
+) {
   return (
     <li>
-      <b>Give the pool a secret,</b>{" "}
-      which signs links and keys, and admits other machines. Existing links keep working. Create it
-      on the nodes' machine:
-      <Command text="(umask 077; set -C; openssl rand -hex 32 > ~/skyring-secret)" />
-      <p>
-        <b>Stop all nodes.</b> Then start each with its usual command and{" "}
-        <code>--secret-file ~/skyring-secret</code>. The nodes store the secret, so they need that
-        flag only once.
-      </p>
+      <b>Give the pool a secret,</b> which signs links and keys. It is handed to{" "}
+      {listed(nodes.map(({ name }) => name))}{" "}
+      without a restart, and existing links and keys keep working.
+      <form method="post" action="/ui/network/secret#steps" class="findings">
+        {fields}
+        <button type="submit" class="btn">Create the secret</button>
+      </form>
     </li>
-  );
-}
-
-/** One step for each machine that has no HTTPS yet. The nodes of its disks share a command. */
-export function LanRestarts({ setups }: { readonly setups: readonly NodeSetup[] }) {
-  const machines = Map.groupBy(
-    setups.filter((setup) => checkLanSetup(setup).state !== "passed"),
-    ({ node, current }) => `${node.zone} ${current?.restart?.start?.command}`,
-  );
-  return (
-    <>
-      {[...machines.values()].map((group) =>
-        group[0] && (
-          <li>
-            <b>Restart {listed(group.map(({ node }) => node.name))}.</b> <Restart {...group[0]} />
-          </li>
-        )
-      )}
-    </>
   );
 }
 
@@ -204,7 +179,8 @@ function PublicRestart(setup: NodeSetup) {
   );
 }
 
-function Restart({ flags, current }: NodeSetup) {
+/** How to restart a node with its new flags. */
+export function Restart({ flags, current }: NodeSetup) {
   const { start, unset = [] } = current?.restart ?? {};
   return (
     <>

@@ -55,7 +55,7 @@ async function planDisk(
       `Cannot use size: it must be at least ${formatSize(capacityMin)}`,
     );
   }
-  const start = await services.callNode(node.id, "disk.command", { folder });
+  const start = await services.callNode(node.id, "disk.command", { folder, bytes });
   const added = { id: "new", name: "the new disk", zone: node.zone, capacity: bytes, used: 0 };
   const nodes = [...services.nodes(), added];
   const question = { replicas: services.poolSettings.get("replicas"), changed: added.id };

@@ -12,8 +12,8 @@ import {
 import { urlAddress } from "../../../platform/net/address.ts";
 import { isPublicAddress } from "../../../platform/net/entry_addresses.ts";
 import { isLoopback } from "../../../platform/net/loopback.ts";
-import { readWord } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
+import type { Services } from "../../app/services.ts";
 import { originsFor, poolCaOf } from "../../app/shared_urls.ts";
 import { packagePath } from "../access/devices.ts";
 import { fieldOf, formPage } from "../base/form_page.ts";
@@ -57,9 +57,8 @@ export function routeAddMachine(app: App, ui: Ui): void {
       token,
       hasPublicAddress: hasPublicAddress(token),
       packageUrl: url.href,
-      known: services.nodes().map(({ id }) => idEnding(id)).join(),
+      known: knownNodes(services),
       isLocal: host === undefined && services.config.publicUrl === undefined,
-      start: readWord(asked.request.headers, services.config)?.cluster ? "cluster" : "node",
       hasLanHttps: (server.fingerprint ?? services.config.poolCaFor?.(url.hostname)) !== undefined,
       ca: poolCaOf({ ...server, url: url.origin }),
     });
@@ -69,6 +68,11 @@ export function routeAddMachine(app: App, ui: Ui): void {
     const nodes = view.nodes.filter(({ id }) => !known.includes(idEnding(id)));
     return part(req.raw, Arrivals({ view, nodes }));
   });
+}
+
+/** The shortened IDs of the pool's nodes, by which a page recognizes new ones. */
+export function knownNodes({ nodes }: Pick<Services, "nodes">): string {
+  return nodes().map(({ id }) => idEnding(id)).join();
 }
 
 function hasPublicAddress(token: string): boolean {

@@ -1,5 +1,5 @@
-// The routes of "Network access". They change only the pool's address: flags and proxies are set up
-// on the nodes' machines.
+// The routes of "Network access". For the internet, they change only the pool's address and secret:
+// flags and proxies are set up on the nodes' machines. open_network.ts handles the local network.
 
 import { reachOf } from "../../../../shared/access/address/reach.ts";
 import {
@@ -12,9 +12,11 @@ import type { AddressFinding } from "../../../../shared/api/address_answers.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { isGone, type NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
 import { NetworkAccessPage } from "../../../../web/pages/pool/network_access.tsx";
+import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
+import type { LocalNetworkView } from "../../../../web/pages/pool/local_network.tsx";
 import type { NodeSetup } from "../../../../web/pages/pool/network_steps.tsx";
 import { checkPublicName } from "../../../engine/access/https/address_check.ts";
-import { visitedOrigin } from "../../app/gateway_word.ts";
+import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
@@ -22,6 +24,7 @@ import { originsFor, poolCaOf } from "../../app/shared_urls.ts";
 import { changeAddress } from "../../rest/address.ts";
 import { type Asked, fieldOf, formPage } from "../base/form_page.ts";
 import { type Ui, unlessRefused } from "../base/page_routes.ts";
+import { lanUrlOf, noPlan, routeOpenNetwork } from "./open_network.ts";
 
 const path = "/ui/network";
 const badName = "Cannot use that name: enter a public DNS name such as files.example.org, " +
@@ -33,39 +36,46 @@ export function routeNetworkAccess(app: App, ui: Ui): void {
   const { form, show } = formPage<readonly AddressFinding[]>(app, {
     ui,
     path,
-    done: { address: "Links, invitations and device setup now use this name." },
+    done: {
+      address: "Links, invitations and device setup now use this name.",
+      secret: "The pool has a secret. Members that are offline receive it when they return.",
+    },
     async render({ frame, outcome, secret: findings, ...asked }) {
       const { request } = asked;
       const origins = originsFor(request, services.config);
       const nodes = services.nodes().filter(({ state }) => !isGone(state)).sort((one, other) =>
         one.name.localeCompare(other.name)
       );
-      const chosen = accessWays.find((one) => one === fieldOf(asked, "way"));
+      const chosen = accessWays.filter((one) => one !== "lan")
+        .find((one) => one === fieldOf(asked, "way"));
       const name = publicNameIn(asked);
-      const way = chosen && chosen !== "lan" && isFunnelName(name ?? "") ? "proxy" : chosen;
+      const way = chosen && isFunnelName(name ?? "") ? "proxy" : chosen;
       const node = fieldOf(asked, "node") || services.status().id;
-      const lacksName = way !== undefined && way !== "lan" && name === undefined;
-      const affected = lacksName ? [] : nodes.filter(({ id }) => way === "lan" || id === node);
-      const setups = way === undefined ? [] : await Promise.all(
-        affected.map((one) => readSetup(one, { services, way, name: name ?? "" })),
-      );
-      const ca = poolCaOf(origins.server);
-      const userAgent = request.headers.get("user-agent") ?? "";
+      const entry = nodes.find(({ id }) => id === node);
       const view = {
         ...outcome,
-        ...lacksName && { refusal: `${badName}.` },
+        ...way !== undefined && name === undefined && { refusal: `${badName}.` },
         origins,
+        lan: await readLocalNetwork(services, request),
         choice: { way, node, name: name ?? fieldOf(asked, "name") },
         nodes,
-        setups,
+        members: services.nodes(),
+        setup: way && name && entry ? await readSetup(entry, { services, way, name }) : undefined,
         findings,
         customUrl: services.address.status().customUrl,
-        hasSecret: services.hasSecret,
-        isEncrypted: visitedOrigin(request, services.config).startsWith("https:"),
-        trust: ca && { ca, userAgent, url: `${origins.server.url}/`, path: "ui/network?way=lan" },
+        hasSecret: services.hasSecret(),
       };
       return NetworkAccessPage({ frame, view });
     },
+  });
+  routeOpenNetwork(app, ui);
+  form(`${path}/secret`, async ({ fields }) => {
+    await withAudit(
+      services,
+      { action: "network.secret", subject: "the pool" },
+      () => services.callNode(services.status().id, "network.secret", {}),
+    );
+    return `${path}?${fields}&done=secret`;
   });
   app.get(`${path}/address`, ({ req }) => seeOther(path + new URL(req.url).search));
   form(`${path}/address`, async (asked) => {
@@ -75,6 +85,33 @@ export function routeNetworkAccess(app: App, ui: Ui): void {
     await changeAddress(services, `https://${name}`);
     return `${path}?${asked.fields}&done=address`;
   });
+}
+
+async function readLocalNetwork(services: Services, request: Request): Promise<LocalNetworkView> {
+  const wish = { network: true, httpsLan: true };
+  const plan = await unlessRefused(services.callNode(services.status().id, "network.plan", wish)) ??
+    noPlan;
+  // A node of an older release would split a pool without a secret if it ran the command.
+  const manual = plan.nodes.filter(({ obstacle, state }) =>
+    obstacle !== null && (state !== null || services.hasSecret())
+  );
+  const commands = await Promise.all(
+    services.nodes().filter(({ id, state }) =>
+      state === "alive" && manual.some((one) => one.id === id)
+    )
+      .map((node) => readSetup(node, { services, way: "lan", name: "" })),
+  );
+  const { server } = originsFor(request, services.config);
+  const ca = poolCaOf(server);
+  const userAgent = request.headers.get("user-agent") ?? "";
+  return {
+    plan,
+    commands,
+    lanUrl: lanUrlOf(services),
+    runningJob: services.nodeActions.jobs().find((job) => job.kind === "restart" && !jobEnded(job))
+      ?.id,
+    trust: ca && { ca, userAgent, url: `${server.url}/`, path: "ui/network" },
+  };
 }
 
 /** The name goes into commands and configuration files, so only a plain DNS name is accepted. */

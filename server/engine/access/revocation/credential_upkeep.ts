@@ -1,6 +1,7 @@
 // Keeps links and keys in step with the pool's keys on one node. It runs the work of
 // key_changes.ts, lists what a revocation has paused, and applies the owners' decisions.
 
+import { Buffer } from "node:buffer";
 import { type Caller, tokenHolder } from "../../../../shared/access/people/rights.ts";
 import {
   type ChecklistItem,
@@ -55,6 +56,7 @@ export class CredentialUpkeep {
   readonly #ports: UpkeepPorts;
   #firstSecret: FirstSecret | undefined;
   #hasMarked = false;
+  #wake: () => void = () => undefined;
   #waitingSince: number | undefined;
   /** Cached, because every health report needs it. */
   #paused: { readonly list: readonly KeyedCredential[]; readonly at: number } | undefined;
@@ -69,6 +71,22 @@ export class CredentialUpkeep {
         this.#paused = undefined;
       }
     });
+  }
+
+  /** Sets the function to call when run() has urgent work. */
+  onWork(wake: () => void): void {
+    this.#wake = wake;
+  }
+
+  /** Notes that the running node has switched to a first secret. */
+  followFirstSecret(mark: FirstSecret): void {
+    this.#firstSecret = mark;
+    this.#wake();
+  }
+
+  /** Whether links and keys still await their carry-over to a first secret. */
+  get isCarryingOver(): boolean {
+    return this.#firstSecret !== undefined && this.#ports.keyring.secrets().length > 0;
   }
 
   /** Does any pending work. Call it only in a writable pool. */
@@ -93,15 +111,19 @@ export class CredentialUpkeep {
     const keys = poolKeys();
     const ports = { ...this.#ports, poolKeys: () => keys, signal };
     const { retired = [], replacedCount, keepsAccess = false } = keyring.revocation() ?? {};
-    const { lineage, at = 0 } = this.#firstSecret ?? {};
+    const mark = this.#firstSecret;
+    const { lineage, at = 0 } = mark ?? {};
     if (lineage !== undefined) {
       const isSamePool = lineage === roster()?.lineage;
       // A revoked machine knows its pool's lineage, so nothing derived from that may return.
       if (id === undefined) {
-        await adoptFirstSecret(ports, { lineage, unmarkedBefore: isSamePool ? at : 0 });
+        const replaced = mark?.replaced?.map((key) => Buffer.from(key, "base64")) ?? [];
+        await adoptFirstSecret(ports, { lineage, replaced, unmarkedBefore: isSamePool ? at : 0 });
       }
+      // The node may have switched to another member's secret meanwhile.
+      if (this.#firstSecret !== mark) return;
       await clearFirstSecret(folder);
-      this.#firstSecret = undefined;
+      if (this.#firstSecret === mark) this.#firstSecret = undefined;
     }
     if (!this.#isOverdue(id) && !isOnDuty) return;
     if (id !== undefined) {

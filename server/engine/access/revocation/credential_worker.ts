@@ -41,6 +41,7 @@ export function createCredentialWorker(options: CredentialWorkerOptions): Worker
     } finally {
       old = await credentials.keysOfOldSecrets();
     }
+    if (credentials.isCarryingOver) return { more: true, progress: "updating links and keys" };
     if (credentials.status().state === "running") {
       return { more: false, progress: "waiting for a revocation to finish", restMs: retryMs };
     }
@@ -55,6 +56,9 @@ export function createCredentialWorker(options: CredentialWorkerOptions): Worker
     // The secret is saved last, so that a full disk does not delay the revocation of sessions.
     step: (signal) => update(signal).finally(() => keyring.save()),
     whileWaiting: () => keyring.save(),
-    onStart: (wake) => consensus.onRoster(wake),
+    onStart(wake) {
+      consensus.onRoster(wake);
+      credentials.onWork(wake);
+    },
   };
 }

@@ -49,21 +49,30 @@ interface KeyRevocation {
 }
 
 /**
- * Keeps everything that was derived from a pool's lineage. A record from before 0.9.0 does not name
- * its key, and counts only if it was created before `unmarkedBefore`.
+ * Keeps everything that was derived from a pool's lineage, or from the `replaced` pool keys. A
+ * record from before 0.9.0 does not name its key, and counts only if it was created before
+ * `unmarkedBefore`.
  */
 export async function adoptFirstSecret(
   ports: ChangePorts,
-  { lineage, unmarkedBefore }: { readonly lineage: string; readonly unmarkedBefore: number },
+  { lineage, replaced, unmarkedBefore }: {
+    readonly lineage: string;
+    readonly replaced: readonly Uint8Array[];
+    readonly unmarkedBefore: number;
+  },
 ): Promise<void> {
-  const former = credentialKeysOf(lineage);
+  const original = credentialKeysOf(lineage);
+  const earlier = [original, ...replaced.map(credentialKeysOf)];
   requireWhole({ stale: !await ports.own.refresh() });
   await forEachCredential(ports, async ({ marks, madeAt, isPaused, setMark, carryOver }) => {
-    if (marks.length === 0 && madeAt < unmarkedBefore) await setMark?.(markOf(former.access));
-    else if (isPaused || !hasMarkOf(marks, [former.access])) return;
-    await carryOver(former);
+    if (marks.length === 0 && madeAt < unmarkedBefore) {
+      await setMark?.(markOf(original.access));
+      return await carryOver(original);
+    }
+    const former = earlier.find(({ access }) => hasMarkOf(marks, [access]));
+    if (former !== undefined && !isPaused) await carryOver(former);
   });
-  await updateSso(ports, [former]);
+  await updateSso(ports, earlier);
 }
 
 /** Notes the key in records from before 0.9.0, so that listings notice when it is dropped. */

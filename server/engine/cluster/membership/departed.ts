@@ -48,6 +48,7 @@ const dataNames = [
   "renewing",
   "collector.json",
   "first-secret.json",
+  "generated-secret.json",
   "catalog-summary",
   "sweep.json",
   "last-run.json",
@@ -68,6 +69,7 @@ const erasedNames = [
   "health.json",
   "settings.json",
   "name",
+  "name-provisional",
   "killed",
 ];
 /** The endings of temporary files, which a crash can leave beside a file. */

@@ -1,6 +1,6 @@
 // The pool secrets that a node uses now, and the keys derived from them. They come from its
-// settings until a roster carries a revocation. The node then switches in one synchronous step, so
-// no request sees the new roster together with the old keys.
+// settings or from another member (secret_handover.ts), until a roster carries a revocation. The
+// node then switches in one synchronous step, so no request sees the new roster with the old keys.
 //
 // The roster is the durable copy of a new secret. The data folder's `secret` file follows it, for
 // a node that later loses its database.
@@ -20,6 +20,7 @@ import {
   type CredentialKeys,
   credentialKeysOf,
   deriveGroupKeys,
+  type GroupKeys,
   includesKey,
 } from "../../../platform/net/group_keys.ts";
 import type { Host } from "../../../platform/net/host.ts";
@@ -28,7 +29,7 @@ import {
   type Recipient,
   type RevocationContents,
   sealRevocation,
-} from "./sealed_revocation.ts";
+} from "./sealed_secrets.ts";
 
 /** Every roster carries the retired keys and the hashes of revoked tokens, so both are bounded. */
 const retiredMax = 16;
@@ -137,6 +138,15 @@ export class Keyring {
       this.#active = undefined;
       host.keys.replace(host.keys.current, { generation, retired: [], survivors: [] });
     }
+    host.dismissRevoked();
+  }
+
+  /** Switches to a pool's first secret, which the caller has stored. `keys` are derived from it. */
+  useFirstSecret(secret: string, keys: GroupKeys): void {
+    const { host } = this.#options;
+    this.#secrets = [secret];
+    this.#derived = undefined;
+    host.keys.replace(keys, { generation: 0, retired: [], survivors: [] });
     host.dismissRevoked();
   }
 

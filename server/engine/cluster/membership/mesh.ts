@@ -33,6 +33,8 @@ export interface MeshOptions {
 
 const everyMs = 2_000;
 const joinBackoff = { firstMs: everyMs / 2, maxMs: 15_000 };
+/** A service repeats its --join for years, long after that address may have gone. */
+const lateJoinBackoff = { firstMs: everyMs, maxMs: 60_000 };
 const dialTimeoutMs = 5_000;
 /** Nodes that start together listen within moments of each other, so first dials come sooner. */
 const earlyMs = 2_000;
@@ -51,6 +53,8 @@ interface JoinTarget {
   retryAt: number;
   /** Consecutive dials that found the node overloaded. */
   timeouts: number;
+  /** Consecutive failed dials since this node has been a connected member. */
+  lateFailures?: number;
 }
 
 /** The loop that keeps the connections. */
@@ -102,7 +106,7 @@ export class Mesh {
       this.#options.log.warn("mesh.alone", { advice: aloneAdvice });
     }
     // New nodes may be connected only to each other, and none of them can admit the others.
-    if (connected.length === 0 || !this.#options.isMember()) this.#joinSome(signal);
+    this.#joinSome(signal, { isInPool: connected.length > 0 && this.#options.isMember() });
     const strangers = this.#options.toMeet().filter((id) => !connected.includes(id));
     await Promise.all(strangers.map((id) => this.#meet(id, signal)));
     const reached = members.filter((id) => connected.includes(id)).length;
@@ -150,25 +154,39 @@ export class Mesh {
     }
   }
 
-  /** Starts a dial to each known address that is due. */
-  #joinSome(signal: AbortSignal): void {
+  /**
+   * Starts a dial to each known address that is due. A node in a pool dials only the addresses to
+   * join that have never answered: they may lead to members on new ports, or to more nodes.
+   */
+  #joinSome(signal: AbortSignal, { isInPool }: { readonly isInPool: boolean }): void {
     const { join, network, log } = this.#options;
     const known = [...this.#known.values()].flatMap((addresses) => addresses.slice(0, 1));
     const connected = network.connected();
-    for (const address of [...join, ...known]) {
+    for (const address of isInPool ? join : [...join, ...known]) {
       const target = this.#targets.get(address) ?? { retryAt: 0, timeouts: 0 };
       this.#targets.set(address, target);
+      const named = connected.find((id) => address.endsWith(`/p2p/${id}`));
+      if (named !== undefined) target.id ??= named;
+      if (isInPool && target.id !== undefined) continue;
+      if (!isInPool && target.lateFailures) Object.assign(target, { retryAt: 0, lateFailures: 0 });
       // libp2p would break a second connection off, which the other side logs as a bad message.
       if (performance.now() < target.retryAt || connected.some((id) => id === target.id)) continue;
-      target.retryAt = Infinity;
+      const { lateFailures = 0 } = target;
+      Object.assign(target, { retryAt: Infinity, lateFailures: 0 });
       const deadline = AbortSignal.any([signal, AbortSignal.timeout(handshakeMsMax)]);
       this.#dialEarly(address, deadline).then(
         (id) => this.#targets.set(address, { id, retryAt: 0, timeouts: 0 }),
         (error) => {
-          log.info("mesh.join_failed", { address, error: messageOf(error) });
+          // A refusal has been logged with its remedy.
+          const isQuiet = isInPool || hasCode(error, "not_admitted") && !isBusy(error);
+          log[isQuiet ? "debug" : "info"]("mesh.join_failed", { address, error: messageOf(error) });
           // Dialling an absent node costs it nothing, and its return must be noticed quickly.
           target.timeouts = isBusy(error) ? target.timeouts + 1 : 0;
-          target.retryAt = performance.now() + backoffMs(target.timeouts, joinBackoff);
+          target.lateFailures = isInPool ? lateFailures + 1 : 0;
+          target.retryAt = performance.now() +
+            (isInPool
+              ? backoffMs(lateFailures, lateJoinBackoff)
+              : backoffMs(target.timeouts, joinBackoff));
         },
       );
     }

@@ -27,29 +27,51 @@ const waitMsMax = 15 * 60_000;
 
 /** Runs the job. `params.starts` lists each node as `ID:BOOT_ID`, in the order of the restarts. */
 export async function runRestart(ports: RestartPorts, run: JobRun): Promise<void> {
-  const starts = String(run.params["starts"]).split(",").map((start) => start.split(":"));
-  for (const [index, [id = "", bootId = ""]] of starts.entries()) {
-    const node = ports.nodes().find((one) => one.id === id) ?? { id, name: id };
-    // Retry, since the restart request or its reply may be lost. A node that has already restarted
-    // has a new boot ID, and ignores a request with the old one.
-    for (let attempt = 0; attempt < attemptsMax; attempt++) {
-      await waitUntil(ports, {
-        run,
-        nodes: starts.length > 1 ? ports.nodes() : [node],
-        isDone: (state) => starts.length === 1 || state.isReady && state.seesAll,
-        note: "waiting for",
-      });
-      if (await undefinedIf("unavailable", ports.call(id, "restart.now", { bootId }))) break;
-    }
-    await waitUntil(ports, {
-      run,
-      nodes: [node],
-      isDone: (state) =>
-        state.bootId !== bootId && state.isReady && (state.seesAll || starts.length === 1),
-      note: starts.length > 1 ? `${index + 1} of ${starts.length}: restarting` : "restarting",
-    });
+  const starts = startsOf(run);
+  const isRolling = starts.length > 1;
+  for (const [index, start] of starts.entries()) {
+    const note = isRolling ? `${index + 1} of ${starts.length}: restarting` : "restarting";
+    await restartNode(ports, { ...start, run, isRolling, note });
   }
-  run.report({ note: starts.length > 1 ? "all nodes are back" : "the node is back" });
+  run.report({ note: isRolling ? "all nodes are back" : "the node is back" });
+}
+
+/** The nodes of a job, each with its boot ID from before the job. */
+export function startsOf({ params }: JobRun): { readonly id: string; readonly bootId: string }[] {
+  return String(params["starts"]).split(",").map((start) => {
+    const [id = "", bootId = ""] = start.split(":");
+    return { id, bootId };
+  });
+}
+
+/** Restarts a node unless its boot ID has changed, and waits until it is back. */
+export async function restartNode(ports: RestartPorts, { run, id, bootId, isRolling, note }: {
+  readonly run: JobRun;
+  readonly id: string;
+  readonly bootId: string;
+  readonly isRolling: boolean;
+  readonly note: string;
+}): Promise<void> {
+  const nodes = [ports.nodes().find((one) => one.id === id) ?? { id, name: id }];
+  // Retry, since the restart request or its reply may be lost. A node that has already restarted
+  // has a new boot ID, and ignores a request with the old one.
+  for (let attempt = 0; attempt < attemptsMax; attempt++) {
+    if (isRolling) await waitForNodes(ports, run);
+    else await waitUntil(ports, { run, nodes, isDone: () => true, note: "waiting for" });
+    if (await undefinedIf("unavailable", ports.call(id, "restart.now", { bootId }))) break;
+  }
+  await waitUntil(ports, {
+    run,
+    nodes,
+    isDone: (state) => state.bootId !== bootId && state.isReady && (state.seesAll || !isRolling),
+    note,
+  });
+}
+
+/** Waits until every node is ready, and sees all the others. */
+export function waitForNodes(ports: RestartPorts, run: JobRun): Promise<void> {
+  const isDone = ({ isReady, seesAll }: NodeState): boolean => isReady && seesAll;
+  return waitUntil(ports, { run, nodes: ports.nodes(), isDone, note: "waiting for" });
 }
 
 async function waitUntil({ call, clock }: RestartPorts, { run, nodes, isDone, note }: {

@@ -191,7 +191,7 @@ function requireRoster({ consensus, keyring, tokens }: RevokePorts): Roster {
   }
   if (keyring.secrets().length === 0) {
     const text = "Cannot revoke: this pool has no secret, so it admits any node on this machine. " +
-      "Restart its nodes with --secret first";
+      "Create one under Network access in the dashboard first";
     throw new SkyringError("conflict", text);
   }
   if (tokens.isApart) {

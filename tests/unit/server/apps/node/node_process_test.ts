@@ -16,7 +16,7 @@ Deno.test("runNodeProcess() starts a forgotten node again, once it has stopped",
     const exited = Promise.resolve(ends[seen.filter((one) => one === "started").length] ?? 1);
     seen.push("started");
     const stop = () => Promise.resolve(void seen.push("stopped"));
-    const addresses = { http: "http://127.0.0.1:1", p2p: [], line: null };
+    const addresses = { host: "127.0.0.1", http: "http://127.0.0.1:1", p2p: [], line: null };
     const shown = {
       dashboard: () => addresses.http,
       invite: () => "sky1",

@@ -1,0 +1,93 @@
+// The routes of "Open to my network": its confirmation, its progress and its result.
+
+import type { JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
+import type { NetworkSwitches } from "../../../../shared/upkeep/admin/node_calls.ts";
+import { undefinedIf } from "../../../../shared/base/errors.ts";
+import {
+  NetworkChangePage,
+  NetworkJobPage,
+  NetworkOpenedPage,
+  NetworkProgress,
+} from "../../../../web/pages/pool/open_network.tsx";
+import { withAudit } from "../../../engine/access/people/pending_commands.ts";
+import { bucketViews } from "../../../engine/files/buckets/bucket_changes.ts";
+import { seeOther } from "../../app/page_answer.ts";
+import type { App } from "../../app/routes.ts";
+import type { Services } from "../../app/services.ts";
+import { formPage } from "../base/form_page.ts";
+import { page, part, refusalText, type Ui, unlessRefused } from "../base/page_routes.ts";
+import { knownNodes } from "./add_machine.ts";
+
+const path = "/ui/network";
+/** The plan of a node that cannot answer yet. */
+export const noPlan = { nodes: [], refusal: "this node has not joined a pool yet" };
+
+/** Adds the pages and their forms. */
+export function routeOpenNetwork(app: App, ui: Ui): void {
+  const { services } = ui;
+  formPage(app, {
+    ui,
+    path: `${path}/change`,
+    async render({ frame, outcome, fields, request }) {
+      const wish = wishIn(fields);
+      const plan = await unlessRefused(
+        services.callNode(services.status().id, "network.plan", wish),
+      ) ?? noPlan;
+      const buckets = wish.network ? await bucketViews(services, request.signal) : [];
+      const publicBuckets = buckets.filter((bucket) => bucket.public !== "none");
+      const view = { ...outcome, wish, plan, publicBuckets, hasSecret: services.hasSecret() };
+      return NetworkChangePage({ frame, view });
+    },
+  }).form(`${path}/change`, async ({ fields }) => {
+    const wish = wishIn(fields);
+    const subject = wish.network
+      ? `this network${wish.httpsLan ? ", with HTTPS" : ""}`
+      : "this machine";
+    const { id } = await withAudit(
+      services,
+      { action: "network.set", subject },
+      () => services.callNode(services.status().id, "network.job", wish),
+    );
+    return `${path}/job?job=${id}`;
+  });
+  app.get(`${path}/job`, ({ req }) =>
+    page(ui, req.raw, async (frame) => {
+      const id = req.query("job") ?? "";
+      return NetworkJobPage({ frame, view: { id, ...await progressOf(services, id) } });
+    }));
+  app.get(
+    "/ui/part/network",
+    async ({ req }) =>
+      await part(req.raw, NetworkProgress(await progressOf(services, req.query("job") ?? ""))),
+  );
+  app.get(`${path}/invite`, () => seeOther(path));
+  app.post(`${path}/invite`, ({ req }) => {
+    const url = lanUrlOf(services);
+    if (url === undefined) return seeOther(path);
+    return page(ui, req.raw, async (frame) => {
+      const invitation = await services.invite()
+        .then((token) => ({ token }), (error) => ({ refusal: refusalText(error) }));
+      const hasHttps = services.config.hasLanHttps === true;
+      const view = { url, hasHttps, invitation, known: knownNodes(services) };
+      return NetworkOpenedPage({ frame: { ...frame, here: path }, view });
+    });
+  });
+}
+
+/** The serving node's address for other devices; undefined if it listens on loopback. */
+export function lanUrlOf(services: Services): string | undefined {
+  return services.config.loopback ? undefined : services.status().http ?? undefined;
+}
+
+function wishIn(fields: URLSearchParams): NetworkSwitches {
+  const network = fields.has("network");
+  return { network, httpsLan: network && fields.has("https") };
+}
+
+async function progressOf(
+  services: Services,
+  id: string,
+): Promise<{ readonly job: JobSnapshot | undefined; readonly isOpen: boolean }> {
+  const job = await undefinedIf("unavailable", services.nodeActions.job(id));
+  return { job, isOpen: lanUrlOf(services) !== undefined };
+}

@@ -1,0 +1,213 @@
+// Gives a pool's first secret to the nodes that were members when it was generated (CONSENSUS.md
+// V8). Each holder offers it in its handshakes with them, encrypted to their identities. That
+// handshake fails; the member stores the secret, and the next one succeeds. This needs no quorum,
+// and reaches a member whenever it returns.
+//
+// Invariants: only a generated secret is offered, and only to those members. A secret is stored
+// before it is used. A secret from a flag, an invitation or a revocation is never replaced.
+
+import { SkyringError } from "../../../../shared/base/errors.ts";
+import type { NodeId } from "../../../../shared/base/ids.ts";
+import { rosterMembersMax } from "../../../../shared/base/limits.ts";
+import { RecentMap } from "../../../../shared/base/recent_map.ts";
+import { receivesFirstSecret } from "../../../../shared/base/version.ts";
+import { listed } from "../../../../shared/base/words.ts";
+import { majority } from "../../../../shared/cluster/consensus/roster_change.ts";
+import {
+  type GeneratedSecret,
+  replacesSecret,
+} from "../../../../shared/cluster/membership/secret_rank.ts";
+import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
+import type { SecretOffer } from "../../../../shared/peer/speech.ts";
+import { type FirstSecret, markNewSecret } from "../../../platform/disk/first_secret.ts";
+import {
+  type HeldSecret,
+  readGeneratedSecret,
+  storeGeneratedSecret,
+} from "../../../platform/disk/generated_secret.ts";
+import { randomSecret } from "../../../platform/disk/secret_file.ts";
+import { deriveGroupKeys } from "../../../platform/net/group_keys.ts";
+import type { Host } from "../../../platform/net/host.ts";
+import type { FailedHandshake, Handover } from "../../../platform/net/peer_keys.ts";
+import type { Log } from "../../../platform/work/log.ts";
+import { Semaphore } from "../../../platform/work/semaphore.ts";
+import type { Keyring } from "./keyring.ts";
+import { openOffer, type Recipient, sealOffer } from "./sealed_secrets.ts";
+
+/** A hand-over takes about a second. After this time, a failed handshake counts as a refusal. */
+const handoverMsMax = 10_000;
+
+interface HandoverPorts {
+  readonly group: string;
+  readonly folder: string;
+  readonly self: Recipient;
+  readonly keyring: Pick<Keyring, "secrets" | "useFirstSecret">;
+  readonly host: Pick<Host, "keys" | "connected">;
+  readonly roster: () => Roster | undefined;
+  /** Whether a flag, a variable or skyring.json sets this node's secret. */
+  readonly isConfigured: boolean;
+  /** The names of connected members whose release cannot receive a secret. */
+  readonly outdatedMembers: () => readonly string[];
+  /** For each other node of the pool that runs under data/, its secret if that was generated. */
+  readonly neighbours: () => Promise<readonly (GeneratedSecret | undefined)[]>;
+  readonly log: Log;
+}
+
+/** One node's part in the hand-over. */
+export class SecretHandover implements Handover {
+  readonly #ports: HandoverPorts;
+  readonly #turn = new Semaphore(() => 1);
+  readonly #firstFailures = new RecentMap<NodeId, number>(rosterMembersMax);
+  readonly #listeners: ((mark: FirstSecret) => void)[] = [];
+  #held: HeldSecret | undefined;
+  #lastWarning = "";
+
+  constructor(ports: HandoverPorts) {
+    this.#ports = ports;
+  }
+
+  /** Call it before the network starts, and so before any node joins with the secret. */
+  async open(): Promise<void> {
+    const held = await readGeneratedSecret(this.#ports.folder);
+    this.#held = held && { ...held, members: held.members ?? this.#memberIds() };
+    if (held?.members === undefined) await this.#save();
+    this.review();
+  }
+
+  /** Calls `listener` when links and keys must be carried over to a new secret. */
+  onChange(listener: (mark: FirstSecret) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  /** Generates the pool's secret, if it has none. @throws {SkyringError} conflict, disk_failed */
+  generate(): Promise<void> {
+    return this.#turn.run(async () => {
+      if (this.#ports.keyring.secrets().length > 0) return;
+      const obstacle = this.#obstacle();
+      if (obstacle) throw new SkyringError("conflict", `Cannot create the secret: ${obstacle}`);
+      await this.#use({ secret: randomSecret(), madeAt: Date.now(), isSettled: false }, []);
+    });
+  }
+
+  /** Notes when a majority of the council uses the secret. Call it when a member has connected. */
+  review(): void {
+    const { roster, host, self } = this.#ports;
+    const [held, council] = [this.#current(), roster()?.council];
+    if (held === undefined || held.isSettled || council === undefined) return;
+    const holders = [self.id, ...host.connected()];
+    if (council.filter((id) => holders.includes(id)).length < majority(council.length)) return;
+    this.#held = { ...held, isSettled: true };
+    void this.#turn.run(() => this.#save());
+  }
+
+  /** Resolves once nothing is being written. */
+  stop(): Promise<void> {
+    return this.#turn.run(() => Promise.resolve());
+  }
+
+  offerFor(peer: NodeId): SecretOffer | undefined {
+    const held = this.#current();
+    return held && this.#isRecipient(peer) ? sealOffer(held, peer) : undefined;
+  }
+
+  async resolve(handshake: FailedHandshake): Promise<boolean> {
+    const { peer, speaks, isLoopback } = handshake;
+    const since = this.#firstFailures.getOrCreate(peer, () => performance.now());
+    try {
+      const neighbours = await this.#ports.neighbours();
+      if (await this.#turn.run(() => this.#receive(handshake, neighbours))) return true;
+      const mayInherit = this.#current() !== undefined && isLoopback && neighbours.length > 0;
+      const isUnderWay = mayInherit || this.#isRecipient(peer) ||
+        speaks?.firstSecret !== undefined;
+      return isUnderWay && receivesFirstSecret(speaks?.version ?? "") &&
+        performance.now() - since < handoverMsMax;
+    } catch (error) {
+      this.#warn("this node cannot store the pool secret", error);
+      return false;
+    }
+  }
+
+  /** Takes the peer's secret or a neighbour's, if it should. @returns whether it did */
+  async #receive(
+    { peer, speaks, isLoopback }: FailedHandshake,
+    neighbours: readonly (GeneratedSecret | undefined)[],
+  ): Promise<boolean> {
+    const { self, keyring, isConfigured, roster } = this.#ports;
+    const own = this.#current();
+    if (isConfigured || own === undefined && keyring.secrets().length > 0) return false;
+    if (roster()?.revocation !== undefined) return false;
+    // Without a secret, a node trusts every node on its machine, even one that it has removed. With
+    // one, it must not abandon the members that have joined with that secret.
+    const trustsPeer = own === undefined ? isLoopback : this.#isRecipient(peer) &&
+      (!own.isSettled || this.#memberIds().every((id) => own.members?.includes(id)));
+    const offered = trustsPeer && speaks?.firstSecret && openOffer(speaks.firstSecret, self);
+    const better = [offered || undefined, ...own?.isSettled ? [] : neighbours]
+      .find((other) => other !== undefined && (own === undefined || replacesSecret(other, own)));
+    if (better === undefined) return false;
+    const obstacle = this.#obstacle();
+    if (obstacle) {
+      this.#warn(`this node does not take the new pool secret yet: ${obstacle}`);
+      return false;
+    }
+    await this.#use(better, better === offered ? [peer] : []);
+    return true;
+  }
+
+  async #use(
+    { secret, madeAt, isSettled }: GeneratedSecret,
+    senders: readonly NodeId[],
+  ): Promise<void> {
+    const { group, folder, keyring, host, roster, log } = this.#ports;
+    const keys = await deriveGroupKeys(group, [secret]);
+    const members = [...new Set([...this.#current()?.members ?? this.#memberIds(), ...senders])];
+    const lineage = roster()?.lineage;
+    const mark = lineage === undefined ? undefined : await markNewSecret(folder, {
+      at: Date.now(),
+      lineage,
+      replaced: host.keys.current.proofs,
+    });
+    const held = { secret, madeAt, isSettled, members };
+    await storeGeneratedSecret(folder, held);
+    this.#held = held;
+    keyring.useFirstSecret(secret, keys);
+    log.info("secret_stored");
+    if (mark !== undefined) { for (const listener of this.#listeners) listener(mark); }
+    // A pool of one has no connection to wait for.
+    if (roster()?.members.length === 1) this.review();
+  }
+
+  /** The secret in use, if it is the generated one. */
+  #current(): HeldSecret | undefined {
+    return this.#held?.secret === this.#ports.keyring.secrets()[0] ? this.#held : undefined;
+  }
+
+  #isRecipient(peer: NodeId): boolean {
+    return this.#current()?.members?.includes(peer) === true &&
+      this.#ports.roster()?.lost.includes(peer) !== true;
+  }
+
+  #memberIds(): string[] {
+    return this.#ports.roster()?.members.map(({ id }) => id) ?? [];
+  }
+
+  /** With the secret, this node would lose its connections to members that cannot receive it. */
+  #obstacle(): string | undefined {
+    const names = this.#ports.keyring.secrets().length > 0 ? [] : this.#ports.outdatedMembers();
+    if (names.length === 0) return undefined;
+    return `an older release cannot receive it, so first restart ${listed(names)} with this one`;
+  }
+
+  /** A failure here loses only what the next start works out again. */
+  async #save(): Promise<void> {
+    const held = this.#current();
+    if (held === undefined) return;
+    await storeGeneratedSecret(this.#ports.folder, held)
+      .catch((error) => this.#warn("this node cannot record who has the pool secret", error));
+  }
+
+  /** Handshakes repeat every few seconds, so each warning is logged once. */
+  #warn(help: string, error?: unknown): void {
+    if (help !== this.#lastWarning) this.#ports.log.warn("secret_handover", { help, error });
+    this.#lastWarning = help;
+  }
+}

@@ -1,0 +1,130 @@
+// "Open to my network", and its undo: gives the pool a secret, and then saves the switches on each
+// node and restarts it. The node that runs the job comes last, and resumes it after its restart.
+//
+// Invariant: no node saves the switches until every member has stored the secret. Each step may run
+// twice, and the pool is whole between any two of them.
+
+import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
+import { receivesFirstSecret } from "../../../../shared/base/version.ts";
+import { agreeing } from "../../../../shared/base/plurals.ts";
+import { listed } from "../../../../shared/base/words.ts";
+import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
+import type { CallOutput, NetworkSwitches } from "../../../../shared/upkeep/admin/node_calls.ts";
+import type { JobParams, JobRun } from "./jobs.ts";
+import { restartNode, type RestartPorts, startsOf, waitForNodes } from "./restart_job.ts";
+
+type NetworkPlan = CallOutput<"network.plan">;
+
+/** The dependencies of the plan and the job. */
+export interface NetworkPorts extends RestartPorts {
+  readonly self: string;
+  readonly nodes: () => readonly NodeSnapshot[];
+  /** Whether a member is connected from another machine. */
+  readonly isElsewhere: (id: string) => boolean;
+}
+
+/** What the switches would do to each node, and why the job cannot start, if it cannot. */
+export async function planNetwork(
+  ports: NetworkPorts,
+  wish: NetworkSwitches,
+): Promise<NetworkPlan> {
+  const nodes = ports.nodes().toSorted((one, other) => one.name.localeCompare(other.name));
+  const rows = await Promise.all(nodes.map((node) => planNode(ports, { node, wish })));
+  const namesOf = (test: (node: NodeSnapshot) => boolean): string[] =>
+    nodes.filter(test).map(({ name }) => name);
+  const offline = namesOf(({ state }) => state !== "alive");
+  const hasSecret = rows.some(({ id, state }) => id === ports.self && state?.hasSecret);
+  const outdated = hasSecret ? [] : namesOf(({ version }) => !receivesFirstSecret(version));
+  const remote = wish.network ? [] : namesOf(({ id }) => ports.isElsewhere(id));
+  const [refusal = null] = [
+    offline.length > 0 && `${listed(offline)} ${agreeing(offline.length, "is")} offline, and the ` +
+      "nodes restart only while all are online. Start or forget the offline nodes first",
+    outdated.length > 0 && "an older release cannot receive the pool's secret, so first restart " +
+      `${listed(outdated)} with this one`,
+    remote.length > 0 && `the pool needs the network to reach ${listed(remote)}. First remove ` +
+      "the nodes of other machines from the pool",
+  ].filter((reason) => reason !== false);
+  return { nodes: rows, refusal };
+}
+
+async function planNode(
+  { call, self }: NetworkPorts,
+  { node: { id, name, version, state: liveness }, wish }: {
+    readonly node: NodeSnapshot;
+    readonly wish: NetworkSwitches;
+  },
+): Promise<NetworkPlan["nodes"][number]> {
+  const isOnline = liveness === "alive";
+  const state = isOnline ? await undefinedIf(isRefusal, call(id, "network.read", wish)) : undefined;
+  if (state === undefined) {
+    const isOld = isOnline && !receivesFirstSecret(version);
+    const obstacle = isOld ? `it runs version ${version}` : "it is not responding";
+    return { id, name, takesPart: false, obstacle, state: null };
+  }
+  if (id !== self && !state.obeysOthers) {
+    return { id, name, takesPart: false, obstacle: "it was started with --control self", state };
+  }
+  return { id, name, takesPart: state.isSwitchable, obstacle: state.obstacle, state };
+}
+
+/** The job's title, parameters and nodes. @throws {SkyringError} conflict */
+export async function prepareNetworkJob(
+  ports: NetworkPorts,
+  wish: NetworkSwitches,
+): Promise<{ readonly what: string; readonly ids: string[]; readonly params: JobParams }> {
+  const { nodes, refusal } = await planNetwork(ports, wish);
+  const ids = nodes.filter(({ takesPart }) => takesPart).map(({ id }) => id);
+  const what = wish.network ? "open the pool to the network" : "close the pool to the network";
+  const reason = refusal ??
+    (ids.length === 0 ? `${nodes[0]?.name} must be changed by hand: ${nodes[0]?.obstacle}` : null);
+  if (reason !== null) throw new SkyringError("conflict", `Cannot ${what}: ${reason}`);
+  return { what, ids, params: { ...wish } };
+}
+
+/** Runs the job. Its parameters are the switches, and `starts` as in a rolling restart. */
+export async function runNetworkJob(ports: NetworkPorts, run: JobRun): Promise<void> {
+  const { call, self } = ports;
+  const wish = {
+    network: run.params["network"] === true,
+    httpsLan: run.params["httpsLan"] === true,
+  };
+  if (wish.network) await call(self, "network.secret", {});
+  const starts = startsOf(run);
+  for (const [index, { id, bootId: firstBootId }] of starts.entries()) {
+    // Nodes that are connected have the same secret, so this also waits for its hand-over.
+    await waitForNodes(ports, run);
+    const before = await persistently(ports, run, () => call(id, "network.read", wish));
+    // A node that has fallen back gets one attempt in each job.
+    const hasFailed = wish.network && before.failure !== null && before.bootId !== firstBootId;
+    if (!hasFailed) {
+      await persistently(ports, run, () => call(id, "network.save", wish));
+      if (!before.needsRestart) continue;
+      const note = `${index + 1} of ${starts.length}: restarting`;
+      await restartNode(ports, { run, id, bootId: before.bootId, isRolling: true, note });
+    }
+    const { failure, inEffect } = await persistently(
+      ports,
+      run,
+      () => call(id, "network.read", wish),
+    );
+    if (failure === null || !wish.network) continue;
+    await persistently(ports, run, () => call(id, "network.save", inEffect));
+    const name = ports.nodes().find((node) => node.id === id)?.name ?? id;
+    const text =
+      `Cannot open ${name} to the network, so it keeps its previous settings: ${failure}`;
+    throw new SkyringError("conflict", text);
+  }
+  run.report({ note: wish.network ? "the pool is open" : "the pool is closed" });
+}
+
+/** Repeats a call until its node answers, since a node may crash or reconnect at any time. */
+async function persistently<Result>(
+  ports: NetworkPorts,
+  run: JobRun,
+  call: () => Promise<Result>,
+): Promise<Result> {
+  for (;; await waitForNodes(ports, run)) {
+    const result = await undefinedIf("unavailable", call());
+    if (result !== undefined) return result;
+  }
+}

@@ -1,0 +1,60 @@
+// Explains a refused connection between two nodes in one sentence, with the remedy.
+
+import { receivesFirstSecret } from "../base/version.ts";
+import type { RefusalReason } from "./admission.ts";
+
+/** A failed handshake, as one of its two sides saw it. */
+export interface PeerRefusal {
+  readonly code: RefusalReason;
+  readonly by: "us" | "them";
+  /** The peer's release, if it has told it. */
+  readonly version?: string | undefined;
+}
+
+const invitation = "--join and an invitation from `skyring invite`";
+
+/** The sentence for a log. It is the same whichever side dialled. `peer` is a name or an ID. */
+export function explainRefusal({ code, by, version }: PeerRefusal, peer: string): string {
+  const [refuser, refused] = by === "us" ? ["this node", peer] : [peer, "this node"];
+  const withoutSecret = (node: string, holder: string): string =>
+    `${node} has no pool secret, but ${holder} has one; restart ${node} with --secret-file and ` +
+    `the file named secret in the data folder of ${holder}, or with ${invitation}`;
+  switch (code) {
+    case "no_secret":
+    case "secret_here_missing":
+      if ((code === "no_secret") !== (by === "us")) return withoutSecret("this node", peer);
+      return version === undefined || receivesFirstSecret(version)
+        ? withoutSecret(peer, "this node")
+        : `${peer} runs ${version}, which cannot receive the pool secret; restart it with this ` +
+          "release, or with --secret-file and the file named secret in this node's data folder";
+    case "wrong_secret":
+      return `${peer} and this node have different pool secrets; if they belong to one pool and ` +
+        `neither was revoked, restart the one that is outside the pool with ${invitation}`;
+    case "not_loopback":
+      return `${refuser} has no pool secret, so it accepts only nodes on its own machine; ` +
+        'choose "Open to my network" in its dashboard, and join with the invitation';
+    case "other_group":
+      return `${peer} belongs to a pool with another name; check --group and --join`;
+    case "other_version":
+      return `${peer} and this node run incompatible releases; upgrade the older one`;
+    case "copied_identity":
+      return `${refused} runs twice, from copies of one data folder; stop one of the two`;
+    case "restored_disk":
+      return `${refused} runs on a data folder that was restored from a backup; restart it, ` +
+        "and it joins as a new node";
+    case "bad_ticket":
+    case "expired_ticket":
+      return `the browser tab or edge node ${peer} has no valid ticket; it requests a new one ` +
+        "as long as its login is valid";
+    case "penalty":
+      return `the browser tab ${peer} sent invalid data, and is blocked for a while; reload it later`;
+    case "too_many_connections":
+      return `${refuser} has reached its limit of connections; ${refused} retries by itself`;
+    case "bad_message":
+    case "timeout":
+      return `the handshake with ${peer} did not finish, and is retried; if it keeps failing, ` +
+        "check that machine's load and network with `skyring doctor`";
+    default:
+      return code satisfies never;
+  }
+}

@@ -1,0 +1,225 @@
+// "Open to my network": its confirmation, its job, its undo, and where it does not apply.
+
+import assert from "node:assert/strict";
+import { obstacleTo } from "../../../server/apps/launch/network_switches.ts";
+import { readProcessConfig } from "../../../server/apps/launch/process_config.ts";
+import { planNetwork } from "../../../server/engine/upkeep/admin/network_job.ts";
+import { jobEnded } from "../../../shared/upkeep/admin/job.ts";
+import { decodeInvite } from "../../../shared/peer/invite.ts";
+import { forEachCrashPoint } from "../../crash_points.ts";
+import { until } from "../../e2e/until.ts";
+import { testToken } from "../../http/token_fetch.ts";
+import { simulate, simulatedTest } from "../../sim/world/simulate.ts";
+import { type LocalNode, LocalPool } from "../local_pool.ts";
+import { addPeople, bearer, makeAll, must, working } from "../revocation/credentials.ts";
+import { logged, restartingOnRequest, secretOf, untilWhole } from "./local_nodes.ts";
+
+const open = "network=on&https=on";
+
+/** A pool whose nodes have no --host. */
+async function readmePool(nodes: number): Promise<LocalPool> {
+  const pool = await LocalPool.start({ nodes });
+  await Promise.all(pool.nodes.map((node) => node.stop()));
+  for (const node of pool.nodes) node.omitted = ["--host"];
+  await Promise.all(pool.nodes.map((node) => node.start()));
+  await pool.settled();
+  return pool;
+}
+
+async function textOf(node: LocalNode, path: string, form?: string): Promise<string> {
+  const init = form === undefined ? {} : { method: "POST", body: new URLSearchParams(form) };
+  const html = await (await node.fetch(path, init)).text();
+  return html.replace(/<[^>]+>/g, " ").replace(/\s+/g, " ");
+}
+
+async function begin(node: LocalNode, form: string): Promise<string> {
+  const body = new URLSearchParams(form);
+  const answer = await node.fetch("/ui/network/change", {
+    method: "POST",
+    body,
+    redirect: "manual",
+  });
+  assert.equal(answer.status, 303, await answer.text());
+  return answer.headers.get("location")?.split("=")[1] ?? "";
+}
+
+function untilEnded(node: LocalNode, id: string) {
+  return until("the end of the job", async () => {
+    const answer = await node.fetch(`/api/jobs/${id}`);
+    const job = await answer.json();
+    return answer.ok && jobEnded(job) && job;
+  });
+}
+
+/** Confirms a change. @returns the text of the page that follows its job, once that has ended */
+async function change(pool: LocalPool, form: string): Promise<string> {
+  await using _restarts = restartingOnRequest(pool.nodes);
+  const id = await begin(pool.node(0), form);
+  await untilEnded(pool.node(0), id);
+  return await textOf(pool.node(0), `/ui/network/job?job=${id}`);
+}
+
+const hostsOf = (pool: LocalPool): string[] => pool.nodes.map(({ running }) => running.host);
+
+simulatedTest("one confirmation opens a pool, and its undo keeps the secret", async () => {
+  await using pool = await readmePool(3);
+  const node = pool.node(0);
+  const admin = bearer(node.url, testToken);
+  await addPeople(admin);
+  await must(admin, "PUT /api/buckets/photos", { public: "download" });
+  const all = await makeAll(admin, node.url);
+  assert.match(await textOf(node, "/ui/network"), /Open to my network/);
+  const question = await textOf(node, `/ui/network/change?${open}`);
+  assert.match(question, /without a login: photos \(anyone can read\)\./);
+  assert.match(question, /handed to n0, n1 and n2\..*n0, n1 and n2 restart in turn/);
+  assert.equal(await secretOf(node), undefined);
+
+  let downMax = 0;
+  const watch = setInterval(() => downMax = Math.max(downMax, 3 - pool.running.length), 5);
+  assert.match(await change(pool, open), /The pool is open to your network/);
+  clearInterval(watch);
+  assert.equal(downMax, 1);
+  const secret = await untilWhole(pool);
+  assert.deepEqual(hostsOf(pool), Array(3).fill("0.0.0.0"));
+  assert.deepEqual(
+    JSON.parse(await Deno.readTextFile(`${pool.node(1).folder}/settings.json`)),
+    { network: "true", "https-lan": "true" },
+  );
+  assert.deepEqual(await working(all, node.url), Object.keys(all));
+  const [, token = ""] =
+    /--https-lan --join (\w+)/.exec(await textOf(node, "/ui/network/invite", "")) ?? [];
+  const read = decodeInvite(token);
+  assert.ok(secret && read.ok && read.invite.secret === secret);
+
+  await must(admin, "PUT /api/buckets/vault", { lock: {} });
+  const locked = await textOf(node, "/ui/network/invite", "");
+  assert.match(locked, /Address for other devices.*Cannot create an invite/);
+  assert.doesNotMatch(locked, /sky1/);
+
+  assert.match(await change(pool, ""), /accepts only its own machine/);
+  assert.deepEqual(hostsOf(pool), Array(3).fill("127.0.0.1"));
+  assert.equal(await untilWhole(pool), secret);
+  assert.deepEqual(await working(all, node.url), Object.keys(all));
+});
+
+simulatedTest("a flag wins over the switches, and an offline node stops the change", async () => {
+  await using pool = await readmePool(2);
+  const [node, pinned] = [pool.node(0), pool.node(1)];
+  await pinned.stop();
+  await until("the absence", () => node.look().nodes.some(({ state }) => state !== "alive"));
+  assert.match(await textOf(node, "/ui/network/change", open), /Cannot open .*: n1 is offline/);
+  await pinned.start(["--host=127.0.0.1"]);
+  await pool.settled();
+  const because = "because --host is set by the command line";
+  assert.ok(
+    (await textOf(node, `/ui/network/change?${open}`)).includes(`n1 does not change, ${because}`),
+  );
+  await change(pool, open);
+  assert.ok(await untilWhole(pool));
+  assert.deepEqual(hostsOf(pool), ["0.0.0.0", "127.0.0.1"]);
+  assert.match(
+    await textOf(node, "/ui/network"),
+    /Restart n1 yourself.* --host=0.0.0.0 --https-lan/,
+  );
+
+  await node.stop();
+  await node.start(["--host=127.0.0.1"]);
+  assert.equal(node.running.host, "127.0.0.1");
+  await node.stop();
+  await Deno.remove(`${node.folder}/secret`);
+  await node.start();
+  assert.equal(node.running.host, "127.0.0.1");
+  assert.match(logged(node, "network_not_opened").join(), /it has no pool secret/);
+});
+
+simulatedTest("a node that cannot listen keeps its previous settings", async () => {
+  await using pool = await readmePool(2);
+  const other = pool.node(1);
+  other.overrides = { blockPort: 9_999 };
+  await other.stop();
+  await other.start();
+  await pool.settled();
+  // The seat of a restart within the process would not check its ports again.
+  const listen = Deno.listen;
+  Deno.listen = ((options: Deno.ListenOptions) => {
+    const isTaken = options.hostname === "0.0.0.0" && options.port === 9_999;
+    if (isTaken) throw new Deno.errors.AddrInUse();
+    return listen(options);
+  }) as never;
+  try {
+    assert.match(
+      await change(pool, open),
+      /Cannot open n1 .* previous settings: another program uses port 9999/,
+    );
+  } finally {
+    Deno.listen = listen;
+  }
+  assert.deepEqual(hostsOf(pool), ["127.0.0.1", "127.0.0.1"]);
+  assert.deepEqual(JSON.parse(await Deno.readTextFile(`${other.folder}/settings.json`)), {});
+  assert.match(await textOf(pool.node(0), "/ui/network"), /n1 could not listen on the network/);
+  await untilWhole(pool);
+  assert.match(await change(pool, open), /The pool is open/);
+  assert.deepEqual(hostsOf(pool), ["0.0.0.0", "0.0.0.0"]);
+});
+
+for (const index of [0, 1]) {
+  Deno.test(`the job finishes after node ${index} loses power at any of its steps`, async () => {
+    await forEachCrashPoint((crash) =>
+      simulate(2, async (world) => {
+        world.savedPoolSeed = 0;
+        await using pool = await readmePool(2);
+        const { machine } = pool.node(index);
+        machine.disk.canLosePower = true;
+        machine.disk.onWrite = ({ what, phase }) => {
+          if (phase === "before" || !/secret|settings/.test(what) || crash.allowsWrite()) return;
+          machine.disk.onWrite = undefined;
+          machine.cutPower();
+        };
+        const wishes = new Set<LocalNode>();
+        const follow = (node: LocalNode) =>
+          node.running.exited.then((exit) => exit === "again" && wishes.add(node));
+        pool.nodes.forEach(follow);
+        await begin(pool.node(0), open).catch(() => assert.ok(crash.hasHappened));
+        await until("an open pool", async () => {
+          for (const node of pool.nodes) {
+            if (wishes.delete(node)) await node.stop();
+            if (node.isRunning) continue;
+            await node.start().then(() => void follow(node), () => assert.ok(crash.hasHappened));
+            const isOpen = node.isRunning && node.running.host === "0.0.0.0";
+            for (const one of isOpen ? pool.nodes : []) assert.ok(await secretOf(one));
+          }
+          return pool.nodes.every((node) => node.isRunning && node.running.host === "0.0.0.0");
+        }, { detail: () => pool.logs() });
+        machine.disk.onWrite = undefined;
+        if (!pool.node(index).isRunning) await pool.node(index).start();
+        assert.ok(await untilWhole(pool));
+      }), { gatePoints: 2 });
+  });
+}
+
+Deno.test("the switches do not apply to a container or a cluster", () => {
+  const [wish, base] = [{ network: true, httpsLan: true }, readProcessConfig([])];
+  for (const kind of ["container", "cluster"] as const) {
+    const { obstacle, isSwitchable } = obstacleTo(wish, { base, kind });
+    assert.ok(obstacle?.includes(kind) && !isSwitchable);
+  }
+  assert.deepEqual(obstacleTo(wish, { base, kind: "service" }), {
+    obstacle: null,
+    isSwitchable: true,
+  });
+});
+
+Deno.test("the plan names older nodes to restart, and keeps other machines connected", async () => {
+  const nodes = [{ id: "a", version: "0.10.0" }, { id: "b", version: "0.9.0" }]
+    .map((node) => ({ ...node, name: node.id, state: "alive" }));
+  const refusalOf = async (network: boolean, hasSecret: boolean) =>
+    (await planNetwork({
+      self: "a",
+      nodes: () => nodes,
+      call: () => Promise.resolve({ hasSecret }),
+      isElsewhere: (id: string) => id === "b",
+    } as never, { network, httpsLan: false })).refusal;
+  assert.match(await refusalOf(true, false) ?? "", /first restart b with this one/);
+  assert.equal(await refusalOf(true, true), null);
+  assert.match(await refusalOf(false, true) ?? "", /needs the network to reach b/);
+});
