@@ -18,15 +18,17 @@ import { logInAs, password, startChromium } from "./offline_pool.ts";
 const drawing = `<svg xmlns="http://www.w3.org/2000/svg" width="400" height="400">
   <path d="M0 0h100v400H0z"/><path d="M300 0h100v400H300z" fill="#fff"/></svg>`;
 
-const keptCids = `(async () => {
-  if (!(await indexedDB.databases()).some(({ name }) => name === "skyring-frames")) return [];
-  const resultOf = (request) =>
-    new Promise((resolve) => request.onsuccess = () => resolve(request.result));
-  const database = await resultOf(indexedDB.open("skyring-frames"));
-  const keys = await resultOf(database.transaction("frames").objectStore("frames").getAllKeys());
-  database.close();
-  return keys;
-})()`;
+/** The page may delete the database at any moment, and this probe must not create it again. */
+const keptCids = `new Promise((resolve) => {
+  const opening = indexedDB.open("skyring-frames");
+  opening.onupgradeneeded = () => opening.transaction.abort();
+  opening.onerror = () => resolve([]);
+  opening.onsuccess = () => {
+    const listing = opening.result.transaction("frames").objectStore("frames").getAllKeys();
+    listing.onsuccess = () => resolve(listing.result);
+    opening.result.close();
+  };
+})`;
 
 Deno.test(
   needing(["chromium"], "transparent pictures are visible, and video tiles last for one login"),
@@ -149,6 +151,10 @@ async function checkContrast(page: Page): Promise<void> {
   const { width, height } = await shown.boundingBox();
   assert.deepEqual([width, height], [390, 390], "the backdrop covers only the picture");
   await shoot(page, "transparent-viewer");
+  await page.setViewportSize({ width: 1_280, height: 800 });
+  const wide = await shown.boundingBox();
+  assert.ok(wide.width === wide.height && wide.height > 600 && wide.height < 800);
+  await shoot(page, "transparent-viewer-wide");
 }
 
 /** Asserts WCAG's 3:1 for graphics, between the drawing's lines and each pixel of its backdrop. */
