@@ -7,7 +7,9 @@ import process from "node:process";
 import { parseAhead, requireNewDeno, startDeno } from "./apps/launch/deno_program.ts";
 import {
   askedPart,
+  clientFile,
   homeFolder,
+  isCheckout,
   isPackage,
   isProgramName,
   isSingleFile,
@@ -74,7 +76,12 @@ async function run(): Promise<number | void> {
   if (name === "cluster") process.env[memoryVariable] = String(nodeMemory());
   const isHelp = args.some((arg) => ["--help", "-h"].includes(arg));
   const isNode = name === "node" && !isHelp;
-  if (isPackage && (isNode || name === "cluster" && !isHelp)) parseAhead(programFile("node"));
+  const startsNodes = isNode || name === "cluster" && !isHelp;
+  if (isPackage && startsNodes) parseAhead(programFile("node"));
+  if (isCheckout && startsNodes) {
+    const { buildInBackground } = await import("./apps/launch/background_build.ts");
+    buildInBackground();
+  }
   // A single file takes no --cert, so it starts itself again with the variable that does the same.
   const isServer = isSingleFile && !isHelp && (name === "node" || name === "gateway");
   const chain = isServer && rightsOf[name](args).find((flag) => flag.startsWith("--cert="));
@@ -90,7 +97,7 @@ async function run(): Promise<number | void> {
 }
 
 async function runClient(): Promise<number | void> {
-  const client = partFile("server/apps/cli/main.ts");
+  const client = clientFile();
   // V8's flags nearly halve the memory of these commands, and only a new process accepts them.
   const needsV8Flags = !isSingleFile && (name === "backup" || name === "rescue");
   if (isDeno && !needsV8Flags) return await load(client);

@@ -9,6 +9,7 @@ import { cpus as processors } from "node:os";
 import { join, resolve } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
+import { buildFor } from "../gate/run_suites.ts";
 import { lastRelease, presentProgram, programOf } from "../release/releases.ts";
 import { againstRelease } from "./against_release.ts";
 import { agedCosts } from "./aged.ts";
@@ -38,6 +39,7 @@ import { ringCost } from "./ring_cost.ts";
 import { s3Rates } from "./s3_rates.ts";
 import { settledPool } from "./settled_pool.ts";
 import { sizeCosts } from "./size.ts";
+import { startTimes } from "./start_times.ts";
 import { storeRates } from "./store_rates.ts";
 import { syncCosts } from "./sync.ts";
 import { terabyteCosts } from "./terabytes/terabytes.ts";
@@ -173,6 +175,7 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   release: (bench) => againstRelease(bench, 1_000 * Number(args.rest)),
   replace: ({ report, smallFiles }) =>
     replacementCosts(report, { files: smallFiles, rows: args.rows?.split(",") }),
+  start: (bench) => startTimes(bench, args.rows?.split(",")),
   sync: async (bench) =>
     syncCosts(bench, {
       tools: args.rows?.split(","),
@@ -297,6 +300,7 @@ const bound = setTimeout(
     ? runs * fillMsMax
     : runs * runMsMax,
 );
+await buildFor([]);
 await run();
 clearTimeout(bound);
 Deno.exit(0); // libp2p's listener keeps the process alive after its stop

@@ -91,7 +91,7 @@ export async function runSkyring(
 }
 
 function currentFolder(): string {
-  return join(packages, stampOf(root, ["server", "shared", "web"]).slice(0, 16));
+  return join(packages, stampOf(root, ["server", "shared", "web"]));
 }
 
 function build(folder: string): void {

@@ -10,12 +10,15 @@ import { assertSameBytes, bytesOf, store } from "./content.ts";
 import { checkout, filePath, type NodeChild } from "./node_child.ts";
 import { until } from "./until.ts";
 
-const config = JSON.parse(await Deno.readTextFile(`${checkout}/deno.json`));
+const { permissions } = JSON.parse(await Deno.readTextFile(`${checkout}/deno.json`));
 
-/** The rights of `deno task cli`, which has the fewest of all ways to run a verb. */
-const cliRights = String(config.tasks.cli.command).split(" ").filter((word) =>
-  /^--(allow|ignore)-/.test(word)
-);
+/** The permissions of `deno task cli`, which has the fewest of all ways to run a command. */
+const cliRights = Object.entries<true | string[] | { allow: string[] }>(permissions.cli)
+  .flatMap(([name, value]) => {
+    if (value === true) return `--allow-${name}`;
+    if (Array.isArray(value)) return `--allow-${name}=${value.join()}`;
+    return [`--allow-${name}=${value.allow.join()}`, `--ignore-${name}`];
+  });
 
 /** Files by name: one of several blocks, small ones, and an empty one. */
 export const files: ReadonlyMap<string, Uint8Array<ArrayBuffer>> = new Map([

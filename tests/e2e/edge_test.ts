@@ -28,9 +28,9 @@ async function takenBytes(pool: NodePool): Promise<number> {
 }
 
 Deno.test("an edge node needs the network and its environment alone", async () => {
-  const { tasks } = JSON.parse(await Deno.readTextFile(`${checkout}/deno.json`));
-  const rights = tasks.edge.command.split(" ").filter((word: string) => word.startsWith("--allow"));
-  assert.deepEqual(rights, ["--allow-net", "--allow-env"]);
+  const { tasks, permissions } = JSON.parse(await Deno.readTextFile(`${checkout}/deno.json`));
+  assert.match(tasks.edge.command, /^deno run -qP=edge --no-prompt [^-]/);
+  assert.deepEqual(permissions.edge, { net: true, env: true });
   await NodePool.with({ nodes: 2 }, (pool) =>
     withEdge(pool, async (url, pid) => {
       await until("its connections", async () => {

@@ -1,49 +1,175 @@
-// The first build on a machine, which has to download its packages and esbuild.
+// The first start of a checkout: the node serves while its launcher builds.
 
 import assert from "node:assert/strict";
-import { cpSync, readdirSync } from "node:fs";
-import { join } from "node:path";
-import { fileURLToPath } from "node:url";
+import { existsSync, readdirSync } from "node:fs";
+import { basename, join } from "node:path";
+import { builtPathOf } from "../../server/platform/program/built_node.ts";
+import { fetchWithToken } from "../http/token_fetch.ts";
+import { tempFolder } from "../temp_folder.ts";
+import { freePort } from "./free_port.ts";
+import { copySources, type RunningTask, startTask, type TaskOptions } from "./fresh_checkout.ts";
+import { checkout as root } from "./node_child.ts";
+import { until } from "./until.ts";
 
-const root = fileURLToPath(new URL("../..", import.meta.url));
 /** Without a network, the test uses this machine's cache, and still detects overlapping builds. */
 const isOnline = Deno.networkInterfaces().some(({ name }) => name !== "lo");
 const cache = isOnline ? "an empty cache" : "a filled cache";
+/** Without this capability, root also respects file modes. */
+const withoutOverride = ["setpriv", "--bounding-set=-dac_override", "--inh-caps=-dac_override"];
+const missingNotice = /The browser scripts could not be built/;
+
+type TaskNode = RunningTask & { readonly url: string };
 
 Deno.test(`nodes that start together with ${cache} build each script once`, async () => {
-  const folder = await Deno.makeTempDir({ prefix: "skyring-first-build-" });
-  const [checkout, log] = [join(folder, "checkout"), join(folder, "log")];
-  try {
-    for (const name of ["deno.json", "deno.lock", "package.json", "server", "shared", "web"]) {
-      cpSync(join(root, name), join(checkout, name), { recursive: true });
-    }
-    // Overlapping bundlers fail only sometimes, so a wrapper records when each one runs.
-    const wrapper = `#!/bin/sh
-      [ "$1" = bundle ] || exec "$REAL_DENO" "$@"
-      echo start >> "$LOG"; "$REAL_DENO" "$@" && echo end >> "$LOG"`;
-    await Deno.writeTextFile(join(folder, "deno"), wrapper, { mode: 0o755 });
-    const { tasks } = JSON.parse(await Deno.readTextFile(join(root, "deno.json")));
-    const build = new Deno.Command(Deno.execPath(), {
-      args: tasks.node.command.split(" && ")[0].split(" ").slice(1),
-      cwd: checkout,
-      env: {
-        ...isOnline && { DENO_DIR: join(folder, "cache") },
-        PATH: `${folder}:${Deno.env.get("PATH")}`,
-        REAL_DENO: Deno.execPath(),
-        LOG: log,
-      },
-    });
-    const starts = await Promise.all([1, 2, 3].map(async () => {
-      const { code, stderr } = await build.output();
-      const files = code === 0 ? readdirSync(join(checkout, "built")).sort().join(" ") : "";
-      return { errors: new TextDecoder().decode(stderr), files };
-    }));
-    for (const { errors, files } of starts) {
-      assert.equal(errors, "");
-      assert.match(files, /node-\w+\.js tab_bundle\.json/);
-    }
-    assert.equal(await Deno.readTextFile(log), "start\nend\nstart\nend\n");
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
+  await using folder = await tempFolder();
+  const checkout = copySources({ from: root, to: join(folder.path, "checkout") });
+  const options = { checkout, env: { ...isOnline && { DENO_DIR: join(folder.path, "cache") } } };
+  await using stack = new AsyncDisposableStack();
+  using lock = await lockBuilds(checkout);
+  const builds = stack.use(recordBuilds(checkout));
+  const nodes = [1, 2, 3].map(() => stack.use(startNode(options)));
+  for (const node of nodes) await untilServing(node);
+
+  const [first = assert.fail()] = nodes;
+  const early = await getPage(first, "/?token=unused-code");
+  assert.deepEqual([early.status, early.headers.get("refresh")], [503, "1"]);
+  assert.match(early.text, /browser scripts are being built/);
+  const stopped = nodes.pop();
+  await stopped?.[Symbol.asyncDispose]();
+  assert.equal((await stopped?.ended)?.code, 0, "a node stops while its build is waiting");
+  const script = getPage(first, "/static/files.js");
+  await lock.unlock();
+  const sender = (await script).text;
+  for (const node of nodes) await assertHasScripts(node);
+  assert.equal(sender, (await getPage(first, "/static/files.js")).text);
+  assert.doesNotMatch(sender, /skyringSendFile = \(\{ file, wholePath/, "the plain sender");
+
+  const client = builtPathOf(checkout, "cli");
+  await until("the client's build", () => existsSync(client), { withinMs: 400_000 });
+  await stack.disposeAsync();
+  assert.equal(builds.folders.size, 3);
+  const names = readdirSync(join(checkout, "built")).sort().join(" ");
+  assert.match(names, /^browser-\w+\.json cli-\w+ lock node-\w+\.js$/);
+  for (const node of nodes) assert.doesNotMatch(node.output(), /Cannot build/);
+
+  // The built client finds the checkout's data, and runs only while it matches the sources.
+  await using node = startNode({ checkout, env: { ...options.env, SKYRING_NAME: "alone" } });
+  await untilServing(node);
+  await Deno.writeTextFile(client, `console.log("built");\n${await Deno.readTextFile(client)}`);
+  const status = async () => {
+    await using task = startTask(["cli", "nodes"], options);
+    assert.equal((await task.ended).code, 0, task.output());
+    return task.output();
+  };
+  assert.match(await status(), /^built$/m);
+  await Deno.writeTextFile(join(checkout, "shared/base/version.ts"), "\n", { append: true });
+  assert.doesNotMatch(await status(), /^built$/m);
 });
+
+Deno.test("a node serves even if its scripts are not built", async (test) => {
+  await using folder = await tempFolder();
+  const checkout = copySources({ from: root, to: join(folder.path, "checkout") });
+  const options = { checkout, env: { SKYRING_HOME: folder.path } };
+  const built = join(checkout, "built");
+
+  await test.step("in a read-only checkout", async () => {
+    await using stack = new AsyncDisposableStack();
+    changeModes(checkout, "a-w");
+    stack.defer(() => changeModes(checkout, "u+w"));
+    const wrapper = Deno.uid() === 0 ? withoutOverride : [];
+    const node = stack.use(startNode({ ...options, wrapper }));
+    await assertLacksScripts(node, /Permission denied/);
+    assert.ok(!existsSync(built));
+  });
+
+  await test.step("after a build that was killed", async () => {
+    await Deno.mkdir(built);
+    using builds = recordBuilds(checkout);
+    await using killed = startNode(options);
+    await builds.started;
+    await killed.kill();
+    await using node = startNode(options);
+    await assertHasScripts(node);
+    const [abandoned = ""] = builds.folders;
+    await until("the cleanup", () => !existsSync(join(built, abandoned)));
+  });
+
+  await test.step("if the build fails, although earlier scripts exist", async () => {
+    const earlier = builtPathOf(checkout, "browser");
+    await Deno.writeTextFile(join(checkout, "web/tab/page.ts"), 'import "./missing.ts";');
+    await using node = startNode(options);
+    await assertLacksScripts(node, /missing\.ts/);
+    assert.ok(existsSync(earlier));
+  });
+});
+
+function startNode(options: TaskOptions): TaskNode {
+  const port = freePort();
+  const task = startTask(["node", `--port=${port}`, "--p2p-port=0", "--no-mdns"], options);
+  return { ...task, url: `http://127.0.0.1:${port}` };
+}
+
+async function untilServing(node: TaskNode): Promise<void> {
+  const isReady = async () => (await getPage(node, "/ready")).status === 200;
+  await until("the node", isReady, { withinMs: 400_000, detail: node.output });
+}
+
+async function getPage({ url }: TaskNode, path: string) {
+  const response = await fetchWithToken(url + path, { headers: { accept: "text/html" } });
+  return { status: response.status, headers: response.headers, text: await response.text() };
+}
+
+/** The first page that is not the one shown during the build. */
+async function firstDashboard(node: TaskNode): Promise<string> {
+  await untilServing(node);
+  return await until("the dashboard", async () => {
+    const { status, text } = await getPage(node, "/");
+    return status !== 503 && text;
+  });
+}
+
+async function assertHasScripts(node: TaskNode): Promise<void> {
+  const page = await firstDashboard(node);
+  assert.doesNotMatch(page, missingNotice);
+  assert.match(page, /data-offline-script="\/static\/offline\.js\?v=/);
+  for (const path of ["/ui/tab", "/static/tab.js", "/ui/offline/worker.js"]) {
+    assert.equal((await getPage(node, path)).status, 200, path);
+  }
+}
+
+async function assertLacksScripts(node: TaskNode, reason: RegExp): Promise<void> {
+  assert.match(await firstDashboard(node), missingNotice);
+  assert.equal((await getPage(node, "/static/tab.js")).status, 404);
+  await until("the reason", () => /Cannot build the browser scripts/.test(node.output()));
+  assert.match(node.output(), reason);
+  const stored = await fetchWithToken(`${node.url}/api/files/a`, { method: "PUT", body: "a" });
+  assert.ok(stored.ok, await stored.text());
+}
+
+function changeModes(folder: string, mode: string): void {
+  assert.ok(new Deno.Command("chmod", { args: ["-R", mode, folder] }).outputSync().success);
+}
+
+/** Keeps every build waiting until the file is unlocked. */
+async function lockBuilds(checkout: string): Promise<Deno.FsFile> {
+  await Deno.mkdir(join(checkout, "built"));
+  const lock = await Deno.open(join(checkout, "built/lock"), { create: true, write: true });
+  await lock.lock(true);
+  return lock;
+}
+
+/** Collects the names of the temporary folders, of which each build creates one. */
+function recordBuilds(checkout: string) {
+  const watcher = Deno.watchFs(join(checkout, "built"), { recursive: false });
+  const folders = new Set<string>();
+  const started = Promise.withResolvers<void>();
+  void (async () => {
+    for await (const { kind, paths } of watcher) {
+      const name = basename(paths[0] ?? "");
+      if (kind !== "create" || !name.startsWith("new-")) continue;
+      folders.add(name);
+      started.resolve();
+    }
+  })();
+  return { folders, started: started.promise, [Symbol.dispose]: () => watcher.close() };
+}

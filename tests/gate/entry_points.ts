@@ -4,21 +4,24 @@
 /** Paths from the root of the checkout. */
 export const entryPoints: ReadonlySet<string> = new Set<string>([
   // Started by tasks of deno.json.
-  "server/skyring_main.ts",
-  "server/apps/cli/main.ts",
-  "server/apps/cluster/main.ts",
-  "server/apps/gateway/main.ts",
-  "server/apps/edge/main.ts",
+  "server/task_main.ts",
+  "server/apps/cli/task_main.ts",
+  "server/apps/edge/task_main.ts",
   "server/apps/playground/main.ts",
   "server/apps/example/main.ts",
-  "server/apps/package/bundle_main.ts",
   "server/apps/package/package_main.ts",
   "server/apps/package/install_main.ts",
   "server/apps/package/client_package_main.ts",
   // Started by the command and by the cluster.
   "server/main.ts",
+  "server/apps/cli/main.ts",
+  "server/apps/cluster/main.ts",
+  "server/apps/gateway/main.ts",
+  "server/apps/package/bundle_main.ts",
   "server/apps/service/main.ts",
   "server/apps/cluster/gateway_main.ts",
+  // Installed as the command.
+  "server/skyring_main.ts",
   // Started by Docker.
   "server/apps/launch/health_main.ts",
   // Loaded by the client library when a program encrypts.

@@ -138,7 +138,8 @@ Deno.test("the bucket static can be public, and the dashboard keeps its own file
     for (const path of ["style.css", "style.css?v=3", "css/app.css"]) {
       assert.equal((await raw(`/static/${path}`)).text, "stored", path);
     }
-    for (const path of [...assetAddresses.scripts, assetAddresses.style, "/static/icon.svg"]) {
+    const { scripts, style } = assetAddresses();
+    for (const path of [...scripts, style, "/static/icon.svg"]) {
       assert.equal((await raw(path)).status, 401, "the dashboard asks for a login");
     }
   }));

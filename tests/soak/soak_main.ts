@@ -7,6 +7,7 @@
 import { conclude } from "../gate/conclusion.ts";
 import { runTests } from "../gate/jobs.ts";
 import { soakArguments } from "../gate/long_tests.ts";
+import { buildFor } from "../gate/run_suites.ts";
 
 const sizes: Readonly<Record<string, string>> = {
   SKYRING_E2E_NODES: "12",
@@ -20,4 +21,5 @@ const sizes: Readonly<Record<string, string>> = {
 for (const [name, size] of Object.entries(sizes)) {
   if (!Deno.env.has(name)) Deno.env.set(name, size);
 }
+await buildFor([]);
 Deno.exit(conclude(await runTests(soakArguments(Deno.args)), Deno.args));

@@ -23,10 +23,11 @@ import videoFrame from "../../../web/static/video_frame.js" with { type: "text" 
 import visit from "../../../web/static/visit.js" with { type: "text" };
 import style from "../../../web/static/style.css" with { type: "text" };
 import upload from "../../../web/static/upload.js" with { type: "text" };
+import type { FrameView } from "../../../web/pages/base/frame.tsx";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { type App, openTo } from "./routes.ts";
 import { compressed } from "./page_answer.ts";
-import { offlineAddress, senderScript } from "./tab_bundle.ts";
+import { canSeed, offlineAddress, senderScript } from "./tab_bundle.ts";
 import { isNotModified } from "../http/conditions.ts";
 import { homeIconPng, webManifest } from "./web_manifest.ts";
 
@@ -43,24 +44,18 @@ const withoutMap = (text: string) => text.replace(/\n?\/\/# sourceMappingURL=.*\
 /** The script of the grid of pictures, for a page that contains it. */
 export const viewerScript: string = `${videoFrame}\n${photos}`;
 
-const assets: ReadonlyMap<string, Asset> = new Map([
+const fixedAssets: ReadonlyMap<string, Asset> = new Map([
   ["style.css", asset(style, "text/css; charset=utf-8")],
   // One script, because htmx could otherwise start before its extension is there.
   ["htmx.js", asset(`${withoutMap(htmx)}\n${withoutMap(eventStream)}`, script)],
   ["live.js", asset(`${failures}\n${live}`, script)],
-  // All pages need these, and one file costs one request.
-  [
-    "files.js",
-    asset(
-      [fileField, find, list, rowMenu, senderScript(), upload, keptFrames, viewerScript, seed]
-        .concat(slider, times, visit, httpsSwitch, offlineLoader).join("\n"),
-      script,
-    ),
-  ],
   ["icon.svg", asset(icon, "image/svg+xml")],
   ["home-icon.png", asset(homeIconPng, "image/png")],
   ["skyring.webmanifest", asset(webManifest, "application/manifest+json")],
 ]);
+
+/** files.js contains a built script, so it changes once if the build ends after the start. */
+let filesScript: { readonly isComplete: boolean; readonly asset: Asset } | undefined;
 
 /** Allows the inlined style sheet in a Content-Security-Policy. */
 export const styleHash = `sha256-${createHash("sha256").update(style).digest("base64")}`;
@@ -77,18 +72,20 @@ export const httpsSwitchScript: string = httpsSwitch;
 export const timesScript: string = times;
 
 /** Addresses for a page's head, in the order in which the scripts run. */
-export const assetAddresses = {
-  style: addressOf("style.css"),
-  scripts: ["htmx.js", "live.js", "files.js"].map(addressOf),
-  homeIcon: addressOf("home-icon.png"),
-  manifest: addressOf("skyring.webmanifest"),
-  offline: offlineAddress(),
-} as const;
+export function assetAddresses(): FrameView["assets"] {
+  return {
+    style: addressOf("style.css"),
+    scripts: ["htmx.js", "live.js", "files.js"].map(addressOf),
+    homeIcon: addressOf("home-icon.png"),
+    manifest: addressOf("skyring.webmanifest"),
+    offline: offlineAddress(),
+  };
+}
 
 /** Adds the route. @throws never */
 export function routeStatic(app: App): void {
   openTo(app, "member").get("/static/:name", (context) => {
-    const found = assets.get(context.req.param("name"));
+    const found = findAsset(context.req.param("name"));
     if (found === undefined) throw new SkyringError("not_found", "Cannot find that file");
     const request = context.req.raw;
     const known = context.req.query("v") === found.hash;
@@ -107,11 +104,29 @@ export function routeStatic(app: App): void {
   });
 }
 
+function findAsset(name: string): Asset | undefined {
+  if (name !== "files.js") return fixedAssets.get(name);
+  const isComplete = canSeed();
+  if (filesScript?.isComplete !== isComplete) {
+    filesScript = { isComplete, asset: joinPageScripts() };
+  }
+  return filesScript.asset;
+}
+
+/** All pages need these, and one file costs one request. */
+function joinPageScripts(): Asset {
+  return asset(
+    [fileField, find, list, rowMenu, senderScript(), upload, keptFrames, viewerScript, seed]
+      .concat(slider, times, visit, httpsSwitch, offlineLoader).join("\n"),
+    script,
+  );
+}
+
 function asset(content: string | Uint8Array, type: string): Asset {
   const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
   return { bytes, type, hash: createHash("sha256").update(bytes).digest("hex").slice(0, 16) };
 }
 
 function addressOf(name: string): string {
-  return `/static/${name}?v=${assets.get(name)?.hash ?? ""}`;
+  return `/static/${name}?v=${findAsset(name)?.hash ?? ""}`;
 }

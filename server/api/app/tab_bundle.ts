@@ -1,18 +1,19 @@
-// The tab's scripts, read once from the file that server/apps/package/bundle_main.ts made. A node
-// may start no program, so the task that starts the node makes the file when a source has changed.
-// All scripts are in one file, so page, worker and cipher always come from one build.
+// The browser scripts, read once from one file, so that page, worker and cipher always come from
+// one build. In a checkout, the launcher may still be building that file when the node starts.
 
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
-import { readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
+import { existsSync, readFileSync } from "node:fs";
+import { join } from "node:path";
 import { brotliDecompressSync } from "node:zlib";
 import * as v from "valibot";
+import { SkyringError } from "../../../shared/base/errors.ts";
+import { waitFor } from "../../../shared/peer/wait.ts";
+import { builtPathOf } from "../../platform/program/built_node.ts";
+import { isCheckout, programFolder } from "../../platform/program/program.ts";
 
-/** The file with the scripts; git ignores its folder. */
-export const bundlePath: string = fileURLToPath(
-  new URL("../../../built/tab_bundle.json", import.meta.url),
-);
+/** The name of the file in a package. */
+export const packagedBundleName = "tab_bundle.json";
 /**
  * The scripts of page and worker, the cipher that the worker loads later, decryption, the check of
  * proofs, uploads, the page of a crowd link, offline files with their service worker, and the edge
@@ -47,9 +48,8 @@ export function bundleEntryOf(name: BundleName): string {
 export const decryptPath = "/static/decrypt.js";
 export const offlinePath = "/static/offline.js";
 
-/** The file: a mark of its sources, and each script in brotli and base64. */
+/** The file: each script in brotli and base64. */
 export interface BundleFile {
-  readonly stamp: string;
   readonly scripts: Readonly<Record<string, string>>;
 }
 
@@ -63,30 +63,60 @@ export interface TabScript {
 
 export type TabBundle = ReadonlyMap<BundleName, TabScript>;
 
-const fileShape = v.object({ stamp: v.string(), scripts: v.record(v.string(), v.string()) });
-let read: TabBundle | undefined;
+const fileShape = v.object({ scripts: v.record(v.string(), v.string()) });
+const buildPollMs = 50;
+// Both are set at the start. Sources that change later have another stamp, and their build
+// deletes this one.
+const bundlePath = findBundlePath();
+let read: TabBundle | undefined = readBundleFile();
+let building: Promise<void> | undefined;
 
-/** The file; undefined when it is missing or cannot be read. @throws never */
-export function readBundleFile(): BundleFile | undefined {
+/** The scripts; undefined if they have not been built from this node's sources. @throws never */
+export function readTabBundle(): TabBundle | undefined {
+  return read ??= readBundleFile();
+}
+
+/** One script. @throws {SkyringError} not_found if the scripts have not been built */
+export function requireScript(name: BundleName): TabScript {
+  const script = readTabBundle()?.get(name);
+  if (script !== undefined) return script;
+  const text = "Cannot find the browser scripts: they were not built when this node started";
+  throw new SkyringError("not_found", text);
+}
+
+/** Treats the scripts as pending until they exist, or the launcher has removed `marker`. */
+export function followBuild(marker: string | undefined): void {
+  if (marker === undefined || read !== undefined) return;
+  const poll = async () => {
+    while (existsSync(marker) && readTabBundle() === undefined) await waitFor(buildPollMs);
+    readTabBundle();
+  };
+  building = poll().finally(() => building = undefined);
+}
+
+/** Resolves when the running build has succeeded or failed; undefined if none is running. */
+export function pendingBuild(): Promise<void> | undefined {
+  return building;
+}
+
+function findBundlePath(): string | undefined {
   try {
-    const file = v.safeParse(fileShape, JSON.parse(readFileSync(bundlePath, "utf8")));
-    return file.success ? file.output : undefined;
+    return isCheckout
+      ? builtPathOf(programFolder, "browser")
+      : join(programFolder, packagedBundleName);
   } catch {
-    return undefined; // the next task that needs it makes it
+    return undefined; // an edge node may read no files
   }
 }
 
-/** The scripts; undefined when nobody made them, and then the node has no such page. */
-export function readTabBundle(): TabBundle | undefined {
-  if (read !== undefined) return read;
-  const scripts = readBundleFile()?.scripts ?? {};
-  const found = bundleNames.flatMap((name) => {
-    const packed = scripts[name];
-    return packed === undefined ? [] : [[name, scriptOf(packed)] as const];
-  });
-  if (found.length < bundleNames.length) return undefined; // the next call looks again
-  read = new Map(found);
-  return read;
+function readBundleFile(): TabBundle | undefined {
+  try {
+    if (bundlePath === undefined || !existsSync(bundlePath)) return undefined;
+    const { scripts } = v.parse(fileShape, JSON.parse(readFileSync(bundlePath, "utf8")));
+    return new Map(bundleNames.map((name) => [name, scriptOf(v.parse(v.string(), scripts[name]))]));
+  } catch {
+    return undefined; // the dashboard reports that the scripts are missing
+  }
 }
 
 /** Most nodes never serve the large scripts, so each is decompressed on first use. */

@@ -9,7 +9,7 @@ import { printable } from "../../../shared/base/visible.ts";
 import { type FollowOptions, SkyringClient } from "../../../web/client/skyring_client.ts";
 import type { CliArguments } from "../../command/cli_arguments.ts";
 import type { Verb } from "../../command/command.ts";
-import { helpText, verbHelp } from "./base/cli_help.ts";
+import { commonHelpText, helpText, verbHelp } from "./base/cli_help.ts";
 import { type ExitCode, exitCodes, failureOf } from "../../command/cli_failure.ts";
 import { homeFolder, pathPlaces, userFolder } from "../../platform/program/program.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
@@ -37,7 +37,8 @@ async function run(signal: AbortSignal): Promise<ExitCode> {
   if (["--help", "-h", "help", undefined].includes(first)) {
     const { verbs } = await import("./verb_table.ts");
     const asked = Object.hasOwn(verbs, second) ? verbs[second] : undefined;
-    console.log(asked === undefined ? helpText(verbs) : verbHelp(asked));
+    const listCommands = second === "all" ? helpText : commonHelpText;
+    console.log(asked === undefined ? listCommands(verbs) : verbHelp(asked));
     return Deno.args.length === 0 ? exitCodes.usage : exitCodes.done;
   }
   if (first === "--version") {

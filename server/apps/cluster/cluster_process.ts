@@ -3,7 +3,8 @@
 // and the death of its parent. If it is killed, they end too, because they watch its pipes.
 
 import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
-import { type Config, settingsHelp } from "../launch/config.ts";
+import type { Config } from "../launch/config.ts";
+import { settingsHelp } from "../launch/settings_help.ts";
 import { ensureSecret, readSecret } from "../../platform/disk/secret_file.ts";
 import { createProcessLog } from "../launch/process_output.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";

@@ -16,7 +16,6 @@ import { trimmed, unquoted } from "../../../shared/base/pasted.ts";
 import { decodeInvite, isInvite } from "../../../shared/peer/invite.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { type Flags, hint, readArguments } from "../../platform/program/flags.ts";
-import { helpRows } from "./help_layout.ts";
 import { environmentName, type Setting, type SettingKey, settingTable } from "./setting_table.ts";
 import { settingsIn } from "./settings_file.ts";
 import {
@@ -354,13 +353,4 @@ export function httpsUrlOf({ https: [name], httpsPort, advertise }: Config): str
     url.startsWith("https:") && new URL(url).hostname === name
   );
   return new URL(forwarded ?? `https://${name}:${httpsPort}`).origin;
-}
-
-/** The help text of all settings. */
-export function settingsHelp(): string {
-  const rows = keys.map((key) => {
-    const { flag, takes, help } = settingTable[key];
-    return [takes === "switch" ? `--${flag}` : `--${flag} ${takes}`, help] as const;
-  });
-  return helpRows(Object.fromEntries(rows));
 }

@@ -6,6 +6,7 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { type Caller, homeOf, sees } from "../../../shared/access/people/rights.ts";
 import { homeHref } from "../../../web/pages/base/menu.ts";
 import { answerAtFront, type Authentication } from "../../api/app/front.ts";
+import { waitForScripts } from "../../api/app/script_wait.ts";
 import { seeOther } from "../../api/app/page_answer.ts";
 import type { Connection } from "../../api/http/http_sockets.ts";
 import { servicesOf } from "../../api/app/caller_services.ts";
@@ -64,7 +65,7 @@ export function appForAll(node: Services, routes: Routes): App {
     return new Response(response.body.pipeThrough(passingWhile(stillHolds)), response);
   };
   app.fetch = (request, connection) =>
-    answerAtFront(request, {
+    waitForScripts(request, () => app.fetch(request, connection)) ?? answerAtFront(request, {
       desk: node,
       connection,
       answer: (who) => answer(request, { who, connection: connection as Connection }),

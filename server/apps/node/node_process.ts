@@ -6,7 +6,8 @@
 // ends, so that no node outlives a supervisor that was killed.
 
 import { type ErrorCode, hasCode, SkyringError } from "../../../shared/base/errors.ts";
-import { type Config, settingsHelp } from "../launch/config.ts";
+import type { Config } from "../launch/config.ts";
+import { settingsHelp } from "../launch/settings_help.ts";
 import type { ServedCertificate } from "../../api/http/served_certificate.ts";
 import { withDiskAdvice } from "../../platform/disk/disk_failure.ts";
 import type { Log } from "../../platform/work/log.ts";
@@ -26,6 +27,8 @@ import { RecentLog } from "../../platform/work/recent_log.ts";
 import { diagnoseFailedOpen } from "../../platform/disk/failed_open.ts";
 import { ensureTemporaryFolder } from "../../platform/disk/temporary_folder.ts";
 import { exitAbruptly, stayDown, waitOutDrill } from "./downtime.ts";
+import { followBuild } from "../../api/app/tab_bundle.ts";
+import { buildMarkerVariable } from "../../platform/program/built_node.ts";
 import type { NodeView } from "./node_view.ts";
 
 /**
@@ -79,6 +82,7 @@ export async function runNodeProcess(start: StartNode, args: readonly string[]):
     sayFailure(error, args);
     return refusedCode;
   }
+  followBuild(Deno.env.get(buildMarkerVariable));
   let running: RunningNode | undefined;
   const nameOf = (id: string) => running?.look().nodes.find((node) => node.id === id)?.name;
   const log = new RecentLog(

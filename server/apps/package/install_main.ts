@@ -2,6 +2,7 @@
 // FOLDER/bin. Such a command only points to its script. So the package goes to FOLDER/lib/skyring
 // first, and the checkout may move or go.
 
+import "../launch/task_setup_main.ts";
 import { existsSync, readdirSync } from "node:fs";
 import { homedir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";

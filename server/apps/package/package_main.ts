@@ -2,14 +2,17 @@
 // command is `skyring`. npm, `deno install`, `deno compile` and the Docker image use this folder.
 // A few places in the bundled scripts differ from the checkout: `changes` below names them.
 
+import "../launch/task_setup_main.ts";
 import { existsSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import libheif from "libheif-js" with { type: "text" };
 import { version } from "../../../shared/base/version.ts";
 import { denoVersion } from "../launch/deno_program.ts";
 import { bundleInto, checkout, emptyFolder } from "./bundled_folder.ts";
-import { bundleEntryOf, bundleNames, bundlePath } from "../../api/app/tab_bundle.ts";
+import { bundleEntryOf, bundleNames, packagedBundleName } from "../../api/app/tab_bundle.ts";
 import { listManualFiles, packagedManualFolder } from "../../platform/program/manual_files.ts";
+import { builtPathOf } from "../../platform/program/built_node.ts";
+import { buildIfMissing } from "./checkout_build.ts";
 import { type Change, lazyBuiltins } from "./lazy_builtins.ts";
 import { minify } from "./minify.ts";
 
@@ -52,13 +55,13 @@ const changes: readonly Change[] = [
     new RegExp(RegExp.escape(`"./${basename(path)}"`), "g"),
     () => path.replace(/^server(.*)\.ts$/, '".$1.js"'),
   ]),
-  [/"\.\.\/\.\.\/\.\.\/built\/tab_bundle\.json"/g, () => '"./tab_bundle.json"'],
   [/import\("libheif-js"\)/g, () => 'import("../../../libheif.js")'],
   ...lazyBuiltins,
   [/deno task cli\b/g, () => "skyring"],
   [/deno task (node|cluster|gateway|edge)\b/g, (_, program) => `skyring ${program}`],
 ];
 
+await buildIfMissing("browser");
 await emptyFolder(folder);
 await bundleInto(folder, [commands, servers], {
   platform: "deno",
@@ -68,7 +71,7 @@ const seen = new Set<RegExp>();
 await adapt(folder);
 const lost = changes.filter(([pattern]) => !seen.has(pattern));
 if (lost.length > 0) throw new Error(`Cannot find ${lost.join(", ")} in the bundled scripts`);
-await Deno.copyFile(bundlePath, join(folder, "tab_bundle.json"));
+await Deno.copyFile(builtPathOf(checkout, "browser"), join(folder, packagedBundleName));
 await copyLibheif();
 await copyManual();
 await Deno.writeTextFile(

@@ -1,36 +1,59 @@
-// A checkout starts its nodes from one script in `built/`. Deno needs three times as long to load
-// the same code from its two thousand files. The script's name holds a stamp of the sources, so one
-// of earlier sources is never run. server/apps/package/bundle_main.ts makes it.
+// The names of a checkout's scripts in `built/`. Deno needs three times as long to load a node from
+// its two thousand source files, and browsers cannot load the sources at all. Each name contains a
+// stamp of the sources, so a script of earlier sources is never run or served.
+// server/apps/package/checkout_build.ts builds them.
 
-import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
-import process from "node:process";
 
-/** Where the script of a checkout's present sources lies, once it is made. @throws system errors */
-export function builtNodeOf(checkout: string): string {
-  const stamp = stampOf(checkout, ["server", "shared", "web"]).slice(0, 16);
-  return join(checkout, "built", `node-${stamp}.js`);
+/** The variable that gives a node the path of a file which exists while its launcher builds. */
+export const buildMarkerVariable = "SKYRING_BUILD_MARKER";
+
+const allSources = ["server", "shared", "web"];
+/** For each build, the folders of its sources, and the end of its path after the stamp. */
+const builds = {
+  browser: { folders: ["shared", "web"], suffix: ".json" },
+  node: { folders: allSources, suffix: ".js" },
+  cli: { folders: allSources, suffix: "/main.js" },
+} as const;
+const buildSettings = ["deno.json", "deno.lock", "server/apps/package/checkout_build.ts"];
+
+/** The browser scripts in one file, the node, or the command line client. */
+export type BuildName = keyof typeof builds;
+
+/** The path of a build of the current sources, which may not exist yet. @throws system errors */
+export function builtPathOf(checkout: string, name: BuildName): string {
+  const { folders, suffix } = builds[name];
+  return join(checkout, "built", `${name}-${stampOf(checkout, folders)}${suffix}`);
 }
 
 /**
- * What a bundle is made of, by size and time of each file: quicker than to read them.
- * @throws system errors
+ * A hash of the sources' names, sizes and modification times, which is faster than reading them.
+ * @returns 16 hexadecimal digits @throws system errors
  */
 export function stampOf(checkout: string, folders: readonly string[]): string {
-  // Every command imports this file, but only a checkout needs node:crypto, which is slow to load.
-  const hash = process.getBuiltinModule("node:crypto").createHash("sha256");
+  const lines: string[] = [];
   const note = (path: string): void => {
-    const { size, mtimeMs } = statSync(join(checkout, path));
-    hash.update(`${path} ${size} ${mtimeMs}\n`);
+    const { size, mtime } = Deno.statSync(`${checkout}/${path}`);
+    lines.push(`${path} ${size} ${mtime?.getTime()}`);
   };
   const walk = (folder: string): void => {
-    const entries = readdirSync(join(checkout, folder), { withFileTypes: true });
-    for (const entry of entries.sort((one, other) => one.name < other.name ? -1 : 1)) {
-      if (entry.isDirectory()) walk(`${folder}/${entry.name}`);
-      else if (!entry.name.startsWith(".")) note(`${folder}/${entry.name}`);
+    for (const { name, isDirectory } of Deno.readDirSync(`${checkout}/${folder}`)) {
+      if (isDirectory) walk(`${folder}/${name}`);
+      else if (!name.startsWith(".")) note(`${folder}/${name}`);
     }
   };
   for (const folder of folders) walk(folder);
-  for (const path of ["deno.json", "deno.lock", "server/apps/package/bundle_main.ts"]) note(path);
-  return hash.digest("hex");
+  for (const path of buildSettings) note(path);
+  return hashOf(lines.sort().join("\n"));
+}
+
+/** Two FNV-1a hashes with different multipliers. Loading node:crypto would take longer. */
+function hashOf(text: string): string {
+  let [high, low] = [0x811c9dc5, 0x811c9dc5];
+  for (let index = 0; index < text.length; index++) {
+    const code = text.charCodeAt(index);
+    high = Math.imul(high ^ code, 0x01000193);
+    low = Math.imul(low ^ code, 0x5bd1e995);
+  }
+  return [high, low].map((half) => (half >>> 0).toString(16).padStart(8, "0")).join("");
 }

@@ -8,7 +8,7 @@ import process from "node:process";
 import { homedir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { builtNodeOf } from "./built_node.ts";
+import { builtPathOf } from "./built_node.ts";
 import { type PathPlaces, readPath, variableValue } from "./typed_values.ts";
 
 /** Whether the program runs from its sources. */
@@ -49,6 +49,11 @@ export function programFile(name: ProgramName): string {
   return partFile(programs[name]);
 }
 
+/** The file of the command line client. @throws never */
+export function clientFile(): string {
+  return partFile("server/apps/cli/main.ts");
+}
+
 /** A file of this program by its path in the checkout. The package has it without `server/`. */
 export function partFile(path: string): string {
   const place = isCheckout ? path : path.replace(/^server\/(.*)\.ts$/, "$1.js");
@@ -64,7 +69,8 @@ export function partArguments(file: string, rights: readonly string[]): string[]
 
 /** A script that does the same as this file, and starts sooner if one was built. */
 export function quickestOf(file: string): string {
-  const built = isCheckout && file === programFile("node") ? builtNodeOf(programFolder) : undefined;
+  const name = file === programFile("node") ? "node" : file === clientFile() ? "cli" : undefined;
+  const built = isCheckout && name !== undefined ? builtPathOf(programFolder, name) : undefined;
   return built !== undefined && existsSync(built) ? built : file;
 }
 

@@ -7,6 +7,7 @@ import { FindBox, FindButton } from "./find.tsx";
 import { helpHref } from "./help_topics.ts";
 import { type PageName, type Place, placesOf, type Visitor } from "./menu.ts";
 import { PoolState, type PoolStateView, TitleAndIcon } from "./pool_state.tsx";
+import { MissingScriptsNotice } from "./script_build.tsx";
 import { Glyph } from "./picture.tsx";
 import { capital, plainDownloadAdvice } from "./words.ts";
 
@@ -26,6 +27,8 @@ export interface FrameView extends Omit<PoolStateView, "user">, Visitor {
   readonly waitingComputers?: readonly { readonly id: string; readonly name: string }[] | undefined;
   /** Identifies this browser's login to the script that keeps video frames. */
   readonly loginMark?: string;
+  /** Whether the node runs from a checkout whose browser scripts could not be built. */
+  readonly lacksScripts?: boolean;
   /** The address of this page; a form returns to it. */
   readonly here: string;
   /** The HTTPS base URL to which this page moves, if the browser trusts the pool CA. */
@@ -109,6 +112,7 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
           <Group view={view} page={page} />
           <CutNotice name={view.node.name} />
           <SyncQuestionNotice view={view} />
+          {view.lacksScripts && <MissingScriptsNotice isMember={view.user?.isMember === true} />}
           {children}
           <Foot view={view} />
           <FindBox />

@@ -29,8 +29,7 @@ export function routeSetPages(app: App, ui: Ui): void {
     return { now: now(), prefix, cursor, items: items.map(rowOf), next: encodeCursor(next) };
   };
   routeLive(app, ui, { path: "sets", read: list, Page: SetsPage, Part: SetsPart });
-  const script = checkAddress();
-  const one = (request: Request) => setView(sets, { request, now: now(), script });
+  const one = (request: Request) => setView(sets, { request, now: now(), script: checkAddress() });
   routeLive(app, ui, { path: "set", read: one, Page: SetPage, Part: SetPart });
   app.post("/ui/set/delete", async ({ req }) => {
     const id = (await readForm(req.raw)).get("id") ?? "";

@@ -6,17 +6,15 @@ import { OfflinePage } from "../../../../web/pages/files/offline.tsx";
 import { compressed } from "../../app/page_answer.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import { styleHash } from "../../app/static_files.ts";
-import { readTabBundle, type TabBundle } from "../../app/tab_bundle.ts";
+import { requireScript } from "../../app/tab_bundle.ts";
 import { isNotModified } from "../../http/conditions.ts";
 
 let worker: { readonly bytes: Uint8Array; readonly etag: string } | undefined;
 
-/** Adds the route, if the browser scripts have been built. */
+/** Adds the route. */
 export function routeOfflineWorker(app: App): void {
-  const bundle = readTabBundle();
-  if (bundle === undefined) return;
   openTo(app, "public").get("/ui/offline/worker.js", ({ req: { raw: request } }) => {
-    const { bytes, etag } = worker ??= buildWorker(bundle);
+    const { bytes, etag } = worker ??= buildWorker();
     const headers = {
       "content-type": "text/javascript; charset=utf-8",
       "content-security-policy": "default-src 'none'; connect-src 'self'",
@@ -32,9 +30,9 @@ export function routeOfflineWorker(app: App): void {
   });
 }
 
-function buildWorker(bundle: TabBundle): NonNullable<typeof worker> {
+function buildWorker(): NonNullable<typeof worker> {
   const hashOf = (text: string) => createHash("sha256").update(text).digest("base64");
-  const script = new TextDecoder().decode(bundle.get("offline.js")?.plain);
+  const script = new TextDecoder().decode(requireScript("offline.js").plain);
   const headers = {
     "content-type": "text/html; charset=utf-8",
     "content-security-policy": `default-src 'none'; script-src 'sha256-${hashOf(script)}'; ` +
@@ -44,7 +42,7 @@ function buildWorker(bundle: TabBundle): NonNullable<typeof worker> {
     "referrer-policy": "same-origin",
   };
   const page = JSON.stringify({ html: String(OfflinePage({ script })), headers });
-  const code = new TextDecoder().decode(bundle.get("service_worker.js")?.plain);
+  const code = new TextDecoder().decode(requireScript("service_worker.js").plain);
   const text = `const offlinePage = ${page};\n${code}`;
   return { bytes: new TextEncoder().encode(text), etag: `W/"${hashOf(text)}"` };
 }

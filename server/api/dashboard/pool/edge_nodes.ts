@@ -1,12 +1,11 @@
 // The page that offers the edge node's script, and manages edge keys.
 
 import { edgeKeyBody } from "../../../../shared/api/edge_answers.ts";
-import { SkyringError } from "../../../../shared/base/errors.ts";
 import { EdgeNodesPage, edgeScriptPath } from "../../../../web/pages/pool/edge_nodes.tsx";
 import { listEdgeKeys } from "../../../engine/access/links/edge_keys.ts";
 import { originsFor } from "../../app/shared_urls.ts";
 import type { App } from "../../app/routes.ts";
-import { readTabBundle } from "../../app/tab_bundle.ts";
+import { requireScript } from "../../app/tab_bundle.ts";
 import { checkForm } from "../../http/requests.ts";
 import { bytesResponse } from "../../http/responses.ts";
 import { createEdgeKey, revokeEdgeKey } from "../../rest/edge_keys.ts";
@@ -38,10 +37,7 @@ export function routeEdgePage(app: App, ui: Ui): void {
     return `${path}?done=revoked`;
   });
   app.get(edgeScriptPath, () => {
-    const script = readTabBundle()?.get("edge.js");
-    if (script === undefined) {
-      throw new SkyringError("not_found", "Cannot find the script: this node has no built scripts");
-    }
+    const script = requireScript("edge.js");
     const headers = { "content-type": "text/javascript", "content-disposition": "attachment" };
     const banner =
       `// Skyring edge node ${config.version}. Set SKYRING_JOIN to the URLs of nodes.\n` +

@@ -5,7 +5,6 @@
 // The worker's script is two lines: the list of those nodes, and an import of the rest. The address
 // of the rest names its content, so browsers load it once and keep it for a year.
 
-import { assert } from "../../../../shared/base/assert.ts";
 import { socketUrl } from "../../../../shared/peer/socket_address.ts";
 import { workerPath } from "../../../../web/pages/base/frame.tsx";
 import { TabPage } from "../../../../web/pages/pool/tab.tsx";
@@ -23,7 +22,7 @@ import {
   canSeed,
   decryptPath,
   offlinePath,
-  readTabBundle,
+  requireScript,
   type TabScript,
 } from "../../app/tab_bundle.ts";
 import { compressed } from "../../app/page_answer.ts";
@@ -45,7 +44,6 @@ const namesMax = 200;
 /** Adds the page. @throws never */
 export function routeTabPage(app: App, ui: Ui): void {
   const { services } = ui;
-  if (!canSeed()) return;
   openTo(app, "seeder").get("/ui/tab", ({ req }) =>
     page(ui, req.raw, async (frame) => {
       const { items } = await services.pool.list({
@@ -63,8 +61,8 @@ export function routeTabPage(app: App, ui: Ui): void {
     if (path === undefined) continue;
     const isForFiles = path === offlinePath || path === decryptPath;
     openTo(app, isForFiles ? "member" : "seeder").get(path, ({ req }) => {
-      const lasting = req.query("v") === scriptOf(name).hash;
-      return scriptResponse(scriptOf(name), { request: req.raw, lasting });
+      const lasting = req.query("v") === requireScript(name).hash;
+      return scriptResponse(requireScript(name), { request: req.raw, lasting });
     });
   }
   openTo(app, "seeder").get(workerPath, ({ req }) => {
@@ -78,19 +76,13 @@ export function routeTabPage(app: App, ui: Ui): void {
   });
 }
 
-function scriptOf(name: BundleName): TabScript {
-  const found = readTabBundle()?.get(name);
-  assert(found !== undefined, "the scripts existed when the routes were added");
-  return found;
-}
-
 /** The address of the script that checks proofs; undefined when nobody made it. @throws never */
 export function checkAddress(): string | undefined {
   return canSeed() ? addressOf("check.js") : undefined;
 }
 
 function addressOf(name: BundleName): string {
-  return `${paths[name]}?v=${scriptOf(name).hash}`;
+  return `${paths[name]}?v=${requireScript(name).hash}`;
 }
 
 /** WebSockets of other nodes that the page of this request may open; none through a proxy. */

@@ -117,7 +117,8 @@ function frameOf(services: Services, request: Request): FrameView {
       .map((kind) => `${kind}s` as const),
     here: request.method === "GET" ? url.pathname + url.search : "/",
     loginMark: loginMarkOf(request.headers),
-    assets: assetAddresses,
+    assets: assetAddresses(),
+    lacksScripts: !canSeed(),
   };
 }
 

@@ -1,4 +1,5 @@
-// What `--help` prints: all programs and verbs in groups, or one verb with its flags and examples.
+// What `--help` prints: the common commands, all commands in groups, or one command with its flags
+// and examples.
 
 import { capital } from "../../../../shared/base/words.ts";
 import { helpRows, wrapped } from "../../launch/help_layout.ts";
@@ -13,6 +14,23 @@ export const programHelp = {
   gateway: "serves the pool at a single address",
   edge: "runs an in-memory cache of the pool",
 } as const;
+
+/** The commands that `--help` lists, in the order in which a new user needs them. */
+const commonCommands = [
+  "node",
+  "dashboard",
+  "upload",
+  "download",
+  "ls",
+  "rm",
+  "sync",
+  "share",
+  "status",
+  "invite",
+  "backup",
+  "login",
+];
+const usageLines = "Usage: deno task node [FLAGS]\n       deno task cli COMMAND [FLAGS] ...";
 
 /** The verbs by their present names, without those of earlier releases. */
 export function withoutAliases<T extends VerbUsage>(
@@ -40,7 +58,19 @@ export function verbHelp(verb: VerbUsage): string {
   ].join("\n");
 }
 
-/** The help text of all programs and verbs. */
+/** The text of `--help`: the common commands, and where to find the others. */
+export function commonHelpText(verbs: Readonly<Record<string, Verb>>): string {
+  const rows = commonCommands.map((name) => [name, verbs[name]?.help ?? programHelp.node]);
+  const count = withoutAliases(verbs).length + Object.keys(programHelp).length;
+  return [
+    usageLines,
+    `Common commands:\n${helpRows(Object.fromEntries(rows))}`,
+    `For all ${count} commands: deno task cli help all\n` +
+    "For flags and examples: deno task cli COMMAND --help",
+  ].join("\n\n");
+}
+
+/** The text of `help all`: every program and command, with the global flags and exit codes. */
 export function helpText(verbs: Readonly<Record<string, Verb>>): string {
   const all = withoutAliases(verbs);
   const width = Math.max(...all.map(([name]) => name.length));
@@ -50,7 +80,7 @@ export function helpText(verbs: Readonly<Record<string, Verb>>): string {
     return `${heading}:\n${helpRows(Object.fromEntries(rows), width)}`;
   });
   return [
-    "Usage: deno task node [FLAGS]\n       deno task cli COMMAND [FLAGS] ...",
+    usageLines,
     `Run:\n${helpRows(programHelp, width)}`,
     ...groups,
     `Common flags:\n${helpRows(commonFlagHelp)}`,

@@ -10,7 +10,7 @@ const path = "/api/records/unreadable";
 
 /** The subcommand `records`, which lists and resets unreadable internal records. */
 export const recordsVerb: Verb = {
-  group: "This computer",
+  group: "Pool",
   usage: "records [reset ID]",
   help: "lists unreadable internal records, or resets one",
   details: "The list says what each reset would change.",

@@ -4,8 +4,8 @@ import {
   type Config,
   type ConfigSources,
   resolveConfig,
-  settingsHelp,
 } from "../../../../../server/apps/launch/config.ts";
+import { settingsHelp } from "../../../../../server/apps/launch/settings_help.ts";
 import { hint } from "../../../../../server/platform/program/flags.ts";
 import { encodeInvite } from "../../../../../shared/peer/invite.ts";
 import { environmentName, settingTable } from "../../../../../server/apps/launch/setting_table.ts";

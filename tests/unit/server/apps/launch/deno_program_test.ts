@@ -33,6 +33,13 @@ Deno.test("knownV8Flags() leaves out what the V8 of a later Deno does not know",
   assert.deepEqual(asDeno("3.0.0", () => knownV8Flags(flags)), known);
 });
 
+Deno.test("Deno's echo of a user's task fits one line", () => {
+  const { tasks } = JSON.parse(Deno.readTextFileSync(`${programFolder}/deno.json`));
+  for (const name of ["node", "cluster", "gateway", "edge", "cli", "install", "package"]) {
+    assert.ok(`Task ${name} ${tasks[name].command}`.length <= 80, name);
+  }
+});
+
 Deno.test("package.json, the image and the gate name the versions of the sources", () => {
   const read = (path: string) => Deno.readTextFileSync(`${programFolder}/${path}`);
   const manifest = JSON.parse(read("package.json"));

@@ -1,11 +1,13 @@
 import assert from "node:assert/strict";
 import {
+  commonHelpText,
   helpText,
   verbHelp,
   withoutAliases,
 } from "../../../../../../server/apps/cli/base/cli_help.ts";
 import { verbs } from "../../../../../../server/apps/cli/verb_table.ts";
-import { settingsHelp } from "../../../../../../server/apps/launch/config.ts";
+import { settingsHelp } from "../../../../../../server/apps/launch/settings_help.ts";
+import { settingTable } from "../../../../../../server/apps/launch/setting_table.ts";
 import { helpRows, wrapped } from "../../../../../../server/apps/launch/help_layout.ts";
 
 Deno.test("verbHelp() shows an example for every verb", () => {
@@ -24,8 +26,28 @@ Deno.test("helpText() begins with node, and lists every verb once, without alias
   assert.equal(verbs["pull"], verbs["download"]);
 });
 
+Deno.test("commonHelpText() lists a dozen existing commands, and points to the others", () => {
+  const text = commonHelpText(verbs);
+  const names = [...text.matchAll(/^ {2}([a-z]+) {2}/gm)].map(([, name = ""]) => name);
+  assert.equal(names.length, 12);
+  assert.deepEqual(names.filter((name) => !Object.hasOwn(verbs, name)), ["node"]);
+  assert.match(text, /^For all \d+ commands: deno task cli help all$/m);
+});
+
+Deno.test("settingsHelp() begins with six flags, and lists each flag once", () => {
+  const groups = settingsHelp().split("\n\n").map((group) => group.match(/^ {2}--[\w-]+/gm) ?? []);
+  assert.equal(groups[0]?.length, 6);
+  const flags = Object.values(settingTable).map(({ flag }) => `  --${flag}`);
+  assert.deepEqual(groups.flat().sort(), flags.sort());
+});
+
 Deno.test("help fits 80 columns, but for examples, which are pasted whole", () => {
-  const texts = [helpText(verbs), settingsHelp(), ...Object.values(verbs).map(verbHelp)];
+  const texts = [
+    commonHelpText(verbs),
+    helpText(verbs),
+    settingsHelp(),
+    ...Object.values(verbs).map(verbHelp),
+  ];
   const lines = texts.flatMap((text) => text.replace(/^Examples:[^]*/m, "").split("\n"));
   assert.deepEqual(lines.filter(({ length }) => length > 80), []);
 });

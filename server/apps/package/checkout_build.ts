@@ -1,0 +1,146 @@
+// Builds a checkout's scripts in `built/`. Each is written to a temporary folder and then renamed,
+// so an interrupted build leaves no partial script. The next build removes what it left behind.
+
+import { existsSync } from "node:fs";
+import { brotliCompressSync, constants } from "node:zlib";
+import { basename, dirname, join, relative } from "node:path";
+import { bundleEntryOf, type BundleFile, bundleNames } from "../../api/app/tab_bundle.ts";
+import { parseArguments } from "../launch/deno_program.ts";
+import { removeIfThere } from "../../platform/disk/durable_file.ts";
+import { flushContents } from "../../platform/disk/flush.ts";
+import { type BuildName, builtPathOf } from "../../platform/program/built_node.ts";
+import { orAborted } from "../../platform/work/until_aborted.ts";
+import { checkout } from "./bundled_folder.ts";
+import { minify } from "./minify.ts";
+
+const builtFolder = join(checkout, "built");
+/** The other scripts share one document, so each gets a scope of its own. */
+const modules: readonly string[] = ["worker.js", "cipher.js", "edge.js"];
+/** A build that hangs, for example in a download, must not keep pages waiting indefinitely. */
+const buildMsMax = 10 * 60_000;
+
+/** Writes a build into an empty folder. @returns the file or folder to publish */
+type Builder = (folder: string, signal: AbortSignal) => Promise<string>;
+
+const builders: Readonly<Record<BuildName, Builder>> = {
+  browser: buildBrowserScripts,
+  node: buildNode,
+  cli: buildCli,
+};
+
+/**
+ * Runs a build unless it is current. Builds of one checkout run in turn, because the first
+ * `deno bundle` on a machine installs esbuild without a lock.
+ * @throws if the checkout is read-only, the bundler fails, or the signal aborts
+ */
+export async function buildIfMissing(name: BuildName, stopped?: AbortSignal): Promise<void> {
+  const path = builtPathOf(checkout, name);
+  // A checkout that is already built may be read-only.
+  if (existsSync(path)) return;
+  await Deno.mkdir(builtFolder, { recursive: true });
+  using lock = await Deno.open(join(builtFolder, "lock"), { create: true, write: true });
+  // Some network file systems have no locks.
+  const locking = lock.lock(true).then(() => true, () => false);
+  const isLocked = await (stopped ? orAborted(locking, stopped) : locking);
+  if (existsSync(path)) return;
+  const signal = AbortSignal.any([AbortSignal.timeout(buildMsMax), ...stopped ? [stopped] : []]);
+  const target = name === "cli" ? dirname(path) : path;
+  const folder = await Deno.makeTempDir({ dir: builtFolder, prefix: "new-" });
+  try {
+    await Deno.rename(await builders[name](folder, signal), target);
+  } finally {
+    await removeIfThere(folder, { recursive: true });
+  }
+  await removeLeftovers({ name, kept: basename(target), isLocked });
+  // A node that is the first to parse its script keeps more memory: see parseAhead().
+  if (name === "node") await runDeno([...parseArguments, path], signal);
+}
+
+async function buildBrowserScripts(folder: string, signal: AbortSignal): Promise<string> {
+  const entries = bundleNames.map(bundleEntryOf);
+  await bundle(folder, ["--platform", "browser", "--minify", ...entries], signal);
+  const scripts = bundleNames.map((name) => {
+    const subfolder = basename(dirname(bundleEntryOf(name)));
+    const text = Deno.readTextFileSync(join(folder, subfolder, name));
+    const scoped = modules.includes(name) ? text : `(()=>{${text}\n})();`;
+    // The best quality saves 9% and takes seconds. Only the cipher needs it for its size limit.
+    const params = { [constants.BROTLI_PARAM_QUALITY]: name === "cipher.js" ? 11 : 6 };
+    return [name, brotliCompressSync(scoped, { params }).toString("base64")] as const;
+  });
+  const file: BundleFile = { scripts: Object.fromEntries(scripts) };
+  const path = join(folder, "scripts.json");
+  await Deno.writeTextFile(path, JSON.stringify(file));
+  await flushContents([path]);
+  return path;
+}
+
+async function buildNode(folder: string, signal: AbortSignal): Promise<string> {
+  await bundle(folder, ["--platform", "deno", "server/main.ts"], signal);
+  await finishScripts(folder, { publishedIn: builtFolder });
+  return join(folder, "main.js");
+}
+
+/** The client is split into several files, so that common commands do not load all the others. */
+async function buildCli(parent: string, signal: AbortSignal): Promise<string> {
+  const folder = join(parent, "cli");
+  const args = ["--platform", "deno", "--code-splitting", "server/apps/cli/main.ts"];
+  await bundle(folder, args, signal);
+  await finishScripts(folder, { publishedIn: parent });
+  return folder;
+}
+
+/** `publishedIn` is any folder at the depth from which the scripts will run. */
+async function finishScripts(
+  folder: string,
+  { publishedIn }: { readonly publishedIn: string },
+): Promise<void> {
+  const toCheckout = relative(publishedIn, checkout).replaceAll("\\", "/");
+  const paths = [...Deno.readDirSync(folder)].map(({ name }) => join(folder, name));
+  for (const path of paths) {
+    const script = withSourceUrls(await Deno.readTextFile(path), toCheckout);
+    await Deno.writeTextFile(path, minify(script));
+  }
+  await flushContents(paths);
+}
+
+/** Gives each module the URL of its source, from which it finds its workers and files. */
+function withSourceUrls(script: string, toCheckout: string): string {
+  return script.split(/^(?=\/\/ \S+$)/m).map((module) => {
+    const source = /^\/\/ ((?:server|shared|web)\/\S+)/.exec(module)?.[1];
+    const url = `new URL("${toCheckout}/${source}", import.meta.url).href`;
+    return source === undefined ? module : module.replaceAll("import.meta.url", url);
+  }).join("");
+}
+
+/** Removes the earlier builds of this name, and the files of builds that were killed. */
+async function removeLeftovers(
+  { name, kept, isLocked }: {
+    readonly name: BuildName;
+    readonly kept: string;
+    readonly isLocked: boolean;
+  },
+): Promise<void> {
+  for (const { name: entry } of [...Deno.readDirSync(builtFolder)]) {
+    const path = join(builtFolder, entry);
+    const changedAt = await Deno.stat(path).then(({ mtime }) => mtime?.getTime(), () => undefined);
+    const isAbandoned = Date.now() - (changedAt ?? 0) > 2 * buildMsMax;
+    const isEarlier = entry !== kept && new RegExp(`^${name}-[0-9a-f]{16}\\b`).test(entry);
+    const isLeftover = isEarlier ||
+      entry.startsWith("new-") && (isLocked || isAbandoned) ||
+      entry.startsWith("pending-") && isAbandoned;
+    if (isLeftover) await removeIfThere(path, { recursive: true });
+  }
+}
+
+function bundle(folder: string, args: readonly string[], signal: AbortSignal): Promise<void> {
+  return runDeno(["bundle", "--quiet", "--outdir", folder, ...args], signal);
+}
+
+async function runDeno(args: string[], signal: AbortSignal): Promise<void> {
+  signal.throwIfAborted();
+  const streams = { stdin: "null", stdout: "null", stderr: "piped" } as const;
+  const command = new Deno.Command(Deno.execPath(), { args, cwd: checkout, signal, ...streams });
+  const { code, stderr } = await command.output();
+  signal.throwIfAborted();
+  if (code !== 0) throw new Error(new TextDecoder().decode(stderr).trim());
+}
