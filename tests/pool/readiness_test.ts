@@ -5,6 +5,7 @@ import { CatalogSync } from "../../server/engine/names/catalog_sync.ts";
 import { ReaderThreads } from "../../server/platform/disk/reader_threads.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { handoverStuckMs } from "../../shared/base/limits.ts";
+import { consensusSettings } from "../../shared/cluster/consensus/consensus.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { until } from "../e2e/until.ts";
 import { Overrides } from "../sim/world/overrides.ts";
@@ -26,6 +27,22 @@ simulatedTest("new and restarted nodes are ready without waiting for a timer", a
     await Promise.all(nodes.map((node) => node.start()));
     await within(reactionMs, untilReady(pool.nodes));
   }
+});
+
+simulatedTest("new nodes get their council seats as soon as their profiles allow it", async () => {
+  await using pool = new LocalPool(await Deno.makeTempDir(), []);
+  const founder = await pool.add();
+  await untilReady([founder]);
+  await Promise.all([pool.add(), pool.add()]);
+  const hasSeenHandover = () => {
+    const { nodes, status } = founder.report();
+    const isDone = nodes.filter(({ epoch, arriving }) =>
+      epoch === status.roster?.epoch && !arriving
+    );
+    return isDone.length === 3;
+  };
+  await until("the end of the handover", hasSeenHandover, { everyMs: 5 });
+  await within(2 * consensusSettings.batchMs, untilReady(pool.nodes));
 });
 
 simulatedTest("a pool that stops as soon as it has settled reconnects without --join", async () => {

@@ -2,6 +2,7 @@
 // activity, what the other nodes are told, and when the node restarts itself.
 
 import type { Roster } from "../../../shared/cluster/ring/roster.ts";
+import { safeCouncilMin } from "../../../shared/upkeep/health/vote_wait.ts";
 import { yieldToOtherPool } from "./beginning.ts";
 import { createRefusalLog } from "./refusal_log.ts";
 import { createSetBackCheck } from "../../platform/work/clock.ts";
@@ -47,6 +48,9 @@ export function connect(parts: NodeParts): void {
     if (event.kind === "profile") {
       engines.mesh.wake();
       engines.repair.profilesChanged();
+      // A new pool's nodes are not ready until they have council seats, which wait for profiles.
+      const { council = [], members = [] } = netmap.roster() ?? {};
+      if (council.length < safeCouncilMin && members.length >= safeCouncilMin) consensus.wake();
     }
     if (event.kind !== "state") return;
     if (event.state === "alive") engines.repair.memberBack();

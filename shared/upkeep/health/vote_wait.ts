@@ -13,7 +13,7 @@ import type { Refusal } from "./readiness.ts";
 /** How long a handover that needs offline nodes delays readiness without making progress. */
 const offlineVotersMs = 10_000;
 /** The smallest council that survives the loss of a member. */
-const safeCouncilMin = 3;
+export const safeCouncilMin = 3;
 
 /** A node's part in consensus at one moment. */
 export interface VoteFacts {
