@@ -213,7 +213,7 @@ function testFiles(folder: string): string[] {
  * otherwise build that itself, and block its own nodes meanwhile.
  */
 export async function buildFor(files: readonly string[]): Promise<void> {
-  const args = ["run", "--quiet", "-A", "server/apps/package/bundle_main.ts", "browser", "node"];
+  const args = ["run", "--quiet", "-A", "server/apps/package/bundle_main.ts"];
   await new Deno.Command(Deno.execPath(), { args, cwd: root, stdin: "null" }).spawn().status;
   if (filesImporting(files.filter(runsRealNodes), "tests/e2e/built_command.ts").length > 0) {
     builtPackage();

@@ -7,11 +7,13 @@ import { messageOf } from "../../../shared/base/errors.ts";
 import { supervisorGone } from "../launch/supervisor.ts";
 import { buildIfMissing } from "./checkout_build.ts";
 
+/** Tests run commands from the package, so they do not need the client. */
+const wanted = Deno.args.length > 0 ? Deno.args : ["browser", "node"];
 const stopped = new AbortController();
 void supervisorGone().then(() => stopped.abort());
 
 for (const name of ["browser", "node", "cli"] as const) {
-  if (!Deno.args.includes(name)) continue;
+  if (!wanted.includes(name)) continue;
   try {
     await buildIfMissing(name, stopped.signal);
   } catch (error) {
