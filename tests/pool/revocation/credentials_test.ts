@@ -142,6 +142,9 @@ simulatedTest("the dialogue revokes, and health warns until everything is decide
     runVerb(["revoke", ...words], { url, token: shown, folder: pool.folder });
   const codes = () => pool.node(0).look().health.problems.map(({ code }) => code);
   await until("the warning", () => codes().includes("revocation_open"));
+  const overview = (await bearer(url, shown)("GET /")).text;
+  assert.match(overview, /The revocation is not finished/);
+  assert.doesNotMatch(overview, /review, /, "the IDs of the steps are for commands");
   assert.match((await run("--keep", all["admin's key"].id)).text, /Cannot keep an admin's key/);
   const { paused, checklist } = JSON.parse((await run("--status", "--json")).text);
   for (const { id, mayKeep } of paused) {

@@ -19,13 +19,13 @@ const tickWords = [
 ] as const;
 
 const signWords: readonly (readonly [Sign, string])[] = [
-  ["seeding", "online"],
+  ["seeding", "online and up to date"],
   ["fetching", "fetching blocks"],
   ["full", "full"],
   ["looking", "looking for peers, not seen yet"],
   ["joining", "joining"],
   ["metadata", "fetching metadata"],
-  ["picking", "scanning for wanted blocks"],
+  ["picking", "checking blocks"],
   ["readonly", "read-only"],
   ["leaving", "leaving"],
   ["stopped", "stopped"],

@@ -3,6 +3,7 @@
 
 import type { FrameView, Theme } from "../../../../web/pages/base/frame.tsx";
 import type { ClusterView, PoolView, RingSummary } from "../../../../web/pages/base/pool_view.ts";
+import { withPageWords } from "../../../../web/pages/pool/problem_words.ts";
 import { signOf } from "../../../../web/charts/glyph.ts";
 import { readWord } from "../../app/gateway_word.ts";
 import type { Services } from "../../app/services.ts";
@@ -76,7 +77,7 @@ export function createViews(services: Services): Views {
         ...seen,
         // Most pages do not show it.
         get health() {
-          return health ??= services.health.report();
+          return health ??= withPageWords(services.health.report());
         },
         traffic: traffic.sample(seen.now, { wanted: wantedOf(seen.nodes), peers }),
         incidents: services.history.incidents(),
