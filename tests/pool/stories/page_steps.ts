@@ -268,7 +268,8 @@ function checkRecentRows(
   { model, rows, folder, by, before }: RecentResult & { readonly before: number },
 ): void {
   for (const row of rows) {
-    const isRename = / (renamed|moved) .* to /.test(row.text) && row.files.length === 0;
+    const isRename = /( renamed| moved|^Renamed|^Moved) .* to /.test(row.text) &&
+      row.files.length === 0;
     stage.judgments.count("private: Recent shows only readable names");
     if (![row.folder, ...row.files].every((name) => may(model, who, "read", name))) {
       throw new Violation("private", `${who.title} sees in Recent: ${row.text}`);
