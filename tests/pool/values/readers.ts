@@ -22,7 +22,7 @@ const pagesMax = 50;
 const skipped: Exemptions = {
   "it never ends": /\/events$/,
   "it shows nothing that a request can store":
-    /\/(static|package|ipns|docs|openapi\.json|offline|skyring-edge\.js|login)\b|\/sso\/test$/,
+    /\/(static|package|ipns|docs|help|openapi\.json|offline|skyring-edge\.js|login)\b|\/sso\/test$/,
   "it shows one job or upload, and the office has none": /^\/api\/(jobs|parts|copy|undo)\/:/,
   "it is a part of a page that is read": /^\/ui\/part\/(?!find|times)/,
 };
