@@ -43,7 +43,7 @@ const allowed: readonly Allowance[] = [
     "an admin's top folder has a row for each home folder, up to a page",
   ],
   [
-    /^GET \/ui\/(part\/)?(recent|space) /,
+    /^GET \/ui\/((part\/)?(recent|space)|jobs) /,
     /FROM (activity|space|folders|names)/,
     "the mix of queries depends on the tree; space_and_changes_test.ts compares their total",
     1_000,
