@@ -21,7 +21,7 @@ import {
 } from "./file_journeys.ts";
 import { cutOff, hide, menuWraps, overflow, show } from "./in_page.ts";
 import { proveMember } from "./set_journey.ts";
-import { faults, put, seen } from "./journey.ts";
+import { faults, follow, put, seen } from "./journey.ts";
 import { film, pdf, seek, soundBytes, wave } from "./media_journeys.ts";
 import { leave, orders, stopAndForget } from "./order_journeys.ts";
 
@@ -127,8 +127,8 @@ Deno.test({
 async function overview(browser: Browser, base: string): Promise<void> {
   await withPage(browser, {}, async ({ page, errors }) => {
     await page.goto(base);
-    await seen(page, "the risk", "h1", /^All nodes are on one machine.*all files are lost/);
-    await page.getByRole("button", { name: "Accept the pool as it is" }).click();
+    await seen(page, "the step", ".next-steps", /Add a second machine.*Open to my network/s);
+    await follow(page.getByRole("button", { name: "Accept the pool as it is" }));
     await seen(page, "a healthy pool", ".health .sign", /Healthy/);
     await seen(page, "the count of blocks", "h1", /^Every block has 3 copies/);
     assert.equal(await page.locator(".ring .stars a").count(), 3);

@@ -91,7 +91,7 @@ export async function stopAndForget(browser: Browser, base: string): Promise<voi
     await shoot(page, "journey-stop");
     await page.getByRole("button", { name: "Stop it" }).click();
     await page.goto(base);
-    await seen(page, "the pool waits for n2", ".health .sign", /Waiting for n2/);
+    await seen(page, "the pool waits for n2", ".health", /^Waiting\s+n2 is stopped|n2 is offline/);
     await shoot(page, "journey-node-away");
     await page.goto(`${base}/ui/nodes`);
     await page.getByRole("link", { name: "n2", exact: true }).click();

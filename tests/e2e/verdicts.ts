@@ -84,8 +84,10 @@ export async function assertAgreement(
 
   const page = await text("/ui/part/overview");
   assert.equal(/class="sign is-(\w+)"/.exec(page)?.[1], tones[report.status], "the dashboard");
-  const shown = [...page.matchAll(/data-problem="(\w+)"/g)].map(([, code]) => code);
-  assert.equal(shown.join(), codesOf(report), "the dashboard");
+  // The headline of an outage covers several problems, so the page has its own order.
+  const shown = [...page.matchAll(/data-problem="([\w ]+)"/g)]
+    .flatMap(([, codes = ""]) => codes.split(" "));
+  assert.deepEqual(shown.sort(), report.problems.map(({ code }) => code).sort(), "the dashboard");
 
   const metrics = await text("/metrics");
   const level = healthStatuses.indexOf(report.status);

@@ -9,12 +9,14 @@ import type { StatusSnapshot } from "../../shared/cluster/membership/status.ts";
 import { nextAcceptance } from "../../shared/upkeep/health/acceptance.ts";
 import type { PoolFacts } from "../../shared/upkeep/health/facts.ts";
 import { healthOf } from "../../shared/upkeep/health/health.ts";
+import { followOutage, type OutageMemory } from "../../shared/upkeep/health/outage.ts";
 
 /** Follows the status and the nodes of these services. */
 export function fixtureHealth(
   services: () => Pick<Services, "status" | "nodes" | "now">,
 ): Services["health"] {
   let acceptance: PoolFacts["acceptance"];
+  let memory: OutageMemory = {};
   // The placement takes its time, and a node makes it only once for a roster.
   let last: { readonly of: string; readonly facts: PoolFacts } | undefined;
   const facts = (): PoolFacts => {
@@ -27,6 +29,13 @@ export function fixtureHealth(
   return {
     report: () => healthOf(facts()),
     recentReport: () => healthOf(facts()),
+    outage() {
+      const lacksNothing = (id: string) =>
+        facts().members.some((node) => node.id === id && node.phase.phase === "seeding");
+      const absences = { killedBy: () => undefined, removalInMs: () => 600_000, lacksNothing };
+      memory = followOutage(memory, { ...facts(), ...absences });
+      return memory.outage;
+    },
     accept: (isOn) => Promise.resolve(void (acceptance = nextAcceptance(facts(), isOn))),
   };
 }

@@ -146,7 +146,8 @@ for (const [how, visit] of Object.entries(visits)) {
       assert.equal(print({}), url + answer.url);
     }
     const overview = await (await ask("/")).text();
-    assert.equal(overview.includes("Set up network access"), reach !== "anyone");
+    const step = reach === "machine" ? "Open to my network" : "Set up network access";
+    assert.equal(overview.includes(step), reach !== "anyone");
   });
 }
 

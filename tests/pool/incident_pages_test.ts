@@ -27,7 +27,7 @@ simulatedTest("the pages list the files that wait for a dead node", async () => 
   await until("the recount", () => node.look().health.blocksShort === 2);
   assert.match(
     await pageOf(node, "/ui/part/overview"),
-    /<h1>All files are still readable and writable\..*n2 has not responded.*href="\/ui\/wanted"/s,
+    /2 nodes cannot.*n2 is offline\. All .* readable and writable\..*href="\/ui\/wanted"/s,
   );
   assert.match(
     await pageOf(node, "/ui/wanted"),

@@ -365,6 +365,10 @@ export const samples = {
         sleepers: [{ node: "n1", hours: 14 }],
       },
     },
+    "about an outage": {
+      ...profile,
+      report: { killed: [{ node: "n1", boot: "0123abcd", by: "anna" }], widest: 5 },
+    },
     "about time": { ...profile, report: { timeGap: { hours: 96, waitHours: 3 }, strictTime: at } },
     "about the router": { ...profile, report: { needsDns: true } },
     "about the pool": { ...profile, report: poolReport },

@@ -141,6 +141,7 @@ function audited(
   services: Services,
 ): Pick<Services, "nodeActions" | "policies" | "voters" | "invite" | "changeToken"> {
   const { nodeActions: actions, policies, voters, invite, changeToken } = services;
+  const by = services.caller.name;
   // A plan that does not fit the pool is refused with these codes.
   const refusals = ["full", "too_few_copies"] as const;
   const ordered = <Result>(
@@ -189,7 +190,7 @@ function audited(
       ...actions,
       leave: plain("leave"),
       stop: plain("stop"),
-      kill: plain("kill"),
+      kill: (node, options) => plain("kill")(node, by ? { ...options, by } : options),
       start: (node) =>
         ordered(
           { verb: "start", node, options: { dryRun: false, force: false } },

@@ -15,6 +15,7 @@ import offlineLoader from "../../../web/static/offline_loader.js" with { type: "
 import httpsSwitch from "../../../web/static/https_switch.js" with { type: "text" };
 import offlineLogout from "../../../web/static/offline_logout.js" with { type: "text" };
 import photos from "../../../web/static/photos.js" with { type: "text" };
+import poolState from "../../../web/static/pool_state.js" with { type: "text" };
 import rowMenu from "../../../web/static/row_menu.js" with { type: "text" };
 import seed from "../../../web/static/seed.js" with { type: "text" };
 import slider from "../../../web/static/slider.js" with { type: "text" };
@@ -48,7 +49,7 @@ const fixedAssets: ReadonlyMap<string, Asset> = new Map([
   ["style.css", asset(style, "text/css; charset=utf-8")],
   // One script, because htmx could otherwise start before its extension is there.
   ["htmx.js", asset(`${withoutMap(htmx)}\n${withoutMap(eventStream)}`, script)],
-  ["live.js", asset(`${failures}\n${live}`, script)],
+  ["live.js", asset(`${failures}\n${live}\n${poolState}`, script)],
   ["icon.svg", asset(icon, "image/svg+xml")],
   ["home-icon.png", asset(homeIconPng, "image/png")],
   ["skyring.webmanifest", asset(webManifest, "application/manifest+json")],

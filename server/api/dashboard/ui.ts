@@ -32,6 +32,7 @@ import { routeNetworkAccess } from "./pool/network_access.ts";
 import { routeNodePages } from "./pool/nodes.ts";
 import { routeOrders } from "./pool/orders.ts";
 import { routeWanted } from "./pool/wanted.ts";
+import { routePoolState } from "./pool/pool_state.ts";
 import { routeOverview } from "./pool/overview.ts";
 import { failure, type Ui } from "./base/page_routes.ts";
 import { routeFileJobs } from "./files/jobs.ts";
@@ -80,6 +81,7 @@ export function routeUi(
   // Before the other routes under /static: the tab's scripts are not known at load time.
   routeTabPage(pages, ui);
   routeOverview(pages, ui);
+  routePoolState(pages, ui);
   routeFilePages(pages, ui);
   routeFind(pages, ui);
   routeHelp(pages, ui);

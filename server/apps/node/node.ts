@@ -102,6 +102,7 @@ export async function startNode(
     isReady: view.ready().ready,
     nodes: view.nodes(),
     health: health.report(),
+    outage: health.outage(),
   });
   const running = { id, bootId, http: local, dashboard, invite, p2p, line, look, stop };
   const { features, scheduler, http: { certificate } } = network;

@@ -147,6 +147,7 @@ export function makeControl(options: NodeControlOptions): NodeControl {
     peers: () => reachable(options),
     losses: (query) => lossesOf(lossPorts(options, query.signal), query),
     requestStart: (id) => startKilledNode(options, id),
+    onKilled: options.health.noteKill,
     ...memberFacts(options),
   });
   const policies = makePolicies({ live, log, network, engines, nodes, jobs, actions, collect });

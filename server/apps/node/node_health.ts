@@ -32,7 +32,7 @@ import type { WorkerOptions, Workers } from "../../platform/work/workers.ts";
 import { recordKinds, subjectOf } from "../../engine/jobs/resets/record_kinds.ts";
 
 /** The health report of a node, with its loops. */
-export interface NodeHealth extends PoolHealth, Pick<HealthWatch, "roomChange"> {
+export interface NodeHealth extends PoolHealth, Pick<HealthWatch, "roomChange" | "noteKill"> {
   readonly workers: Readonly<Record<"health" | "notify", WorkerOptions>>;
   /** Loads the records that reports need, so that they never wait for the disk. */
   preload(): void;
@@ -65,6 +65,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   const watch = new HealthWatch({
     netmap,
     workers,
+    removalInMs: network.opinions.removalInMs,
     awake: parts.disk.awake.now,
     sleptMs: network.sleptMs,
     now: Date.now,
@@ -108,6 +109,8 @@ export function makeHealth(parts: HealthParts): NodeHealth {
   return {
     report: () => withAdvice(watch.report(), parts),
     recentReport: () => withAdvice(watch.recentReport(), parts),
+    outage: () => watch.outage(),
+    noteKill: (id, by) => watch.noteKill(id, by),
     roomChange: (id, capacity) => watch.roomChange(id, capacity),
     accept: (isOn) => watch.accept(isOn),
     workers: { health: watch.worker(), notify: notifier.worker() },

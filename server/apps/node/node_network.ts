@@ -22,7 +22,7 @@ import { RefusedMembers } from "../../engine/cluster/membership/refused_members.
 import { markedFeatures } from "../../platform/disk/feature_marks.ts";
 import { createReach, type Reach } from "../../engine/cluster/membership/reach.ts";
 import { createOwnReport, type OwnReport } from "../../engine/cluster/membership/own_report.ts";
-import { opinionsOf, othersVote } from "../../engine/cluster/membership/opinions.ts";
+import { type Opinions, opinionsOf, othersVote } from "../../engine/cluster/membership/opinions.ts";
 import { VotedChanges } from "../../engine/names/voted_changes.ts";
 import { problemResponse } from "../../api/http/problems.ts";
 import type { App } from "../../api/app/routes.ts";
@@ -59,8 +59,8 @@ const startingAnswer = (resource: string) =>
   errorAnswer(asS3Error(starting), { resource, requestId: "" });
 const starting = new SkyringError("not_ready", "Cannot serve the request: the node is starting");
 
-/** Gateways and monitoring poll these routes all the time, which must not keep a node active. */
-const monitoringUrl = /^\w+:\/\/[^/]+\/(ready|health|metrics|api\/nodes)(\?|$)/;
+/** Gateways, monitoring and open pages poll these routes, which must not keep a node active. */
+const monitoringUrl = /^\w+:\/\/[^/]+\/(ready|health|metrics|api\/nodes|ui\/part\/state)(\?|$)/;
 const sockets = { createHost, createHttpServer };
 
 export interface NodeNetworkOptions {
@@ -96,6 +96,7 @@ export interface NodeNetwork {
   readonly swim: SwimDriver;
   readonly goodbyes: Goodbyes;
   readonly absences: AbsenceWatch;
+  readonly opinions: Pick<Opinions, "removalInMs">;
   readonly healthFile: HealthFile;
   readonly netmap: Netmap;
   /** Members that do not answer this node. */
@@ -122,7 +123,7 @@ export interface NodeNetwork {
 
 /** Makes the network of a node. @throws {SkyringError} bad_setting */
 export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetwork> {
-  const { disk: { identity, database, awake }, log, prng, fail, scheduler, live } = options;
+  const { disk: { identity, database, awake }, log, prng, fail, scheduler } = options;
   const self = identity.id;
   const front = makeHttp(options);
   const secrets = await currentSecrets(options);
@@ -139,6 +140,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     createSteadyClock(time),
     new HybridClock({ ...time, times: trustedClock }),
   ];
+  const opinions = makeOpinions(options, { host, ...membership });
   const consensus = new ConsensusDriver({
     self,
     boot: identity.boot,
@@ -153,15 +155,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
     strictNow: clock.strict,
     clockIsRight: options.clockIsRight,
     seed: prng.int(2 ** 31),
-    opinions: opinionsOf({
-      netmap,
-      self,
-      absences: membership.absences,
-      graceMs: () => configuredGraceMs(live),
-      awayMs: () => live.get("away"),
-      connected: () => host.connected(),
-      now: awake.now,
-    }),
+    opinions,
     onBadMessage: (from, reason) => log.warn("consensus_bad_message", { from, reason }),
     onStamp: (stamp) => clock.observe(stamp),
     onVote: (register, vote) => votes.note(register, vote),
@@ -192,7 +186,22 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
   const { sleptMs } = steady; // watchClock() reads this clock every second
   const voters = createVoters({ consensus, features, netmap, clock: systemClock });
   const parts = { ...front, host, ...membership, consensus, features, voters, votes, clock };
-  return { self, scheduler, sleptMs, report, trustedClock, ...keys, ...parts };
+  return { self, scheduler, sleptMs, report, trustedClock, opinions, ...keys, ...parts };
+}
+
+function makeOpinions(
+  { disk: { identity, awake }, live }: NodeNetworkOptions,
+  { host, netmap, absences }: Pick<NodeNetwork, "host" | "netmap" | "absences">,
+): Opinions {
+  return opinionsOf({
+    netmap,
+    absences,
+    self: identity.id,
+    graceMs: () => configuredGraceMs(live),
+    awayMs: () => live.get("away"),
+    connected: () => host.connected(),
+    now: awake.now,
+  });
 }
 
 function configuredGraceMs(live: LiveSettings): number | undefined {

@@ -26,6 +26,8 @@ export const reportedKeyCharactersMax = 40;
 export const reportedTabsMax = 4;
 /** Characters of the name of each. */
 export const reportedTabCharactersMax = 24;
+/** Characters of a killed node's boot ID. */
+export const reportedBootCharacters = 8;
 /** Crowd links that a report names. */
 export const reportedCrowdsMax = 4;
 
@@ -109,6 +111,17 @@ export const nodeReportShape = v.object({
   ),
   /** Nodes that are regularly offline beyond the grace period, each with its longest absence. */
   sleepers: fact(v.pipe(v.array(v.object({ node, hours: count })), v.maxLength(reportedNodesMax))),
+  /** Members whose current process was killed through this one; `by` is "" for the admin token. */
+  killed: fact(v.pipe(
+    v.array(v.object({
+      node,
+      boot: v.pipe(v.string(), v.length(reportedBootCharacters)),
+      by: v.pipe(v.string(), v.maxLength(64)),
+    })),
+    v.maxLength(reportedNodesMax),
+  )),
+  /** The most owners that a block in its count needs, if that exceeds three or the pool's size. */
+  widest: fact(count),
   /** Present while syncs of the disk are slow: how long a typical one takes. */
   slowDisk: fact(v.object({ syncMs: count })),
   /** Present while reads of the database often wait for a hard disk. */
@@ -210,7 +223,8 @@ export type NodeReport = Readonly<v.InferOutput<typeof nodeReportShape>>;
 export function briefReport(
   { tabs: _tabs, crowds: _crowds, sleepers: _sleepers, absent: _absent, ...longer }: NodeReport,
 ): NodeReport {
-  const { timeGap: _timeGap, strictTime: _strictTime, tabsSent: _tabsSent, ...report } = longer;
+  const { tabsSent: _tabsSent, killed: _killed, ...shorter } = longer;
+  const { timeGap: _timeGap, strictTime: _strictTime, ...report } = shorter;
   const { awaited, collectorWaits, keysOfOldSecret, mdns, refused, stoppedWorkers } = report;
   const reason = "they may belong to files whose metadata was lost";
   return {

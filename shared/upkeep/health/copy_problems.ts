@@ -17,7 +17,7 @@ export function copyProblems(pool: Survey): Problem[] {
 }
 
 /** Shards at foreign points count for nothing, but downloads and repair use them. */
-function unreadableBlocks({ copies }: Survey): number {
+export function unreadableBlocks({ copies }: Survey): number {
   return (copies?.blocks[0] ?? 0) - (copies?.foreign ?? 0);
 }
 
@@ -56,7 +56,7 @@ export function repairBacklog(
 }
 
 /** Whether some member has not found all the blocks that it lacks yet. */
-function isScanning({ present }: Survey): boolean {
+export function isScanning({ present }: Survey): boolean {
   return present.some(({ phase }) => ["fetching metadata", "picking blocks"].includes(phase.phase));
 }
 

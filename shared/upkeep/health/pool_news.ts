@@ -1,10 +1,12 @@
-// What a person who watches a node is told: nodes that come and go, problems when they begin, and
-// their end. It compares each look at the pool with what it has told.
+// What a person who watches a node is told: nodes that come and go, the stages of an outage, other
+// problems when they begin, and their end. It compares each look at the pool with what it has told.
 
 import { idEnding } from "../../base/ids.ts";
 import { counted, listed } from "../../base/words.ts";
 import type { NodeSnapshot } from "../../cluster/membership/status.ts";
-import { type HealthReport, isFault, type Problem } from "./problem.ts";
+import { describeOutage, stageWords } from "./outage_words.ts";
+import type { Outage } from "./outage.ts";
+import { type HealthReport, isByDesign, isFault, isOfOutage, type Problem } from "./problem.ts";
 
 /** A problem is told when it has lasted this long, and so is its end. */
 const steadyMs = 3_000;
@@ -17,6 +19,7 @@ export interface PoolLook {
   readonly isReady: boolean;
   readonly nodes: readonly Pick<NodeSnapshot, "id" | "name" | "state" | "phase">[];
   readonly health: Pick<HealthReport, "summary" | "problems" | "advice">;
+  readonly outage?: Outage | undefined;
 }
 
 /** One message. The first one of a node lists the members that it has found. */
@@ -32,6 +35,10 @@ export class PoolNews {
   /** The problems that were told, with the ids of their nodes. */
   readonly #told = new Map<string, readonly string[]>();
   #troubledAt: number | undefined;
+  /** The outage's current state as a key, and when it began. */
+  #stage = { key: "", since: 0 };
+  /** The key of the last state that was told; undefined once its outage has ended. */
+  #toldStage: string | undefined;
 
   /** What is new since the last look. */
   of(look: PoolLook): NewsItem[] {
@@ -43,7 +50,7 @@ export class PoolNews {
       const text = `The pool has ${counted(names.length, "node")}${some}.`;
       return names.length > 1 ? [{ kind: "members", text }] : [];
     }
-    return [...this.#ofNodes(look), ...this.#ofProblems(look)]
+    return [...this.#ofNodes(look), ...this.#ofOutage(look), ...this.#ofProblems(look)]
       .map((text) => ({ kind: "change", text }));
   }
 
@@ -66,7 +73,29 @@ export class PoolNews {
     return texts;
   }
 
-  #ofProblems({ now, health: { problems, summary } }: PoolLook): string[] {
+  #ofOutage({ now, outage }: PoolLook): string[] {
+    const key = outage === undefined ? "" : stageKeyOf(outage);
+    if (key !== this.#stage.key) this.#stage = { key, since: now };
+    if (outage === undefined) {
+      // It ended without healing, as in a pool of two. The end of its problems is told instead.
+      if (this.#toldStage !== undefined) this.#troubledAt = now;
+      this.#toldStage = undefined;
+      return [];
+    }
+    const isHealed = outage.stage === "healed";
+    const isSteady = now - this.#stage.since >= steadyMs;
+    const isRepair = outage.stage === "repairing";
+    const isDue = isHealed
+      ? this.#toldStage !== undefined
+      : key !== this.#toldStage && (isRepair && outage.progress !== undefined || isSteady);
+    if (!isDue) return [];
+    this.#toldStage = isHealed ? undefined : key;
+    const { sentence, background, action } = describeOutage(outage);
+    const parts = [`${stageWords[outage.stage]}:`, sentence, background, action];
+    return [parts.filter((part) => part !== "").join(" ")];
+  }
+
+  #ofProblems({ now, outage, health: { problems, summary } }: PoolLook): string[] {
     const faults = new Map(problems.filter(isFault).map((one) => [keyOf(one), one]));
     for (const key of this.#since.keys()) {
       if (faults.has(key)) continue;
@@ -75,11 +104,12 @@ export class PoolNews {
       if (key !== "copies_missing") this.#told.delete(key);
     }
     const texts: string[] = [];
-    for (const [key, { nodes, message, action }] of faults) {
+    for (const [key, { code, nodes, message, action }] of faults) {
       const since = this.#since.get(key) ?? now;
       this.#since.set(key, since);
       if (now - since < steadyMs || this.#told.has(key)) continue;
       this.#told.set(key, nodes.map(({ id }) => id));
+      if (outage !== undefined && isOfOutage(code)) continue;
       this.#troubledAt = now;
       texts.push(`${message} ${action}`);
     }
@@ -88,8 +118,18 @@ export class PoolNews {
     if (now - this.#troubledAt < steadyMs) return texts;
     this.#troubledAt = undefined;
     this.#told.clear();
-    return [`The earlier problems are resolved. Current state: ${summary}`];
+    // A standing warning about the pool's design would read like a new loss here.
+    const isStanding = problems.some(({ code, message }) =>
+      isByDesign(code) && message === summary
+    );
+    return [`The earlier problems are resolved.${isStanding ? "" : ` Current state: ${summary}`}`];
   }
+}
+
+/** Changes with the stage, and with the nodes that the pool is waiting for. */
+function stageKeyOf(outage: Outage): string {
+  const offline = outage.nodes.filter(({ state }) => state === "offline").map(({ id }) => id);
+  return [outage.stage, ...outage.stage === "stuck" ? [outage.obstacle.kind] : offline].join(" ");
 }
 
 /** A member goes by the end of its id until its profile has come. */

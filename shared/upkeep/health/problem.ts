@@ -180,6 +180,11 @@ export function isByDesign(code: string): boolean {
   ].includes(code);
 }
 
+/** Whether the state of an outage (outage.ts) already describes this problem. */
+export function isOfOutage(code: ProblemCode): boolean {
+  return ["node_down", "node_stopped", "node_expelled", "copies_missing"].includes(code);
+}
+
 /** Whether the owner can accept this problem, and keep the pool as it is. */
 export function isAcceptable(code: string): boolean {
   return isByDesign(code) || code === "node_expelled";

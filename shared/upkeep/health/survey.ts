@@ -8,7 +8,7 @@ import type { MemberFacts, PoolFacts } from "./facts.ts";
 import type { NamedNode } from "./problem.ts";
 
 /** A shorter silence most often ends by itself. */
-const brieflyMs = 5_000;
+export const brieflyMs = 5_000;
 /** Names in one sentence. */
 const namedMax = 5;
 

@@ -145,6 +145,7 @@ function fixture(clock: { readonly now: number }) {
 /** About twice the calls that each part needs. */
 const callsMax = {
   "overview": 400_000,
+  "state": 400_000,
   "nodes": 400_000,
   "nodes/node-8": 400_000,
   "files": 150_000,
@@ -162,7 +163,9 @@ for (const [part, limit] of Object.entries(callsMax)) {
       const response = await ask(`/ui/part/${part}`, { headers: { "accept-encoding": "gzip" } });
       assert.equal(response.status, 200);
       const body = await response.bytes();
-      assert.match(gunzipSync(body).toString(), part === "files" ? /part-0/ : /node-8/);
+      const text = response.headers.has("content-encoding") ? gunzipSync(body) : body;
+      const expected = { files: /part-0/, state: /Waiting/ }[part] ?? /node-8/;
+      assert.match(new TextDecoder().decode(text), expected);
       const { length } = body;
       assert.ok(length > 0 && length < bytesMax, `${length} bytes`);
       return await counter.take();

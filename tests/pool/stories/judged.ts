@@ -54,6 +54,9 @@ export const checkNames = [
   "expected: the audit log says who purged files or changed a link",
 ] as const;
 
+/** The checks that only a pool of several nodes can exercise. */
+export const poolCheckNames = ["result: Healed means that no file lacks a copy"] as const;
+
 /** The steps that lead to the checks that few stories reach. */
 export const stepsForRareChecks: Partial<Record<typeof checkNames[number], readonly string[]>> = {
   "private: an unpredicted link serves no other file": [

@@ -18,6 +18,7 @@ const byOperator = { who: token, way: "cli", names: [], outcome: "done" } as con
 const times = { "11 minutes": 660_000, "2 days": 2 * dayMs, "31 days": 31 * dayMs };
 /** Short jumps must not add up to the time of a lock or of expiry, which would then be in doubt. */
 const shortJumpsMsMax = 12 * dayMs;
+const recountMs = 5_000;
 
 const stopNode: Step = {
   name: "stop a node",
@@ -49,6 +50,7 @@ const stopNode: Step = {
         const { url } = stage.pool.node((index + 1) % model.nodes);
         const admin = new Visitor(stage, { who: token, url });
         for (const name of filesBelow(model).keys()) await checkReadable(admin, { model, name });
+        await checkHealed(admin);
         if (returns) await startAgain(admin, { model, index });
         return { ok: true };
       },
@@ -222,4 +224,24 @@ async function startAgain(
     }
   }
   await stage.settled();
+  const { url } = stage.pool.node((index + 1) % model.nodes);
+  await checkHealed(new Visitor(stage, { who: token, url }));
+}
+
+/** If any node says "Healed", all nodes run, and every file has the copies that it asks for. */
+async function checkHealed(admin: Visitor): Promise<void> {
+  const { pool, judgments } = admin.stage;
+  const isRepairing = () => pool.running.some((node) => node.look().outage?.stage === "repairing");
+  // A full pool may never finish, which is no violation.
+  const endsAt = performance.now() + recountMs;
+  await until("the recount", () => !isRepairing() || performance.now() > endsAt);
+  const claimant = pool.running.find((node) => node.look().outage?.stage === "healed");
+  if (claimant === undefined) return;
+  const fail = (text: string) =>
+    new Violation("result", `${claimant.name} says Healed, but ${text}`);
+  if (pool.running.length < pool.nodes.length) throw fail("a node is stopped");
+  for (const { name, replicas } of (await admin.get("/api/files?limit=1000")).items) {
+    judgments.count("result: Healed means that no file lacks a copy");
+    if (replicas.least < replicas.wanted) throw fail(`${name} has ${replicas.least} copies`);
+  }
 }

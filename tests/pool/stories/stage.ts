@@ -10,7 +10,7 @@ import { Judgments } from "../../judgments.ts";
 import { LocalPool, type SavedPool } from "../local_pool.ts";
 import { currentProcess, type World } from "../../sim/world/world.ts";
 import { applyConditions } from "./conditions.ts";
-import { checkNames } from "./judged.ts";
+import { checkNames, poolCheckNames } from "./judged.ts";
 
 /** So small that 1 MiB of replaced files is a mass change. */
 export const capacityBytes = 100 * 2 ** 20;
@@ -25,7 +25,7 @@ export class Stage {
   pool: LocalPool;
   readonly world: World;
   /** What the checks of all stories so far have judged. */
-  readonly judgments = new Judgments<string>(checkNames);
+  readonly judgments: Judgments<string>;
   /** The content of each CID that this story has read. */
   readonly contents = new Map<string, string>();
   /** What a person would type to get here. */
@@ -39,6 +39,7 @@ export class Stage {
 
   private constructor(pool: LocalPool) {
     this.pool = pool;
+    this.judgments = new Judgments([...checkNames, ...pool.nodes.length > 1 ? poolCheckNames : []]);
     this.world = pool.node(0).machine.world;
     this.#createUserFolder();
     this.script.push(`# skyring cluster --nodes ${pool.nodes.length} ${flags} --token "$TOKEN"`);

@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { simulatedTest } from "../../sim/world/simulate.ts";
 import type { World } from "../../sim/world/world.ts";
-import { stepsForRareChecks } from "./judged.ts";
+import { poolCheckNames, stepsForRareChecks } from "./judged.ts";
 import { commandsOf, plotOf } from "./plot.ts";
 import { Seeds } from "./seeds.ts";
 import { Storyteller } from "./story.ts";
@@ -40,6 +40,12 @@ simulatedTest(
   async (_, world) => {
     await using teller = await Storyteller.open(3);
     await cover(teller, { nodes: 3, firstSeeds: 30, world });
+    const plot = plotOf(["write", "stop a node", "write", "start the node"]);
+    const idle = () => poolCheckNames.filter((name) => teller.judgments.idle.includes(name));
+    for (let seed = 1; seed <= extraStoriesMax && idle().length > 0; seed++) {
+      await tell(teller, { seed, plot });
+    }
+    assert.deepEqual(idle(), [], "some checks have judged nothing");
   },
 );
 

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import type { JobSnapshot } from "../../../shared/upkeep/admin/job.ts";
 import { healthOf } from "../../../shared/upkeep/health/health.ts";
 import { type BlocksByCopies, tickStates } from "../../../shared/upkeep/replication/copy_count.ts";
-import { createSteadyHeadline, headlineOf } from "../../../web/pages/pool/health.ts";
+import { createSteadyHeadline, type Headline, headlineOf } from "../../../web/pages/pool/health.ts";
 import type { PoolView } from "../../../web/pages/base/pool_view.ts";
 import {
   cliCommand,
@@ -16,16 +16,31 @@ import {
 } from "../../../web/pages/base/words.ts";
 import { node, now, status } from "../../http/app_fixture.ts";
 import { type Changes, named, poolOf } from "../shared/upkeep/health/sample_pool.ts";
+import {
+  dead,
+  fetching,
+  OutageFollower,
+  removed,
+  short,
+} from "../shared/upkeep/health/outage_follower.ts";
+import { NextSteps } from "../../../web/pages/pool/next_steps.tsx";
+import { problem, problemCodes } from "../../../shared/upkeep/health/problem.ts";
 import { Advice } from "../../../web/pages/pool/advice.tsx";
 import { acceptCommand } from "../../../shared/jobs/undo/hold.ts";
 
 function view(changes: Changes = {}, rest: Partial<PoolView> = {}): PoolView {
-  const facts = poolOf("a b c", changes);
+  const pool = new OutageFollower("a b c");
+  pool.see("a b c", changes);
+  return viewOf(pool, rest);
+}
+
+function viewOf({ facts = poolOf("a"), outage }: OutageFollower, rest = {}): PoolView {
   return {
-    now,
+    now: facts.now,
     status,
     health: healthOf(facts),
-    nodes: facts.members.map(({ id, name, state }) => ({ ...node, id, name, state })),
+    outage,
+    nodes: facts.members.map((member) => ({ ...node, ...member, http: "http://10.0.0.1:7000" })),
     ring: null,
     traffic: { taken: [], given: [], copiesPerSecond: 0, peers: new Map() },
     incidents: [],
@@ -36,6 +51,14 @@ function view(changes: Changes = {}, rest: Partial<PoolView> = {}): PoolView {
     cluster: null,
     ...rest,
   };
+}
+
+const textOf = ({ sentence, because }: Headline) => `${sentence} ${because}`;
+
+/** The same pool with all nodes on loopback addresses. */
+function onLoopback(pool: PoolView): PoolView {
+  const local = { http: "http://127.0.0.1:8080", addresses: ["/ip4/127.0.0.1/tcp/1"], zone: "z" };
+  return { ...pool, nodes: pool.nodes.map((member) => ({ ...member, ...local })) };
 }
 
 const handOver: JobSnapshot = {
@@ -56,8 +79,6 @@ const handOver: JobSnapshot = {
   endedAt: null,
 };
 
-const dead = { state: "dead", lastSeenAt: now - 18_000 } as const;
-
 Deno.test("headlineOf() is green only without a problem, and else tells the worst one", () => {
   const looks = [
     view(),
@@ -65,11 +86,13 @@ Deno.test("headlineOf() is green only without a problem, and else tells the wors
     view({ of: { c: dead } }),
     view({ of: { b: dead, c: dead } }),
   ]
-    .map(headlineOf).map(({ tone, word, sentence }) => `${tone} | ${word} | ${sentence}`);
+    .map((one) => headlineOf(one)).map(({ tone, word, sentence }) =>
+      `${tone} | ${word} | ${sentence}`
+    );
   assert.deepEqual(looks, [
     "held | Healthy | Every block has 3 copies. Any one node can be offline.",
-    "off | Counting | The nodes are counting how many copies each block has.",
-    "wanted | Waiting for c | It is not known yet whether all files are readable and writable.",
+    "off | Updating | The nodes are updating their copies.",
+    "wanted | Cannot heal | 2 nodes cannot hold 3 copies.",
     "risk | Read-only | Writes fail. Some files may be unreadable.",
   ]);
 });
@@ -78,12 +101,12 @@ Deno.test("headlineOf() calls files available only after a recount without the f
   const copies = { blocks: [0, 0, 9, 0], short: 9, at: now } as const;
   const ring = { epoch: 1, slotCount: 1, arcs: [], uncovered: 0, replicas: 3, copies };
   const says = (changes: Changes, rest: Partial<PoolView> = {}) =>
-    headlineOf(view({ of: { c: dead }, ...changes }, { ring, ...rest })).sentence;
-  assert.equal(says({}), "All files are still readable and writable.");
+    textOf(headlineOf(view({ of: { c: dead }, ...changes }, { ring, ...rest })));
+  assert.match(says({}), /All files are still readable and writable\./);
   assert.match(says({ count: null }), /not known/);
-  assert.match(says({ of: { c: { ...dead, state: "suspect" } } }), /not known/);
+  assert.match(says({ of: { c: { ...dead, state: "suspect" } } }), /readable at the last count/);
   const processes = [{ name: "b", state: "paused" as const, port: 7_000 }];
-  assert.match(says({}, { cluster: { processes, refusal: null } }), /not known/);
+  assert.match(says({}, { cluster: { processes, refusal: null } }), /^All files were readable at/);
   assert.match(says({}, { status: { ...status, writable: false } }), /readable\. Some writes fail/);
   assert.match(says({ count: { blocks: [1, 0, 8, 0], short: 9 } }), /^Some files are unreadable/);
 });
@@ -102,7 +125,7 @@ Deno.test("headlineOf() welcomes to an empty pool, unless something is broken", 
   assert.match(empty.sentence, /^Welcome/);
   assert.deepEqual(empty.others.map(({ code }) => code), ["few_copies"]);
   assert.equal(headlineOf(view({}, { health, files: 1 })).word, "Few copies");
-  assert.equal(headlineOf(view({ of: { c: dead } }, { files: 0 })).word, "Waiting for c");
+  assert.equal(headlineOf(view({ of: { c: dead } }, { files: 0 })).word, "Cannot heal");
 });
 
 Deno.test("tickStates() shows no more whole ticks than the pool has whole blocks", () => {
@@ -136,10 +159,66 @@ Deno.test("createSteadyHeadline() hides a moment of counting, but no bad news", 
   const word = (changes: Changes, at: number) => steady(headlineOf(view(changes)), at).word;
   assert.equal(word({}, 1_000), "Healthy");
   assert.equal(word({ count: null }, 2_900), "Healthy");
-  assert.equal(word({ count: null }, 3_000), "Counting");
-  assert.equal(word({}, 3_100), "Healthy");
-  assert.equal(word({ of: { c: dead } }, 3_200), "Waiting for c");
-  assert.equal(word({ count: null }, 3_300), "Counting");
+  assert.equal(word({ count: null }, 5_900), "Updating");
+  assert.equal(word({}, 6_000), "Healthy");
+  assert.equal(word({ of: { c: dead } }, 6_100), "Cannot heal");
+  assert.equal(word({ count: null }, 6_200), "Updating");
+  assert.equal(word({}, 6_300), "Healthy");
+  assert.equal(word({ count: null }, 60_000), "Updating");
+});
+
+Deno.test("headlineOf() gives the last verdict with its age during a recount", () => {
+  const pool = new OutageFollower("a b c d");
+  pool.see("a b c d", { of: { d: dead }, count: short(8) });
+  pool.see("a b c", { ...removed("d"), count: null, afterMs: 12_000 });
+  assert.match(headlineOf(viewOf(pool)).because, /readable at the last count, 12 s ago/);
+  const ring = { copies: { ...short(0), at: now - 18_000 } } as PoolView["ring"];
+  assert.match(headlineOf(view({ count: null }, { ring })).because, /20 s ago, no block lacked/);
+});
+
+Deno.test("headlineOf() shows Healed unless a problem puts copies at risk", () => {
+  const pool = new OutageFollower("a b c d");
+  pool.see("a b c d", { of: { d: dead } });
+  const word = (report = {}) => {
+    pool.see("a b c", { ...removed("d"), of: { b: { report } } });
+    const { word, others } = headlineOf(viewOf(pool));
+    return [word, ...others.map(({ code }) => code)].join(" ");
+  };
+  assert.equal(word(), "Healed node_expelled");
+  assert.equal(word({ slowDatabase: true }), "Healed node_expelled database_slow");
+  assert.doesNotMatch(word({ diskFull: true }), /Healed/);
+  assert.match(word({ clock: { aheadMs: 9e6 } }), /^Wrong clock/);
+});
+
+Deno.test("one machine is a step in a loopback pool, and the headline in any other", () => {
+  const of = { a: { zone: "z" }, b: { zone: "z" }, c: { zone: "z" } };
+  assert.match(headlineOf(view({ of })).sentence, /all files are lost/);
+  const trial = onLoopback(view({ of }));
+  const headline = headlineOf(trial);
+  assert.deepEqual([headline.tone, headline.word], ["held", "Healthy"]);
+  assert.match(headlineOf(trial, { linkReach: "anyone" }).sentence, /lost/, "behind a proxy");
+  const steps = String(NextSteps({ view: trial, headline }));
+  assert.match(steps, /data-problem="single_zone".*href="\/ui\/network">Open to my network/s);
+  assert.doesNotMatch(steps + textOf(headline), /lost/);
+  assert.equal(headlineOf(onLoopback(view({ of, count: short(1) }))).word, "Copies missing");
+});
+
+Deno.test("headlineOf() keeps one sentence while a new node fetches its copies", () => {
+  const incidents = [{ kind: "joined", name: "c", from: now }] as const;
+  const filling = { of: { c: fetching(4) } };
+  const stages = [{ count: null }, { ...filling, count: short(4) }, filling];
+  const sentences = stages.map((changes) => headlineOf(view(changes, { incidents })).sentence);
+  assert.equal(new Set(sentences).size, 1, sentences.join());
+  assert.equal(headlineOf(view({ ...filling, count: short(4) })).word, "Copies missing");
+});
+
+Deno.test("NextSteps gives every problem a button that does not just dismiss it", () => {
+  const pool = view();
+  for (const code of problemCodes) {
+    const others = [problem(code, { message: "M.", action: "A.", nodes: [named("b")] })];
+    const html = String(NextSteps({ view: pool, headline: { ...headlineOf(pool), others } }));
+    assert.match(html, /<li data-problem.*<a class="btn( btn-main)?" href="\/ui\//s, code);
+  }
 });
 
 Deno.test("words are coarse, have their units and never round to none or all", () => {

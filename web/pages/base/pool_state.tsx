@@ -1,32 +1,77 @@
-// The state of the pool on every page: in the header, the title and the favicon.
+// The state of the pool on every page of an admin: in the header, the title and the favicon.
+// web/static/pool_state.js keeps all three up to date.
 
-import { type Sign, toneOf } from "../../charts/glyph.ts";
+import { favicon } from "../../charts/favicon.ts";
+import type { Sign, Tone } from "../../charts/glyph.ts";
 import { Glyph } from "./picture.tsx";
 
-export interface PoolStateView {
-  readonly node: { readonly name: string; readonly id: string; readonly sign: Sign };
-  readonly user: { readonly isMember: boolean } | null;
+/** The state of the pool in brief. */
+export interface BriefState {
+  readonly tone: Tone;
+  readonly sign: Sign;
+  /** A few words, which do not change while the state lasts. */
+  readonly word: string;
+  /** A countdown or a percentage. */
+  readonly figure?: string | undefined;
+  /** Whether the title and the favicon show it. They omit the states that a pool usually has. */
+  readonly isNews?: boolean;
 }
 
-/** The header's entry, which only admins see. */
-export function PoolState({ view }: { readonly view: PoolStateView }) {
-  if (view.user?.isMember) return null;
+export interface PoolStateView {
+  /** The node that serves the page. */
+  readonly node: { readonly name: string; readonly id: string };
+  /** Undefined for a member. */
+  readonly state: BriefState | undefined;
+}
+
+const plainIcon = "/static/icon.svg";
+
+/** The header's entry. */
+export function PoolState({ view: { node, state } }: { readonly view: PoolStateView }) {
+  if (state === undefined) return null;
   return (
-    <span class="here hide-s">
-      <Glyph sign={view.node.sign} tone={toneOf[view.node.sign]} />
-      <span>
-        you are on <a href={`/ui/nodes/${view.node.id}`}>{view.node.name}</a>
+    <span class="here">
+      <PoolStatePart state={state} />
+      <span class="hide-s">
+        you are on <a href={`/ui/nodes/${node.id}`}>{node.name}</a>
       </span>
     </span>
   );
 }
 
+/** The part that a poll updates. Only its word is a live region, since the figure changes. */
+export function PoolStatePart({ state }: { readonly state: BriefState }) {
+  return (
+    <a
+      id="pool-state"
+      class={`pool-state is-${state.tone}`}
+      href="/"
+      data-title={titlePrefixOf(state)}
+      data-icon={iconOf(state)}
+    >
+      <Glyph sign={state.sign} tone={state.tone} />
+      <span role="status" data-word>{state.word}</span>
+      <span data-figure>{state.figure}</span>
+    </a>
+  );
+}
+
 /** The document's title and favicon. */
-export function TitleAndIcon({ title }: { readonly view: PoolStateView; readonly title: string }) {
+export function TitleAndIcon(
+  { view: { state }, title }: { readonly view: PoolStateView; readonly title: string },
+) {
   return (
     <>
-      <title>{title} · Skyring</title>
-      <link rel="icon" href="/static/icon.svg" type="image/svg+xml" />
+      <title>{`${titlePrefixOf(state)}${title} · Skyring`}</title>
+      <link rel="icon" href={iconOf(state)} type="image/svg+xml" />
     </>
   );
+}
+
+function titlePrefixOf(state: BriefState | undefined): string {
+  return state?.isNews ? `${state.word} · ` : "";
+}
+
+function iconOf(state: BriefState | undefined): string {
+  return state?.isNews ? favicon(state.tone) : plainIcon;
 }

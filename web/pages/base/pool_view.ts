@@ -7,6 +7,7 @@ import type { Incident, PoolMinute } from "../../../shared/cluster/membership/po
 import type { BlocksByCopies } from "../../../shared/upkeep/replication/copy_count.ts";
 import type { NodeSnapshot, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
 import type { HealthReport } from "../../../shared/upkeep/health/problem.ts";
+import type { Outage } from "../../../shared/upkeep/health/outage.ts";
 import type { fileAnswer } from "../../../shared/api/file_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
 import type { peerListAnswer } from "../../../shared/api/node_answers.ts";
@@ -26,6 +27,8 @@ export interface PoolView {
   readonly now: number;
   readonly status: StatusSnapshot;
   readonly health: HealthReport;
+  /** The current outage, or one that has just healed. */
+  readonly outage?: Outage | undefined;
   /** All members by name, including those that were stopped. */
   readonly nodes: readonly NodeSnapshot[];
   readonly ring: RingSummary | null;

@@ -86,22 +86,6 @@ export function BackupPage(
   );
 }
 
-/** The overview's notice about a pool that has files but no backup. */
-export function BackupReminder() {
-  return (
-    <form method="post" action="/ui/backup/dismiss" class="outcome">
-      <Notice sign="looking">
-        <p>
-          <b>This pool has no backup.</b>{" "}
-          Copies do not protect against fire, theft or a stolen admin token.{" "}
-          <a href="/ui/backup">Set up a backup</a>
-        </p>
-        <button type="submit" class="btn">Dismiss</button>
-      </Notice>
-    </form>
-  );
-}
-
 /** The part that a poll replaces. */
 export function BackupPart({ view: { items, now, notifies } }: { readonly view: BackupView }) {
   const conditions: readonly string[] = items.map((report) => {

@@ -1,51 +1,88 @@
-// The top of the overview: the state of the pool in one word and one sentence.
+// The top of the overview: the state of the pool in one word and one sentence. It is no live
+// region, because its figures change with every poll. The header announces the word.
 
 import { emptyPoolCode } from "../../../shared/upkeep/health/disk_advice.ts";
-import { Glyph, TextNotice } from "../base/picture.tsx";
+import type { Outage } from "../../../shared/upkeep/health/outage.ts";
+import { Glyph } from "../base/picture.tsx";
 import type { PoolView } from "../base/pool_view.ts";
 import { UploadButton } from "../files/drop.tsx";
 import { Advice } from "./advice.tsx";
 import type { Headline } from "./health.ts";
-import { Remedies } from "./problem_list.tsx";
+import { orderHref } from "./order.tsx";
+import { OutageStages } from "./outage_stages.tsx";
+import {
+  addMachine,
+  AffectedFiles,
+  Remedies,
+  RemedyButton,
+  startable,
+  StartButton,
+} from "./remedies.tsx";
 
-/** The headline, with the buttons that resolve its problem. */
-export function PoolHeadline(
-  { view, headline }: { readonly view: PoolView; readonly headline: Headline },
-) {
+interface HeadlineProps {
+  readonly view: PoolView;
+  readonly headline: Headline;
+}
+
+/** The headline, with the button that resolves its problem. */
+export function PoolHeadline({ view, headline }: HeadlineProps) {
+  const { tone, sign, word, sentence, because, problem, covered } = headline;
   const emptyPool = view.health.advice?.find(({ code }) => code === emptyPoolCode);
+  const codes = covered.map(({ code }) => code).join(" ");
   return (
-    <div
-      class="health"
-      role="status"
-      aria-live="polite"
-      data-problem={headline.problem?.code}
-    >
-      {emptyPool && (
-        <div class="outcome said">
-          <TextNotice sign="suspect" tone="wanted">
-            <b>{emptyPool.message}</b> {emptyPool.action}
-          </TextNotice>
-        </div>
-      )}
-      <p class={`sign is-${headline.tone}`}>
-        <Glyph sign={headline.sign} tone={headline.tone} />
-        {headline.word}
+    <div class="health" data-problem={codes || undefined} data-word={word}>
+      <p class={`sign is-${tone}`}>
+        <Glyph sign={sign} tone={tone} />
+        {word}
       </p>
       <h1>
-        {headline.sentence.split(/(\w+-\d+)/).map((part, index) =>
-          // Names such as node-3 stay on one line.
+        {sentence.split(/(\w+-\d+|\d+ (?:s|min|h)\b)/).map((part, index) =>
+          // Names such as node-3, and times, stay on one line.
           index % 2 === 0 ? part : <span class="nowrap">{part}</span>
         )}
       </h1>
-      <p>
-        <Advice text={headline.because} hasButtons />
-      </p>
-      {headline.problem && <Remedies problem={headline.problem} cluster={view.cluster} />}
-      {!headline.problem && view.files === 0 && (
-        <div class="acts">
-          <UploadButton>Upload a file</UploadButton>
-        </div>
+      <div class="health-why">
+        <p>
+          {emptyPool && (
+            <>
+              <b class="tone is-wanted">{emptyPool.message}</b> {emptyPool.action}
+              {" "}
+            </>
+          )}
+          <Advice text={because} hasButtons />
+          {problem && <AffectedFiles problem={problem} />}
+        </p>
+        <Buttons view={view} headline={headline} />
+      </div>
+      {view.outage && (headline.outage || view.outage.stage !== "healed") && (
+        <OutageStages outage={view.outage} />
       )}
     </div>
   );
+}
+
+function Buttons({ view, headline: { problem, outage } }: HeadlineProps) {
+  if (problem) return <Remedies problem={problem} view={view} />;
+  const button = outage
+    ? outageButton(outage, view)
+    : view.files === 0 && <UploadButton>Upload a file</UploadButton>;
+  return button ? <div class="acts">{button}</div> : null;
+}
+
+function outageButton(outage: Outage, view: PoolView) {
+  if (outage.stage === "repairing" || outage.stage === "healed") return null;
+  const obstacle = outage.stage === "stuck" ? outage.obstacle : undefined;
+  const full = obstacle?.kind === "full" ? obstacle.nodes[0] : undefined;
+  if (full) return <RemedyButton remedy={[`Resize ${full.name}…`, orderHref(full.id, "resize")]} />;
+  if (obstacle?.kind === "stalled") {
+    return <RemedyButton remedy={["Heal…", "/ui/maintenance#heal"]} />;
+  }
+  const missing = outage.nodes.filter(({ state }) =>
+    state === "offline" || state === "removed" && obstacle !== undefined
+  );
+  // A killed node still counts as online for a moment, and its button must not change meanwhile.
+  const node = startable(missing, view).at(-1) ??
+    missing.find(({ state }) => state === "offline" && view.cluster === null);
+  if (node) return <StartButton node={node} view={view} />;
+  return obstacle ? <RemedyButton remedy={addMachine} /> : null;
 }

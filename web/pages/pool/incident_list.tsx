@@ -98,7 +98,8 @@ function awaySaid(
   const after = repaired === null ? "." : "; the missing copies of " +
     `${counted(repaired.blocks, "block")} were recreated in ` +
     `${sinceText(repaired.at - expelledAt)}.`;
-  return { ...line, sign: "dead", words: `${away} and was removed from the pool${after}` };
+  const sign = repaired === null ? "dead" : "seeding";
+  return { ...line, sign, words: `${away} and was removed from the pool${after}` };
 }
 
 function filesSaid(incident: Extract<Incident, { kind: "files" }>): Said {

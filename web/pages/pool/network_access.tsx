@@ -1,7 +1,6 @@
 // "Network access": asks who should reach the pool, shows the steps, and checks the result.
 
 import type { Origins } from "../../../shared/access/address/origins.ts";
-import { isPublicHttps } from "../../../shared/access/address/reach.ts";
 import type { AccessWay } from "../../../shared/upkeep/admin/access_recipes.ts";
 import type { AddressFinding } from "../../../shared/api/address_answers.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
@@ -91,26 +90,8 @@ export function NetworkAccessPage({ view, frame }: PageProps<AccessView>) {
   );
 }
 
-/** Leads from the overview to the page, until links have a public HTTPS address. */
-export function AccessReminder({ origins }: Pick<AccessView, "origins">) {
-  const { link, device } = origins;
-  if (isPublicHttps(link.url) && origins.isConfigured) return null;
-  const action = <a href="/ui/network">Set up network access</a>;
-  if (link.reach === "machine" || device.url.startsWith("https:")) {
-    return <p class="block-end">{describeAccess(origins)} {action}</p>;
-  }
-  return (
-    <div class="outcome">
-      <TextNotice sign="looking">
-        <b>{describeAccess(origins)}</b>{" "}
-        Without HTTPS, passwords are sent unencrypted, offline files do not reopen, and drives may
-        depend on one machine. {action}
-      </TextNotice>
-    </div>
-  );
-}
-
-function describeAccess({ link: { reach }, isConfigured }: Origins): string {
+/** Says who can open the links of this pool. */
+export function describeAccess({ link: { reach }, isConfigured }: Origins): string {
   if (reach !== "anyone") return `Links work on this ${reach} only.`;
   return isConfigured ? "Links use a public address." : "Links use the address that you opened.";
 }

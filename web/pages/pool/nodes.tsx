@@ -21,7 +21,7 @@ import {
   whole,
 } from "../base/words.ts";
 import { Table } from "../base/table.tsx";
-import { ProblemNotice } from "./problem_list.tsx";
+import { ProblemNotice } from "./remedies.tsx";
 
 /** With more nodes than this, the page has a table. */
 export const cardsMax = 24;
@@ -61,7 +61,7 @@ export function NodesPart({ view }: { readonly view: PoolView }) {
       <Head title={nodesSentence(view)} says={silentSentence(view)} />
       {expelled.length > 0 && (
         <div class="problems">
-          {expelled.map((one) => <ProblemNotice problem={one} cluster={view.cluster} />)}
+          {expelled.map((one) => <ProblemNotice problem={one} view={view} />)}
         </div>
       )}
       {nodes.some(({ blocks }) => blocks.wanted + blocks.surplus > 0) && (

@@ -1,6 +1,5 @@
 // The first page of the dashboard.
 
-import { createSteadyHeadline, headlineOf } from "../../../../web/pages/pool/health.ts";
 import { lastMinute } from "../../../../web/pages/pool/last_hour.tsx";
 import { OverviewPage, OverviewPart } from "../../../../web/pages/pool/overview.tsx";
 import { originsFor } from "../../app/shared_urls.ts";
@@ -15,7 +14,6 @@ import { watchSpareSpace } from "./spare_space.ts";
 /** Adds the page and its live part. */
 export function routeOverview(app: App, ui: Ui): void {
   const { services, views } = ui;
-  const steady = createSteadyHeadline();
   const spareSpaceOf = watchSpareSpace(services);
   const lanesOf = createLaneReader(services);
   const overview = async (request: Request) => {
@@ -34,7 +32,7 @@ export function routeOverview(app: App, ui: Ui): void {
       lacksBackup,
       // The nodes of a cluster share one disk, so none of them can have all of its space.
       spareSpace: view.cluster === null ? spareSpaceOf(view.nodes) : [],
-      headline: steady(headlineOf(view), view.now),
+      headline: views.headline(view, request),
       past,
       gain,
       lanes,

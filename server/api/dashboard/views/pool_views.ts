@@ -4,10 +4,10 @@
 import type { FrameView, Theme } from "../../../../web/pages/base/frame.tsx";
 import type { ClusterView, PoolView, RingSummary } from "../../../../web/pages/base/pool_view.ts";
 import { withPageWords } from "../../../../web/pages/pool/problem_words.ts";
-import { signOf } from "../../../../web/charts/glyph.ts";
 import { readWord } from "../../app/gateway_word.ts";
 import type { Services } from "../../app/services.ts";
 import { loginMarkOf } from "../../http/session.ts";
+import { originsFor } from "../../app/shared_urls.ts";
 import { assetAddresses } from "../../app/static_files.ts";
 import { createRingReader, type RingReader } from "./ring_view.ts";
 import { canSeed } from "../../app/tab_bundle.ts";
@@ -15,7 +15,13 @@ import { createTrafficLog } from "../../rest/traffic_log.ts";
 import { copiesKnown, isSettled } from "../../rest/copies_known.ts";
 import { homeOf } from "../../../../shared/access/people/rights.ts";
 import { jobEnded } from "../../../../shared/upkeep/admin/job.ts";
-import { wantedOf } from "../../../../web/pages/pool/health.ts";
+import {
+  createSteadyHeadline,
+  type Headline,
+  headlineOf,
+  type HeadlineView,
+  wantedOf,
+} from "../../../../web/pages/pool/health.ts";
 
 /** The cookie with the theme; it is no secret. */
 export const themeCookie = "skyring-theme";
@@ -29,6 +35,10 @@ export interface Views {
   ringAt(minutesAgo: number): RingSummary | undefined;
   /** The pool; `request` tells how the visitor reached the page. */
   pool(request?: Request): PoolView;
+  /** The headline of the overview. */
+  headline(view: PoolView, request: Request): Headline;
+  /** The same state for the header of any page, from less data. Undefined for a member. */
+  state(request: Request): FrameView["state"];
   frame(request: Request): FrameView;
   /** Whether the numbers of copies are right: only after this node has heard from the others. */
   copiesKnown(): boolean;
@@ -64,8 +74,19 @@ export function createViews(services: Services): Views {
     const shape = ring.view(members, { ...status.roster, now, ...seen });
     return { now, status, ...seen, nodes: members, ring: shape };
   };
+  const steady = createSteadyHeadline();
+  const headline = (view: HeadlineView, request: Request): Headline => {
+    // Error pages have a header too, so an invalid Host must not throw here.
+    const hasHost = URL.canParse(`http://${request.headers.get("host")}`);
+    const linkReach = hasHost ? originsFor(request, services.config).link.reach : "anyone";
+    return steady(headlineOf(view, { name: services.caller.name, linkReach }), view.now);
+  };
+  const state = (request: Request): FrameView["state"] =>
+    services.caller.role === "admin" ? headline(briefView(services, request), request) : undefined;
   return {
     ring,
+    headline,
+    state,
     ringAt: (minutesAgo) =>
       rings.get((Math.floor(services.now() / minuteMs) - minutesAgo) * minuteMs),
     pool(request) {
@@ -73,11 +94,15 @@ export function createViews(services: Services): Views {
       const peers = services.peers();
       const seen = look(word?.cluster ?? null);
       let health: PoolView["health"] | undefined;
+      let found: Pick<PoolView, "outage"> | undefined;
       return {
         ...seen,
-        // Most pages do not show it.
+        // Most pages show neither.
         get health() {
           return health ??= withPageWords(services.health.report());
+        },
+        get outage() {
+          return (found ??= { outage: services.health.outage() }).outage;
         },
         traffic: traffic.sample(seen.now, { wanted: wantedOf(seen.nodes), peers }),
         incidents: services.history.incidents(),
@@ -86,7 +111,7 @@ export function createViews(services: Services): Views {
         jobs: services.nodeActions.jobs().filter((job) => !jobEnded(job)),
       };
     },
-    frame: (request) => frameOf(services, request),
+    frame: (request) => ({ ...frameOf(services, request), state: state(request) }),
     copiesKnown: () => copiesKnown(services),
     members: () =>
       new Map(nodes().map(({ id, name, state }) => [id, { name, answers: state === "alive" }])),
@@ -94,18 +119,29 @@ export function createViews(services: Services): Views {
   };
 }
 
-function frameOf(services: Services, request: Request): FrameView {
+function briefView(services: Services, request: Request): HeadlineView {
+  const [status, nodes, now] = [services.status(), services.nodes(), services.now()];
+  return {
+    now,
+    status,
+    nodes,
+    settled: isSettled(status, nodes, now),
+    cluster: readWord(request.headers, services.config)?.cluster ?? null,
+    health: services.health.recentReport(),
+    outage: services.health.outage(),
+    incidents: services.history.incidents(),
+    files: services.fileCount(),
+  };
+}
+
+function frameOf(services: Services, request: Request): Omit<FrameView, "state"> {
   const status = services.status();
   const url = new URL(request.url);
   const { name, role, maySeed } = services.caller;
   return {
     version: services.config.version,
     group: status.group,
-    node: {
-      name: status.name,
-      id: status.id,
-      sign: signOf("alive", status.phase.phase),
-    },
+    node: { name: status.name, id: status.id },
     theme: themeOf(request.headers.get("cookie") ?? ""),
     canSeed: canSeed() && (role === "admin" || maySeed),
     user: name === undefined ? null : {

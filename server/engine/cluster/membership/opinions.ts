@@ -50,11 +50,18 @@ export function othersVote(
   return voting.length >= majority(deciders.length);
 }
 
+/** What consensus needs, and the countdown that the dashboard shows. */
+export type Opinions = ConsensusDriverOptions["opinions"] & {
+  /** The remaining wait for a member, which runs once it is dead or stopped. */
+  removalInMs(id: NodeId): number;
+};
+
 /** The opinions of one node. Consensus must call overdue() at every tick. @throws never */
-export function opinionsOf(ports: OpinionPorts): ConsensusDriverOptions["opinions"] {
+export function opinionsOf(ports: OpinionPorts): Opinions {
   const { netmap, self, now } = ports;
   const absentMs = (id: NodeId): number => ports.absences.countedMs(id, netmap.stateOf(id));
   let apartAt = -Infinity;
+  let judgingMs = 0;
   return {
     alive() {
       // A node outside the roster may wrongly hold members for dead: no member refutes it.
@@ -64,27 +71,43 @@ export function opinionsOf(ports: OpinionPorts): ConsensusDriverOptions["opinion
     },
     overdue: (inTouchMs) => {
       if (!hearsCouncil(netmap)) apartAt = now();
-      const judgingMs = Math.min(inTouchMs, now() - apartAt);
+      judgingMs = Math.min(inTouchMs, now() - apartAt);
       const members = netmap.roster()?.members ?? [];
-      const zones = new Set(members.map(({ zone }) => zone)).size;
-      const graceMs = ports.graceMs() ?? graceMsOf[zones <= 1 ? "process" : "machine"];
-      // This wait restarts with the process, so it must fit into a working day.
-      if (judgingMs <= Math.min(graceMs, graceMsOf.machine)) return [];
-      const awayMs = ports.awayMs();
+      const { graceMs, awayMs, judgingMsMin, keepsThird } = waitsOf(ports);
+      if (judgingMs <= judgingMsMin) return [];
       const overdue = members.map(({ id }) => id).filter((id) =>
         absentMs(id) > (netmap.stateOf(id) === "dead" ? graceMs : awayMs)
       );
-      if (ports.graceMs() !== undefined || zones < decidersUsual) return overdue;
-      // In a pool of two the elder decides alone, and repair has no place for a third copy. So a
-      // third member stays as long as a stopped one: when it is back, any two machines can write.
+      if (!keepsThird) return overdue;
       const thirds = overdue.filter((id) => absentMs(id) <= awayMs)
         .slice(0, Math.max(0, decidersUsual - (members.length - overdue.length)));
       return overdue.filter((id) => !thirds.includes(id));
+    },
+    removalInMs(id) {
+      const { graceMs, awayMs, judgingMsMin, keepsThird } = waitsOf(ports);
+      const state = netmap.stateOf(id);
+      const isThird = keepsThird && (netmap.roster()?.members.length ?? 0) <= decidersUsual;
+      const waitMs = state === "left" || isThird ? awayMs : graceMs;
+      return Math.max(0, waitMs - absentMs(id), judgingMsMin - judgingMs);
     },
     reports: () =>
       (netmap.roster()?.members ?? []).flatMap(({ id }) => {
         const profile = netmap.profileOf(id);
         return profile ? [{ id, epoch: profile.epoch, arriving: profile.arriving }] : [];
       }),
+  };
+}
+
+function waitsOf({ netmap, graceMs: configured, awayMs }: OpinionPorts) {
+  const zones = new Set(netmap.roster()?.members.map(({ zone }) => zone)).size;
+  const graceMs = configured() ?? graceMsOf[zones <= 1 ? "process" : "machine"];
+  return {
+    graceMs,
+    awayMs: awayMs(),
+    // This wait restarts with the process, so it must fit into a working day.
+    judgingMsMin: Math.min(graceMs, graceMsOf.machine),
+    // In a pool of two the elder decides alone, and repair has no place for a third copy. So a
+    // third member stays as long as a stopped one: when it is back, any two machines can write.
+    keepsThird: configured() === undefined && zones >= decidersUsual,
   };
 }

@@ -36,6 +36,8 @@ export interface OrderOptions {
   readonly erase?: boolean;
   /** For kill: the node starts again after this time. */
   readonly downtimeMs?: number;
+  /** For kill: the name of the user, if it is not the admin token. */
+  readonly by?: string | undefined;
 }
 
 /**
@@ -74,6 +76,8 @@ export interface NodeActionsOptions extends KnownJobPorts, ForgetPorts {
   readonly settings: readonly NodeSetting[];
   readonly obey: (order: Order) => Promise<ControlReply>;
   readonly requestStart: (id: NodeId) => Promise<void>;
+  /** Called after a member has accepted a kill. `by` is "" for the admin token. */
+  readonly onKilled: (id: NodeId, by: string) => void;
   /** Whether some members reach each other only through this one. */
   readonly isOnlyRelay: (id: NodeId) => boolean;
   /** Whether a member is offline, or some block may have too few copies. */
@@ -155,7 +159,7 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
 async function kill(
   options: NodeActionsOptions & { order(to: NodeId, given: Order): Promise<Ordered> },
   id: NodeId,
-  { dryRun, force, downtimeMs }: OrderOptions,
+  { dryRun, force, downtimeMs, by = "" }: OrderOptions,
 ): Promise<Ordered> {
   const { consensus, voting, isOnlyRelay, nameOf } = options;
   const cannot = `Cannot kill ${nameOf(id)}`;
@@ -178,7 +182,9 @@ async function kill(
     if (dryRun) return { kind: "plan", plan: { ...planned.plan, ...refusal && { refusal } } };
     if (refusal) throw new SkyringError("conflict", refusal, { data: { needs: "confirmation" } });
   }
-  return await order({ kind: "stop", dryRun, kill: true });
+  const killed = await order({ kind: "stop", dryRun, kill: true });
+  options.onKilled(id, by);
+  return killed;
 }
 
 async function start(options: NodeActionsOptions, node: string): Promise<void> {

@@ -37,6 +37,8 @@ import type {
 } from "../../../platform/work/workers.ts";
 import type { Netmap } from "../../cluster/membership/netmap.ts";
 import type { HealthFile, HealthMemory } from "./health_file.ts";
+import { type OutagePorts, OutageWatch } from "./outage_watch.ts";
+import type { Outage } from "../../../../shared/upkeep/health/outage.ts";
 import { colocationOf } from "../../../../shared/cluster/ring/colocation.ts";
 import { colocationWarning } from "../../../../shared/upkeep/admin/colocation_warning.ts";
 
@@ -45,6 +47,8 @@ export interface PoolHealth {
   report(): HealthReport;
   /** A report that is at most a second old, for frequent requests. A large pool's is expensive. */
   recentReport(): HealthReport;
+  /** The current outage, or one that has just healed. */
+  outage(): Outage | undefined;
   /**
    * Accepts the pool as it is, or takes that back.
    * @throws {SkyringError} not_ready, disk_failed
@@ -53,18 +57,20 @@ export interface PoolHealth {
 }
 
 /** The parts of a node that know the facts. */
-export interface PoolHealthPorts {
-  readonly netmap: Pick<
-    Netmap,
-    | "self"
-    | "roster"
-    | "snapshot"
-    | "profileOf"
-    | "nameOf"
-    | "aliveOthers"
-    | "undecided"
-    | "stateOf"
-  >;
+export interface PoolHealthPorts extends OutagePorts {
+  readonly netmap:
+    & OutagePorts["netmap"]
+    & Pick<
+      Netmap,
+      | "self"
+      | "roster"
+      | "snapshot"
+      | "profileOf"
+      | "nameOf"
+      | "aliveOthers"
+      | "undecided"
+      | "stateOf"
+    >;
   /** The rosters that this node keeps, oldest first. */
   readonly history: () => readonly Roster[];
   readonly file: HealthFile;
@@ -122,6 +128,7 @@ const waitingCodes = [
 export class HealthWatch implements PoolHealth {
   readonly #ports: PoolHealthPorts;
   readonly #layouts = new WeakMap<Roster, Map<number, Layout>>();
+  readonly #outages: OutageWatch;
   readonly #backlog = new BacklogHistory();
   readonly #repair = new BacklogHistory();
   #recent: { readonly report: HealthReport; readonly at: number } | undefined;
@@ -135,6 +142,7 @@ export class HealthWatch implements PoolHealth {
 
   constructor(ports: PoolHealthPorts) {
     this.#ports = ports;
+    this.#outages = new OutageWatch(ports, () => this.#facts());
   }
 
   worker(): WorkerOptions {
@@ -150,6 +158,15 @@ export class HealthWatch implements PoolHealth {
   recentReport(): HealthReport {
     const recent = this.#recent;
     return recent && this.#ports.awake() - recent.at < everyMs ? recent.report : this.report();
+  }
+
+  outage(): Outage | undefined {
+    return this.#outages.current();
+  }
+
+  /** Records who has killed a member through this node; "" is the admin token. */
+  noteKill(id: NodeId, by: string): void {
+    this.#outages.noteKill(id, by);
   }
 
   /** The pool's free room now, and once a member offers `capacity`; 0 if it leaves. */
@@ -201,6 +218,7 @@ export class HealthWatch implements PoolHealth {
       ...workers.failures().filter((failure) => !this.#isEcho(failure)),
     ];
     return {
+      ...this.#outages.ownReport(),
       accepted: file.read().acceptance,
       unreached: some(cut.map(([id]) => idEnding(id))),
       stoppedWorkers: some([...new Set(stopped.map(({ name }) => name))]),
@@ -275,6 +293,7 @@ export class HealthWatch implements PoolHealth {
       netmap.aliveOthers().filter(isCut).map((id) => [id, this.#cutSince.get(id) ?? awake()]),
     );
     if (netmap.roster() === undefined) return { more: false, progress: "waiting for a pool" };
+    this.#outages.step();
     this.#backlog.sample(awake(), () => {
       const pool = { roster: netmap.roster(), members: netmap.snapshot(), hasFiles: false };
       return copiesOf(pool)?.zoneBacklog;

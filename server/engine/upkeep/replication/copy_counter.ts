@@ -10,7 +10,7 @@
 
 import { counted } from "../../../../shared/base/words.ts";
 import type { Cid, NodeId, Slot } from "../../../../shared/base/ids.ts";
-import { haveCidsMax, slotCount } from "../../../../shared/base/limits.ts";
+import { haveCidsMax, replicasDefault, slotCount } from "../../../../shared/base/limits.ts";
 import { needOf } from "../../../../shared/blocks/shard_id.ts";
 import type { Liveness } from "../../../../shared/cluster/membership/status.ts";
 import {
@@ -80,6 +80,8 @@ export class CopyCounter {
   /** Some blocks without a copy: those of the last count, and of the one under way. */
   #bare: readonly Use[] = [];
   #finding: Use[] = [];
+  /** The most owners that a block needs: in the last count, and in the one under way. */
+  readonly #widest = { counted: 0, counting: 0 };
   #seen = "";
   /** The facts at the last step. */
   #last = "";
@@ -101,6 +103,12 @@ export class CopyCounter {
   /** The last count; undefined before the first. */
   get count(): CopyCount | undefined {
     return this.#count;
+  }
+
+  /** The `widest` of this node's report. A count expects no more copies than there are members. */
+  widest(): number | undefined {
+    const usual = Math.min(replicasDefault, this.#options.roster()?.members.length ?? 0);
+    return this.#widest.counted > usual ? this.#widest.counted : undefined;
   }
 
   /** Some files that the last count has found unreadable. */
@@ -135,6 +143,7 @@ export class CopyCounter {
     const [basis, seen, startedAt] = [this.#basis(), this.#facts(), clock.now()];
     const repairing = this.#repairing();
     this.#finding = [];
+    this.#widest.counting = 0;
     const count = await (this.#isCalm() ? this.#countCalm(basis) : this.#countAll(basis, signal));
     this.#owedMs = this.#owed() + clock.now() - startedAt;
     this.#countedAt = clock.now();
@@ -149,6 +158,7 @@ export class CopyCounter {
     );
     this.#seen = seen;
     this.#count = count;
+    this.#widest.counted = this.#widest.counting;
     this.#bare = count.blocks[0] > 0 ? this.#finding : [];
     return { more: false, progress: this.#progress() };
   }
@@ -246,7 +256,10 @@ export class CopyCounter {
     let pages = 0;
     for await (const page of rows.tallyPages()) {
       if (pages++ > 0) await clock.sleep(0);
-      yield* page.filter(({ slot }) => isCounted(slot));
+      for (const sum of page.filter(({ slot }) => isCounted(slot))) {
+        this.#widest.counting = Math.max(this.#widest.counting, widthOf(sum));
+        yield sum;
+      }
     }
   }
 

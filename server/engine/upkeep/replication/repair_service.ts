@@ -118,7 +118,7 @@ export interface RepairService {
   /** The job in which all members read their blocks back. @throws as checkAllBlocks() */
   checkAll(run: CheckRun): Promise<void>;
   /** What this node knows about the state of its blocks. */
-  report(): Pick<NodeReport, "badBlocks">;
+  report(): Pick<NodeReport, "badBlocks" | "widest">;
   readonly scrubReport: Scrub["report"];
   /** Removes unreferenced blocks of this node now. @throws as Collector.now() */
   readonly collect: Collector["now"];
@@ -178,7 +178,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
       sweep.standInsChanged();
     },
     lost,
-    report: () => ({ badBlocks: bad.report() }),
+    report: () => ({ badBlocks: bad.report(), widest: copies.widest() }),
     scrubReport: () => scrub.report(),
     checkAll: (run) =>
       checkAllBlocks(run, {

@@ -5,6 +5,8 @@ import {
   problem,
   type ProblemCode,
 } from "../../../../../shared/upkeep/health/problem.ts";
+import { healthOf } from "../../../../../shared/upkeep/health/health.ts";
+import { dead, OutageFollower, removed, short } from "./outage_follower.ts";
 
 type Node = PoolLook["nodes"][number];
 
@@ -53,4 +55,39 @@ Deno.test("PoolNews tells a lasting fault once, and its end", () => {
   assert.deepEqual(look(60, [attic, desk]), [
     "The earlier problems are resolved. Current state: Fine.",
   ]);
+});
+
+Deno.test("PoolNews tells each stage of an outage once, instead of its problems", () => {
+  const [news, pool] = [new PoolNews(), new OutageFollower("a b c d")];
+  const look = (seconds: number, ...moment: Parameters<OutageFollower["see"]>) =>
+    Array.from({ length: seconds }, () => {
+      pool.see(...moment);
+      const { facts, outage } = pool;
+      assert.ok(facts);
+      const health = healthOf(facts);
+      return news.of({ now: facts.now, isReady: true, nodes: facts.members, health, outage });
+    }).flat().map(({ text }) => text);
+  look(1, "a b c d");
+  assert.deepEqual([...look(2, "a b c d", { of: { d: dead } }), ...look(9, "a b c d")], []);
+  assert.deepEqual(look(30, "a b c d", { of: { d: dead }, count: short(8) }), [
+    "Waiting: d is offline. Repair starts in 30 s. Check its process, power and network connection.",
+  ]);
+  assert.deepEqual(look(9, "a b c", { ...removed("d"), count: short(6) }), [
+    "Repairing: Recreating copies: 2 of 8 blocks. d was offline for too long.",
+  ]);
+  assert.deepEqual(look(700, "a b c", removed("d")), [
+    "Healed: Every file has 3 copies again. d was offline for too long. The missing copies of " +
+    "8 blocks were recreated in 9 s.",
+  ]);
+});
+
+Deno.test("PoolNews does not end a fault with a standing warning", () => {
+  const news = new PoolNews();
+  const standing = about("single_zone");
+  const texts = Array.from({ length: 20 }, (_, second) => {
+    const problems = second < 10 ? [about("disk_full", attic), standing] : [standing];
+    const health = { summary: problems[0].message, problems };
+    return news.of({ now: second * 1_000, isReady: true, nodes: [attic], health });
+  }).flat().map(({ text }) => text);
+  assert.deepEqual(texts, ["disk_full. Act.", "The earlier problems are resolved."]);
 });

@@ -116,3 +116,19 @@ Deno.test("overdue() waits for the third of three machines as long as for a stop
     assert.deepEqual(other.pass(700_000), [third]);
   }
 });
+
+Deno.test("removalInMs() runs out when overdue() names the member", () => {
+  const last = ids[4] as NodeId;
+  for (const options of [{ graceMs }, { zones: 1 }, { zones: 2 }]) {
+    const { clock, deadSince, pass, opinions } = judge(options);
+    pass(2_000);
+    deadSince.set(last, clock.now - 5_000);
+    assert.deepEqual(pass(opinions.removalInMs(last) - 500), []);
+    assert.deepEqual(pass(1_000), [last]);
+    assert.equal(opinions.removalInMs(last), 0);
+  }
+  const { awaySince, opinions } = judge();
+  awaySince.set(last, 0);
+  assert.equal(opinions.removalInMs(last), 7 * 86_400_000);
+  assert.equal(judge({ zones: 3, from: 2 }).opinions.removalInMs(last), 7 * 86_400_000);
+});
