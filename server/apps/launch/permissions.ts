@@ -21,6 +21,8 @@ const collectorFlags = [
   "--no-concurrent-array-buffer-sweeping",
   "--no-allocation-site-pretenuring",
 ];
+/** Lets an idle node return its memory (idle_memory.ts). */
+const idleFlag = "--expose-gc";
 /** By default, V8's best compiler takes a fifth of a busy node's first seconds. */
 const compilerFlag = "--invocation-count-for-turbofan=10000";
 
@@ -66,7 +68,7 @@ export function gatewayRights(paths: {
 
 /** The flags of V8 for a node or a gateway. */
 export function nodeV8Flags(): readonly string[] {
-  return knownV8Flags([...collectorFlags, compilerFlag]);
+  return knownV8Flags([...collectorFlags, idleFlag, compilerFlag]);
 }
 
 /** Blocks are short-lived. Frequent collections keep memory small (docs/internals/speed.md). */

@@ -24,6 +24,7 @@ import { makeLiveSettings } from "./node_settings.ts";
 import { isMarkedForErasure } from "../../engine/cluster/membership/departed.ts";
 import { eraseAndReport } from "./node_erasure.ts";
 import { adopt, connect, refresh, refreshDelay, watchClock } from "./node_events.ts";
+import { collectGarbage, releaseWhenIdle } from "../../platform/work/idle_memory.ts";
 import { makeParts, type NodeParts, type StartOptions } from "./node_parts.ts";
 import { avoidTakenName } from "./name_clash.ts";
 import { listWorkers } from "./node_workers.ts";
@@ -107,7 +108,16 @@ export async function startNode(
   const running = { id, bootId, http: local, dashboard, invite, p2p, line, look, stop };
   const { features, scheduler, http: { certificate } } = network;
   const { host } = options.config;
-  return { ...running, host, view, features, scheduler, certificate, exited: exit.promise };
+  const lifecycle = { exited: exit.promise, releaseMemoryWhenIdle: () => releaseMemory(parts) };
+  return { ...running, ...lifecycle, host, view, features, scheduler, certificate };
+}
+
+function releaseMemory({ network: { scheduler }, disk }: NodeParts): () => void {
+  const release = () => {
+    disk.buffers.clear();
+    collectGarbage();
+  };
+  return releaseWhenIdle({ scheduler, release, residentBytes: () => Deno.memoryUsage().rss });
 }
 
 function withSavedSettings(given: NodeOptions): StartOptions {

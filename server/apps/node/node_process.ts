@@ -44,6 +44,8 @@ export interface RunningNode extends NodeFace {
   readonly certificate?: ServedCertificate | undefined;
   /** Resolves once the node has ended by itself; with 0 if it left or was told to stop. */
   readonly exited: Promise<NodeExit>;
+  /** Only for a node that has its process to itself. @returns a cancel function */
+  releaseMemoryWhenIdle?(): () => void;
   /** Stops cleanly; `exited` then resolves with 0. */
   stop(): Promise<void>;
 }
@@ -142,7 +144,7 @@ async function runSeated(start: StartNode, config: Config, log: Log): Promise<nu
       // It heeds signals before it says that it runs.
       const told = untilTold(node, log);
       const endNews = announce(node, { seat, config, log });
-      const code = await told.finally(endNews);
+      const code = await told.finally(endNews).finally(node.releaseMemoryWhenIdle?.());
       if (code === "killed") return await exitAbruptly(seated, { id, host });
       if (typeof code === "object") return await exitAbruptly(seated, { ...code, id, host });
       await note();

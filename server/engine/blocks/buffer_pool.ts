@@ -18,6 +18,8 @@ export interface BufferPool {
   giveBack(bytes: Uint8Array): void;
   /** Both at once: nobody reads this array any more. */
   free(bytes: Uint8Array): void;
+  /** Drops the unused buffers. */
+  clear(): void;
 }
 
 /** A pool of buffers of these sizes; it does not keep others. */
@@ -54,6 +56,10 @@ export function createBufferPool(sizes: readonly number[]): BufferPool {
       if (freeBytes + pooled.length > pooledBytesMax) return;
       freeBytes += pooled.length;
       same.push(pooled);
+    },
+    clear() {
+      for (const same of free.values()) same.length = 0;
+      freeBytes = 0;
     },
     free(bytes) {
       pool.handOver(bytes);

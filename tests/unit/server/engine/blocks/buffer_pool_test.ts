@@ -53,3 +53,14 @@ Deno.test("giveBack() keeps no more buffers than the limit", () => {
   const again = taken.filter(() => buffers.has(pool.take(bufferBytes).buffer));
   assert.equal(again.length, buffersMax);
 });
+
+Deno.test("clear() drops the unused buffers, and the pool keeps later ones again", () => {
+  const pool = createBufferPool([bufferBytes]);
+  const used = Array.from({ length: buffersMax }, () => pool.take(bufferBytes));
+  for (const bytes of used) pool.free(bytes);
+  pool.clear();
+  const fresh = pool.take(bufferBytes);
+  assert.ok(used.every(({ buffer }) => buffer !== fresh.buffer));
+  pool.free(fresh);
+  assert.equal(pool.take(bufferBytes).buffer, fresh.buffer);
+});
