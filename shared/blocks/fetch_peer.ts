@@ -15,9 +15,13 @@ export interface Peer {
    * How long this peer took to deliver its latest block, including queueing, if it has sent any.
    */
   lastAnswerMs?: number;
+  /** The latest unsmoothed sample of `serviceMs`. */
+  lastServiceMs?: number;
   /** Requests at this holder now, and the present limit. */
   inFlight: number;
   window: number;
+  /** All its requests so far. */
+  asked: number;
   /** Before this time it is asked only if no other holder is left. */
   restUntil: number;
   /** The holder gave wrong bytes. */
@@ -38,6 +42,7 @@ export function createPeer(id: NodeId, expectedMs: number): Peer {
     id,
     serviceMs: Math.max(0.1, expectedMs),
     inFlight: 0,
+    asked: 0,
     window: windowFirst,
     restUntil: 0,
     banned: false,
@@ -57,6 +62,7 @@ export function recordAnswer(
 ): void {
   const sample = Math.max(0.1, answer.elapsedMs / answer.depth);
   peer.serviceMs += smoothing * (sample - peer.serviceMs);
+  peer.lastServiceMs = sample;
   peer.lastAnswerMs = answer.elapsedMs;
   peer.restUntil = 0;
   peer.window++;

@@ -306,16 +306,33 @@ export class FetchPlan {
     const open = task.candidates.filter((peer) => isOpen(task, peer));
     const awake = open.filter((peer) => peer.restUntil <= options.now);
     const from = awake.length > 0 || options.hedge ? awake : open;
+    const floorMs = this.#quickestMs();
+    const costOf = (peer: Peer) => Math.max(floorMs, peer.serviceMs) * (peer.inFlight + 1);
     let best: Peer | undefined;
     for (const peer of from) {
       if (!hasRoom(peer, this.#limits.perPeerMax)) continue;
-      if (best === undefined || costOf(peer) < costOf(best)) best = peer;
+      const isBetter = best === undefined ||
+        (costOf(peer) - costOf(best) || peer.asked - best.asked) < 0;
+      if (isBetter) best = peer;
     }
     return best;
   }
 
+  /**
+   * The best time per block that a holder has just shown; 0 before the first answer. No holder is
+   * expected to beat it, or the one with the most outdated estimate would get all requests.
+   */
+  #quickestMs(): number {
+    let quickestMs = Infinity;
+    for (const { lastServiceMs = Infinity } of this.#peers.values()) {
+      quickestMs = Math.min(quickestMs, lastServiceMs);
+    }
+    return quickestMs === Infinity ? 0 : quickestMs;
+  }
+
   #start(task: Task, peer: Peer, at: Context): void {
     peer.inFlight++;
+    peer.asked++;
     task.tried.add(peer);
     const request: Request = {
       id: ++this.#lastRequest,
@@ -384,8 +401,4 @@ function isOpen(task: Task, peer: Peer): boolean {
 
 function hedgesOf(task: Task): number {
   return Math.max(0, task.running.length - task.missing);
-}
-
-function costOf(peer: Peer): number {
-  return peer.serviceMs * (peer.inFlight + 1);
 }

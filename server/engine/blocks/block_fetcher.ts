@@ -158,6 +158,11 @@ export class BlockFetcher {
     return (this.#need ?? 1) > 1;
   }
 
+  /** Whether some block was not on this node's disk. */
+  get needsPeers(): boolean {
+    return this.#nextIndex > 0;
+  }
+
   /** Ends all requests; open get() calls fail with `stopped`. */
   async stop(): Promise<void> {
     this.#end.abort(workIsOver);

@@ -27,6 +27,11 @@ import { orAborted } from "../../platform/work/until_aborted.ts";
 
 /** The window of a coded file is filled again when only this share of it is in flight. */
 const codedRefillShare = 5 / 8;
+/**
+ * After waiting this long for a peer, a pull uses its whole share of the node's memory. Its window
+ * includes the blocks on this node's disk, so the usual one leaves slow holders without requests.
+ */
+const slowPeerMs = 250;
 
 /** What pulls need. */
 export interface PullPorts extends FetchPorts {
@@ -160,6 +165,7 @@ interface Reading {
 interface Ahead {
   readonly parts: { readonly bytes: Promise<Uint8Array>; readonly size: number }[];
   inFlightBytes: number;
+  windowBytesMax: number;
   /** The inner block that the walk waits for. */
   inner: Promise<void> | undefined;
   ended: boolean;
@@ -168,14 +174,23 @@ interface Ahead {
 async function* readWalk(reading: Reading): AsyncGenerator<Uint8Array, void, void> {
   const { ports, signal } = reading;
   const share = ports.shares.join();
-  const ahead: Ahead = { parts: [], inFlightBytes: 0, inner: undefined, ended: false };
+  const ahead: Ahead = {
+    parts: [],
+    inFlightBytes: 0,
+    windowBytesMax: pullWindowBytes,
+    inner: undefined,
+    ended: false,
+  };
   try {
     for (;;) {
       signal?.throwIfAborted();
       fill(reading, { ahead, share });
       const part = ahead.parts.shift();
       if (part !== undefined) {
+        const askedAt = ports.clock.now();
         const bytes = await orAborted(part.bytes, signal);
+        const isSlow = reading.fetcher?.needsPeers && ports.clock.now() - askedAt >= slowPeerMs;
+        if (isSlow) ahead.windowBytesMax = Infinity;
         ahead.inFlightBytes -= part.size;
         yield bytes;
       } else if (ahead.inner !== undefined) {
@@ -203,7 +218,7 @@ function fill(
   { ahead, share }: { readonly ahead: Ahead; readonly share: TransferShare },
 ): void {
   const { parts } = ahead;
-  const windowBytes = Math.min(pullWindowBytes, share.windowBytes());
+  const windowBytes = Math.min(ahead.windowBytesMax, share.windowBytes());
   // Each coded leaf needs several holders. Leaves that start together share their messages.
   if (reading.fetcher?.isCoded && ahead.inFlightBytes > codedRefillShare * windowBytes) return;
   while (ahead.inner === undefined && !ahead.ended) {

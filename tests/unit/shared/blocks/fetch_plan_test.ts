@@ -227,3 +227,18 @@ Deno.test("new FetchPlan() neither repeats nor abandons requests while their dat
   const [hedge] = plan.step({ kind: "tick" }, plan.wakeAt() ?? 0);
   assert.ok(hedge?.kind === "fetch" && hedge.peer === slow && hedge.index === 1);
 });
+
+Deno.test("new FetchPlan() spreads blocks over holders that are slower than expected", () => {
+  const plan = new FetchPlan(limits, () => 0);
+  const holders = [20, 100, 200].map((expectedMs) => ({
+    id: asNodeId(`${expectedMs}`),
+    expectedMs,
+  }));
+  const want = (index: number, now: number) =>
+    plan.step({ kind: "want", index, holders }, now)
+      .flatMap((output) => output.kind === "fetch" ? [output.peer] : []);
+  want(0, 0);
+  plan.step({ kind: "done", request: 1 }, 900);
+  const asked = [1, 2, 3, 4, 5, 6].flatMap((index) => want(index, 900));
+  assert.deepEqual(holders.map(({ id }) => asked.filter((peer) => peer === id).length), [2, 2, 2]);
+});

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { fc } from "../../../../property.ts";
 import { SkyringError } from "../../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../../shared/base/ids.ts";
-import { pullWindowBlocks } from "../../../../../shared/base/limits.ts";
+import { MiB, pullWindowBlocks, pullWindowBytes } from "../../../../../shared/base/limits.ts";
 import { createPrng } from "../../../../../shared/base/prng.ts";
 import { createDagBuilder } from "../../../../../shared/blocks/dag_builder.ts";
 import { cidOfDigest, codecOf } from "../../../../../shared/blocks/cid.ts";
@@ -294,4 +294,35 @@ Deno.test("fetchBlock() asks owners that are suspected for a moment when nobody 
     const ports = pool.ports(1);
     const ring = { ...ports.ring, isUsable: (id: NodeId) => id === ports.ring.self };
     assert.equal((await fetchBlock({ ...ports, ring }, root)).length, 1_000);
+  }));
+
+Deno.test("openDag() reads further ahead once a holder has kept it waiting", () =>
+  inVirtualTime(async (clock) => {
+    const pool = createTestPool({ nodes: 2, clock });
+    const ports = pool.ports(0);
+    const ring = { ...ports.ring, isUsable: (id: NodeId) => id === ports.ring.self };
+    const { root, size } = await pushBytes({ ...ports, ring }, pieces(testBytes(20 * MiB)));
+    const leavesRequested = async (manner: Manner): Promise<number> => {
+      const reader = pool.ports(1);
+      const leaves = new Set<string>();
+      const exchange: typeof reader.exchange = {
+        ...reader.exchange,
+        want(peer, cid, options) {
+          if (codecOf(cid) === "raw") leaves.add(cid);
+          return reader.exchange.want(peer, cid, options);
+        },
+        stalledMs: () => 0,
+      };
+      const file = await openDag({ ...reader, exchange }, root);
+      pool.node(0).manner = manner;
+      const parts = file.read({ start: 0, end: size });
+      await parts.next();
+      pool.node(0).manner = "well";
+      await parts.next();
+      await clock.sleep(3_000);
+      await parts.return();
+      return leaves.size;
+    };
+    assert.equal(await leavesRequested("well"), 1 + pullWindowBytes / MiB);
+    assert.equal(await leavesRequested("slow"), 1 + pullWindowBlocks);
   }));
