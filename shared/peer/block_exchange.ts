@@ -20,6 +20,19 @@ export type OfferOutcome =
     readonly code: "full" | "busy" | "refused" | "unreachable" | "timeout";
   };
 
+/** One of several copies or shards of a block that a write sends at the same time. */
+export interface SharedCopy {
+  /** The same object for all copies of the block. */
+  readonly block: object;
+  /** Whether the owners may fetch the block from each other. */
+  readonly isFetchable: boolean;
+  /**
+   * Called if forwarding may delay the copy, so that its time says nothing about its owner. The
+   * write must keep waiting for it while `isInTime` returns true.
+   */
+  onExcused(isInTime: () => boolean): void;
+}
+
 export interface ExchangeOptions {
   /** How long the request may go without progress on a LAN; see block_deadline.ts. */
   readonly timeoutMs: number;
@@ -30,6 +43,8 @@ export interface ExchangeOptions {
    * rather than between individual blocks.
    */
   readonly upload?: object;
+  /** Submits a put to the forwarding plan (forward_plan.ts). */
+  readonly shared?: SharedCopy | undefined;
   /** Marks a fetch as low-priority repair traffic. `bytes` is the block's size, or 0 if unknown. */
   readonly repair?: { readonly bytes: number } | undefined;
 }
@@ -51,6 +66,10 @@ export interface BlockExchange {
   >;
   /** The current round trip to a distant or congested peer. Zero on a LAN. */
   roundTripMs?(peer: NodeId): number | undefined;
+  /** The same without the time in queues. */
+  minRoundTripMs?(peer: NodeId): number | undefined;
+  /** Whether owners are passing this node's blocks to each other, which fills their queues. */
+  isForwarding?(): boolean;
   /**
    * How long block requests to the peer have made no progress, minus an allowance for network
    * latency. Undefined while no stream to the peer is open.

@@ -23,6 +23,7 @@ import * as catalog from "../../shared/names/catalog_message.ts";
 import { decodeKeyRecord, encodeKeyRecord } from "../../shared/names/key_record.ts";
 import { decodeAdmission, encodeAdmission } from "../../shared/peer/admission.ts";
 import * as block from "../../shared/peer/block_message.ts";
+import * as copy from "../../shared/peer/copy_order.ts";
 import * as frames from "../../shared/peer/frame.ts";
 import { decodeInvite, encodeInvite } from "../../shared/peer/invite.ts";
 import { decodeTicket, encodeTicket } from "../../shared/peer/ticket_text.ts";
@@ -76,6 +77,8 @@ const codecs: Record<keyof typeof samples, Codec> = {
       headerOf({ cid, bytes: new Uint8Array(bytes) }),
     parseHeader,
   ],
+  "copy order": [copy.encodeCopyOrder, copy.decodeCopyOrder],
+  "copy reply": [copy.encodeCopyReply, copy.decodeCopyReply],
   "shards": [writeShards, readShards],
   "invite": [encodeInvite, (bytes) => unwrap(decodeInvite(textOf(bytes)), "invite")],
   "ticket": [encodeTicket, (bytes) => decodeTicket(textOf(bytes))],

@@ -300,6 +300,8 @@ export const samples = {
     },
   },
   "header in a segment": { leaf: { cid: leaf, bytes: 300 } },
+  "copy order": { leaf: { cid: leaf, source: b } },
+  "copy reply": { stored: true, refused: false },
   "shards": { "3+2": { cid: leafOfBytes, need: 3, points: [1, 4, 200], leaf: bytes(100) } },
   "invite": { secret: { group: "home", addresses: [address], secret: "sesame" } },
   "ticket": { ticket },

@@ -7,6 +7,11 @@ import { pointOf } from "../../../shared/cluster/ring/points.ts";
 import { atOwnPoint } from "../../engine/blocks/store/own_point.ts";
 import { createVerifiedStore } from "../../engine/blocks/store/verified_store.ts";
 import { systemClock } from "../../platform/work/clock.ts";
+import {
+  copyChannelLimits,
+  createOrderSender,
+  serveOrders,
+} from "../../engine/blocks/copy_orders.ts";
 import { createDhtHolders } from "../../engine/blocks/dht_holders.ts";
 import { createDoubtingExchange } from "../../engine/blocks/doubted_copies.ts";
 import { createExtraCopies } from "../../engine/blocks/extra_copies.ts";
@@ -32,7 +37,9 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
   const { config, log, disk: { blocks, buffers }, network: { host, netmap } } = options;
   const tabs = makeTabBlocks(host, () => driver);
   const ownPoint = () => pointOf(netmap.roster(), netmap.self);
+  const orders = host.channel("copy", copyChannelLimits);
   const driver: BlockDriver = new BlockDriver({
+    order: createOrderSender(orders),
     tabs,
     buffers,
     streams: host.streams,
@@ -85,6 +92,7 @@ export function makeBlocks(options: EngineParts, repair: () => RepairService) {
       repair().check(holder, id).catch((error) => log.warn("shard_check_failed", { error }));
     },
   };
+  serveOrders(orders, { ...ports, isRelayed: (peer) => driver.isRelayed(peer) });
   const isLarge = () =>
     ring.placement().members.length >= (config.largePoolNodes ?? dhtReplication + 1);
   const findHolders = createDhtHolders({ ...ports, providers: host.providers, isLarge });

@@ -44,6 +44,7 @@ import {
 } from "../../platform/net/demand_links.ts";
 import type { BufferPool } from "./buffer_pool.ts";
 import { startNodeHash } from "./block_hash.ts";
+import { Forwarder, type GiveOrder } from "./forwarder.ts";
 import { IncomingCopies } from "./incoming_copies.ts";
 import { PacedFetch } from "./paced_fetch.ts";
 import { LineQueue, type QueuedBlock } from "./line_queue.ts";
@@ -75,6 +76,8 @@ export interface BlockDriverOptions {
   readonly onFault?: (peer: NodeId, reason: string) => void;
   /** What this node's tabs hold, for members that ask. */
   readonly tabs?: TabCopies;
+  /** Tells an owner to fetch a block from another one. Without it, this node sends every copy. */
+  readonly order?: GiveOrder;
 }
 
 /** Reaches blocks in the tabs of other members. No method throws for a peer's fault. */
@@ -107,9 +110,17 @@ export class BlockDriver implements BlockExchange, TabExchange {
     now: performance.now(),
   });
   readonly #tabReads = new Semaphore(() => tabReadBytesMax);
+  readonly #forwarder: Forwarder | undefined;
 
   constructor(options: BlockDriverOptions) {
     this.#options = options;
+    this.#forwarder = options.order && new Forwarder({
+      order: options.order,
+      queueMs: (peer) => {
+        const trip = options.streams.timing.roundTrip(peer);
+        return trip === undefined ? 0 : trip.smoothedMs - trip.minMs;
+      },
+    });
     const protocol = channelProtocol(options.group, "block");
     this.#links = createDemandLinks({
       streams: options.streams,
@@ -130,6 +141,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
     options.streams.onPeer((event) => {
       if (event.kind === "gone") {
         this.#ratings.delete(event.id);
+        this.#forwarder?.forget(event.id);
         this.#lines.delete(event.id);
         this.#paced.delete(event.id);
         this.#tabs.delete(event.id);
@@ -195,12 +207,24 @@ export class BlockDriver implements BlockExchange, TabExchange {
     block: Parameters<BlockExchange["put"]>[1],
     ask: ExchangeOptions,
   ): Promise<OfferOutcome> {
-    const answer = await this.#move(
-      { peer, ...ask, bytes: block.bytes.length },
-      (link, onReceived) =>
-        link.put(block, { timeoutMs: ask.timeoutMs, signal: ask.signal, onReceived }),
-    );
-    return offerOutcome(answer);
+    const { shared, timeoutMs } = ask;
+    const bytes = block.bytes.length;
+    const send = (how: Pick<QueuedBlock, "turn" | "signal">) =>
+      this.#move(
+        { peer, ...ask, bytes, ...how },
+        (link, onReceived) => link.put(block, { timeoutMs, signal: how.signal, onReceived }),
+      ).then(offerOutcome);
+    // On a LAN the uplink is rarely the limit, and a source would have to read its disk again.
+    const roundTripMs = shared ? this.minRoundTripMs(peer) : 0;
+    if (!shared || roundTripMs === 0 || !this.#forwarder) return await send(ask);
+    const path = { roundTripMs, isRelayed: this.isRelayed(peer) };
+    const put = { peer, cid: block.cid, bytes, shared, signal: ask.signal, ...path };
+    return await this.#forwarder.put(put, send);
+  }
+
+  /** Whether the connection to a peer passes through another node. */
+  isRelayed(peer: NodeId): boolean {
+    return (this.#options.streams.firstHop?.(peer) ?? peer) !== peer;
   }
 
   async have(
@@ -237,6 +261,16 @@ export class BlockDriver implements BlockExchange, TabExchange {
     return streams.timing.distanceMs(peer);
   }
 
+  minRoundTripMs(peer: NodeId): number {
+    const { streams } = this.#options;
+    const trip = streams.firstHop?.(peer) && streams.timing.roundTrip(peer);
+    return trip && trip.isDistant ? trip.minMs : 0;
+  }
+
+  isForwarding(): boolean {
+    return this.#forwarder?.mayCongest ?? false;
+  }
+
   stalledMs(peer: NodeId): number | undefined {
     const { timing } = this.#options.streams;
     const link = this.#links.peek(peer);
@@ -250,6 +284,7 @@ export class BlockDriver implements BlockExchange, TabExchange {
   }
 
   stop(): void {
+    this.#forwarder?.stop();
     this.#links.stop();
     for (const link of [...this.#servers]) link.close("stopping");
   }

@@ -88,6 +88,8 @@ export function createDoubtingExchange(ports: DoubtPorts): DoubtingExchange {
       isLiar(peer) ? { ok: false, code: "refused" } : await exchange.put(peer, block, options),
     rating: (peer) => exchange.rating(peer),
     roundTripMs: (peer) => exchange.roundTripMs?.(peer),
+    minRoundTripMs: (peer) => exchange.minRoundTripMs?.(peer),
+    isForwarding: () => exchange.isForwarding?.() ?? false,
     stalledMs: (peer) => exchange.stalledMs?.(peer),
   };
 }

@@ -15,7 +15,7 @@ import { blockBytesMax, KiB, MiB } from "../../../shared/base/limits.ts";
 /** How much one upload sends before yielding to the next: the AWS CLI's default part size. */
 const turnBytes = 8 * MiB;
 /** Blocks up to this size skip the bulk queue. Every shard of a 1 MiB block is larger. */
-const smallBytesMax = 127 * KiB;
+export const smallBytesMax = 127 * KiB;
 /** The scheduling cost per byte of each traffic class. A higher cost means less bandwidth. */
 const byteCosts = { small: 1, bulk: 1, repair: 8 } as const;
 
@@ -23,6 +23,17 @@ const byteCosts = { small: 1, bulk: 1, repair: 8 } as const;
 export interface QueuedBlock extends ExchangeOptions {
   readonly peer: NodeId;
   readonly bytes?: number;
+  readonly turn?: Turn;
+}
+
+/** Lets the caller keep a block in the queue. */
+export interface Turn {
+  /** A held block keeps its position, but later blocks overtake it. */
+  isHeld(): boolean;
+  /** Called if the block has to wait. Call `wake` once it is no longer held. */
+  onQueued(wake: () => void): void;
+  /** Called when the transfer starts, before the queue chooses its next block. */
+  onStart(): void;
 }
 
 interface Waiter {
@@ -47,6 +58,7 @@ export class LineQueue {
   #virtualNow = 0;
   readonly #answeredAt = new Map<NodeId, number>();
   #timer: ReturnType<typeof setTimeout> | undefined;
+  readonly #wake = () => this.#next();
 
   constructor(roundTripMs?: () => number) {
     this.#window = new LineWindow(roundTripMs);
@@ -61,7 +73,7 @@ export class LineQueue {
     move: (onReceived: () => void) => Promise<Answer>,
   ): Promise<Answer> {
     const ticket = this.#ticketOf(block);
-    const transfer = (this.#waiting.size === 0 && this.#waitMs(block) === 0)
+    const transfer = this.#waiting.size === 0 && !block.turn?.isHeld() && this.#waitMs(block) === 0
       ? this.#start(block)
       : await this.#turn(block, ticket);
     if (transfer === undefined) return { kind: "timeout" };
@@ -112,6 +124,7 @@ export class LineQueue {
         },
       };
       block.signal?.addEventListener("abort", withdraw);
+      block.turn?.onQueued(this.#wake);
       this.#waiting.add(waiter);
       this.#next();
     });
@@ -152,7 +165,7 @@ export class LineQueue {
   #first(blocked: ReadonlyMap<NodeId, unknown>): Waiter | undefined {
     let first: Waiter | undefined;
     for (const waiter of this.#waiting) {
-      if (blocked.has(waiter.block.peer)) continue;
+      if (blocked.has(waiter.block.peer) || waiter.block.turn?.isHeld()) continue;
       first ??= waiter;
       const order = this.#dueAt[waiter.kind] - this.#dueAt[first.kind];
       if ((order || waiter.ticket - first.ticket) < 0) first = waiter;
@@ -164,7 +177,8 @@ export class LineQueue {
     return this.#window.waitMs({ peer, bytes }, performance.now());
   }
 
-  #start({ peer, bytes = this.#likelyBytes }: QueuedBlock): Transfer {
+  #start({ peer, bytes = this.#likelyBytes, turn }: QueuedBlock): Transfer {
+    turn?.onStart();
     return this.#window.start({ peer, bytes }, performance.now());
   }
 }

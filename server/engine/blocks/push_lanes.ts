@@ -10,10 +10,11 @@
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { undefinedIf } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
-import { pushStallMs } from "../../../shared/base/limits.ts";
+import { chunkBytesDefault, pushStallMs } from "../../../shared/base/limits.ts";
 import type { NewBlock } from "../../../shared/blocks/block_store.ts";
+import { isShardId } from "../../../shared/blocks/shard_id.ts";
 import { livePeerTimeouts } from "../../../shared/peer/block_deadline.ts";
-import type { OfferOutcome } from "../../../shared/peer/block_exchange.ts";
+import type { OfferOutcome, SharedCopy } from "../../../shared/peer/block_exchange.ts";
 import { workIsOver } from "../../../shared/peer/wait.ts";
 import { untilAborted } from "../../platform/work/until_aborted.ts";
 import type { HoldersPorts } from "./holders.ts";
@@ -28,6 +29,8 @@ type OutReason = "full" | "refused" | "unreachable" | "timeout" | "busy" | "stal
 /** One copy or shard for one node. */
 export interface Copy extends RoundRequest {
   readonly block: NewBlock;
+  /** Whether the forwarding plan decides when and how the copy travels. */
+  readonly isPlanned: boolean;
   /** Called once the copy is durable, even if the upload has stopped waiting for it. */
   readonly onStored: () => void;
 }
@@ -138,7 +141,7 @@ export class PushLanes {
     for (let retries = 0; !signal.aborted; retries++) {
       const outcome = await this.#put(copy, signal);
       if (outcome.ok) {
-        if (isSample) this.#stragglers.noteCopy(copy, startedAt);
+        if (isSample && copy.isInTime === undefined) this.#stragglers.noteCopy(copy, startedAt);
         copy.onStored();
         return "stored";
       }
@@ -150,10 +153,13 @@ export class PushLanes {
     return "busy";
   }
 
-  async #put({ peer, block }: Copy, signal: AbortSignal): Promise<OfferOutcome> {
+  async #put(copy: Copy, signal: AbortSignal): Promise<OfferOutcome> {
     const { exchange, ring, store } = this.#ports;
+    const { peer, block } = copy;
     if (peer !== ring.self) {
-      return await exchange.put(peer, block, { timeoutMs: pushStallMs, signal, upload: this });
+      const shared = copy.isPlanned ? sharedCopyOf(copy) : undefined;
+      const options = { timeoutMs: pushStallMs, signal, upload: this, shared };
+      return await exchange.put(peer, block, options);
     }
     const outcome = await undefinedIf("busy", store.put(block.cid, block.bytes, block.kind));
     return outcome?.ok ? { ok: true } : { ok: false, code: outcome ? "full" : "busy" };
@@ -172,6 +178,16 @@ export class PushLanes {
     }
     return lane;
   }
+}
+
+/** Shards differ from each other, and a file of small leaves is sent before an order could help. */
+function sharedCopyOf(copy: Copy): SharedCopy {
+  const { cid, bytes, kind } = copy.block;
+  return {
+    block: copy.round,
+    isFetchable: kind === "leaf" && !isShardId(cid) && bytes.length > chunkBytesDefault,
+    onExcused: (isInTime) => copy.isInTime = isInTime,
+  };
 }
 
 function withdrawAll({ sending }: Lane): void {

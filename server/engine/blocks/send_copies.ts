@@ -5,6 +5,8 @@
 //
 // Once a block has two copies or k+1 shards, slow nodes are left to repair (stragglers.ts).
 //
+// Distant owners may fetch a large leaf from each other instead (forwarder.ts).
+//
 // With a code, a leaf goes out as shards instead: each node gets the one at its own point.
 //
 // Invariant: settle() returns copies that were confirmed in its last pass over the blocks, by nodes
@@ -29,6 +31,7 @@ import { untilAborted } from "../../platform/work/until_aborted.ts";
 import { reportProgress } from "../../platform/work/work_progress.ts";
 import { CopyLedger } from "./copies.ts";
 import { type CopyCount, heldBy, type Holders, type HoldersPorts, weakest } from "./holders.ts";
+import { smallBytesMax } from "./line_queue.ts";
 import { pointOf, secondZoneTargets, targetsOf, usableRemotes } from "./place.ts";
 import { PresentCopies } from "./present_copies.ts";
 import { PushLanes } from "./push_lanes.ts";
@@ -79,6 +82,8 @@ interface Attempt {
   readonly round: Round;
   readonly targets: Iterator<NodeId>;
   readonly tried: Set<NodeId>;
+  /** The nodes whose copies go through the forwarding plan. */
+  readonly planned: readonly NodeId[];
   /** Shards that are made and not sent yet, by their point. */
   readonly shards: Map<number, Uint8Array>;
 }
@@ -185,7 +190,8 @@ export class SentCopies {
       const round: Round = { startedAt: clock.now() };
       const shards = this.#firstShards(row, { block, missing });
       const targets = targetsOf(ring, cid);
-      const sending: Attempt = { row, block, round, shards, targets, tried: new Set() };
+      const planned = this.#plannedPeers(block);
+      const sending: Attempt = { row, block, round, shards, targets, planned, tried: new Set() };
       this.#checkQuorum(sending);
       const copies = Array.from({ length: missing }, () => this.#sendOne(sending));
       await Promise.allSettled(copies); // no copy may run on after an error
@@ -271,6 +277,7 @@ export class SentCopies {
         peer,
         round,
         block: { ...block, bytes },
+        isPlanned: attempt.planned.includes(peer),
         isStandIn,
         addsZone,
         isReplaceable,
@@ -282,6 +289,14 @@ export class SentCopies {
       if (outcome === "stored" || outcome === "deferred" && !isStandIn) break;
     }
     return isFree;
+  }
+
+  /** Small blocks overtake the queues anyway, and a copy that is left to repair needs no plan. */
+  #plannedPeers({ cid, bytes }: NewBlock): NodeId[] {
+    if (bytes.length <= smallBytesMax) return [];
+    const targets = targetsOf(this.#ports.ring, cid).filter((id) => !this.#lanes.isOut(id))
+      .take(holdersWanted(cid, this.#options.replicas)).toArray();
+    return this.#stragglers.awaitedAmong(targets, this.#quorum(needOf(cid)));
   }
 
   #isDeferredOwner(peer: NodeId, cid: Cid): boolean {

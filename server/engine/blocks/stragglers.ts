@@ -38,6 +38,8 @@ export interface RoundRequest {
   readonly addsZone?: () => boolean;
   /** When the peer began rejecting this request as busy. The time since then counts as a stall. */
   busySince?: number;
+  /** Set if forwarding delays the request. Its grace period begins once this returns false. */
+  isInTime?: () => boolean;
 }
 
 type Abandoned = "deferred" | "stalled";
@@ -45,6 +47,8 @@ type Abandoned = "deferred" | "stalled";
 interface Wait {
   readonly request: RoundRequest;
   readonly startedAt: number;
+  /** When the request was last excused by forwarding. */
+  excusedAt?: number;
   readonly abandon: (reason: Abandoned) => void;
 }
 
@@ -58,6 +62,7 @@ export class Stragglers {
   readonly #startedAt: number;
   #stallMs = pushStallMs;
   #sweptAt: number;
+  #sawForwarding = false;
   /**
    * When this process last resumed after being frozen. Peers' delays are counted only from then.
    */
@@ -132,6 +137,18 @@ export class Stragglers {
     this.#stallMs = Math.min(pushStallMs, Math.max(pushBehindMs, 2 * (quorumAt - startedAt)));
   }
 
+  /** Those of a block's `owners` for which a write would wait, once it has `quorum` copies. */
+  awaitedAmong(owners: readonly NodeId[], quorum: number): NodeId[] {
+    const trips = owners.map((peer) => this.#roundTripMs(peer));
+    const quorumRoundTripMs = trips.toSorted((one, other) => one - other)[quorum - 1] ?? 0;
+    const now = this.#ports.clock.now();
+    const pending = { now, quorumRoundTripMs, quorumMs: 0, uploadMs: 0, isStandIn: false };
+    return owners.filter((peer) => {
+      const roundTripMs = this.#ports.exchange.minRoundTripMs?.(peer) ?? 0;
+      return this.#lagging.graceMs(peer, { ...pending, addsZone: false, roundTripMs }) > 0;
+    });
+  }
+
   sweep(): void {
     const now = this.#ports.clock.now();
     if (now - this.#sweptAt > pauseMs) this.#resumedAt = now;
@@ -148,11 +165,14 @@ export class Stragglers {
       isStandIn: wait.request.isStandIn ?? false,
       quorumMs: quorum.at - startedAt,
       uploadMs: now - this.#startedAt,
-      roundTripMs: this.#roundTripMs(peer),
+      roundTripMs: this.#distanceMs(peer),
       quorumRoundTripMs: quorum.roundTripMs,
     });
-    const isOver = now - Math.max(quorum?.at ?? now, wait.startedAt, this.#resumedAt) >= graceMs;
-    const quietMs = this.#ports.exchange.stalledMs?.(peer) ?? now - wait.startedAt;
+    if (wait.request.isInTime?.()) wait.excusedAt = now;
+    const waitsSince = Math.max(wait.excusedAt ?? wait.startedAt, this.#resumedAt);
+    const isOver = now - Math.max(quorum?.at ?? now, waitsSince) >= graceMs;
+    const quietMs = this.#ports.exchange.stalledMs?.(peer) ??
+      now - (wait.excusedAt ?? wait.startedAt);
     const stalledMs = Math.min(now - this.#resumedAt, Math.max(quietMs, now - (busySince ?? now)));
     const isStalled = stalledMs >= (isOver ? deferredStallMs : this.#stallMs) && isReplaceable();
     if (!isStalled && !isOver) return;
@@ -160,6 +180,14 @@ export class Stragglers {
     if (!isStalled) this.deferred.add(peer);
     this.#waits.delete(wait);
     wait.abandon(isStalled ? "stalled" : "deferred");
+  }
+
+  /** Queues that this node's forwarding has filled must not make a peer look distant. */
+  #distanceMs(peer: NodeId): number {
+    const { exchange } = this.#ports;
+    this.#sawForwarding ||= exchange.isForwarding?.() ?? false;
+    if (!this.#sawForwarding) return this.#roundTripMs(peer);
+    return exchange.minRoundTripMs?.(peer) ?? 0;
   }
 
   #roundTripMs(peer: NodeId): number {
