@@ -88,12 +88,17 @@ async function startSide(
   const readySeconds = quantile(starts, 0.5);
   while (fleet.nodes.length < nodes) await fleet.add();
   await fleet.untilReady(nodes);
+  return { of, packageFolder, fleet, door: await openDoor(fleet), readySeconds };
+}
+
+/** Creates an S3 key and the bucket `bench` at the first node. */
+export async function openDoor(fleet: Fleet): Promise<S3Door> {
   const { url } = fleet.nodes[0];
   const post = { method: "POST", headers: { "content-type": "application/json" }, body: "{}" };
   const { id, secret } = await (await fetchWithToken(`${url}/api/access`, post)).json();
   const door = { id, secret, port: Number(new URL(url).port) };
-  await send(door, [{ method: "PUT", path: "/bench" }]);
-  return { of, packageFolder, fleet, door, readySeconds };
+  await sendAll(door, [{ method: "PUT", path: "/bench" }]);
+  return door;
 }
 
 async function compareRest(comparison: Comparison, restMs: number): Promise<void> {
@@ -141,7 +146,7 @@ async function compareSmallRequests(comparison: Comparison): Promise<void> {
         ...method === "PUT" && { body: { bytes: smallBytes, pieces: [randomBytes(smallBytes)] } },
       }));
       const used = await measure(comparison, async ({ door }) => {
-        await send(door, calls);
+        await sendAll(door, calls);
         if (method === "PUT") await waitFor(deferredWorkMs);
       });
       const ms = used.map(({ all }) => 1_000 * all / length);
@@ -155,7 +160,7 @@ async function compareUpload(comparison: Comparison): Promise<void> {
   const upload = (path: string) =>
     measure(comparison, async ({ door }) => {
       const body = { bytes, pieces: piecesOf(bytes, newSalt()) };
-      await send(door, [{ method: "PUT", path, body }]);
+      await sendAll(door, [{ method: "PUT", path, body }]);
       await waitFor(deferredWorkMs);
     });
   await upload("/bench/warm-up");
@@ -176,9 +181,14 @@ function measure({ sides }: Comparison, work: (side: Side) => Promise<unknown>) 
   }));
 }
 
-async function send(door: S3Door, calls: readonly S3Call[]): Promise<void> {
+/** Sends the calls over several connections. */
+export async function sendAll(
+  door: S3Door,
+  calls: readonly S3Call[],
+  atOnce = clients,
+): Promise<void> {
   const queue = calls.values();
-  await Promise.all(Array.from({ length: Math.min(clients, calls.length) }, async () => {
+  await Promise.all(Array.from({ length: Math.min(atOnce, calls.length) }, async () => {
     using client = await connectS3(door);
     for (const call of queue) await client.ask(call);
   }));

@@ -92,7 +92,8 @@ export async function distanceCosts(
   }
 }
 
-function startGarage(sites: Sites): Promise<void> {
+/** Forms a cluster with one Garage node on each host. */
+export function startGarage(sites: Sites): Promise<void> {
   const nodes = sites.hosts.map((host) => ({
     zone: sites.zoneOf(host),
     folder: host.home,

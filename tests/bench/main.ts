@@ -23,6 +23,7 @@ import { distanceCosts } from "./distance.ts";
 import { edgeCosts } from "./edge.ts";
 import { erasureCost } from "./erasure_cost.ts";
 import { folderCosts } from "./folder_costs.ts";
+import { footprint } from "./footprint.ts";
 import { diskRate, hashRate } from "./machine_rates.ts";
 import { healing } from "./healing.ts";
 import { manyNodes } from "./many_nodes.ts";
@@ -43,6 +44,7 @@ import { startTimes } from "./start_times.ts";
 import { storeRates } from "./store_rates.ts";
 import { syncCosts } from "./sync.ts";
 import { terabyteCosts } from "./terabytes/terabytes.ts";
+import { uplinkCosts } from "./uplinks.ts";
 import { versus } from "./versus.ts";
 import { voterCost } from "./voter_cost.ts";
 import { tabRates } from "./tab_bench.ts";
@@ -96,7 +98,7 @@ const { values: args } = parseArgs({
     browse: { type: "string", default: "0" },
     "memory-mb": { type: "string" },
     cgroup: { type: "string" },
-    /** For many and backup: a folder with real files. For many: how many nodes start at once. */
+    /** A folder with real files (many, backup, uplinks); how many nodes start at once (many). */
     from: { type: "string", default: "/usr/bin" },
     joiners: { type: "string", default: "3" },
     /** For terabytes: the sizes of the models, and the size of the node that they stand for. */
@@ -108,6 +110,8 @@ const { values: args } = parseArgs({
     visitors: { type: "string", default: "30" },
     /** Which measurements to run, in benchmarks such as `versus`, `crowd` and `distance`. */
     rows: { type: "string" },
+    /** For uplinks: which of checkout, release and garage to measure. */
+    systems: { type: "string" },
     /** The rate of the connection. For changed: 20, or 0 for no limit. For crowd: 1. */
     mbit: { type: "string" },
     "round-ms": { type: "string", default: "1500" },
@@ -165,6 +169,7 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       counts: args.sizes.split(",").map(Number),
       program: args["last-release"] ? await programOf(lastRelease) : presentProgram,
     }),
+  footprint,
   many: (bench) =>
     manyNodes(bench, {
       nodes: Number(args.nodes ?? 24),
@@ -189,6 +194,13 @@ const longParts: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
       asTib: Number(args["as-tib"]),
       rows: args.rows?.split(","),
       kept: args.keep && resolve(args.keep),
+    }),
+  uplinks: ({ report, bytes }) =>
+    uplinkCosts(report, {
+      rows: args.rows?.split(","),
+      systems: args.systems?.split(","),
+      from: args.from,
+      bytes,
     }),
   voters: voterCost,
   versus: (bench) =>

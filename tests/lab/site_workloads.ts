@@ -52,7 +52,7 @@ export async function uploadAtOnce(
  * Polls a connection's byte counter until the connection has been nearly idle for two seconds.
  * @returns the byte count and the time at which the connection became idle
  */
-async function untilQuiet(read: () => Promise<number>) {
+export async function untilQuiet(read: () => Promise<number>) {
   let [total, endedAt] = [await read(), performance.now()];
   await until("an idle connection", async () => {
     const now = await read();

@@ -1,4 +1,4 @@
-// Three hosts at a distance from each other, and an S3 store on them. The test acts as a client at
+// Some hosts at a distance from each other, and an S3 store on them. The test acts as a client at
 // a host's own site: its requests do not cross the emulated connections.
 
 import assert from "node:assert/strict";
@@ -20,7 +20,7 @@ export const siteRoundTripMs = 100;
 /** The store's S3 key, in the only format that Garage accepts. */
 export const siteKey = { id: `GK${"ab".repeat(12)}`, secret: "cd".repeat(32) } as const;
 
-/** Three hosts on an emulated network. A home connection has 10 Mbit/s, and others 100 Mbit/s. */
+/** Hosts on an emulated network. A home connection has 10 Mbit/s, and others 100 Mbit/s. */
 export class Sites implements AsyncDisposable {
   readonly lab = new Lab();
   readonly hosts: LabHost[] = [];
@@ -37,10 +37,11 @@ export class Sites implements AsyncDisposable {
   static async open(
     layout: Layout,
     start: (sites: Sites) => Promise<void> = startSkyring,
+    hosts = 3,
   ): Promise<Sites> {
     const sites = new Sites(layout);
     try {
-      for (const name of ["a", "b", "c"]) sites.hosts.push(await sites.lab.host(name));
+      for (const name of "abcdefgh".slice(0, hosts)) sites.hosts.push(await sites.lab.host(name));
       const mbit = layout === "office" ? 10 : 100;
       for (const host of sites.#distant) await host.shape({ upMbit: mbit, downMbit: mbit });
       await sites.setRoundTrip(siteRoundTripMs);
