@@ -127,7 +127,7 @@ async function checkHeicDecoder({ folder, run }: Omit<Place, "spawn">, port: num
 
 /** The package has its own copy of the manual. */
 async function checkManual(folder: string, port: number): Promise<void> {
-  const token = await Deno.readTextFile(join(folder, "share/skyring/data/token"));
+  const token = await Deno.readTextFile(join(folder, "share/skyring/data/node-1/token"));
   const headers = { authorization: `Bearer ${token.trim()}` };
   const response = await fetch(`http://127.0.0.1:${port}/ui/help/docs/backup.md`, { headers });
   assert.match(await response.text(), /<h1 id="help-backup">/);
