@@ -72,7 +72,7 @@ Deno.test("files have a header and a name of their own", () => holds(badFiles(so
 Deno.test("exports say what they do", () => holds(undocumentedExports(sources)));
 
 Deno.test("tests import fast-check only through tests/property.ts, which fixes its seed", () => {
-  const importers = sources.filter(({ text }) => /^import .* "fast-check"/m.test(text));
+  const importers = sources.filter(({ text }) => /^import .*\/fast_check\.ts"/m.test(text));
   assert.deepEqual(importers.map(({ path }) => path), ["tests/property.ts"]);
 });
 

@@ -93,7 +93,7 @@ jobs:
         with:
           persist-credentials: false
       - run: npm install --global "deno@$(node -p 'require("./package.json").config.deno')"
-      - run: deno audit
+      - run: deno audit --lock=tests/deno.lock
 
   node:
     name: A node and sync on ${{ matrix.os }}

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import type { Page } from "playwright-core";
+import type { Page } from "../packages/playwright.ts";
 import type { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";

@@ -2,7 +2,7 @@
 // every error they print, and the shots that people look at.
 
 import { fileURLToPath } from "node:url";
-import { type Browser, type BrowserContext, chromium, type Page } from "playwright-core";
+import { type Browser, type BrowserContext, chromium, type Page } from "../packages/playwright.ts";
 import { programPath } from "../gate/needs.ts";
 import { untilMsMax } from "../e2e/until.ts";
 import { testSession } from "../http/token_fetch.ts";

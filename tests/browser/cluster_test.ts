@@ -2,7 +2,7 @@
 // resumed from the page, and a node's own dashboard offers none of it.
 
 import assert from "node:assert/strict";
-import type { Browser } from "playwright-core";
+import type { Browser } from "../packages/playwright.ts";
 import { withRealCluster } from "../e2e/cluster_child.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";

@@ -1,7 +1,7 @@
 // Journeys through the dashboard in a real browser, against a pool of three real nodes.
 
 import assert from "node:assert/strict";
-import type { Browser, Page } from "playwright-core";
+import type { Browser, Page } from "../packages/playwright.ts";
 import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";

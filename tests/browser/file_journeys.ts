@@ -2,7 +2,7 @@
 // searched.
 
 import assert from "node:assert/strict";
-import type { Browser, Page } from "playwright-core";
+import type { Browser, Page } from "../packages/playwright.ts";
 import { until } from "../e2e/until.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { pictureOf } from "../http/pictures.ts";

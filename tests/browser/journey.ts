@@ -2,8 +2,8 @@
 // and what axe finds wrong with it.
 
 import assert from "node:assert/strict";
-import axe from "axe-core";
-import type { Locator, Page } from "playwright-core";
+import axe from "../packages/axe_core.ts";
+import type { Locator, Page } from "../packages/playwright.ts";
 import { until } from "../e2e/until.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { axeFaults, neverGrey } from "./in_page.ts";

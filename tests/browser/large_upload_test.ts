@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import type { Page } from "playwright-core";
+import type { Page } from "../packages/playwright.ts";
 import { partBytesUsual } from "../../shared/api/part_answers.ts";
 import { bytesOf } from "../e2e/content.ts";
 import { type CutLine, openLine } from "../e2e/cut_line.ts";

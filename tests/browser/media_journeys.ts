@@ -1,7 +1,7 @@
 // Journeys of sound, film and PDF: played from the pool and shown, seeking by ranges.
 
 import assert from "node:assert/strict";
-import type { Browser } from "playwright-core";
+import type { Browser } from "../packages/playwright.ts";
 import { until } from "../e2e/until.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { shoot, withPage } from "./chromium.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Encrypter, generateIdentity, identityToRecipient } from "age-encryption";
-import type { Locator, Page } from "playwright-core";
+import type { Locator, Page } from "../packages/playwright.ts";
 import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";

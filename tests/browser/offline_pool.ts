@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { Encrypter, generateIdentity, identityToRecipient } from "age-encryption";
-import { type BrowserContext, chromium, type Page } from "playwright-core";
+import { type BrowserContext, chromium, type Page } from "../packages/playwright.ts";
 import { encodeName } from "../../shared/base/name.ts";
 import { untilMsMax } from "../e2e/until.ts";
 import { teamAt } from "../http/team.ts";

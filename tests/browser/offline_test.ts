@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
-import type { Page } from "playwright-core";
+import type { Page } from "../packages/playwright.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { teamAt } from "../http/team.ts";

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { chromium, type Page } from "playwright-core";
+import { chromium, type Page } from "../packages/playwright.ts";
 import { shellCommand } from "../../shared/base/shell.ts";
 import { until, untilMsMax } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";

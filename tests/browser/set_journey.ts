@@ -1,7 +1,7 @@
 // A file set in the browser: what it lacks while it fills, and a proof that the browser checks.
 
 import assert from "node:assert/strict";
-import type { Browser } from "playwright-core";
+import type { Browser } from "../packages/playwright.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { withPage } from "./chromium.ts";
 import { seen } from "./journey.ts";

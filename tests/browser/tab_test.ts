@@ -5,8 +5,8 @@
 
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
-import axe from "axe-core";
-import type { Browser, BrowserContext, Page } from "playwright-core";
+import axe from "../packages/axe_core.ts";
+import type { Browser, BrowserContext, Page } from "../packages/playwright.ts";
 import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";

@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { testLockPath } from "../gate/lock_files.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 
@@ -12,7 +13,8 @@ export async function withClientPackage(use: (folder: string) => Promise<void>):
     await run(folder, [
       "run",
       "-A",
-      join(root, "server/apps/package/client_package_main.ts"),
+      `--lock=${join(root, testLockPath)}`,
+      join(root, "tests/release/client_package_main.ts"),
       `${folder}/client`,
     ]);
     const cases = join(root, "tests/client/all_cases.ts");

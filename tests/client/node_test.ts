@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import ts from "typescript";
+import ts from "../packages/typescript.ts";
 import { needing } from "../gate/needs.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { run, withClientPackage } from "./client_package.ts";

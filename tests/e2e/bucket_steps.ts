@@ -1,6 +1,6 @@
 // The settings of buckets through the gateway and an edge node of a pool, while a node is killed.
 
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import type { NodePool } from "./node_pool.ts";
 import { sdkClient } from "./s3_sdk.ts";

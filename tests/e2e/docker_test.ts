@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { parse } from "yaml";
+import { parse } from "../packages/yaml.ts";
 import { needing } from "../gate/needs.ts";
 import { Lab } from "../lab/lab.ts";
 import type { Lan } from "../lab/lan.ts";

@@ -8,8 +8,8 @@ import {
   ListObjectsV2Command,
   PutObjectCommand,
   S3Client,
-} from "@aws-sdk/client-s3";
-import { getSignedUrl } from "@aws-sdk/s3-request-presigner";
+} from "../packages/aws_s3.ts";
+import { getSignedUrl } from "../packages/aws_presigner.ts";
 import { WebSocket } from "ws";
 import { fetchWithToken, tokenHeader } from "../http/token_fetch.ts";
 import { bytesOf, digestOfBody, digestOfSeed } from "./content.ts";

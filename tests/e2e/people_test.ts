@@ -5,7 +5,7 @@ import { generateKeyPair } from "@libp2p/crypto/keys";
 import { peerIdFromPrivateKey } from "@libp2p/peer-id";
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import type { Browser, Page } from "playwright-core";
+import type { Browser, Page } from "../packages/playwright.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { shoot, withBrowser } from "../browser/chromium.ts";
 import { needing } from "../gate/needs.ts";

@@ -3,7 +3,7 @@
 // that names the port in `Host` shows whether the port gets through.
 
 import assert from "node:assert/strict";
-import { GetObjectCommand, PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import { GetObjectCommand, PutObjectCommand, S3Client } from "../packages/aws_s3.ts";
 import { Agent, request } from "node:https";
 import { join } from "node:path";
 import { WebSocket } from "ws";

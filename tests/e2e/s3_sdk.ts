@@ -16,8 +16,8 @@ import {
   S3Client,
   S3ServiceException,
   UploadPartCommand,
-} from "@aws-sdk/client-s3";
-import { getSignedUrl } from "@aws-sdk/s3-request-presigner";
+} from "../packages/aws_s3.ts";
+import { getSignedUrl } from "../packages/aws_presigner.ts";
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createReadStream } from "node:fs";

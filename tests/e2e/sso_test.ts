@@ -2,7 +2,7 @@
 // The pool and the provider have different host names, so the browser treats them as two sites.
 
 import assert from "node:assert/strict";
-import Provider from "oidc-provider";
+import Provider from "../packages/oidc_provider.ts";
 import { shoot, withBrowser } from "../browser/chromium.ts";
 import { needing } from "../gate/needs.ts";
 import { testToken } from "../http/token_fetch.ts";

@@ -2,7 +2,7 @@
 // simulator cannot control. A named import from a built-in module is bound to the real function.
 
 import { basename } from "node:path";
-import ts from "typescript";
+import ts from "../packages/typescript.ts";
 import { lazyModules } from "../sim/world/lazy_modules.ts";
 import type { Source, Violation } from "./source_tree.ts";
 

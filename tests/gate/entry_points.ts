@@ -11,7 +11,6 @@ export const entryPoints: ReadonlySet<string> = new Set<string>([
   "server/apps/example/main.ts",
   "server/apps/package/package_main.ts",
   "server/apps/package/install_main.ts",
-  "server/apps/package/client_package_main.ts",
   // Started by the command and by the cluster.
   "server/main.ts",
   "server/apps/cli/main.ts",

@@ -2,7 +2,7 @@
 // that their own file does not use either. Only a test could call them. Also the reverse:
 // imports of names that are not exported.
 
-import ts from "typescript";
+import ts from "../packages/typescript.ts";
 import { dirname, join, normalize } from "node:path/posix";
 import { lineOf, localImports, type Source, type Violation } from "./source_tree.ts";
 

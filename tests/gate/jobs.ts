@@ -19,6 +19,7 @@ import {
   type TestReport,
 } from "./test_report.ts";
 import type { TestTime } from "./test_times.ts";
+import { testLockPath } from "./lock_files.ts";
 
 /** The checkout. */
 export const root: string = fileURLToPath(new URL("../..", import.meta.url));
@@ -171,7 +172,14 @@ export async function runTests(
 ): Promise<TestReport> {
   await using folder = await tempFolder();
   const path = join(folder.path, "report.xml");
-  const command = ["test", "--no-prompt", "-A", "--no-check", `--junit-path=${path}`, ...args];
+  const command = [
+    "test",
+    "-A",
+    "--no-check",
+    `--lock=${testLockPath}`,
+    `--junit-path=${path}`,
+    ...args,
+  ];
   const { success, error, cpuSeconds } = await runDeno(command, { isQuiet, env });
   const xml = existsSync(path) ? await Deno.readTextFile(path) : "";
   const report = { ...xml === "" ? emptyReport : parseJunit(xml), cpuSeconds };

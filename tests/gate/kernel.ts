@@ -2,7 +2,7 @@
 // needs no compiler, and a test compares it with its source.
 
 import { Buffer } from "node:buffer";
-import wabt from "wabt";
+import wabt from "../packages/wabt.ts";
 
 /** Where the compiled kernel lies. */
 export const kernelModuleUrl = new URL(

@@ -2,7 +2,7 @@
 // catch, no default export, and in shared/ neither clock nor randomness nor I/O. What the
 // formatter, the linter and the compiler see already is not repeated here.
 
-import ts from "typescript";
+import ts from "../packages/typescript.ts";
 import { lineOf, type Source, type Violation } from "./source_tree.ts";
 
 /** Lines of code: comments and empty lines do not count, so nobody squeezes them out. */
@@ -156,7 +156,10 @@ export function badFiles(sources: readonly Source[]): Violation[] {
       /^[a-z0-9_]+$/.test(base) ? undefined : "is not named in snake_case",
       drawers.has(base) ? "has the name of a drawer" : undefined,
       headerMessage(source),
-      isBarrel(source) ? "only passes on what others export" : undefined,
+      // Those files give each test package its version, as deno.json does for the product.
+      isBarrel(source) && !source.path.startsWith("tests/packages/")
+        ? "only passes on what others export"
+        : undefined,
     ];
     const found = messages.filter((message) => message !== undefined);
     return found.map((message) => ({ path: source.path, line: 1, message }));

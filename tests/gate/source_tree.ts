@@ -4,7 +4,7 @@
 // A rule is a pure function from parsed files to violations, so that its own test can hand it
 // made-up files. Only readTree() touches the disk.
 
-import ts from "typescript";
+import ts from "../packages/typescript.ts";
 import { dirname, join, normalize } from "node:path/posix";
 
 /** One parsed file. `path` is relative to the root of the checkout, with `/`. */

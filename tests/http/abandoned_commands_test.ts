@@ -1,7 +1,7 @@
 // Interrupted commands that nobody repeats: the pool finishes them or logs them as interrupted.
 
 import assert from "node:assert/strict";
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import { withAudit } from "../../server/engine/access/people/pending_commands.ts";
 import { commandFolder } from "../../shared/names/own_names.ts";
 import { withProvider } from "./fake_provider.ts";

@@ -1,7 +1,7 @@
 // No shared cache may store a response that needed a credential or a link.
 
-import * as sdk from "@aws-sdk/client-s3";
-import { getSignedUrl } from "@aws-sdk/s3-request-presigner";
+import * as sdk from "../packages/aws_s3.ts";
+import { getSignedUrl } from "../packages/aws_presigner.ts";
 import assert from "node:assert/strict";
 import { restrictCaching } from "../../server/api/http/caching.ts";
 import { withTeam } from "./team.ts";

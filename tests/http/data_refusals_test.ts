@@ -1,7 +1,7 @@
 // Requests that the pool must refuse because they would destroy, weaken or expose data. Each test
 // checks the reason for the refusal, and that the data is intact.
 
-import { PutBucketAclCommand, PutPublicAccessBlockCommand } from "@aws-sdk/client-s3";
+import { PutBucketAclCommand, PutPublicAccessBlockCommand } from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { until } from "../e2e/until.ts";
 import { type Office, rename, withOffice } from "./office.ts";

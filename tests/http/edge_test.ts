@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { gunzipSync, gzipSync } from "node:zlib";
-import { PutBucketPolicyCommand, PutObjectCommand } from "@aws-sdk/client-s3";
+import { PutBucketPolicyCommand, PutObjectCommand } from "../packages/aws_s3.ts";
 import { FrequentBlocks } from "../../server/apps/edge/frequent_blocks.ts";
 import { memoryRuntime } from "../../server/apps/edge/memory_cache.ts";
 import { MiB } from "../../shared/base/limits.ts";

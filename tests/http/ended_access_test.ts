@@ -1,6 +1,6 @@
 // Access that was ended stays ended: through a restore, after a month, and at a node that returns.
 
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { expires } from "../../shared/cluster/consensus/value.ts";
 import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";

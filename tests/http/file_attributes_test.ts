@@ -1,7 +1,7 @@
 // Modification times over S3 and through upload links, and permission bits in ZIP archives.
 
 import assert from "node:assert/strict";
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import { mtimeInMetadata } from "../../shared/files/buckets/metadata_dates.ts";
 import { needing } from "../gate/needs.ts";
 import { rootKey } from "./s3_server.ts";

@@ -1,6 +1,6 @@
 // What is attached to a folder moves with it, through every API, or the rename asks or refuses.
 
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { type Office, rename, setPolicy, statusFor, withOffice } from "./office.ts";
 import { moment } from "./past_steps.ts";

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { CarBlockIterator } from "@ipld/car";
-import { importer } from "ipfs-unixfs-importer";
-import { fixedSize } from "ipfs-unixfs-importer/chunker";
+import { importer } from "../packages/unixfs_importer.ts";
+import { fixedSize } from "../packages/unixfs_chunker.ts";
 import { asCid } from "../../shared/base/ids.ts";
 import { createFixture, fixturePort, status as fixtureStatus } from "./app_fixture.ts";
 import { createFixturePool } from "./fixture_pool.ts";

@@ -1,6 +1,6 @@
 // Keys that can do less: the same grants give the same answers by S3, WebDAV and the API.
 
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { featuresOfOwnRecord } from "../../shared/files/record_features.ts";
 import { actions } from "../../shared/access/people/rights.ts";

@@ -1,6 +1,6 @@
 // Every list ends, and shows each name once, whatever characters the names have.
 
-import { ListObjectsV2Command, ListObjectVersionsCommand } from "@aws-sdk/client-s3";
+import { ListObjectsV2Command, ListObjectVersionsCommand } from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { allBuckets } from "../../server/engine/files/buckets/buckets.ts";
 import { encodeName } from "../../shared/base/name.ts";

@@ -1,6 +1,6 @@
 // Password rules, second factors, suspension, resets and the inactivity timeout, on one node.
 
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { GuessLimits } from "../../server/engine/access/auth/guess_limits.ts";
 import { IdleSessions } from "../../server/engine/access/people/idle_sessions.ts";

@@ -2,7 +2,7 @@
 // ID or grant syntax outside "Details".
 
 import assert from "node:assert/strict";
-import { PutObjectCommand } from "@aws-sdk/client-s3";
+import { PutObjectCommand } from "../packages/aws_s3.ts";
 import { until } from "../e2e/until.ts";
 import { type Office, withOffice } from "./office.ts";
 import { type Ask, asking } from "./team.ts";

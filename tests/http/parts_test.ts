@@ -5,7 +5,7 @@ import {
   CompleteMultipartUploadCommand,
   ListMultipartUploadsCommand,
   UploadPartCommand,
-} from "@aws-sdk/client-s3";
+} from "../packages/aws_s3.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { PartUploads, yieldsAfterMs } from "../../server/engine/files/buckets/part_uploads.ts";
 import { dropIdleUploads } from "../../server/engine/files/buckets/uploads.ts";

@@ -1,6 +1,6 @@
 // Users, groups, keys, sessions and the audit log, through the API.
 
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { auditRoster } from "../../server/apps/node/node_accounts.ts";
 import { resealSecrets } from "../../server/engine/access/revocation/resealing.ts";

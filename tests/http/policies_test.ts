@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { CarBlockIterator } from "@ipld/car";
-import { importer } from "ipfs-unixfs-importer";
-import { fixedSize } from "ipfs-unixfs-importer/chunker";
+import { importer } from "../packages/unixfs_importer.ts";
+import { fixedSize } from "../packages/unixfs_chunker.ts";
 import { asCid, type Cid } from "../../shared/base/ids.ts";
 import { encodeCarHeader, encodeCarSection } from "../../shared/blocks/car.ts";
 import { storedIdOf } from "../../shared/blocks/shard_id.ts";

@@ -2,7 +2,7 @@
 // during an unfinished rename.
 
 import assert from "node:assert/strict";
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import { editUser } from "../../server/engine/access/people/user_changes.ts";
 import { withProvider } from "./fake_provider.ts";
 import { audited, forEachWrite, removals, rome, share, shareTrip, trip } from "./interruptions.ts";

@@ -1,7 +1,7 @@
 // Who is let in: every route and every operation of S3, with every kind of credential. The table in
 // tests/golden/ is a promise to programs. SKYRING_UPDATE_GOLDEN=1 writes it anew.
 
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { operations } from "../../server/api/s3/operations.ts";
 import { readToken, rootKey } from "./s3_server.ts";

@@ -1,7 +1,7 @@
 // Every route and every operation of S3 and WebDAV, as a stranger, as a member without the right
 // and as a reader. Then every way to content that needs no name.
 
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { mayUse } from "../../server/api/app/routes.ts";
 import { operations } from "../../server/api/s3/operations.ts";

@@ -2,7 +2,7 @@
 // round trip between distant nodes. Storing or counting blocks adds one that is not counted here;
 // the distance benchmark measures the total.
 
-import * as s3 from "@aws-sdk/client-s3";
+import * as s3 from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Records } from "../../server/engine/names/records.ts";

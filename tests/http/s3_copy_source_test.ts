@@ -1,6 +1,6 @@
 // Programs disagree about `+` in the source of a copy.
 
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { codeOf, withS3Server } from "./s3_server.ts";
 

@@ -1,7 +1,7 @@
 // What ordinary clients of S3 meet: chosen keys, presigned URLs, checksums, tags and expiry.
 
-import * as sdk from "@aws-sdk/client-s3";
-import { getSignedUrl } from "@aws-sdk/s3-request-presigner";
+import * as sdk from "../packages/aws_s3.ts";
+import { getSignedUrl } from "../packages/aws_presigner.ts";
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createHash, createHmac } from "node:crypto";

@@ -1,6 +1,6 @@
 // What a request without a signature may do, and that no operation runs as another one.
 
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createHmac } from "node:crypto";

@@ -1,6 +1,6 @@
 // The real pool behind a real listener, in this process, for Amazon's SDK and for strangers.
 
-import { S3Client, S3ServiceException } from "@aws-sdk/client-s3";
+import { S3Client, S3ServiceException } from "../packages/aws_s3.ts";
 import { Buffer } from "node:buffer";
 import { request } from "node:http";
 import { createHttpServer } from "../../server/api/http/server.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { globSync } from "node:fs";
-import { ListBucketsCommand } from "@aws-sdk/client-s3";
+import { ListBucketsCommand } from "../packages/aws_s3.ts";
 import type { AccessKey } from "../../server/engine/access/auth/derived_keys.ts";
 import { madeKeys } from "../../server/engine/access/auth/access_keys.ts";
 import { linkRecords } from "../../server/engine/access/links/link_records.ts";

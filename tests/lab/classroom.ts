@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { createHash, randomBytes } from "node:crypto";
 import { join } from "node:path";
-import { type Browser, type BrowserContext, chromium, type Page } from "playwright-core";
+import { type Browser, type BrowserContext, chromium, type Page } from "../packages/playwright.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { chromiumPath, launchFlags } from "../browser/chromium.ts";
 import { filePath, type NodeChild } from "../e2e/node_child.ts";

@@ -2,8 +2,8 @@
 // all are cut 3/2: the three go on, the two serve reads and refuse writes, and after the cut all is
 // one again without loss.
 
-import { GetObjectCommand } from "@aws-sdk/client-s3";
-import { getSignedUrl } from "@aws-sdk/s3-request-presigner";
+import { GetObjectCommand } from "../packages/aws_s3.ts";
+import { getSignedUrl } from "../packages/aws_presigner.ts";
 import assert from "node:assert/strict";
 import { changeDeadlineMs, pushStallMs, swimSuspicionMaxMs } from "../../shared/base/limits.ts";
 import { fileKey } from "../../shared/files/file_record.ts";

@@ -1,7 +1,7 @@
 // An encrypted backup of a real node to a friend's pool, with a quota, object lock and a key that
 // can only add.
 
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";

@@ -1,6 +1,6 @@
 // Amazon's SDK on fetch(), so that it also reaches simulated nodes.
 
-import { PutObjectCommand, S3Client } from "@aws-sdk/client-s3";
+import { PutObjectCommand, S3Client } from "../packages/aws_s3.ts";
 
 interface SdkRequest {
   readonly method: string;

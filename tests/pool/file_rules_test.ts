@@ -1,7 +1,7 @@
 // Renames, deletes and quotas in sequences, as several people do them on one real node.
 
 import assert from "node:assert/strict";
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import { SkyringClient } from "../../web/client/skyring_client.ts";
 import { asking } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";

@@ -2,7 +2,7 @@
 // code 2+1. A node stops for good, repair replaces its shards, and another node leaves. At last a
 // backup fills a new pool. After each of these, every byte of every version is compared.
 
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { MiB } from "../../shared/base/limits.ts";

@@ -1,7 +1,7 @@
 // With --quiet, each command that creates a secret still prints it. token_verb_test.ts covers
 // `token --new`, which needs a process of its own.
 
-import { GetObjectCommand } from "@aws-sdk/client-s3";
+import { GetObjectCommand } from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { verbs } from "../../server/apps/cli/verb_table.ts";
 import type { Command } from "../../server/command/command.ts";

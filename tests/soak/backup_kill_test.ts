@@ -2,7 +2,7 @@
 // command is killed after each request that changes the bucket, in a run and in a prune. At last
 // all nodes are deleted, and the key and the bucket give every kept run back.
 
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { readdirSync } from "node:fs";

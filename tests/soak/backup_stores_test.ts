@@ -1,6 +1,6 @@
 // The conformance suite of backups against real MinIO, Garage and SeaweedFS.
 
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { join } from "node:path";

@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { hash } from "node:crypto";
 import { join } from "node:path";
-import { chromium } from "playwright-core";
+import { chromium } from "../packages/playwright.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { withPage } from "../browser/chromium.ts";
 import { digestOfBody } from "../e2e/content.ts";

@@ -9,7 +9,7 @@ import {
   DeleteObjectCommand,
   GetObjectCommand,
   PutObjectCommand,
-} from "@aws-sdk/client-s3";
+} from "../packages/aws_s3.ts";
 import { send, skyring } from "../e2e/disaster_steps.ts";
 import { freePort } from "../e2e/free_port.ts";
 import { NodeChild } from "../e2e/node_child.ts";

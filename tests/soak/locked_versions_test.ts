@@ -1,7 +1,7 @@
 // Whoever has the admin token tries every verb that removes something. Then the pool gets full, and
 // a node loses its disk. The locked versions stay, also through the gateway.
 
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { SkyringClient } from "../../web/client/skyring_client.ts";

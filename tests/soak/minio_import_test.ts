@@ -10,7 +10,7 @@ import {
   ListObjectVersionsCommand,
   PutObjectCommand,
   type S3Client,
-} from "@aws-sdk/client-s3";
+} from "../packages/aws_s3.ts";
 import { bytesOf } from "../e2e/content.ts";
 import { skyring } from "../e2e/disaster_steps.ts";
 import { sdkClient } from "../e2e/s3_sdk.ts";

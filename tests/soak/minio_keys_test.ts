@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
-import * as sdk from "@aws-sdk/client-s3";
+import * as sdk from "../packages/aws_s3.ts";
 import { bytesOf } from "../e2e/content.ts";
 import { skyring } from "../e2e/disaster_steps.ts";
 import { sdkClient } from "../e2e/s3_sdk.ts";

@@ -1,7 +1,7 @@
 // An office uses its pool from other networks, through each proxy and the tunnel of the manual.
 
 import assert from "node:assert/strict";
-import { chromium } from "playwright-core";
+import { chromium } from "../packages/playwright.ts";
 import { browserOf, connectComputer, copied, mustRun } from "../e2e/device_steps.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import type { Browser, Page } from "playwright-core";
+import type { Browser, Page } from "../packages/playwright.ts";
 import { shoot, type View, withBrowser } from "../browser/chromium.ts";
 import { cutOff, overflow } from "../browser/in_page.ts";
 import { faults, seen } from "../browser/journey.ts";

@@ -5,7 +5,7 @@ import {
   CreateMultipartUploadCommand,
   HeadObjectCommand,
   UploadPartCommand,
-} from "@aws-sdk/client-s3";
+} from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { SkyringClient } from "../../web/client/skyring_client.ts";

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
-import { chromium } from "playwright-core";
+import { chromium } from "../packages/playwright.ts";
 import { mustRun } from "../e2e/device_steps.ts";
 import type { NodeChild } from "../e2e/node_child.ts";
 import { until } from "../e2e/until.ts";

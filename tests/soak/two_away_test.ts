@@ -8,7 +8,7 @@ import {
   ListObjectsV2Command,
   PutObjectCommand,
   type S3Client,
-} from "@aws-sdk/client-s3";
+} from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { messageOf } from "../../shared/base/errors.ts";
 import { MiB } from "../../shared/base/limits.ts";

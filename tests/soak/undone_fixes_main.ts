@@ -13,6 +13,7 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { parseArgs } from "node:util";
 import { type Fix, fixes } from "./undone_fixes.ts";
+import { testLockPath } from "../gate/lock_files.ts";
 
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const options = {
@@ -101,7 +102,7 @@ async function search(
   fix: Fix,
   { copy, first, seconds }: { copy: string; first: number; seconds: number },
 ): Promise<{ last: number; seconds: number; failure: string | undefined }> {
-  const program = ["run", "-A", "--no-check", "tests/soak/seed_search_main.ts"];
+  const program = ["run", "-A", `--lock=${testLockPath}`, "tests/soak/seed_search_main.ts"];
   const args = [...program, fix.search ?? "one-node", `${first}`, `${seconds}`];
   const result = await new Deno.Command(Deno.execPath(), { args, cwd: copy }).output();
   const decoder = new TextDecoder();

@@ -1,6 +1,6 @@
 // Creates one credential of each kind, with a probe that says whether it works at a node.
 
-import { GetObjectCommand } from "@aws-sdk/client-s3";
+import { GetObjectCommand } from "../../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { keyIdIn } from "../../../shared/access/people/account_forms.ts";
 import { until } from "../../e2e/until.ts";

@@ -2,7 +2,7 @@
 // the fault, and each `check` that the upgrade alone has repaired it. They have their own pool,
 // because that release cannot store much else afterwards.
 
-import { ListBucketsCommand } from "@aws-sdk/client-s3";
+import { ListBucketsCommand } from "../../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import type { AccessKey } from "../../../server/engine/access/auth/derived_keys.ts";
 import { MiB } from "../../../shared/base/limits.ts";

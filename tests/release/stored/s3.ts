@@ -1,6 +1,6 @@
 // What S3 programs store: objects, buckets, an open upload, and access keys.
 
-import * as s3 from "@aws-sdk/client-s3";
+import * as s3 from "../../packages/aws_s3.ts";
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { concat } from "uint8arrays/concat";

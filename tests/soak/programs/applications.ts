@@ -4,7 +4,11 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { CreateBucketCommand, DeleteObjectCommand, PutObjectCommand } from "@aws-sdk/client-s3";
+import {
+  CreateBucketCommand,
+  DeleteObjectCommand,
+  PutObjectCommand,
+} from "../../packages/aws_s3.ts";
 import type { Round } from "../../e2e/s3_programs.ts";
 import { sdkClient } from "../../e2e/s3_sdk.ts";
 import { commandOf, runPython } from "./clients.ts";

@@ -6,7 +6,7 @@ import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
 import { join } from "node:path";
 import { promisify } from "node:util";
-import { CreateBucketCommand, HeadObjectCommand, PutObjectCommand } from "@aws-sdk/client-s3";
+import { CreateBucketCommand, HeadObjectCommand, PutObjectCommand } from "../../packages/aws_s3.ts";
 import { proxyConfigurations } from "../../../shared/upkeep/admin/access_recipes.ts";
 import { freePort } from "../../e2e/free_port.ts";
 import { NodePool } from "../../e2e/node_pool.ts";

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { parseAllDocuments } from "yaml";
+import { parseAllDocuments } from "../../packages/yaml.ts";
 import { checkout } from "../../e2e/node_child.ts";
 import { until } from "../../e2e/until.ts";
 import { needing } from "../../gate/needs.ts";

@@ -4,9 +4,9 @@
 import assert from "node:assert/strict";
 import { createCipheriv, createHash } from "node:crypto";
 import { fc } from "../../../property.ts";
-import { fixedSize } from "ipfs-unixfs-importer/chunker";
-import { balanced } from "ipfs-unixfs-importer/layout";
-import { importer } from "ipfs-unixfs-importer";
+import { fixedSize } from "../../../packages/unixfs_chunker.ts";
+import { balanced } from "../../../packages/unixfs_layout.ts";
+import { importer } from "../../../packages/unixfs_importer.ts";
 import { createChunker } from "../../../../shared/blocks/chunker.ts";
 import { cidOfDigest, codecOf, parseCid } from "../../../../shared/blocks/cid.ts";
 import { createDagBuilder } from "../../../../shared/blocks/dag_builder.ts";

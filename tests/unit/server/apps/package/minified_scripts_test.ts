@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import ts from "typescript";
+import ts from "../../../../packages/typescript.ts";
 import { checkout } from "../../../../../server/apps/package/bundled_folder.ts";
 import { minify } from "../../../../../server/apps/package/minify.ts";
 import { inFolder } from "../../../../temp_folder.ts";

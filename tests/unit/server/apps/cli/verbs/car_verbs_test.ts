@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { CarBlockIterator } from "@ipld/car";
-import { importer } from "ipfs-unixfs-importer";
-import { fixedSize } from "ipfs-unixfs-importer/chunker";
+import { importer } from "../../../../../packages/unixfs_importer.ts";
+import { fixedSize } from "../../../../../packages/unixfs_chunker.ts";
 import { readFolderNode } from "../../../../../../shared/blocks/folder_node.ts";
 import { withVerbs } from "../verb_bench.ts";
 

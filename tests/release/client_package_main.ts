@@ -3,9 +3,9 @@
 // a program loads the encryption only when it encrypts.
 
 import { dirname, join, normalize, resolve } from "node:path/posix";
-import ts from "typescript";
-import { version } from "../../../shared/base/version.ts";
-import { bundleInto, checkout, emptyFolder } from "./bundled_folder.ts";
+import ts from "../packages/typescript.ts";
+import { version } from "../../shared/base/version.ts";
+import { bundleInto, checkout, emptyFolder } from "../../server/apps/package/bundled_folder.ts";
 
 const folder = resolve(Deno.args[0] ?? join(checkout, "built/client"));
 const entry = "web/client/skyring_client.ts";
