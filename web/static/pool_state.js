@@ -1,5 +1,5 @@
 // Keeps the pool's state in the header, the title and the favicon up to date, even in a hidden tab.
-// It does not use htmx, which would leave a half-filled form for the login page once a session ends.
+// It does not use htmx, which would leave a half-filled form for the login page after a logout.
 
 (() => {
   const everyMs = { visible: 2_000, hidden: 15_000 };

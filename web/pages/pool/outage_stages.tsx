@@ -57,9 +57,9 @@ function wait({ state, since, until }: LostNode, outage: Outage): Stage {
     return { title: "Wait", detail, state: "current", share: waitedMs / (waitedMs + leftMs || 1) };
   }
   if (state === "offline") return { title: "Wait", detail: "until it returns", state: "current" };
-  const time = since === undefined || until === undefined ? "" : ` ${sinceText(until - since)}`;
-  const detail = state === "back" ? "it came back" : "then removed it";
-  return { title: `Waited${time}`, detail, state: "done" };
+  const time = since === undefined || until === undefined ? "" : `${sinceText(until - since)}, `;
+  const detail = time + (state === "back" ? "came back" : "removed");
+  return { title: "Waited", detail, state: "done" };
 }
 
 function repair(outage: Outage): Stage {

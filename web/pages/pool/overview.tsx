@@ -36,7 +36,7 @@ const eventsMax = 4;
 /** The whole page. */
 export function OverviewPage({ frame, ...shown }: Overview & { readonly frame: FrameView }) {
   return (
-    <Frame view={frame} title="Overview" page="overview">
+    <Frame view={{ ...frame, state: shown.headline }} title="Overview" page="overview">
       <main id="main">
         <Live part="/ui/part/overview" include="#minute">
           <OverviewPart {...shown} />
