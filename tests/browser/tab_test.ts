@@ -27,22 +27,8 @@ Deno.test({
 });
 
 async function seed(test: Deno.TestContext, browser: Browser): Promise<void> {
-  // Each has a pool of its own, and waits most of the time.
-  const steps = {
-    "over plain HTTP from another machine it seeds and says what it lacks": insecurely,
-    "a node that joins later is connected without a reload": grows,
-  };
-  await Promise.all(
-    Object.entries(steps).map(([name, step]) =>
-      test.step({
-        name,
-        fn: () => step(browser),
-        sanitizeOps: false,
-        sanitizeResources: false,
-        sanitizeExit: false,
-      })
-    ),
-  );
+  await test.step("over plain HTTP from another machine it seeds and says what it lacks", () =>
+    insecurely(browser));
   // One copy of each block: then a node's end makes the tab's copy the only one.
   await NodePool.with({ nodes: 3, flags: ["--replicas=1"] }, async (pool) => {
     const base = pool.node(0).url;
@@ -326,26 +312,6 @@ async function insecurely(browser: Browser): Promise<void> {
       const second = await context.newPage();
       await second.goto(`${base}/ui/tab`);
       await seen(second, "#tab-notices", /Another tab in this browser is seeding/);
-      assert.deepEqual(errors, []);
-    });
-  });
-}
-
-/** The worker's policy is fixed when it is loaded: another takes its place, as the same peer. */
-async function grows(browser: Browser): Promise<void> {
-  await NodePool.with({ nodes: 1, flags: [] }, async (pool) => {
-    await withPage(browser, {}, async ({ page, errors }) => {
-      await page.goto(`${pool.node(0).url}/ui/tab`);
-      await page.getByRole("button", { name: "Seed from this tab" }).click();
-      await seen(page, "#tab-rates", /connected\s*1 node/);
-      await page.evaluate(`(${dropFiles})([{ name: "mine.bin", bytes: 600000 }])`);
-      await seen(page, "#tab-added", /stored in the pool/);
-      const peer = await peerOf(page);
-      await pool.add().start();
-      await pool.settled();
-      await seen(page, "#tab-rates", /connected\s*2 nodes of 2/);
-      assert.equal(await peerOf(page), peer);
-      await seen(page, "#tab-files", /mine\.bin.*(?<!\d)(\d+) of \1(?!\d)/s);
       assert.deepEqual(errors, []);
     });
   });

@@ -4,6 +4,8 @@ import assert from "node:assert/strict";
 import { gunzipSync } from "node:zlib";
 import { asCid, asNodeId } from "../../../shared/base/ids.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
+import { createPrng } from "../../../shared/base/prng.ts";
+import { mapColumnsMax } from "../../../shared/upkeep/replication/block_map.ts";
 import type { FolderLevel } from "../../../shared/names/folder_level.ts";
 import type { RingSnapshot } from "../../../server/api/app/services.ts";
 import { createFixture, node, now, status } from "../../http/app_fixture.ts";
@@ -49,6 +51,11 @@ const ring: RingSnapshot = {
   zones: [],
   chord: null,
 };
+
+const prng = createPrng(1);
+const ranges = new Map(
+  nodes.map(({ id }) => [id, { owned: Array.from({ length: mapColumnsMax }, () => prng.int(20)) }]),
+);
 
 const cids = Array.from(
   { length: 2_000 },
@@ -128,6 +135,7 @@ function fixture(clock: { readonly now: number }) {
     nodes: () => nodes,
     status: () => ({ ...status, ...nodes[0], roster: { ...status.roster, members: nodeCount } }),
     ring: () => ring,
+    blockMap: () => Promise.resolve({ kind: "ranges", nodes: ranges }),
     peers: () =>
       nodes.map(({ id }, index) => ({
         id: asNodeId(id),

@@ -83,9 +83,7 @@ export function OverviewPart({ past, lanes, gain, crowds = [], ...pool }: Overvi
         </div>
       </section>
       <div class="main cols overview-lists">
-        <div>
-          <NextSteps {...pool} />
-        </div>
+        <NextSteps {...pool} />
         {view.files === 0 ? <FirstUpload view={view} /> : <Activity view={view} />}
       </div>
     </>
@@ -131,14 +129,21 @@ function RingPicture(
         here,
         tabs,
         flows: flowsOf(view, shape, here),
-        // Blocks of which no owner answers are not counted.
-        centre: shape.uncovered > 0
-          ? ["unknown", "some blocks have no", "owner online"]
-          : centreOf(shape.copies, { isCoded: view.health.room.need !== undefined }),
+        centre: centreNow(view, shape),
         hrefOf: (arc) => nodeHref(arc, view.nodes),
       })}
     />
   );
+}
+
+function centreNow({ outage, health }: PoolView, shape: RingSummary): string[] {
+  // Blocks of which no owner answers are not counted.
+  if (shape.uncovered > 0) return ["unknown", "some blocks have no", "owner online"];
+  const progress = outage?.stage === "repairing" ? outage.progress : undefined;
+  if (progress === undefined) {
+    return centreOf(shape.copies, { isCoded: health.room.need !== undefined });
+  }
+  return [`${Math.floor(100 * (progress.total - progress.left) / progress.total)} %`, "repaired"];
 }
 
 /** The connected tabs, the largest first. One that has reported nothing is only "Browser". */
