@@ -259,6 +259,8 @@ export const unmeasured: Readonly<Record<string, RegExp>> = {
   "accepts only the admin token, and reads two records by name": /^POST \/api\/certificates$/,
   "the fixture fakes the management of nodes":
     /\/(nodes?|voters|workers|heal|collect|maintenance|cluster|tab|token|invites?|health|jobs?)\b/,
+  "the fixture has no node that could save switches or a secret":
+    /^POST \/ui\/network\/(change|secret)$|\/ui\/part\/network$/,
   "the fixture fakes the pool's settings": /\/api\/settings\b|\/settings\/storage$/,
   "the fixture fakes revocations": /\/revocation\b|\/ui\/revoke$/,
   "the fixture fakes this store": /\/(policies|sets?|kv|backup)\b|\/ui\/key\b/,
