@@ -28,8 +28,11 @@ async function readmePool(nodes: number): Promise<LocalPool> {
 
 async function textOf(node: LocalNode, path: string, form?: string): Promise<string> {
   const init = form === undefined ? {} : { method: "POST", body: new URLSearchParams(form) };
-  const html = await (await node.fetch(path, init)).text();
-  return html.replace(/<[^>]+>/g, " ").replace(/\s+/g, " ");
+  return await textIn(await node.fetch(path, init));
+}
+
+async function textIn(page: Response): Promise<string> {
+  return (await page.text()).replace(/<[^>]+>/g, " ").replace(/\s+/g, " ");
 }
 
 async function begin(node: LocalNode, form: string): Promise<string> {
@@ -95,6 +98,13 @@ simulatedTest("one confirmation opens a pool, and its undo keeps the secret", as
   const locked = await textOf(node, "/ui/network/invite", "");
   assert.match(locked, /Address for other devices.*Cannot create an invite/);
   assert.doesNotMatch(locked, /sky1/);
+
+  assert.match(await textOf(node, "/ui/network/change"), /You stay logged in/);
+  const { port } = new URL(node.url);
+  const headers = { host: `192.168.1.5:${port}`, "x-forwarded-proto": "https" };
+  const fromNetwork = await textIn(await node.fetch("/ui/network/change", { headers }));
+  assert.ok(fromNetwork.includes(`log in at http://127.0.0.1:${port} on this node`), fromNetwork);
+  assert.doesNotMatch(fromNetwork, /You stay logged in/);
 
   assert.match(await change(pool, ""), /accepts only its own machine/);
   assert.deepEqual(hostsOf(pool), Array(3).fill("127.0.0.1"));

@@ -20,6 +20,8 @@ interface ChangeView extends FormOutcome {
   readonly plan: NetworkPlan;
   readonly hasSecret: boolean;
   readonly publicBuckets: readonly Pick<BucketView, "name" | "public">[];
+  /** The dashboard's new address, if the change closes the one in use. */
+  readonly nextUrl: string | undefined;
 }
 
 /** The end of the job. `invitation` is the token, or else the reason why there is none. */
@@ -57,7 +59,7 @@ export function NetworkChangePage({ view, frame }: PageProps<ChangeView>) {
         <Hidden {...switchFields(wish)} />
         <ul class="effects">
           {wish.network ? <Opening {...view} opened={namesOf(opened)} /> : <Closing />}
-          <Restarts {...plan} />
+          <Restarts {...view} />
         </ul>
         <div class="acts">
           <a class="btn" href="/ui/network">Cancel</a>
@@ -139,7 +141,7 @@ function Closing() {
   );
 }
 
-function Restarts({ nodes }: NetworkPlan) {
+function Restarts({ plan: { nodes }, nextUrl }: ChangeView) {
   const restarted = nodes.filter(({ takesPart, state }) => takesPart && state?.needsRestart);
   const count = restarted.length;
   return (
@@ -151,7 +153,14 @@ function Restarts({ nodes }: NetworkPlan) {
             {count > 1 && " in turn"}.
           </b>{" "}
           Transfers are interrupted{nodes.length < 3 && ", and writes pause"}{" "}
-          for a few seconds. You stay logged in.
+          for a few seconds.{nextUrl === undefined && " You stay logged in."}
+        </li>
+      )}
+      {nextUrl !== undefined && (
+        <li>
+          <b>The address that you are using stops working.</b> Afterwards, log in at{" "}
+          <code>{nextUrl}</code>
+          {reachOf(nextUrl) === "machine" && " on this node's machine"}.
         </li>
       )}
       {nodes.filter(({ obstacle }) => obstacle !== null).map(({ name, obstacle, takesPart }) => (

@@ -1,5 +1,6 @@
 // The routes of "Open to my network": its confirmation, its progress and its result.
 
+import { reachOf } from "../../../../shared/access/address/reach.ts";
 import type { JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
 import type { NetworkSwitches } from "../../../../shared/upkeep/admin/node_calls.ts";
 import { undefinedIf } from "../../../../shared/base/errors.ts";
@@ -7,10 +8,12 @@ import {
   NetworkChangePage,
   NetworkJobPage,
   NetworkOpenedPage,
+  type NetworkPlan,
   NetworkProgress,
 } from "../../../../web/pages/pool/open_network.tsx";
 import { withAudit } from "../../../engine/access/people/pending_commands.ts";
 import { bucketViews } from "../../../engine/files/buckets/bucket_changes.ts";
+import { visitedOrigin } from "../../app/gateway_word.ts";
 import { seeOther } from "../../app/page_answer.ts";
 import type { App } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
@@ -20,7 +23,7 @@ import { knownNodes } from "./add_machine.ts";
 
 const path = "/ui/network";
 /** The plan of a node that cannot answer yet. */
-export const noPlan = { nodes: [], refusal: "this node has not joined a pool yet" };
+export const noPlan: NetworkPlan = { nodes: [], refusal: "this node has not joined a pool yet" };
 
 /** Adds the pages and their forms. */
 export function routeOpenNetwork(app: App, ui: Ui): void {
@@ -35,7 +38,21 @@ export function routeOpenNetwork(app: App, ui: Ui): void {
       ) ?? noPlan;
       const buckets = wish.network ? await bucketViews(services, request.signal) : [];
       const publicBuckets = buckets.filter((bucket) => bucket.public !== "none");
-      const view = { ...outcome, wish, plan, publicBuckets, hasSecret: services.hasSecret() };
+      const own = plan.nodes.find(({ id }) => id === services.status().id);
+      const view = {
+        ...outcome,
+        wish,
+        plan,
+        publicBuckets,
+        hasSecret: services.hasSecret(),
+        nextUrl: own?.takesPart && own.state?.needsRestart
+          ? urlAfterChange(visitedOrigin(request, services.config), {
+            wish,
+            inEffect: own.state.inEffect,
+            nodeUrl: services.status().http,
+          })
+          : undefined,
+      };
       return NetworkChangePage({ frame, view });
     },
   }).form(`${path}/change`, async ({ fields }) => {
@@ -77,6 +94,22 @@ export function routeOpenNetwork(app: App, ui: Ui): void {
 /** The serving node's address for other devices; undefined if it listens on loopback. */
 export function lanUrlOf(services: Services): string | undefined {
   return services.config.loopback ? undefined : services.status().http ?? undefined;
+}
+
+/** Where the dashboard will be, if the change closes the origin that the admin is using. */
+function urlAfterChange(visited: string, { wish, inEffect, nodeUrl }: {
+  readonly wish: NetworkSwitches;
+  readonly inEffect: NetworkSwitches;
+  readonly nodeUrl: string | null;
+}): string | undefined {
+  const url = new URL(visited);
+  // A proxy or a gateway has another port, and keeps its address.
+  if (nodeUrl === null || url.port !== new URL(nodeUrl).port) return undefined;
+  if (inEffect.httpsLan && !wish.httpsLan) url.protocol = "http:";
+  if (inEffect.network && !wish.network && reachOf(visited) !== "machine") {
+    url.hostname = "127.0.0.1";
+  }
+  return url.origin === visited ? undefined : url.origin;
 }
 
 function wishIn(fields: URLSearchParams): NetworkSwitches {
