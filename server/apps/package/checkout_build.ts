@@ -140,7 +140,10 @@ async function runDeno(args: string[], signal: AbortSignal): Promise<void> {
   signal.throwIfAborted();
   const streams = { stdin: "null", stdout: "null", stderr: "piped" } as const;
   const command = new Deno.Command(Deno.execPath(), { args, cwd: checkout, signal, ...streams });
-  const { code, stderr } = await command.output();
+  const ended = await command.output();
   signal.throwIfAborted();
-  if (code !== 0) throw new Error(new TextDecoder().decode(stderr).trim());
+  if (ended.success) return;
+  // A bundler that the system kills for lack of memory prints nothing.
+  const status = `deno ${args[0]} ended with ${ended.signal ?? `exit code ${ended.code}`}`;
+  throw new Error(new TextDecoder().decode(ended.stderr).trim() || status);
 }
