@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import type { Page } from "playwright-core";
+import type { Page } from "../packages/playwright.ts";
 import { needing } from "../gate/needs.ts";
 import { fixturePort } from "../http/app_fixture.ts";
 import { modelPool, type PoolModel } from "../http/model_pool.ts";

@@ -3,7 +3,7 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import type { Page } from "playwright-core";
+import type { Page } from "../packages/playwright.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 
 /** The time between two screenshots. */
