@@ -12,7 +12,13 @@ import { bindObstacle, lowPortAdvice } from "../../platform/net/bind_check.ts";
 import { tlsOf } from "../launch/process_config.ts";
 import { installedIn, requireOwnFiles, writeFiles } from "./service_files.ts";
 import type { Service, ServiceFile } from "./service_manager.ts";
-import { faultOfLogin, faultOfStart, type Installation, type StartFault } from "./service_start.ts";
+import {
+  faultOfLogin,
+  faultOfStart,
+  type Installation,
+  type Start,
+  type StartFault,
+} from "./service_start.ts";
 
 /** A running service, as it was before the change. */
 interface Previous {
@@ -105,7 +111,7 @@ function withLineEndsOf(model: string, text: string): string {
 
 async function writeAndStart(
   files: readonly ServiceFile[],
-  installation: Installation,
+  installation: Omit<Start, "at" | "log">,
 ): Promise<StartFault | undefined> {
   const { service: { name }, manager } = installation;
   await writeFiles(files);
@@ -124,5 +130,5 @@ async function restore(
 ): Promise<string | undefined> {
   // The probe has the new login, which says nothing about the old one.
   const service = { ...installation.service, folders, probe: undefined };
-  return (await writeAndStart(files, { ...installation, service }))?.reason;
+  return (await writeAndStart(files, { ...installation, service, hasOtherDisks: true }))?.reason;
 }

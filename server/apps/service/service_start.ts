@@ -31,10 +31,12 @@ export interface StartFault {
 }
 
 /** A service, and when it was told to start, in milliseconds since the epoch. */
-interface Start extends Installation {
+export interface Start extends Installation {
   readonly at: number;
   /** Its log since then. */
   readonly log: () => Promise<string>;
+  /** Whether it may have disks besides `service.folders`, whose logged failures do not count. */
+  readonly hasOtherDisks?: boolean;
 }
 
 /** Waits until a node listens, or a sync or backup reaches its pool. @returns why it does not */
@@ -54,7 +56,8 @@ export async function faultOfStart(start: Start): Promise<StartFault | undefined
       return failed(lastErrorIn(await start.log()) ?? "it has exited");
     }
     // The nodes of other disks keep the service running when one is refused.
-    const error = service.folders.length > 1 ? lastErrorIn(await start.log(), true) : undefined;
+    const readsLog = service.folders.length > 1 && !start.hasOtherDisks;
+    const error = readsLog ? lastErrorIn(await start.log(), true) : undefined;
     if (error !== undefined) return failed(error);
     if (performance.now() < deadline) continue;
     if (!hasNodes) return undefined;

@@ -16,6 +16,8 @@ import { inFolder } from "../../../../temp_folder.ts";
 const commandUrl = import.meta.resolve("../../../../../server/apps/service/service_command.ts");
 const token = 'hush-"$HOME"-\\&amp;<-100%-^`hush';
 const invitation = encodeInvite({ group: "skyring", addresses: ["http://a:1"], secret: token });
+const names = { bootId: "", name: "", group: "", id: "" };
+const nodeFacts = { ...names, http: "http://a", line: null, pid: 7, p2p: [] };
 const run = () => Promise.resolve("");
 const managersIn = (folder: string) => [
   systemd({ isSystem: false, configFolder: folder, run }),
@@ -42,8 +44,7 @@ function machineWith(real, home: string) {
       await stop();
       if (paths.some((path) => Deno.readTextFileSync(path).includes(state.fatal))) return;
       state.lock = await lockFolder(plan(home, []).folder);
-      const names = { bootId: "", name: "", group: "", id: "", http: "http://a", line: null };
-      await state.lock.publish({ ...names, pid: 7, p2p: [], startedAt: Date.now() });
+      await state.lock.publish({ ...nodeFacts, startedAt: Date.now() });
     },
     stateOf: () => Promise.resolve(state.lock ? "running" : "failing"),
     followLog: () => () => Promise.resolve("skyring: Cannot listen: the port is in use"),
@@ -72,6 +73,36 @@ Deno.test("applyService() restores a running service whose successor fails, on e
       await assert.rejects(install(), /could not be restored \(Cannot listen/);
     })
   )).then(() => undefined));
+
+Deno.test("applyService() restores a service in which one of several disks had failed", () =>
+  inFolder(async (home) => {
+    const disks = ["a", "b", "dead"].map((name) => `--data=${join(home, name)}`);
+    const locks = await Promise.all(["a", "b"].map((name) => lockFolder(join(home, name))));
+    const listen = () =>
+      Promise.all(locks.map((lock) => lock.publish({ ...nodeFacts, startedAt: Date.now() })));
+    let starts = 0;
+    const manager = {
+      ...managersIn(home)[0],
+      start: () => Promise.resolve(void starts++),
+      // The dead disk fails at once, whereas the others listen only after the first look.
+      async stateOf() {
+        if (starts === 2) await listen();
+        return "running";
+      },
+      followLog: () => () => Promise.resolve("skyring: Cannot open the dead disk"),
+    };
+    try {
+      await writeFiles(manager.filesOf(plan(home, disks)));
+      await listen();
+      const service = plan(home, [...disks, "--zone=new"]);
+      await assert.rejects(
+        applyService({ service, manager, account: { name: "me", homeFolder: home } }),
+        /dead disk\. The previous service was restored/,
+      );
+    } finally {
+      for (const lock of locks) await lock.release();
+    }
+  }));
 
 Deno.test("checkService() refuses what cannot work, and leaves the service running", () =>
   inFolder(async (home) => {
