@@ -127,6 +127,19 @@ for (const [name, arrange] of Object.entries(missingDisks)) {
     }));
 }
 
+Deno.test("an erasure that 0.9.0 began also fails while blocks/ is a link to nothing", () =>
+  inFolder(async (root) => {
+    const [folder, disk] = ["node", "disk"].map((one) => join(root, one));
+    await createFiles(folder, ["secret"]);
+    await Deno.symlink(disk, join(folder, "blocks"));
+    await Deno.writeTextFile(join(folder, "left"), '{"version":1,"left":"id","erase":true}\n');
+    await assert.rejects(refuseErasedFolder(folder), /Mount its disk/);
+    assert.deepEqual(namesIn(folder).sort(), ["blocks", "left"]);
+    await createFiles(disk, ["segments/1"]);
+    await assert.rejects(refuseErasedFolder(folder), /is erased/);
+    assert.deepEqual(namesIn(disk), []);
+  }));
+
 Deno.test("erasure keeps other files in folders that have the names of the node's", () =>
   inFolder(async (root) => {
     const cid = "bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku";

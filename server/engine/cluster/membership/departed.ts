@@ -145,14 +145,18 @@ export async function hasDeparted(folder: string): Promise<boolean> {
 export async function emptyIfDeparted(folder: string): Promise<boolean> {
   if (!await hasDeparted(folder)) return false;
   await refuseErasedFolder(folder);
-  const blocks = join(folder, "blocks");
-  if (namesIn(folder).includes("blocks") && !await statIfThere(blocks)) {
-    const text = `Cannot erase ${blocks}: it links to a folder that is missing. ` +
-      "Mount its disk, and start the node again";
-    throw new SkyringError("disk_failed", text);
-  }
+  await refuseBrokenLink(folder);
   for (const name of [...dataNames, markFile]) await removeDurably(folder, name);
   return true;
+}
+
+/** If the mark does not say whether blocks remain, only a link can show that a disk is missing. */
+async function refuseBrokenLink(folder: string): Promise<void> {
+  const blocks = join(folder, "blocks");
+  if (!namesIn(folder).includes("blocks") || await statIfThere(blocks)) return;
+  const text = `Cannot erase ${blocks}: it links to a folder that is missing. ` +
+    "Mount its disk, and start the node again, or delete the link if that disk is wiped";
+  throw new SkyringError("disk_failed", text);
 }
 
 async function readErasureMark(
@@ -186,6 +190,8 @@ async function eraseFolder(folder: string): Promise<void> {
 /** The emptied folders stay until the mark is updated, as proof that their disk is mounted. */
 async function eraseBlocks(folder: string): Promise<void> {
   const [root, mark] = [join(folder, "blocks"), await readErasureMark(folder)];
+  // A mark of 0.9.0 lacks the field.
+  if (mark?.hasBlocks === undefined) await refuseBrokenLink(folder);
   if (mark?.hasBlocks) {
     try {
       const inner = blockFoldersIn(root);
