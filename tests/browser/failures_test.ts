@@ -49,6 +49,14 @@ async function operateControls() {
     ["HTTP 502|not responding", () => new Response("<h1>Bad Gateway</h1>", { status: 502 })],
     ["not respond", () => Promise.reject(new TypeError("offline"))],
   ];
+  const waitUntil = async (isDone) => {
+    for (let tries = 0; tries < 2_000 && !isDone(); tries++) {
+      await new Promise((resolve) => setTimeout(resolve, 5));
+    }
+  };
+  // The node's response to an earlier poll would replace controls while they are operated.
+  globalThis.fetch = () => Promise.reject(new TypeError("offline"));
+  await waitUntil(() => document.querySelector(".htmx-request:not(#stream)") === null);
   let isNative = false;
   addEventListener("submit", (event) => {
     // The browser would replace the page with the response, which the second step checks.
@@ -71,7 +79,9 @@ async function operateControls() {
     }
     control.closest("dialog")?.showModal();
     for (const [pattern, respond] of control.matches("details") ? failures.slice(0, 1) : failures) {
+      // An earlier message would pass for this control's, whose own would then hide the next.
       document.getElementById("failure")?.remove();
+      for (const one of document.querySelectorAll("[data-heal-says]")) one.textContent = "";
       // While a tab seeds or uploads, a script sends the plain forms too.
       document.documentElement.setAttribute("data-seeding", "");
       globalThis.fetch = () => Promise.resolve(respond());
@@ -82,9 +92,7 @@ async function operateControls() {
         control.value += "1";
         control.dispatchEvent(new Event("input", { bubbles: true }));
       }
-      for (let tries = 0; tries < 2_000 && !isNative && !isShown(pattern); tries++) {
-        await new Promise((resolve) => setTimeout(resolve, 5));
-      }
+      await waitUntil(() => isNative || isShown(pattern));
       if (isNative || isShown(pattern)) continue;
       silent.push(`${location.pathname}: ${action ?? control.outerHTML}: ${pattern}`);
       break;
