@@ -2,7 +2,7 @@
 // tests/sim/links/ has many more scenes, on a cheaper model.
 
 import assert from "node:assert/strict";
-import { MiB } from "../../shared/base/limits.ts";
+import { MiB, profileIntervalMs } from "../../shared/base/limits.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { until } from "../e2e/until.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
@@ -47,6 +47,13 @@ async function startHomes(world: World, { delayMs }: { readonly delayMs: number 
   return { pool, upload, [Symbol.asyncDispose]: () => pool[Symbol.asyncDispose]() };
 }
 
+async function usedBytesOf(node: LocalNode): Promise<number> {
+  // A node's profile follows its store with a delay.
+  await waitFor(2 * profileIntervalMs);
+  const { items } = await node.json("/api/nodes");
+  return items.find(({ name }) => name === node.name).used;
+}
+
 async function assertReads(
   pool: LocalPool,
   { name, body }: { readonly name: string; readonly body: Uint8Array },
@@ -59,17 +66,15 @@ async function assertReads(
 simulatedTest("an upload crosses the uplink once, and its copies are durable", async (_, world) => {
   await using homes = await startHomes(world, { delayMs: 7.5 });
   const { pool } = homes;
-  const usedBytes = async (at: number): Promise<number> => {
-    const { items } = await pool.node(at).json("/api/nodes");
-    return items.find(({ name }) => name === `n${at}`).used;
-  };
-  const before = await Promise.all([0, 1, 2].map(usedBytes));
+  const before = await Promise.all(pool.nodes.map(usedBytesOf));
   const { body, least, uplinkCopies } = await homes.upload("film");
   for (const { machine } of pool.nodes) machine.cutPower();
   assert.equal(least, 3);
   assert.ok(uplinkCopies < 1.3, `${uplinkCopies} copies crossed the uplink`);
   await Promise.all(pool.nodes.map((node) => node.start()));
-  for (const at of [1, 2]) assert.ok(await usedBytes(at) >= before[at] + fileBytes, `n${at}`);
+  for (const at of [1, 2]) {
+    assert.ok(await usedBytesOf(pool.node(at)) >= before[at] + fileBytes, `n${at}`);
+  }
   pool.node(0).kill();
   await assertReads(pool, { name: "film", body });
 });
@@ -102,9 +107,12 @@ simulatedTest("on a LAN, the node that receives an upload sends every copy", asy
 
 simulatedTest("a download uses the uplinks of all its holders", async (_, world) => {
   await using pool = await LocalPool.start({ nodes: 5 });
-  const [reader, ...holders] = pool.nodes;
   const body = testBytes(64 * MiB);
-  await holders[0].json("/api/files/film", { method: "PUT", body });
+  await pool.node(0).json("/api/files/film", { method: "PUT", body });
+  // The node with the fewest blocks lacks at least two fifths of them.
+  const used = new Map<LocalNode, number>();
+  for (const node of pool.nodes) used.set(node, await usedBytesOf(node));
+  const [reader, ...holders] = pool.nodes.toSorted((one, other) => used.get(one) - used.get(other));
   for (const { machine } of pool.nodes) {
     const megabits = machine === reader.machine ? 100 : 10;
     world.network.uplinks.set(machine, { delayMs: 7.5, megabits, isRemote: true });
@@ -116,7 +124,8 @@ simulatedTest("a download uses the uplinks of all its holders", async (_, world)
   const sent = holders.map(sentBy);
   const total = sent.reduce((sum, one) => sum + one);
   const megabits = total / 125 / (performance.now() - startedAt);
-  assert.ok(total < body.length / 2, `${total} bytes were sent for two fifths of the file`);
+  const missing = body.length - used.get(reader);
+  assert.ok(total < 1.1 * missing, `${total} bytes were sent for ${missing}`);
   assert.ok(Math.max(...sent) < total / 3, `the holders sent ${sent} bytes`);
   assert.ok(megabits >= 22, `${megabits} Mbit/s from four uplinks of 10`);
 });

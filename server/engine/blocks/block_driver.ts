@@ -19,6 +19,7 @@ import {
   tabStallMs,
 } from "../../../shared/base/tab_limits.ts";
 import type { BlockStore } from "../../../shared/blocks/block_store.ts";
+import { codecOf } from "../../../shared/blocks/cid.ts";
 import { AskPace } from "../../../shared/peer/ask_pace.ts";
 import { type Answer, BlockAsker } from "../../../shared/peer/block_asker.ts";
 import { memberDeadline } from "../../../shared/peer/block_deadline.ts";
@@ -179,7 +180,8 @@ export class BlockDriver implements BlockExchange, TabExchange {
       await this.#move(block, (link) => request(link));
     const endMs = performance.now();
     if (askedMs === undefined) return wantOutcome(answer);
-    if (answer.kind === "block") {
+    // An inner block is so small that its rate would make a distant peer look slow for the leaves.
+    if (answer.kind === "block" && codecOf(cid) === "raw") {
       const bytes = answer.bytes.length;
       this.#ratingOf(peer).add({ bytes, askedMs, firstByteMs: firstByteMs ?? endMs, endMs });
     } else if (answer.kind === "timeout" || answer.kind === "bad_block") {
