@@ -4,6 +4,7 @@
 
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
+import { allocatorVariables } from "../../server/apps/launch/permissions.ts";
 import { KiB, MiB } from "../../shared/base/limits.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { lastRelease, presentProgram, programOf, succeed } from "../release/releases.ts";
@@ -36,7 +37,7 @@ export async function footprint(bench: Bench): Promise<void> {
       folder: join(bench.folder, of),
       program: { checkout: packageFolder, entry: "main.js" },
       flags: ["--no-config", "--no-lock", ...bench.flags],
-      env: { SKYRING_HOME: packageFolder },
+      env: { SKYRING_HOME: packageFolder, ...of === "checkout" && allocatorVariables },
     });
     cleanup.defer(fleet.stop);
     while (fleet.nodes.length < nodes) await fleet.add();

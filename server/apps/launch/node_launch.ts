@@ -26,6 +26,7 @@ import { startOf, startVariable } from "./start_command.ts";
 import { spaceUnitVariables } from "../../platform/work/space_unit.ts";
 import { drillExitCode } from "./drill_mark.ts";
 import { withImagePorts } from "./image_ports.ts";
+import { allocatorVariables } from "./permissions.ts";
 
 const refusedCode = 2;
 const lookMs = 100;
@@ -132,6 +133,7 @@ function startNode(
   { config, more }: { readonly config: Config; readonly more: Record<string, string> },
 ): DenoChild {
   const environment = {
+    ...allocatorVariables,
     ...more,
     ...spaceUnitVariables(storagePaths(readSettings(args).config)),
     [machineZoneVariable]: machineZone(config.advertise),

@@ -26,6 +26,15 @@ const idleFlag = "--expose-gc";
 /** By default, V8's best compiler takes a fifth of a busy node's first seconds. */
 const compilerFlag = "--invocation-count-for-turbofan=10000";
 
+/**
+ * Environment variables of a node. glibc raises these thresholds once a large buffer is freed, and
+ * then keeps such buffers. Fixed ones make it return them to the system.
+ */
+export const allocatorVariables: Readonly<Record<string, string>> = {
+  MALLOC_MMAP_THRESHOLD_: "131072",
+  MALLOC_TRIM_THRESHOLD_: "1048576",
+};
+
 /** Flags of `deno run` for a node that uses these folders and files. Unset ones are left out. */
 export function nodeRights(paths: {
   readonly read: readonly (string | undefined)[];
