@@ -268,6 +268,10 @@ export class ForwardPlan {
   #excuse(copies: readonly Copy[], { held, outputs, usesProvenRoute }: Pass): void {
     const delayed = copies.filter((copy) => copy.isExcused && !isStarted(copy));
     const behind = new Set(this.#isForwarding ? delayed.map(({ peer }) => peer) : []);
+    // A trial lets its target skip a block, which leaves its source one block behind.
+    for (const { state, route } of this.#orders.values()) {
+      if (state === "running") behind.add(route.source);
+    }
     for (const copy of copies) {
       const isDelayed = usesProvenRoute || held.has(copy) || behind.has(copy.peer);
       if (copy.isExcused || !isDelayed || !hasLeft(copy.of)) continue;
