@@ -2,23 +2,30 @@
 
 import type { IncomingMessage } from "node:http";
 import { isIP } from "node:net";
-import {
-  type HostPlace,
-  isDirectVisit,
-  type Visit,
-} from "../../../shared/access/address/direct_visit.ts";
+import { type HostPlace, isDirectVisit } from "../../../shared/access/address/direct_visit.ts";
 import { isInRanges } from "./address_ranges.ts";
 import { type LanInterface, lanInterfaces } from "./lan_interfaces.ts";
 import { isLoopback } from "./loopback.ts";
+
+/** An HTTP request, or the handshake of a WebSocket. */
+interface Visit {
+  /** The source IP address. */
+  readonly peer: string;
+  /** By lowercase name. */
+  readonly headers: ReadonlyMap<string, string>;
+}
 
 /** Names that the public DNS cannot resolve: single labels, and the suffixes of home networks. */
 const lanName = /^[a-z0-9-]+(\.(local|lan|home\.arpa))?$/;
 
 /** Whether a browser on this machine or its LAN sent a request directly. */
 export function isDirect(
-  visit: Visit,
+  { peer, headers }: Visit,
   interfaces: () => readonly LanInterface[] = lanInterfaces,
 ): boolean {
+  const origin = URL.parse(headers.get("origin") ?? "");
+  const hostname = URL.parse(`http://${headers.get("host") ?? ""}`)?.hostname;
+  if (origin === null || hostname === undefined) return false;
   const placeOf = (host: string): HostPlace => {
     if (isLoopback(host)) return "machine";
     const isOnLan = isIP(host) === 0
@@ -26,7 +33,7 @@ export function isDirect(
       : isInRanges(host, interfaces().map(({ cidr }) => cidr));
     return isOnLan ? "lan" : "elsewhere";
   };
-  return isDirectVisit(visit, placeOf);
+  return isDirectVisit({ peer, origin, hostname, headerNames: [...headers.keys()] }, placeOf);
 }
 
 /** The open WebSockets that browsers opened directly, by their remote multiaddr. */

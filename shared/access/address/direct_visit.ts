@@ -7,29 +7,29 @@
 /** Where a host name or IP address leads. */
 export type HostPlace = "machine" | "lan" | "elsewhere";
 
-/** An HTTP request, or the handshake of a WebSocket. */
-export interface Visit {
+/** The addresses and headers of an HTTP request, or of the handshake of a WebSocket. */
+export interface VisitFacts {
   /** The source IP address. */
   readonly peer: string;
-  /** By lowercase name. */
-  readonly headers: ReadonlyMap<string, string>;
+  readonly origin: { readonly protocol: string; readonly hostname: string };
+  /** The Host header without its port. */
+  readonly hostname: string;
+  /** In lowercase. */
+  readonly headerNames: readonly string[];
 }
 
 const proxyHeader = /^(forwarded|via|x-real-ip|x-forwarded-.*|skyring-gateway)$/;
 
 /** Whether a browser sent the request without any intermediary that can be detected. */
 export function isDirectVisit(
-  { peer, headers }: Visit,
+  { peer, origin, hostname, headerNames }: VisitFacts,
   placeOf: (host: string) => HostPlace,
 ): boolean {
-  const origin = URL.parse(headers.get("origin") ?? "");
-  const target = URL.parse(`http://${headers.get("host") ?? ""}`);
-  if (origin === null || target === null) return false;
-  const [from, page, host] = [peer, origin.hostname, target.hostname].map(placeOf);
+  const [from, page, host] = [peer, origin.hostname, hostname].map(placeOf);
   if ([from, page, host].includes("elsewhere")) return false;
   // Another machine can reach "localhost" only through a forwarded port.
   if (from === "lan" && (page === "machine" || host === "machine")) return false;
   // A node with --https-lan sets this header itself.
   const ownHeader = from === "lan" && origin.protocol === "https:" ? "x-forwarded-proto" : "";
-  return ![...headers.keys()].some((name) => name !== ownHeader && proxyHeader.test(name));
+  return !headerNames.some((name) => name !== ownHeader && proxyHeader.test(name));
 }
