@@ -119,8 +119,9 @@ function describeNodes(nodes: readonly LostNode[], viewer: string | undefined): 
   });
   return [...fates].map(([fate, group]) => {
     const names = namesOf(group);
+    // The wait may have run out, or an admin may have forgotten or revoked the node.
     if (fate === "removed") {
-      return `${names} ${group.length === 1 ? "was" : "were"} offline for too long.`;
+      return `${names} ${group.length === 1 ? "was" : "were"} removed from the pool.`;
     }
     const by = fate === "back" ? undefined : group[0]?.killedBy;
     if (by === undefined) return `${names} ${agreeing(group.length, "is")} ${fate}.`;

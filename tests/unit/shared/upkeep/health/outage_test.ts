@@ -68,7 +68,7 @@ Deno.test("followOutage() ignores a short silence, but hides Healed during it", 
   assert.equal(new OutageFollower("a b c").see("a b c", silent), "");
   const pool = healedPool();
   assert.match(pool.see("a b c", { ...removed("d"), ...silent }), /^Waiting: c is offline/);
-  assert.match(pool.see("a b c", removed("d")), /^Healed: .* d was offline for too long\. The/);
+  assert.match(pool.see("a b c", removed("d")), /^Healed: .* d was removed from the pool\. The/);
 });
 
 Deno.test("followOutage() hides Healed during a recount, and while a copy is missing", () => {
@@ -94,10 +94,10 @@ Deno.test("followOutage() makes one outage of overlapping failures, with a new t
   assert.match(pool.see("a b c d", { ...removed("e"), count: short(4) }), /2 of 6 blocks/);
   assert.match(
     pool.see("a b c d", { ...removed("e"), of: { d: dead }, count: short(9) }),
-    /^Waiting: d is offline\. Repair starts in 30 s\. e was offline for too long\./,
+    /^Waiting: d is offline\. Repair starts in 30 s\. e was removed from the pool\./,
   );
   assert.match(pool.see("a b c", { ...removed("d e"), count: short(5) }), /4 of 9 blocks/);
-  assert.match(pool.see("a b c", removed("d e")), /^Healed: .* e and d were offline/);
+  assert.match(pool.see("a b c", removed("d e")), /^Healed: .* e and d were removed/);
 });
 
 Deno.test("followOutage() trusts no old count, and claims no repair, when a node returns", () => {
@@ -134,6 +134,15 @@ Deno.test("followOutage() ends without Healed when the lost node is forgotten", 
   const pool = new OutageFollower("a b c");
   pool.see("a b c", { of: { c: dead } });
   assert.equal(pool.see("a b"), "");
+});
+
+Deno.test("describeOutage() does not blame the wait when an admin removes the node", () => {
+  const pool = new OutageFollower("a b c d");
+  pool.see("a b c d", { of: { d: dead }, removalInMs: 600_000 });
+  assert.equal(
+    pool.see("a b c"),
+    "Healed: Every file has 3 copies again. d was removed from the pool.",
+  );
 });
 
 Deno.test("followOutage() repairs what it can when some files need more nodes", () => {

@@ -73,10 +73,10 @@ Deno.test("PoolNews tells each stage of an outage once, instead of its problems"
     "Waiting: d is offline. Repair starts in 30 s. Check its process, power and network connection.",
   ]);
   assert.deepEqual(look(9, "a b c", { ...removed("d"), count: short(6) }), [
-    "Repairing: Recreating copies: 2 of 8 blocks. d was offline for too long.",
+    "Repairing: Recreating copies: 2 of 8 blocks. d was removed from the pool.",
   ]);
   assert.deepEqual(look(700, "a b c", removed("d")), [
-    "Healed: Every file has 3 copies again. d was offline for too long. The missing copies of " +
+    "Healed: Every file has 3 copies again. d was removed from the pool. The missing copies of " +
     "8 blocks were recreated in 9 s.",
   ]);
 });
