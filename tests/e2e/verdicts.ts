@@ -20,6 +20,8 @@ export interface Expected {
   readonly summary?: RegExp;
   /** Whether /ready answers 200. It does by default. */
   readonly ready?: boolean;
+  /** Whether the dashboard lists the warnings as next steps, below a green headline. */
+  readonly isTrial?: boolean;
 }
 
 const tones = { ok: "held", info: "off", warning: "wanted", critical: "risk" } as const;
@@ -78,12 +80,13 @@ export async function assertAgreement(
   report: HealthReport,
   expected: Expected,
 ): Promise<void> {
-  const { summary = /./, ready = true } = expected;
+  const { summary = /./, ready = true, isTrial = false } = expected;
   assert.match(report.summary, summary);
   const text = async (path: string) => await (await node.request(path)).text();
 
   const page = await text("/ui/part/overview");
-  assert.equal(/class="sign is-(\w+)"/.exec(page)?.[1], tones[report.status], "the dashboard");
+  const tone = tones[isTrial ? "ok" : report.status];
+  assert.equal(/class="sign is-(\w+)"/.exec(page)?.[1], tone, "the dashboard");
   // The headline of an outage covers several problems, so the page has its own order.
   const shown = [...page.matchAll(/data-problem="([\w ]+)"/g)]
     .flatMap(([, codes = ""]) => codes.split(" "));

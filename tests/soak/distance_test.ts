@@ -111,7 +111,7 @@ async function uploadInBrowser(host: LabHost, path: string): Promise<void> {
     await until("the browser's upload", async () => {
       const status = (await page.locator(".up").allInnerTexts()).join();
       assert.doesNotMatch(status, /not stored/);
-      return /stored,|all stored/.test(status);
+      return /stored with|all stored/.test(status);
     }, { withinMs: uploadMsMax });
   });
 }

@@ -78,7 +78,7 @@ Deno.test("nodes of 300, 300 and 30 MiB: the room is true, and the small node is
     assert.equal(room.limitedBy, "n2");
     assert.match(
       await (await node.request("/")).text(),
-      /28\.\d MB free.* n2 is the limiting node/,
+      /28\.\d MB free.*>n2 is the limiting node/,
     );
     const fitting = Math.floor(room.free / (2 * MiB));
     const fill = async (from: number, to: number) => {
@@ -150,7 +150,11 @@ Deno.test({
 Deno.test("one node, two nodes, unequal zones: the report says what one failure loses", async () => {
   await NodePool.with({ nodes: 1 }, async (pool) => {
     const node = pool.node(0);
-    await agreed(node, { codes: ["few_copies"], summary: /only node.*all files are lost/ });
+    await agreed(node, {
+      codes: ["few_copies"],
+      summary: /only node.*all files are lost/,
+      isTrial: true,
+    });
     assert.equal((await cli(node, "health", "--accept")).code, 0);
     const files: Files = new Map();
     await keepsPromise([node], { files, copies: 1 });
