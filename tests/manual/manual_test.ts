@@ -93,6 +93,8 @@ Deno.test("commands that no test runs have verbs and flags that exist", async ()
     [...codeSpansOf(text), ...commandsOf(text, "text")].flatMap((line) => {
       const [, name, rest = ""] = /^(?:sudo )?skyring ([a-z]+)\b([^|;]*)/.exec(line) ?? [];
       if (name === undefined) return [];
+      // `help` is built into the command line, so the table of verbs does not list it.
+      if (name === "help" && ["", "all", ...Object.keys(verbs)].includes(rest.trim())) return [];
       const verb = verbs[name];
       if (verb === undefined && !isProgramName(name)) return [`${path}: ${line}`];
       // A service takes the flags of the verb that it runs.
