@@ -112,12 +112,13 @@ export async function startNode(
   return { ...running, ...lifecycle, host, view, features, scheduler, certificate };
 }
 
-function releaseMemory({ network: { scheduler }, disk }: NodeParts): () => void {
+function releaseMemory({ network: { scheduler }, disk, engines }: NodeParts): () => void {
   const release = () => {
     disk.buffers.clear();
     collectGarbage();
   };
-  return releaseWhenIdle({ scheduler, release, residentBytes: () => Deno.memoryUsage().rss });
+  const residentBytes = () => Deno.memoryUsage().rss;
+  return releaseWhenIdle({ scheduler, activity: engines.activity, release, residentBytes });
 }
 
 function withSavedSettings(given: NodeOptions): StartOptions {

@@ -22,7 +22,12 @@ export class Activity {
 
   /** Whether pushes or pulls run. */
   get busy(): boolean {
-    return this.#pushes.size > 0 || this.#now() - this.#lastReadAt < readLingerMs;
+    return this.isTransferring(readLingerMs);
+  }
+
+  /** Whether a push is running, or a reader got bytes within the last `lingerMs`. */
+  isTransferring(lingerMs: number): boolean {
+    return this.#pushes.size > 0 || this.#now() - this.#lastReadAt < lingerMs;
   }
 
   /** Notes a new push. Call the returned function when the push has ended. */
