@@ -9,6 +9,7 @@ import { messageOf } from "../../../shared/base/errors.ts";
 import process from "node:process";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { inheritSecret } from "./inherited_secret.ts";
+import { inheritSwitches } from "./inherited_switches.ts";
 import { readTextFile } from "../../platform/disk/text_file.ts";
 import { usedNotePath } from "../../platform/disk/used_notes.ts";
 import { withPriority } from "../../platform/work/journal.ts";
@@ -175,8 +176,9 @@ function startDisk(
     if (secret !== undefined) more["SKYRING_SECRET"] = secret;
     try {
       inheritSecret(disk, config.disks);
+      inheritSwitches(disk, config.disks);
     } catch (error) {
-      say(`cannot copy the pool secret to ${disk}: ${messageOf(error)}`, config);
+      say(`cannot copy the pool secret and settings to ${disk}: ${messageOf(error)}`, config);
     }
   }
   return startNode(args, { config, more });

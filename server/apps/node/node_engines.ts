@@ -60,6 +60,7 @@ import { ChangeLog } from "../../engine/names/change_log.ts";
 import { isGone } from "../../../shared/cluster/membership/status.ts";
 import { waitUntilResumed } from "../../engine/cluster/membership/netmap.ts";
 import { Presence, presenceChannelLimits } from "../../engine/team/computers/presence.ts";
+import { neighboursOf } from "./seat.ts";
 import { isSplit } from "../../engine/jobs/folders/split_folders.ts";
 import type { PoolPorts } from "../../engine/files/pool_ports.ts";
 import { type EarlyPurge, earlyPurgeRecords } from "../../../shared/upkeep/health/early_purge.ts";
@@ -327,13 +328,17 @@ async function makeRepair(
 }
 
 function makeMesh(options: EngineParts): Mesh {
-  const { network, disk: { database }, log, seat } = options;
+  const { network, disk: { database }, config, log, seat } = options;
   const { self, host, netmap, consensus } = network;
   return new Mesh({
     network: host,
     database,
     log,
     join: [...seat.join, ...seat.sibling],
+    neighbours: async () =>
+      seat.awaits === "local pool"
+        ? (await neighboursOf(config, seat.lock.folder)).flatMap(({ p2p }) => p2p)
+        : [],
     members: () => (netmap.roster()?.members ?? []).map(({ id }) => id).filter((id) => id !== self),
     isMember: () => consensus.status().member,
     addressesOf: (id) => dialAddressesOf(netmap.profileOf(id) ?? { http: null, addresses: [] }),

@@ -16,8 +16,8 @@ const none = undefined;
 const orders: Joins[] = [none, 1, 2].flatMap((first) =>
   [none, 0, 2].flatMap((second) => [none, 0, 1].map((third) => [first, second, third]))
 ).filter((joins) => joins.includes(none));
-/** The joiner starts first; and the founder starts between two joiners that wait for it. */
-const known: Joins[] = [[1, none], [2, none, 1]];
+/** A joiner starts first; a founder starts between two joiners; two joiners name each other. */
+const known: Joins[] = [[1, none], [2, none, 1], [none, 2, 1]];
 
 async function emptyPool(): Promise<LocalPool> {
   return new LocalPool(await Deno.makeTempDir({ prefix: "skyring-order-" }), []);

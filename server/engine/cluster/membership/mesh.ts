@@ -20,6 +20,8 @@ export interface MeshOptions {
   readonly log: Log;
   /** URLs and multiaddrs of nodes to join. */
   readonly join: readonly string[];
+  /** The addresses of other nodes under data/, for when the nodes to join have no pool either. */
+  readonly neighbours: () => Promise<readonly string[]>;
   /** Other members of the present roster; empty while this node is in none. */
   readonly members: () => readonly NodeId[];
   readonly isMember: () => boolean;
@@ -41,6 +43,8 @@ const earlyMs = 2_000;
 const earlyEveryMs = 100;
 /** Steps without a connection before the log gives advice. Other machines may still start. */
 const aloneSteps = 5;
+/** A peer that has a pool, or founds one, has shown its roster by then. */
+const poollessMs = 10_000;
 const aloneAdvice =
   "No other node in the pool is responding. If the others have new addresses, start this " +
   "node once with --join and the address of one of them.";
@@ -64,6 +68,8 @@ export class Mesh {
   readonly #kept = new Map<NodeId, string>();
   readonly #targets = new Map<string, JoinTarget>();
   #stepsAlone = 0;
+  /** Since when this node has had peers, but no pool. */
+  #poollessSince: number | undefined;
   #earlyUntil = 0;
   #wake: () => void = () => undefined;
 
@@ -106,7 +112,11 @@ export class Mesh {
       this.#options.log.warn("mesh.alone", { advice: aloneAdvice });
     }
     // New nodes may be connected only to each other, and none of them can admit the others.
-    this.#joinSome(signal, { isInPool: connected.length > 0 && this.#options.isMember() });
+    const isInPool = connected.length > 0 && this.#options.isMember();
+    const isPoolless = connected.length > 0 && !isInPool && members.length === 0;
+    this.#poollessSince = isPoolless ? this.#poollessSince ?? performance.now() : undefined;
+    const isStuck = performance.now() - (this.#poollessSince ?? Infinity) > poollessMs;
+    this.#joinSome(signal, { isInPool, more: isStuck ? await this.#options.neighbours() : [] });
     const strangers = this.#options.toMeet().filter((id) => !connected.includes(id));
     await Promise.all(strangers.map((id) => this.#meet(id, signal)));
     const reached = members.filter((id) => connected.includes(id)).length;
@@ -158,11 +168,14 @@ export class Mesh {
    * Starts a dial to each known address that is due. A node in a pool dials only the addresses to
    * join that have never answered: they may lead to members on new ports, or to more nodes.
    */
-  #joinSome(signal: AbortSignal, { isInPool }: { readonly isInPool: boolean }): void {
+  #joinSome(
+    signal: AbortSignal,
+    { isInPool, more }: { readonly isInPool: boolean; readonly more: readonly string[] },
+  ): void {
     const { join, network, log } = this.#options;
     const known = [...this.#known.values()].flatMap((addresses) => addresses.slice(0, 1));
     const connected = network.connected();
-    for (const address of isInPool ? join : [...join, ...known]) {
+    for (const address of isInPool ? join : [...join, ...known, ...more]) {
       const target = this.#targets.get(address) ?? { retryAt: 0, timeouts: 0 };
       this.#targets.set(address, target);
       const named = connected.find((id) => address.endsWith(`/p2p/${id}`));

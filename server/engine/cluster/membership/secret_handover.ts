@@ -61,6 +61,7 @@ export class SecretHandover implements Handover {
   readonly #listeners: ((mark: FirstSecret) => void)[] = [];
   #held: HeldSecret | undefined;
   #lastWarning = "";
+  #isStopped = false;
 
   constructor(ports: HandoverPorts) {
     this.#ports = ports;
@@ -93,15 +94,16 @@ export class SecretHandover implements Handover {
   review(): void {
     const { roster, host, self } = this.#ports;
     const [held, council] = [this.#current(), roster()?.council];
-    if (held === undefined || held.isSettled || council === undefined) return;
+    if (this.#isStopped || held === undefined || held.isSettled || council === undefined) return;
     const holders = [self.id, ...host.connected()];
     if (council.filter((id) => holders.includes(id)).length < majority(council.length)) return;
     this.#held = { ...held, isSettled: true };
     void this.#turn.run(() => this.#save());
   }
 
-  /** Resolves once nothing is being written. */
+  /** Resolves once nothing more is written to the data folder. */
   stop(): Promise<void> {
+    this.#isStopped = true;
     return this.#turn.run(() => Promise.resolve());
   }
 
@@ -135,7 +137,7 @@ export class SecretHandover implements Handover {
     const { self, keyring, isConfigured, roster } = this.#ports;
     const own = this.#current();
     if (isConfigured || own === undefined && keyring.secrets().length > 0) return false;
-    if (roster()?.revocation !== undefined) return false;
+    if (this.#isStopped || roster()?.revocation !== undefined) return false;
     // Without a secret, a node trusts every node on its machine, even one that it has removed. With
     // one, it must not abandon the members that have joined with that secret.
     const trustsPeer = own === undefined ? isLoopback : this.#isRecipient(peer) &&

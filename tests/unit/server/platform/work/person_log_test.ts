@@ -22,10 +22,12 @@ Deno.test("createPersonLog() tells what needs attention, with names and without 
   log.info("mesh.join_failed", { address: "http://nas:8080", error: "refused" });
   log.warn("peer_lied", { peer: known, via: stranger });
   log.error("node_failed", { error: new Error("bad\x1b[2J\nline"), stack: "at x" });
+  log.warn("peer_refused", { id: known, reason: "no_secret", help: "attic has no pool secret" });
   assert.deepEqual(told, [
     "Cannot join yet: http://nas:8080; refused",
     "Warning: peer lied: peer attic; via …TD46n8V9",
     "Error: node failed: bad?[2J?line",
+    "Warning: peer refused: attic has no pool secret",
   ]);
 });
 
