@@ -130,7 +130,7 @@ simulatedTest("overlapping failures heal together, once every file has its copie
   await dashboards.reach("Waiting");
   assert.match(
     await headlineOf(first),
-    /n3 is stopped\. Repair starts in 7 days ?\. n4 was offline/,
+    /n3 is stopped\. Repair starts in 7 days ?\. n4 was removed/,
   );
   await dashboards.store("meanwhile", 6);
   for (const index of [3, 4]) await pool.node(index).start([`--join=${first.url}`]);
