@@ -225,9 +225,8 @@ Deno.test("the command line and the page of keys show label, rights and last use
       const rights = "append-only in team/; delete in team/locks/; list in a/b";
       assert.match((await run("access", "--list")).said, new RegExp(`${rights}.* used 20.*restic`));
       await assert.rejects(run("access", "--allow=remove:team"), /expected ACTIONS:PREFIX/);
-      const rows = (await admin("GET /ui/access")).text.split("<tr>").slice(1).map((row) =>
-        row.replace(/<[^>]*>/g, " ")
-      );
+      const rows = ((await admin("GET /ui/access")).text.match(/<tr>.*?<\/tr>/gs) ?? [])
+        .map((row) => row.replace(/<[^>]*>/g, " "));
       const row = (mark) => rows.find((one) => one.includes(mark)) ?? "";
       assert.match(row("restic"), /append-only in team\/.*last used +(?! |never)/s);
       assert.match(row("--access-key"), /admin.*last used +(?! |never)/s);

@@ -34,7 +34,7 @@ Deno.test("Resize opens with its button, one unit, and the sizes that are possib
   const html = await page();
   assert.match(html, disabled);
   assert.match(html, /name="size" value="10\.7 GB"/);
-  assert.match(html, /At least 4\.00 GB.*At most 55\.0 GB/s);
+  assert.match(html, /<span>4\.00 GB<\/span><span>55\.0 GB<\/span>/);
   assert.doesNotMatch(html, /GiB/);
   assert.match(await page("10.7 GB"), disabled, "the rounded present size is no change");
 });
