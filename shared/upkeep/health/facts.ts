@@ -59,7 +59,9 @@ export interface PoolFacts {
   readonly settled: boolean;
   /** Why this node is not ready; undefined when it is. */
   readonly refusal: Refusal | undefined;
-  readonly roster: Pick<Roster, "lineage" | "epoch" | "council" | "voters"> | undefined;
+  readonly roster:
+    | Pick<Roster, "lineage" | "epoch" | "council" | "voters"> & Partial<Pick<Roster, "lost">>
+    | undefined;
   readonly members: readonly MemberFacts[];
   readonly layout: Layout;
   /** The part of all names, 0 to 1, whose changes are refused, and the nodes that they need. */

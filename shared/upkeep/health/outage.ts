@@ -21,6 +21,8 @@ import { brieflyMs, type Survey, surveyOf } from "./survey.ts";
 export const healedMs = 600_000;
 /** A repair that has changed nothing for this long is stuck. */
 export const stalledMs = 300_000;
+/** For this long, a node that stopped cleanly is assumed to be restarting. */
+export const restartMs = 60_000;
 /** A longer pause between two updates means that this node slept, or that its clock jumped. */
 const updateGapMsMax = 15_000;
 /** The usual time from a failure until the node is declared dead. */
@@ -40,6 +42,8 @@ export interface OutageFacts extends PoolFacts {
 export interface LostNode extends NamedNode {
   readonly state: "offline" | "removed" | "back";
   readonly wasStopped: boolean;
+  /** Whether an admin has revoked or forgotten it. */
+  readonly isWrittenOff?: boolean;
   readonly killedBy: string | undefined;
   readonly since: number | undefined;
   /** When it was removed, or came back. */
@@ -243,7 +247,8 @@ function trackNodes(
     const unobserved = { killedBy: undefined, since: undefined, until: undefined };
     nodes.set(id, { id, name, state: "removed", wasStopped: false, ...unobserved });
   }
-  return [...nodes.values()];
+  const lost = new Set<string>(pool.roster?.lost);
+  return [...nodes.values()].map((node) => ({ ...node, isWrittenOff: lost.has(node.id) }));
 }
 
 /** Returns undefined if the pool is as complete as its owner wants it, but has too few nodes. */
@@ -266,21 +271,30 @@ function waitingStage(pool: Pool, nodes: readonly LostNode[]): Stage {
   return { stage: "waiting", repairInMs: canRepair ? Math.min(...waits) : undefined };
 }
 
-function obstacleOf(pool: Pool, { previous, isStalled }: Course): Obstacle | undefined {
+function obstacleOf(pool: Pool, { previous, nodes, isStalled }: Course): Obstacle | undefined {
   const { members, offline, unreplaced, replicas, needed, copies } = pool;
-  if (pool.lacksQuorum) return { kind: "no_quorum" };
-  if (unreadableBlocks(pool) > 0) return { kind: "unreadable", blocks: unreadableBlocks(pool) };
-  const online = members.length - offline.length;
   // A node that was stopped, or is only silent so far, is expected back.
-  const hasFailed = unreplaced.length > 0 ||
-    offline.some(({ id, state }) => state === "dead" || pool.killedBy(id) !== undefined);
-  if (hasFailed && online < replicas) {
+  const hasFailed = offline.some(({ id, state }) =>
+    state === "dead" || pool.killedBy(id) !== undefined
+  );
+  const isRestart = !hasFailed &&
+    nodes.some(({ state, wasStopped, since = -Infinity }) =>
+      wasStopped && state !== "removed" && pool.now - since < restartMs
+    );
+  if (!isRestart && pool.lacksQuorum) return { kind: "no_quorum" };
+  const blocks = unreadableBlocks(pool);
+  if (!isRestart && blocks > 0) return { kind: "unreadable", blocks };
+  const online = members.length - offline.length;
+  // An earlier removal is no obstacle if the remaining members are enough.
+  const hasFewerThan = (count: number): boolean =>
+    hasFailed ? online < count : unreplaced.length > 0 && members.length < count;
+  if (hasFewerThan(replicas)) {
     return { kind: "too_few_nodes", online, needed: replicas, isForAll: true };
   }
   // Files that need fewer nodes are repaired first. Later uploads do not restart that repair.
   const wasShort = previous?.stage === "stuck" && previous.obstacle.kind === "too_few_nodes" &&
     previous.obstacle.online === online;
-  if (hasFailed && online < needed && (wasShort || isComplete(pool))) {
+  if (hasFewerThan(needed) && (wasShort || isComplete(pool))) {
     return { kind: "too_few_nodes", online, needed, isForAll: false };
   }
   if (offline.length > 0 || !copies?.short) return undefined;

@@ -83,7 +83,7 @@ function describeObstacle(
   obstacle: Obstacle,
   nodes: readonly LostNode[],
 ): Omit<OutageWords, "background"> {
-  const missing = nodes.filter(({ state }) => state !== "back");
+  const missing = nodes.filter(({ state, isWrittenOff }) => state !== "back" && !isWrittenOff);
   const start = `Start ${missing.length > 0 ? namesOf(missing) : "the offline nodes"} again`;
   switch (obstacle.kind) {
     case "too_few_nodes": {

@@ -3,10 +3,10 @@
 import assert from "node:assert/strict";
 import { isGone } from "../../../../../shared/cluster/membership/status.ts";
 import type { MemberFacts } from "../../../../../shared/upkeep/health/facts.ts";
-import { healedMs, stalledMs } from "../../../../../shared/upkeep/health/outage.ts";
+import { healedMs, restartMs, stalledMs } from "../../../../../shared/upkeep/health/outage.ts";
 import { fc } from "../../../../property.ts";
 import { dead, fetching, OutageFollower, removed, short } from "./outage_follower.ts";
-import { named, now } from "./sample_pool.ts";
+import { named, now, poolOf } from "./sample_pool.ts";
 
 const phase = (name: MemberFacts["phase"]["phase"]) => ({
   phase: { phase: name, since: now, because: "" },
@@ -255,4 +255,21 @@ Deno.test("followOutage() keeps its invariants in any sequence of facts", () => 
     }),
   );
   assert.equal(stages.size, 5, [...stages].join());
+});
+
+Deno.test("followOutage() finds no obstacle in a planned restart", () => {
+  const left = { state: "left" } as const;
+  const three = new OutageFollower("a b c");
+  assert.match(three.see("a b c", { ...removed("d"), of: { c: left } }), /^Waiting: c is stopped/);
+  const two = new OutageFollower("a b");
+  const elderStopped = { of: { a: left }, count: { blocks: [2, 8, 0, 0], short: 10 } } as const;
+  assert.match(two.see("a b", elderStopped), /^Waiting/);
+  assert.match(two.see("a b", { ...elderStopped, afterMs: restartMs }), /^Cannot heal/);
+});
+
+Deno.test("describeOutage() does not advise starting a revoked node", () => {
+  const pool = new OutageFollower("a b c d");
+  pool.see("a b c d", { of: { d: dead } });
+  const roster = { ...poolOf("a b c").roster, lost: [named("d").id] };
+  assert.match(pool.see("a b c", { roster, of: { c: dead } }), /Start c again, or add 1 node\.$/);
 });
