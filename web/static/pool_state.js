@@ -24,7 +24,10 @@
         show(next);
       } else if (response.status === 401 || response.status === 403) {
         showUnknown("");
-      } else if (++failures >= failuresMax) showUnknown("No connection");
+      } else if (++failures >= failuresMax) {
+        // A gateway can choose a node of an older release, which lacks this route.
+        showUnknown(response.status === 404 ? "State unknown" : "No connection");
+      }
     } catch {
       if (++failures >= failuresMax) showUnknown("No connection");
     } finally {
@@ -36,7 +39,6 @@
   function show(next) {
     const state = shown();
     if (state === null) return;
-    const title = document.title.slice(state.dataset["title"]?.length);
     for (const name of ["title", "icon"]) state.dataset[name] = next.dataset[name];
     state.className = next.className;
     state.querySelector("svg")?.replaceWith(next.querySelector("svg") ?? "");
@@ -48,7 +50,9 @@
       ];
       if (old !== null && old.textContent !== text) old.textContent = text ?? "";
     }
-    document.title = (next.dataset["title"] ?? "") + title;
+    // htmx may have replaced the document's title, so its current prefix is unknown.
+    const title = state.parentElement?.dataset["pageTitle"];
+    document.title = `${next.dataset["title"] ?? ""}${title} · Skyring`;
     const [link, icon] = [document.querySelector("link[rel=icon]"), next.dataset["icon"] ?? ""];
     if (link?.getAttribute("href") !== icon) link?.setAttribute("href", icon);
     if (disagrees()) {

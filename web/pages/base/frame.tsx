@@ -108,7 +108,7 @@ export function Frame({ view, title, page, scripts = [], children }: FrameProps)
           data-https={view.https ? view.https.url + view.here.slice(1) : ""}
         >
           <a class="skip" href="#main">Skip to content</a>
-          <Top view={view} page={page} />
+          <Top view={view} page={page} title={title} />
           <Group view={view} page={page} />
           <CutNotice name={view.node.name} />
           <SyncQuestionNotice view={view} />
@@ -147,7 +147,7 @@ function menuOf({ view, page }: Pick<FrameProps, "view" | "page">): readonly Pla
   );
 }
 
-function Top({ view, page }: Pick<FrameProps, "view" | "page">) {
+function Top({ view, page, title }: Pick<FrameProps, "view" | "page" | "title">) {
   const groups = Map.groupBy(menuOf({ view, page }), ({ group }) => group);
   const isOnAccount = groups.get("Account")?.some((each) => each.page === page);
   // These two have their own links at the end of the header.
@@ -185,7 +185,7 @@ function Top({ view, page }: Pick<FrameProps, "view" | "page">) {
       </nav>
       <span class="top-gap"></span>
       {view.canSeed && <TabLink view={view} page={page} />}
-      <PoolState view={view} />
+      <PoolState view={view} title={title} />
       <FindButton />
       <a class="help" href={helpHref(view.here, page)}>Help</a>
       {view.user !== null && (

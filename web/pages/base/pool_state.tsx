@@ -26,11 +26,16 @@ export interface PoolStateView {
 
 const plainIcon = "/static/icon.svg";
 
-/** The header's entry. */
-export function PoolState({ view: { node, state } }: { readonly view: PoolStateView }) {
+interface TitledProps {
+  readonly view: PoolStateView;
+  readonly title: string;
+}
+
+/** The header's entry. It keeps the page's title without the state, for the script. */
+export function PoolState({ view: { node, state }, title }: TitledProps) {
   if (state === undefined) return null;
   return (
-    <span class="here">
+    <span class="here" data-page-title={title}>
       <PoolStatePart state={state} />
       <span class="hide-s">
         you are on <a href={`/ui/nodes/${node.id}`}>{node.name}</a>
@@ -57,9 +62,7 @@ export function PoolStatePart({ state }: { readonly state: BriefState }) {
 }
 
 /** The document's title and favicon. */
-export function TitleAndIcon(
-  { view: { state }, title }: { readonly view: PoolStateView; readonly title: string },
-) {
+export function TitleAndIcon({ view: { state }, title }: TitledProps) {
   return (
     <>
       <title>{`${titlePrefixOf(state)}${title} · Skyring`}</title>
