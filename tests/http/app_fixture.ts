@@ -341,6 +341,7 @@ function tokenServices(
     changeToken: () => Promise.resolve([]),
     retiredKeys: () => [],
     revocations: {
+      formerNodes: () => [],
       revoke: ({ dryRun }) =>
         Promise.resolve({
           state: dryRun ? "planned" : "finished",

@@ -32,7 +32,8 @@ async function find({ services, views }: Ui, request: Request): Promise<FoundVie
     name,
     href: nodeHref({ id, name }, members),
   }));
-  const places = findDestinations(typed, { visitor: views.frame(request), nodes });
+  const former = services.revocations.formerNodes();
+  const places = findDestinations(typed, { visitor: views.frame(request), nodes, former });
   const files = await services.pool.list({
     prefix: "",
     words,

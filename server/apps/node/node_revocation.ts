@@ -2,7 +2,12 @@
 
 import { isOnlyRelay } from "../../../shared/upkeep/health/link_problems.ts";
 import { CredentialUpkeep } from "../../engine/access/revocation/credential_upkeep.ts";
-import { type Revocations, revoke, type RevokePorts } from "../../engine/upkeep/admin/revoke.ts";
+import {
+  type Revocations,
+  revoke,
+  type RevokePorts,
+  unrevokedFormerNodes,
+} from "../../engine/upkeep/admin/revoke.ts";
 import { lossesOf } from "../../engine/upkeep/replication/losses.ts";
 import { openFirstSecret } from "../../platform/disk/first_secret.ts";
 import { systemClock } from "../../platform/work/clock.ts";
@@ -65,6 +70,7 @@ export function makeRevocations(parts: RevocationParts): Revocations {
   };
   return {
     revoke: (request) => revoke(ports, request),
+    formerNodes: () => unrevokedFormerNodes(ports),
     status: (caller) => credentials.status(caller),
     decide: (caller, decision) => credentials.decide(caller, decision),
   };

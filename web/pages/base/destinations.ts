@@ -70,7 +70,12 @@ const adminActions: readonly Entry[] = [
 /** The destinations that match every typed word, and that the visitor may open; best first. */
 export function findDestinations(
   typed: readonly string[],
-  { visitor, nodes }: { readonly visitor: Visitor; readonly nodes: readonly ManagedNode[] },
+  { visitor, nodes, former }: {
+    readonly visitor: Visitor;
+    readonly nodes: readonly ManagedNode[];
+    /** Removed nodes, which can still be revoked. */
+    readonly former: readonly Omit<ManagedNode, "href">[];
+  },
 ): Destination[] {
   const words = typed.map(foldForSearch);
   const isAdmin = !visitor.user?.isMember;
@@ -81,6 +86,7 @@ export function findDestinations(
     ...isAdmin ? nodes.map(({ href, name }): Entry => [href, name, ""]) : [],
     ...commonActions,
     ...isAdmin ? adminActions : [],
+    ...isAdmin ? former.map(revocationOf) : [],
     ...visitor.user === null ? [] : userActions,
   ];
   // A node's name alone finds the node, and not each of its actions.
@@ -98,12 +104,16 @@ export function findDestinations(
     .map(([href, name]) => [href, name]);
 }
 
+function revocationOf({ id, name }: Omit<ManagedNode, "href">): Entry {
+  return [`/ui/revoke?node=${id}`, `Revoke access for ${name}`, "lost stolen machine"];
+}
+
 function actionsOf({ id, name }: ManagedNode): Entry[] {
   return [
     [`/ui/node?node=${id}&order=resize`, `Resize ${name}`, "capacity"],
     [`/ui/node?node=${id}&order=kill`, `Kill ${name}`, "crash drill"],
     [`/ui/node?node=${id}`, `Stop or remove ${name}`, "forget leave retire"],
-    [`/ui/revoke?node=${id}`, `Revoke access for ${name}`, "lost stolen machine"],
+    revocationOf({ id, name }),
     [`/ui/node/restart?node=${id}`, `Restart ${name}`, ""],
     [`/ui/node/log?node=${id}`, `Log of ${name}`, "logs"],
   ];

@@ -3,6 +3,7 @@
 import { bar } from "../../charts/bar.ts";
 import { toneOf } from "../../charts/glyph.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
+import type { NamedNode } from "../../../shared/upkeep/health/problem.ts";
 import { type ClusterOrder, Processes, Told } from "./cluster.tsx";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { HealButton } from "./maintenance.tsx";
@@ -31,7 +32,8 @@ export const cardsMax = 24;
  * describes the command, and the page shows a confirmation.
  */
 export function NodesPage(
-  { view, frame, told = null }: PageProps<PoolView> & {
+  { view, frame, told = null, former = [] }: PageProps<PoolView> & {
+    readonly former?: readonly NamedNode[];
     readonly told?: { readonly order: ClusterOrder; readonly name: string } | null;
   },
 ) {
@@ -46,14 +48,16 @@ export function NodesPage(
       </div>
       {told !== null && <Told {...told} />}
       <Live part="/ui/part/nodes">
-        <NodesPart view={view} />
+        <NodesPart view={view} former={former} />
       </Live>
     </Page>
   );
 }
 
 /** The part that a poll replaces. */
-export function NodesPart({ view }: { readonly view: PoolView }) {
+export function NodesPart(
+  { view, former = [] }: { readonly view: PoolView; readonly former?: readonly NamedNode[] },
+) {
   const { nodes } = view;
   const expelled = view.health.problems.filter(({ code }) => code === "node_expelled");
   return (
@@ -79,7 +83,26 @@ export function NodesPart({ view }: { readonly view: PoolView }) {
         ? <NodeRows view={view} />
         : <div class="cards">{nodes.map((node) => <NodeCard node={node} view={view} />)}</div>}
       <Processes view={view} />
+      {former.length > 0 && <FormerNodes nodes={former} />}
     </>
+  );
+}
+
+function FormerNodes({ nodes }: { readonly nodes: readonly NamedNode[] }) {
+  return (
+    <details id="former-nodes" class="block-s">
+      <summary>{counted(nodes.length, "removed node")}</summary>
+      <p class="block-end">
+        A removed node's disk keeps its access to the pool, unless it was erased. If the disk is
+        lost, revoke that access.
+      </p>
+      <div class="acts">
+        {nodes.slice(0, cardsMax).map(({ id, name }) => (
+          <a class="btn" href={`/ui/revoke?node=${id}`}>Revoke access for {name}…</a>
+        ))}
+      </div>
+      {nodes.length > cardsMax && <p>To find an earlier one, search for its name.</p>}
+    </details>
   );
 }
 

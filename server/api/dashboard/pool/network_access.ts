@@ -75,7 +75,9 @@ export function routeNetworkAccess(app: App, ui: Ui): void {
       { action: "network.secret", subject: "the pool" },
       () => services.callNode(services.status().id, "network.secret", {}),
     );
-    return `${path}?${fields}&done=secret`;
+    if (fields.get("then") !== "revoke") return `${path}?${fields}&done=secret`;
+    fields.delete("then");
+    return `/ui/revoke?${fields}`;
   });
   app.get(`${path}/address`, ({ req }) => seeOther(path + new URL(req.url).search));
   form(`${path}/address`, async (asked) => {

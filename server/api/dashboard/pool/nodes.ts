@@ -23,9 +23,12 @@ export function routeNodePages(app: App, ui: Ui): void {
     page(ui, req.raw, (frame) => {
       const view = views.pool(req.raw);
       const told = toldOf(view, new URL(req.url).searchParams);
-      return NodesPage({ view, frame, told });
+      return NodesPage({ view, frame, told, former: services.revocations.formerNodes() });
     }));
-  app.get("/ui/part/nodes", ({ req }) => part(req.raw, NodesPart({ view: views.pool(req.raw) })));
+  app.get("/ui/part/nodes", ({ req }) => {
+    const former = services.revocations.formerNodes();
+    return part(req.raw, NodesPart({ view: views.pool(req.raw), former }));
+  });
   const looks = createSharedAnswers<NodeLook | null>(services.now);
   /** What a node does now. */
   const lookAt = ({ id, state }: NodeSnapshot): Promise<NodeLook | null> =>

@@ -17,6 +17,7 @@ import { has, isVoid, majority } from "../../../../shared/cluster/consensus/rost
 import type { RevokeChange } from "../../../../shared/cluster/consensus/roster_message.ts";
 import { isGone } from "../../../../shared/cluster/membership/status.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
+import type { NamedNode } from "../../../../shared/upkeep/health/problem.ts";
 import {
   holdsMajority,
   needsOfflineSurvivor,
@@ -38,6 +39,8 @@ import type { TokenTalk } from "./token_talk.ts";
 /** Revocations, as the API uses them. */
 export interface Revocations {
   revoke(request: RevokeRequest): Promise<RevocationPlan>;
+  /** The former members that no revocation has shut out yet, the latest first. */
+  formerNodes(): NamedNode[];
   status(caller: Caller): RevocationStatus;
   decide(caller: Caller, decision: RevocationDecision): Promise<void>;
 }
@@ -99,6 +102,18 @@ export async function revoke(ports: RevokePorts, request: RevokeRequest): Promis
   });
   const unconfirmed = (await ports.tokenTalk.confirm(token)).map((id) => ports.nameOf(id));
   return { ...plan, state: isFinished ? "finished" : "running", unconfirmed };
+}
+
+/** The former members whose disks may still hold the pool's credentials, the latest first. */
+export function unrevokedFormerNodes({ consensus, nameOf }: RevokePorts): NamedNode[] {
+  const history = consensus.history();
+  const { members = [], revocation } = history.at(-1) ?? {};
+  const rosters = history.filter((one) => one.revocation?.publicKey === revocation?.publicKey);
+  const ids = new Set(rosters.toReversed().flatMap((one) => one.members.map(({ id }) => id)));
+  for (const { id } of members) ids.delete(id);
+  // A revoked node can remain a member for a while.
+  for (const id of revocation ? rosters[0]?.lost ?? [] : []) ids.delete(id);
+  return [...ids].map((id) => ({ id, name: nameOf(id) }));
 }
 
 async function planRevocation(
