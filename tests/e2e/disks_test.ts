@@ -159,7 +159,7 @@ Deno.test("a killed node returns to its own folder, by itself or from the dashbo
     startNode(port);
     await untilState("alive");
     await run("kill", "--force", "--for=1h", id);
-    await seen("failure drill: starting in 1 h");
+    await seen("failure drill: starting in 1 hour");
     await untilState("dead");
     assert.match(await startFromPage(id), /The node is starting/);
     await untilState("alive");

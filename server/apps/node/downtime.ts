@@ -2,7 +2,7 @@
 // restart policy would undo `stop` and `leave`.
 
 import { existsSync } from "node:fs";
-import { formatDuration } from "../../../shared/base/units.ts";
+import { spellDuration } from "../../../shared/base/duration_words.ts";
 import { hasDeparted } from "../../engine/cluster/membership/departed.ts";
 import { readPoolToken } from "../../engine/upkeep/admin/admin_tokens.ts";
 import { removeIfThere } from "../../platform/disk/durable_file.ts";
@@ -27,7 +27,11 @@ export async function exitAbruptly(
 ): Promise<never> {
   const isTimed = killed.downtimeMs !== undefined;
   const waits = isTimed || config.stayDown;
-  const next = waits ? "this node stays down until it ends" : "start this node again as usual";
+  const next = isTimed
+    ? "this node will restart automatically"
+    : waits
+    ? "this node stays down until an admin starts it"
+    : "start this node again as usual";
   log.warn("node_killed", { help: `an admin ran a failure drill: ${next}` });
   if (waits) {
     const drill: Drill = { ...killed, p2pPort: seat.p2pPort };
@@ -57,7 +61,7 @@ export async function waitOutDrill(seated: Seated): Promise<"none" | "ended" | "
   const timer = downtimeMs === undefined ? undefined : setTimeout(ended.resolve, downtimeMs);
   const help = downtimeMs === undefined
     ? "failure drill: restart this container, or start it from another node's dashboard"
-    : `failure drill: starting in ${formatDuration(downtimeMs)}`;
+    : `failure drill: starting in ${spellDuration(downtimeMs)}, or when you restart this process`;
   const outcome = await idle(log, { help, until: ended.promise });
   clearTimeout(timer);
   await closePort?.();

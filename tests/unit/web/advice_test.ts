@@ -15,6 +15,8 @@ Deno.test("Advice() leaves out the commands whose buttons follow it", () => {
     "They are kept. Undo the change with `skyring restore a.b/@2030-01-01T00:00:00.000Z`. " +
     "If it has left files, add `--trash-newer`. Add a node. Or run `skyring health --accept`.";
   assert.equal(String(Advice({ text, hasButtons: true })), "They are kept. Add a node.");
+  const stalled = "It has stalled. Run `skyring heal`.";
+  assert.equal(String(Advice({ text: stalled, hasButtons: true })), "It has stalled.");
 });
 
 Deno.test("Advice() links a node's `forget` to that node's dialogue", () => {

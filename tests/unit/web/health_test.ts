@@ -210,6 +210,9 @@ Deno.test("headlineOf() keeps one sentence while a new node fetches its copies",
   const sentences = stages.map((changes) => headlineOf(view(changes, { incidents })).sentence);
   assert.equal(new Set(sentences).size, 1, sentences.join());
   assert.equal(headlineOf(view({ ...filling, count: short(4) })).word, "Copies missing");
+  const wordAfter = (ms: number) =>
+    headlineOf(view({ count: short(4) }, { incidents, now: now + ms })).word;
+  assert.deepEqual([wordAfter(5_000), wordAfter(60_000)], ["Updating", "Copies missing"]);
 });
 
 Deno.test("NextSteps gives every problem a button that does not just dismiss it", () => {

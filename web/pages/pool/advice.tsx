@@ -21,7 +21,8 @@ const places: readonly (readonly [command: RegExp, name: string, href: string])[
 ];
 
 /** The commands for which Remedies has buttons. */
-const ofButtons = /`(skyring (health --accept|holds|restore)|--trash-newer)\b/;
+const ofButtons =
+  /`(skyring (health --accept|holds|restore)|--trash-newer)\b|^Run `skyring heal`\./;
 
 /**
  * Matches a shell command between backticks. Single-quoted arguments in the command may themselves

@@ -13,6 +13,7 @@ import { OutageStages } from "./outage_stages.tsx";
 import {
   addMachine,
   AffectedFiles,
+  heal,
   Remedies,
   RemedyButton,
   startable,
@@ -74,9 +75,7 @@ function outageButton(outage: Outage, view: PoolView) {
   const obstacle = outage.stage === "stuck" ? outage.obstacle : undefined;
   const full = obstacle?.kind === "full" ? obstacle.nodes[0] : undefined;
   if (full) return <RemedyButton remedy={[`Resize ${full.name}…`, orderHref(full.id, "resize")]} />;
-  if (obstacle?.kind === "stalled") {
-    return <RemedyButton remedy={["Heal…", "/ui/maintenance#heal"]} />;
-  }
+  if (obstacle?.kind === "stalled") return <RemedyButton remedy={heal} />;
   const missing = outage.nodes.filter(({ state }) =>
     state === "offline" || state === "removed" && obstacle !== undefined
   );
@@ -84,5 +83,6 @@ function outageButton(outage: Outage, view: PoolView) {
   const node = startable(missing, view).at(-1) ??
     missing.find(({ state }) => state === "offline" && view.cluster === null);
   if (node) return <StartButton node={node} view={view} />;
+  if (obstacle?.kind === "unreadable") return <RemedyButton remedy={heal} />;
   return obstacle ? <RemedyButton remedy={addMachine} /> : null;
 }

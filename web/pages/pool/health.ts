@@ -101,6 +101,8 @@ const stageSigns = {
 /** The work that follows every change of members. It shares one headline, which keeps still. */
 const routineCodes: readonly ProblemCode[] = ["starting", "handover", "moving_copies", "counting"];
 const routineWord = "Updating";
+/** For this long after a node has joined, it explains missing copies that nobody is fetching. */
+const joinMs = 60_000;
 
 /** Problems that can make requests fail even if every block has enough online copies. */
 const mayBlockReads: readonly ProblemCode[] = ["no_quorum", "names_blocked", "link_broken"];
@@ -253,7 +255,10 @@ function isRoutine({ code, nodes }: Problem, view: HeadlineView): boolean {
   const isFilling = ({ id, name }: Problem["nodes"][number]): boolean =>
     view.incidents.find((one) => one.kind !== "files" && one.name === name)?.kind === "joined" &&
     view.nodes.some((node) => node.id === id && node.phase.phase === "fetching blocks");
-  return nodes.length > 0 && nodes.every(isFilling);
+  if (nodes.length > 0 && nodes.every(isFilling)) return true;
+  // A count can show the gap before a new node reports it, and after that node has filled it.
+  const last = view.incidents.find(({ kind }) => kind !== "files");
+  return nodes.length === 0 && last?.kind === "joined" && view.now - last.from < joinMs;
 }
 
 function routineHeadline(

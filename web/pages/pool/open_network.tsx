@@ -215,7 +215,11 @@ export function NetworkProgress(
   if (job?.state !== "done") {
     return (
       <>
-        <Head above={crumbs} title="Restarting the nodes…" says="This page follows by itself." />
+        <Head
+          above={crumbs}
+          title="Restarting the nodes…"
+          says="This page updates automatically."
+        />
         <TextNotice sign="looking">{capital(job?.note || "waiting for the nodes")}.</TextNotice>
       </>
     );

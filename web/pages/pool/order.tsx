@@ -274,7 +274,6 @@ export function Plan({ view, plan }: { readonly view: PlanView; readonly plan: M
   const shards = online < (plan.codeShards ?? 0) ? `, ${online} of ${plan.codeShards} shards` : "";
   // A stop moves nothing. The plan shows what happens if the node stays away.
   const stops = kind === "stop";
-  const moved = stops ? plan.heldBytes : plan.bytes;
   const needed = stops ? plan.heldBytes : plan.neededBytes;
   const bytes = view.bytes ?? node.capacity;
   const gained = kind === "resize" ? gainedBytes(view, plan) : 0;
@@ -288,9 +287,9 @@ export function Plan({ view, plan }: { readonly view: PlanView; readonly plan: M
         <Term name={kind === "stop" ? "Copies to recreate if it stays offline" : "What moves"}>
           {gained > 0
             ? `about ${formatSize(Math.round(gained))} from the others to ${node.name}`
-            : `${stops ? counted(plan.below, "copy") : counted(plan.blocks, "block")}, ${
-              formatSize(moved)
-            }`}
+            : stops
+            ? describeRecreation(plan)
+            : `${counted(plan.blocks, "block")}, ${formatSize(plan.bytes)}`}
         </Term>
         <Term name="Free space on the others" class={needed > plan.freeBytes ? "is-risk tone" : ""}>
           {formatSize(plan.freeBytes)} free, {formatSize(needed)} needed
@@ -314,6 +313,14 @@ export function Plan({ view, plan }: { readonly view: PlanView; readonly plan: M
       </dl>
     </>
   );
+}
+
+/** The plan has only the size of all blocks. Surplus copies elsewhere may be trimmed meanwhile. */
+export function describeRecreation({ below, held, heldBytes }: MovePlan): string {
+  const [copies, size] = [counted(below, "copy"), formatSize(heldBytes)];
+  if (below === held) return `${copies}, ${size}`;
+  const amount = below === 0 ? "none" : `about ${copies}, at most ${size}`;
+  return `${amount}; ${counted(held - below, "block", "has")} enough copies elsewhere for now`;
 }
 
 function RoomChange({ plan: { roomBytes, roomAfterBytes } }: { readonly plan: MovePlan }) {

@@ -127,7 +127,8 @@ function Storage({ settings }: Pick<SettingsView, "settings">) {
   return (
     <Section id="storage" title="Retention, copies and timeouts">
       <p>
-        A change applies to all nodes at once. To change the copies of existing files, set a{" "}
+        A change applies to all nodes at once. Until you save a value, each node uses its own flag
+        or the default. To change the copies of existing files, set a{" "}
         <a href="/ui/policies">storage policy</a>.
       </p>
       {settings.map((one) => (
@@ -136,7 +137,8 @@ function Storage({ settings }: Pick<SettingsView, "settings">) {
           <div>
             <p>{settingHelp[one.name]}.</p>
             <p class="caption said">
-              <code>{one.name}</code>: {describeSource(one)}.
+              <code>{one.name}</code>
+              {(one.source !== "node" || one.differing.length > 0) && `: ${describeSource(one)}.`}
             </p>
           </div>
           <SettingField flag={one.name} value={one.value} />

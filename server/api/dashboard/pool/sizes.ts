@@ -72,6 +72,6 @@ export function bytesOf(
     throw new SkyringError("bad_setting", `Cannot use size: ${sizeAdvice(size)}`);
   }
   if (bytes >= capacityMin) return bytes;
-  const reason = `a node needs at least ${formatSize(capacityMin)}`;
+  const reason = `a node needs at least ${formatSize(capacityMin)}, and space for its blocks`;
   throw new SkyringError("bad_setting", `Cannot give ${name} only ${formatSize(bytes)}: ${reason}`);
 }
