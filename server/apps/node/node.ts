@@ -107,9 +107,9 @@ export async function startNode(
   });
   const running = { id, bootId, http: local, dashboard, invite, p2p, line, look, stop };
   const { features, scheduler, http: { certificate } } = network;
-  const { host } = options.config;
+  const { host, httpsLan } = options.config;
   const lifecycle = { exited: exit.promise, releaseMemoryWhenIdle: () => releaseMemory(parts) };
-  return { ...running, ...lifecycle, host, view, features, scheduler, certificate };
+  return { ...running, ...lifecycle, host, httpsLan, view, features, scheduler, certificate };
 }
 
 function releaseMemory({ network: { scheduler }, disk, engines }: NodeParts): () => void {

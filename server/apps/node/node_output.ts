@@ -25,6 +25,8 @@ export interface NodeFace {
   readonly id: string;
   /** The address on which it listens, which the dashboard may have set. */
   readonly host: string;
+  /** Whether it uses --https-lan, which the dashboard may have set too. */
+  readonly httpsLan: boolean;
   /** HTTP base URL for this machine. */
   readonly http: string;
   /** A new address that opens the dashboard once. */
@@ -124,8 +126,9 @@ function tokenWords({ token, tokenMade, awaitsToken, lock }: Seat): string | und
   return awaitsToken ? `same as the pool's; ${kept}` : undefined;
 }
 
-function joinCommand(node: NodeFace): string {
-  return `deno task node --host 0.0.0.0 --join ${node.invite()}`;
+/** The command that adds another machine to this node's pool. */
+export function joinCommand({ httpsLan, invite }: NodeFace): string {
+  return `deno task node --host 0.0.0.0 ${httpsLan ? "--https-lan " : ""}--join ${invite()}`;
 }
 
 /** For pipes and files. Programs read these lines. */

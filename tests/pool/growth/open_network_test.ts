@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { obstacleTo } from "../../../server/apps/launch/network_switches.ts";
 import { readProcessConfig } from "../../../server/apps/launch/process_config.ts";
+import { joinCommand } from "../../../server/apps/node/node_output.ts";
 import { planNetwork } from "../../../server/engine/upkeep/admin/network_job.ts";
 import { jobEnded } from "../../../shared/upkeep/admin/job.ts";
 import { decodeInvite } from "../../../shared/peer/invite.ts";
@@ -93,6 +94,7 @@ simulatedTest("one confirmation opens a pool, and its undo keeps the secret", as
     /--https-lan --join (\w+)/.exec(await textOf(node, "/ui/network/invite", "")) ?? [];
   const read = decodeInvite(token);
   assert.ok(secret && read.ok && read.invite.secret === secret);
+  assert.match(joinCommand(node.running), / --https-lan --join sky1/);
 
   await must(admin, "PUT /api/buckets/vault", { lock: {} });
   const locked = await textOf(node, "/ui/network/invite", "");
