@@ -1,6 +1,8 @@
 // Loads the code for a command line. Commands that scripts call often start without the others,
 // which include sync and parts of the engine.
 
+import { misuse } from "../../command/cli_failure.ts";
+import { isProgramName, type ProgramName } from "../../platform/program/program.ts";
 import { type CliArguments, parseCliArguments } from "../../command/cli_arguments.ts";
 import type { Verb } from "../../command/command.ts";
 
@@ -32,6 +34,15 @@ export async function loadCommand(
     // Parsing is repeated below with all subcommands, which reports any error with suggestions.
   }
   const { verbs } = await import("./verb_table.ts");
+  if (isProgramName(name) && !Object.hasOwn(verbs, name)) throw programMisuse(name);
   const typed = parseCliArguments(args, verbs);
   return { typed, verb: verbs[typed.verb] };
+}
+
+/** Only a checkout's client gets such a name, because `skyring` starts these programs itself. */
+function programMisuse(name: ProgramName): Error {
+  const advice = name === "service"
+    ? "install the skyring command with `deno task install`, and then run `skyring service`"
+    : `run \`deno task ${name}\``;
+  return misuse(`Cannot run ${name} with the command line client: ${advice}`);
 }

@@ -16,3 +16,10 @@ Deno.test("loadCommand() gives the results and errors of the full table", async 
     }
   }
 });
+
+Deno.test("loadCommand() says how to run a program that the help lists", async () => {
+  await assert.rejects(loadCommand(["service", "--help"]), /deno task install.*skyring service/);
+  for (const name of ["node", "gateway", "edge"]) {
+    await assert.rejects(loadCommand([name, "--port", "1"]), new RegExp(`deno task ${name}`));
+  }
+});
