@@ -25,7 +25,7 @@ import { applyService, checkService } from "./service_change.ts";
 import { installedIn, removeFiles } from "./service_files.ts";
 import type { Service, ServiceManager } from "./service_manager.ts";
 import { nodeServiceName, plannedName, planService, serviceNameOf } from "./service_plan.ts";
-import { savedSecrets, secretsIn, withTypedSecrets } from "./service_secrets.ts";
+import { savedSecrets, secretsIn, withoutReplaced, withTypedSecrets } from "./service_secrets.ts";
 import {
   type Account,
   accountOf,
@@ -207,8 +207,13 @@ function serviceOf(order: Order): Service {
   if (!order.flags.has("keep-secrets")) return serviceWith(order, environment);
   requireRights(order);
   const name = order.flags.get("service") ?? plannedName(order.words, userFolder());
-  const given = Object.entries(environment).filter(([, text]) => variableValue(text) !== undefined);
-  return serviceWith(order, { ...savedSecrets(order.manager, name), ...Object.fromEntries(given) });
+  const given = Object.fromEntries(
+    Object.entries(environment).filter(([, text]) => variableValue(text) !== undefined),
+  );
+  const saved = savedSecrets(order.manager, name);
+  // These do not read a node's variables, so SKYRING_TOKEN_FILE would leave them without a token.
+  const isClient = ["sync", "backup"].includes(order.words[0] ?? "");
+  return serviceWith(order, { ...isClient ? saved : withoutReplaced(saved, given), ...given });
 }
 
 function serviceWith(

@@ -13,13 +13,24 @@ import { proxyVariables } from "./service_plan.ts";
 const settings: readonly Setting<unknown>[] = Object.values(settingTable);
 const secretFlags = ["join", ...settings.flatMap(({ flag, isSecret }) => isSecret ? [flag] : [])];
 const secretVariables = [...secretFlags.map(environmentName), minioNames[1], "SKYRING_PASSPHRASE"];
-/** The secrets, and the variables that are useless without them. */
+/** The secrets, their files, and the variables that are useless without them. */
 const keptVariables = [
   ...secretVariables,
+  ...["token-file", "secret-file"].map(environmentName),
+  environmentName("access-key"),
   minioNames[0],
   "SKYRING_NODE",
   ...[...proxyVariables, "no_proxy"].flatMap((name) => [name, name.toUpperCase()]),
 ];
+/** For each variable of a node, those that are another way to give the same secret. */
+const alternatives: Readonly<Record<string, readonly string[]>> = {
+  [environmentName("token")]: [environmentName("token-file")],
+  [environmentName("token-file")]: [environmentName("token")],
+  [environmentName("secret-file")]: [environmentName("secret")],
+  [environmentName("secret")]: [environmentName("secret-file")],
+  [environmentName("access-key")]: minioNames,
+  [environmentName("secret-key")]: minioNames,
+};
 
 /**
  * Replaces the value `-` of each secret flag with a line of standard input, in order. A terminal
@@ -55,6 +66,15 @@ export function savedSecrets(manager: ServiceManager, name: string): Record<stri
   }
   const saved = Object.entries(manager.variablesOf(name));
   return Object.fromEntries(saved.filter(([variable]) => keptVariables.includes(variable)));
+}
+
+/** Omits the saved secrets of a node that `given` sets through another variable. */
+export function withoutReplaced(
+  saved: Readonly<Record<string, string>>,
+  given: Readonly<Record<string, string>>,
+): Record<string, string> {
+  const isReplaced = (name: string) => alternatives[name]?.some((other) => other in given);
+  return Object.fromEntries(Object.entries(saved).filter(([name]) => !isReplaced(name)));
 }
 
 /** The names of the secrets that occur in a command line, such as the one that sudo has logged. */

@@ -203,3 +203,32 @@ Deno.test("install reads secrets from standard input, and keeps them if asked", 
     );
     assert.equal(warnings.match(/sudo logs its commands/g)?.length, 1, warnings);
   }));
+
+Deno.test("--keep-secrets keeps a whole S3 key, and yields to a secret's other variables", () =>
+  inFolder(async (folder) => {
+    await Deno.writeTextFile(join(folder, "systemctl"), "#!/bin/sh\necho failed", { mode: 0o755 });
+    const [text, path] = ["secret".repeat(4), join(folder, "value")];
+    await Deno.writeTextFile(path, text);
+    const script = `import { runService } from ${JSON.stringify(commandUrl)};
+      const file = ${JSON.stringify(join(folder, "skyring/skyring.env"))};
+      for (const [index, variables] of JSON.parse(Deno.args[0]).entries()) {
+        for (const [name, value] of Object.entries(variables)) Deno.env.set(name, value);
+        await runService(["install", "--user", ...index ? ["--keep-secrets"] : []]).catch(() => {});
+        console.log(Deno.readTextFileSync(file).match(/^(SKYRING|MINIO)\\w*/gm).sort().join());
+        for (const name of Object.keys(variables)) Deno.env.delete(name);
+      }`;
+    const key = { SKYRING_ACCESS_KEY: "backups", SKYRING_SECRET_KEY: text };
+    const files = { SKYRING_TOKEN_FILE: path, SKYRING_SECRET_FILE: path };
+    const minio = { MINIO_ROOT_USER: "backups", MINIO_ROOT_PASSWORD: text };
+    const installs = [{ ...key, SKYRING_TOKEN: text, SKYRING_SECRET: text }, files, minio];
+    const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+      args: ["eval", "--no-check", script, "--", JSON.stringify(installs)],
+      env: { PATH: folder, XDG_CONFIG_HOME: folder, SKYRING_HOME: join(folder, "home") },
+    }).output();
+    assert.deepEqual(
+      new TextDecoder().decode(stdout).trim().split("\n"),
+      [installs[0], { ...key, ...files }, { ...files, ...minio }]
+        .map((variables) => Object.keys(variables).sort().join()),
+      new TextDecoder().decode(stderr),
+    );
+  }));
