@@ -29,9 +29,13 @@ const anyVariant = new RegExp(`[${Object.values(variants).join("")}]`, "g");
  * hyphens count as one, because phones turn two into a dash. @throws never
  */
 export function foldForSearch(text: string): string {
+  return foldPunctuation(text).replace(/--+/g, "-");
+}
+
+/** Like foldForSearch(), but keeps repeated hyphens. @throws never */
+export function foldPunctuation(text: string): string {
   return foldName(text)
-    .replace(anyVariant, (one) => one === "…" ? "..." : plainForms.get(one) ?? one)
-    .replace(/--+/g, "-");
+    .replace(anyVariant, (one) => one === "…" ? "..." : plainForms.get(one) ?? one);
 }
 
 /**

@@ -1,7 +1,7 @@
 // Matches names against the words of a search, ignoring case, accents and typography.
 
 import { lastSegment } from "../base/name.ts";
-import { foldForSearch } from "./search_fold.ts";
+import { foldForSearch, foldPunctuation } from "./search_fold.ts";
 
 /**
  * Text that a path must contain, or a pattern for its whole last segment. A pattern is stored as
@@ -31,7 +31,7 @@ export function createMatcher(words: readonly SearchWord[]): (name: string) => b
   return (name) => {
     const path = foldForSearch(name);
     return literals.every((text) => path.includes(text)) &&
-      patterns.every((parts) => matchesPattern(path.replace(/\/$/, ""), parts));
+      patterns.every((parts) => matchesPattern(foldPunctuation(name).replace(/\/$/, ""), parts));
   };
 }
 
@@ -39,13 +39,19 @@ export function createMatcher(words: readonly SearchWord[]): (name: string) => b
 function matchesPattern(path: string, [first = "", ...rest]: readonly string[]): boolean {
   // A pattern with a slash, such as `taxes/*.pdf`, may start at any folder of the path.
   const hasFolder = [first, ...rest].some((part) => part.includes("/"));
-  const text = `/${hasFolder ? path : lastSegment(path)}`;
+  const whole = `/${hasFolder ? path : lastSegment(path)}`;
+  const text = whole.replace(/--+/g, "-");
+  // How many characters each one of `text` stands for. Repeated hyphens can end one part and begin
+  // the next, as when `a-*-b` matches `a--b`.
+  const counts = text === whole ? [] : whole.match(/-+|[^]/g)?.map(({ length }) => length) ?? [];
   const last = rest.pop() ?? "";
   let end = 0;
   for (const part of [first.startsWith("/") ? first : `/${first}`, ...rest]) {
     const start = text.indexOf(part, end);
     if (start === -1) return false;
     end = start + part.length;
+    const count = counts[end - 1] ?? 1;
+    if (part.endsWith("-") && count > 1) counts[--end] = count - 1;
   }
   return text.slice(end).endsWith(last);
 }

@@ -15,3 +15,12 @@ Deno.test("a pattern matches the whole last segment, and a plain word any part o
   assert.deepEqual(find("*"), names);
   assert.ok(!createMatcher([parseWildcards(`${"*a".repeat(100)}*b`)])(`b${"a".repeat(900)}`));
 });
+
+Deno.test("repeated hyphens in a name can match on both sides of a wildcard", () => {
+  const names = ["a-b", "a--b", "a---b", "a-x-b", "x--a--b"];
+  const find = (word: string) => names.filter(createMatcher([parseWildcards(word)]));
+  assert.deepEqual(find("a-*-b"), ["a--b", "a---b", "a-x-b"]);
+  assert.deepEqual(find("a-*-*-b"), ["a---b"]);
+  assert.deepEqual(find("x--a-*-b"), ["x--a--b"]);
+  assert.deepEqual(find("a—b*"), ["a-b", "a--b", "a---b"]);
+});
