@@ -54,15 +54,20 @@ Deno.test(
       const page = await context.newPage();
       const base = url.replace("127.0.0.1", "plain.test");
       await logInAs(page, base);
+      const queries: string[] = [];
+      page.on("request", (request) => {
+        const { pathname, search } = new URL(request.url());
+        if (pathname.endsWith("/clip.webm")) queries.push(search);
+      });
 
       await t.step("black and white lines both stand out", () => checkContrast(page));
       await t.step("a second visit downloads no video", async () => {
         await showTiles(page);
         assert.deepEqual(await page.evaluate(keptCids), [cid], "none of the encrypted video");
-        const requested: string[] = [];
-        page.on("request", (request) => requested.push(request.url()));
+        const fetched = new Set(queries.splice(0));
+        assert.deepEqual([...fetched], [`?version=${cid}`], "a frame is of the listed version");
         await showTiles(page);
-        assert.deepEqual(requested.filter((one) => one.endsWith("clip.webm")), []);
+        assert.deepEqual(queries, []);
       });
       await t.step("the least recently used frames make room", () => checkBound(page, cid));
       const revoke = async () =>

@@ -107,10 +107,11 @@
     asked.add(link);
     loading++;
     isDrawingVideo = true;
-    const url = link.getAttribute("data-photo") ?? "";
+    const cid = link.getAttribute("data-cid");
+    // The frame is kept under the listed CID, and the file may have been replaced since.
+    const url = `${link.getAttribute("data-photo")}${cid ? `?version=${cid}` : ""}`;
     // Browsers report a broken connection like an unknown format, so any failure is retried once.
     const draw = async () => await drawFirstFrame(url) ?? await drawFirstFrame(url);
-    const cid = link.getAttribute("data-cid");
     const src = await (cid && keptFrame ? keptFrame(cid, draw) : draw());
     if (src !== undefined) {
       const picture = make("img", { src, alt: "", className: "is-shown", draggable: false });
