@@ -224,7 +224,11 @@ Deno.test("Network access shows each way's steps, and accepts only a public name
 Deno.test("Network access has untried recipes for two tunnel services", async () => {
   const { ask, services } = createFixture();
   const pageOf = async (query) => await (await ask(`/ui/network?${query}`)).text();
-  assert.match(await pageOf(`way=proxy&name=${name}`), /not been tried[^]*cloudflared tunnel run/);
+  assert.match(
+    await pageOf(`way=tunnel&name=${name}`),
+    /<summary>Tailscale Funnel[^]*not been tried[^]*cloudflared tunnel run/,
+  );
+  assert.doesNotMatch(await pageOf(`way=proxy&name=${name}`), /cloudflared/);
   const funnel = "attic.tail1234.ts.net";
   for (const way of ["port", "proxy", "tunnel"]) {
     const page = await pageOf(`way=${way}&name=${funnel}`);

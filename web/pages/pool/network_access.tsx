@@ -38,8 +38,11 @@ interface AccessView extends FormOutcome {
 
 const ways = {
   port: ["Through forwarded ports", "You can open ports 80 and 443."],
-  proxy: ["Through your proxy", "Caddy, nginx, Apache, Cloudflare Tunnel or Tailscale Funnel."],
-  tunnel: ["Through a tunnel", "You cannot open a port, but can rent a small host."],
+  proxy: ["Through your proxy", "You run Caddy, nginx or Apache."],
+  tunnel: [
+    "Through a tunnel",
+    "Tailscale Funnel, Cloudflare Tunnel or a rented host. No open port.",
+  ],
 } as const;
 const publicSteps = { port: PortSteps, proxy: ProxySteps, tunnel: TunnelSteps };
 const findingLooks = {

@@ -13,7 +13,7 @@ import type { CallOutput } from "../../../shared/upkeep/admin/node_calls.ts";
 import { Command } from "../base/picture.tsx";
 import { listed } from "../base/words.ts";
 import { RestartCommand, restartSteps } from "./restart_command.tsx";
-import { CloudflareTunnel, FunnelStep } from "./tunnel_services.tsx";
+import { FunnelStep, TunnelServicesStep } from "./tunnel_services.tsx";
 
 /** A node, and the flags that it needs. */
 export interface NodeSetup {
@@ -76,9 +76,9 @@ export function PortSteps({ name, setup }: PublicSetup) {
 }
 
 /** The steps for an existing web server. */
-export function ProxySteps({ name, setup: { node, current } }: PublicSetup) {
-  const target = URL.parse(current?.localUrl ?? node.http ?? "")?.host ?? "127.0.0.1:8080";
-  if (isFunnelName(name)) return <FunnelStep name={name} target={target} />;
+export function ProxySteps({ name, setup }: PublicSetup) {
+  const { node, current } = setup;
+  const target = proxyTargetOf(setup);
   return (
     <>
       <li>
@@ -98,7 +98,6 @@ export function ProxySteps({ name, setup: { node, current } }: PublicSetup) {
             )}
           </details>
         ))}
-        <CloudflareTunnel name={name} target={target} />
         <p>
           For a proxy on another machine or in a container, replace {target}{" "}
           with the node's network address, and start the node with{" "}
@@ -111,12 +110,15 @@ export function ProxySteps({ name, setup: { node, current } }: PublicSetup) {
   );
 }
 
-/** The steps for an SSH tunnel to a rented host. */
+/** The steps for a tunnel service, or for an SSH tunnel to a rented host. */
 export function TunnelSteps({ name, setup }: PublicSetup) {
   const { node, current } = setup;
   const target = current && { ...current.ports, host: new URL(current.localUrl).hostname };
+  const site = { name, target: proxyTargetOf(setup) };
+  if (isFunnelName(name)) return <FunnelStep {...site} />;
   return (
     <>
+      <TunnelServicesStep {...site} />
       <li>
         <b>Rent a small Linux host, and point {name} at its IPv4 address.</b>{" "}
         It relays encrypted traffic, and stores no files or secrets. Create the user{" "}
@@ -143,6 +145,10 @@ export function TunnelSteps({ name, setup }: PublicSetup) {
       <PublicRestart {...setup} />
     </>
   );
+}
+
+function proxyTargetOf({ node, current }: NodeSetup): string {
+  return URL.parse(current?.localUrl ?? node.http ?? "")?.host ?? "127.0.0.1:8080";
 }
 
 function portsOf({ current }: NodeSetup): string {

@@ -20,18 +20,29 @@ export function FunnelStep(site: Site) {
   );
 }
 
-/** The alternative to a proxy with an open port. */
-export function CloudflareTunnel(site: Site) {
+/** The alternatives to a rented host. */
+export function TunnelServicesStep(site: Site) {
   return (
-    <details class="configuration">
-      <summary>Cloudflare Tunnel, without an open port</summary>
-      <p>
-        {untried} Cloudflare must host the DNS of {site.name}, and{" "}
-        <b>can read all files and passwords that pass through it.</b>{" "}
-        Skip the previous step, and add a cache rule that bypasses the cache for this name. Run the
-        last command as a service:
-      </p>
-      <Command text={tunnelServiceCommands(site)["Cloudflare Tunnel"]} />
-    </details>
+    <li>
+      <b>Choose a tunnel.</b>{" "}
+      For a rented host, continue with the next step. A tunnel service needs no host:
+      <details class="configuration">
+        <summary>Tailscale Funnel</summary>
+        <p>
+          Funnel publishes a node only under its machine's Tailscale name, such as
+          attic.tail1234.ts.net. Enter that as your public DNS name above to see the steps.
+        </p>
+      </details>
+      <details class="configuration">
+        <summary>Cloudflare Tunnel</summary>
+        <p>
+          {untried} Cloudflare must host the DNS of {site.name}, and{" "}
+          <b>can read all files and passwords that pass through it.</b>{" "}
+          Add a cache rule that bypasses the cache for this name. Run the last command as a service:
+        </p>
+        <Command text={tunnelServiceCommands(site)["Cloudflare Tunnel"]} />
+        <p>Then skip to "Make {site.name} the pool's address".</p>
+      </details>
+    </li>
   );
 }

@@ -49,7 +49,7 @@ export function routeNetworkAccess(app: App, ui: Ui): void {
       const chosen = accessWays.filter((one) => one !== "lan")
         .find((one) => one === fieldOf(asked, "way"));
       const name = publicNameIn(asked);
-      const way = chosen && isFunnelName(name ?? "") ? "proxy" : chosen;
+      const way = chosen && isFunnelName(name ?? "") ? "tunnel" : chosen;
       const node = fieldOf(asked, "node") || services.status().id;
       const entry = nodes.find(({ id }) => id === node);
       const view = {
