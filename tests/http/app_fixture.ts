@@ -331,7 +331,13 @@ function tokenServices(
   { token }: Partial<HttpConfig>,
 ): Pick<
   Services,
-  "prove" | "changeToken" | "addressKeys" | "isPoolToken" | "retiredKeys" | "revocations"
+  | "prove"
+  | "changeToken"
+  | "addressKeys"
+  | "isPoolToken"
+  | "retiredKeys"
+  | "isCarryingOver"
+  | "revocations"
 > {
   const prove = token === undefined ? fixtureProve : createProver(() => [token]);
   return {
@@ -340,6 +346,7 @@ function tokenServices(
     isPoolToken: () => true,
     changeToken: () => Promise.resolve([]),
     retiredKeys: () => [],
+    isCarryingOver: () => false,
     revocations: {
       formerNodes: () => [],
       revoke: ({ dryRun }) =>

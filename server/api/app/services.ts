@@ -192,6 +192,8 @@ export interface Services {
   readonly accessKeys: () => readonly Uint8Array[];
   /** The access keys that revocations have retired. They only decrypt earlier backups. */
   readonly retiredKeys: () => readonly Uint8Array[];
+  /** Whether links and keys still await their carry-over to the pool's first secret. */
+  readonly isCarryingOver: () => boolean;
   readonly revocations: Revocations;
   /** Whether these keys follow from a secret of the group, and not from the pool's id. */
   readonly hasSecret: () => boolean;

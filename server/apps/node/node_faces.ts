@@ -181,6 +181,7 @@ function makeServices(
     crowds: makeCrowds(network),
     revocations: makeRevocations(options),
     hasSecret: () => network.keyring.secrets().length > 0,
+    isCarryingOver: () => options.credentials.isCarryingOver,
     rootKey: config.rootKey,
     callNode: options.callNode,
     nodeActions: options.control.actions,
@@ -262,9 +263,9 @@ function httpConfigOf(
 
 /** What answers S3 clients. */
 export function makeS3Face(
-  { config, tokens, engines, network }: Pick<
+  { config, tokens, engines, network, credentials }: Pick<
     NodeFacesOptions,
-    "config" | "tokens" | "engines" | "network"
+    "config" | "tokens" | "engines" | "network" | "credentials"
   >,
 ): S3Handler {
   const accessKeys = () => network.accessKeys();
@@ -286,6 +287,7 @@ export function makeS3Face(
     rootKey: config.rootKey,
     wanted: engines.wantedBuckets,
     isInStep: () => engines.sync.canAuthenticate,
+    isCarryingOver: () => credentials.isCarryingOver,
     hasMajority: () => hearsCouncil(network.netmap),
     pool: engines.pool,
     own: engines.own,

@@ -273,7 +273,7 @@ export async function makeParts(
     callNode,
     http: () => reach.http,
   });
-  network.serve(app, makeS3Face({ config, tokens, engines, network }));
+  network.serve(app, makeS3Face({ config, tokens, engines, network, credentials }));
   return {
     config,
     live,

@@ -5,6 +5,7 @@ import { encodeInvite } from "../../../shared/peer/invite.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { forEachCrashPoint } from "../../crash_points.ts";
 import { until } from "../../e2e/until.ts";
+import { asking } from "../../http/team.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { simulate, simulatedTest } from "../../sim/world/simulate.ts";
 import { type LocalNode, LocalPool } from "../local_pool.ts";
@@ -12,8 +13,10 @@ import {
   addPeople,
   bearer,
   type Held,
+  isAllowed,
   makeAll,
   makers,
+  must,
   working,
 } from "../revocation/credentials.ts";
 import { logged, onNetwork, secretOf, underData, untilWhole } from "./local_nodes.ts";
@@ -66,6 +69,25 @@ simulatedTest(
     );
   },
 );
+
+simulatedTest("links and keys are never refused while they await their carry-over", async () => {
+  await using pool = await LocalPool.start({ nodes: 3 });
+  const all = await furnish(pool.node(0));
+  await Promise.all([pool.node(1).stop(), pool.node(2).stop()]);
+  const node = pool.node(0);
+  await must(bearer(node.url, testToken), "POST /ui/network/secret", new URLSearchParams());
+  assert.ok(await secretOf(node));
+  const { status, json } = await asking(node.url)(`GET ${all["fixed link"].value}`);
+  assert.deepEqual([status, json.code], [503, "not_ready"]);
+  // These probes retry after 503, and fail at any refusal.
+  const probes = Promise.all(Object.values(all).map(({ works }) => works(node.url)));
+  await waitFor(2_000);
+  await pool.node(1).start();
+  assert.ok((await probes).every(Boolean));
+  await assertAllWork(pool, all);
+  const forged = all["fixed link"].value.replace("a.txt", "b.txt");
+  assert.equal(await isAllowed(asking(node.url), forged), false);
+});
 
 simulatedTest("a secret from a flag or an invitation is not handed over", async () => {
   await using pool = await LocalPool.start({ nodes: 3 });
