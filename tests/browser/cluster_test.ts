@@ -76,7 +76,7 @@ async function journey(
     await page.getByRole("button", { name: "Kill it" }).click();
     await page.locator(".health").getByRole("button", { name: "Start node-3" }).click();
     await seen(page, "the start", "main .notice", /node-3 was started/);
-    await until("the card", async () => /Seeding/.test(await card.innerText()));
+    await until("the card", async () => /Up to date/.test(await card.innerText()));
 
     // A link made here leads here, not to the node that made it.
     await put(base, "shared.txt", new TextEncoder().encode("for others"));
