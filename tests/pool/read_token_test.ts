@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { waitFor } from "../../shared/peer/wait.ts";
 import { type Ask, asking, teamAt } from "../http/team.ts";
 import { testToken } from "../http/token_fetch.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
@@ -90,6 +91,8 @@ simulatedTest(
 
     await add("boss", { role: "admin" });
     assert.ok(routes.length > 100);
+    // Views of the past take older records from the file index, and newer ones from the catalog.
+    await waitFor(2 * 60_000);
     const withToken = asking(url, { authorization: `Bearer ${readToken}` });
     for (const reader of [withToken, await keyOf("boss", { access: "read" })]) {
       assert.deepEqual(await findLeaks(reader, hidden), []);

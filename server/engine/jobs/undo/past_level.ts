@@ -12,6 +12,7 @@ import {
   sortLevel,
   totalOf,
 } from "../../../../shared/names/folder_level.ts";
+import { isOwnName } from "../../../../shared/names/own_names.ts";
 import { PastFolder, type PastPorts } from "./past_folder.ts";
 import { type Looking, viewpointOf } from "./past_pool.ts";
 
@@ -44,7 +45,8 @@ export async function pastLevel(
   await ports.assertReadable();
   await ports.freshCatalog();
   const parts: Part[] = [];
-  for (const prefix of prefixes) {
+  // The file index also has internal records, whose names can contain the pool's whole ID.
+  for (const prefix of prefixes.filter((one) => !isOwnName(one))) {
     const past = await PastFolder.open(ports, viewpointOf(looking, prefix));
     const indexed = await readIndexed(ports, past, { folder, limit: from + limit });
     parts.push(...indexed ?? [await readHistories(past, { folder, isChanged: false })]);
