@@ -81,7 +81,7 @@ Deno.test("a relay carries nothing to or from a tab, nor over a relayed connecti
     const [relay, a, b] = [await member(make), await member(make), await member(make)];
     const privateKey = await generateKeyPair("Ed25519");
     const ticket = relay.host.issueTicket(peerIdFromPrivateKey(privateKey).toString());
-    const tab = await member(make, { privateKey, ticket });
+    const tab = await member(make, { privateKey, ticket, secrets: [] });
     const far = await member(make);
     for (const { host } of [a, b, tab]) await host.dial(addressOf(relay.host));
     await far.host.dial(addressOf(b.host));
