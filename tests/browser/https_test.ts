@@ -166,7 +166,7 @@ async function keepOverHttp(page, url) {
 async function readSteps(page, url) {
   await page.goto(url);
   for (const more of await page.locator("#more-steps summary").all()) await more.click();
-  await follow(page.getByRole("link", { name: "Set up network access" }));
+  await follow(page.getByRole("link", { name: "Open to my network" }));
   await seen(
     page,
     "the node's state",
