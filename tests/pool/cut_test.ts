@@ -60,7 +60,7 @@ simulatedTest(
     for (const { log } of three) log.length = 0;
     partition[Symbol.dispose]();
     await within(joinMs, Promise.all(pool.nodes.map((node) => untilMembers(node, 5))));
-    await within(joinMs, pool.settled());
+    await within(joinMs, pool.settled({ membersOnly: true }));
     for (const node of three) {
       const since = node.log.join("\n");
       assert.doesNotMatch(since, /phase=joining/, `${node.name} was expelled by the two: ${since}`);
