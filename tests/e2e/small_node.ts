@@ -33,6 +33,8 @@ const code = await runNodeProcess(({ config, seat }) => {
   return Promise.resolve({
     id: `id-${seat.name}`,
     bootId: crypto.randomUUID(),
+    host: config.host,
+    httpsLan: config.httpsLan,
     http: `http://127.0.0.1:${seat.port}`,
     dashboard: () => `http://127.0.0.1:${seat.port}/`,
     invite: () => "sky1",
