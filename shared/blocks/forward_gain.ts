@@ -65,7 +65,7 @@ class Meter {
 
 /** The rates of one way of sending. */
 function createMeters() {
-  // The second leaves out the ends of uploads, when only the slowest owner is still receiving.
+  // `backlogged` omits the end of an upload, when only the slowest owner is still receiving.
   return { overall: new Meter(), backlogged: new Meter() };
 }
 

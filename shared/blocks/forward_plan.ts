@@ -32,12 +32,15 @@ export const ordersMax = 16;
 /** A transfer is overdue after the time in which this node can send so many blocks. */
 const overdueBlocks = 4;
 const overdueRoundTrips = 8;
-/** An order, the want, the block and the reply each wait in the queues of full connections. */
+/** A forwarded copy needs four messages, each of which can queue on a busy connection. */
 const orderQueues = 4;
 /** A trial gets time to open a connection, and at least this share of the usual deadline. */
 const connectMs = 1_000;
 const trialShare = 0.75;
-/** A late order cannot be recalled, so its copy waits up to so many deadlines for other work. */
+/**
+ * An overdue fetch cannot be cancelled and may still succeed. So this node sends other blocks
+ * first, for up to this many times the fetch's deadline, before it sends that copy itself.
+ */
 const lateDeadlinesMax = 4;
 /** A route has orders for this much of the uplink's time, so that a fast one does not run idle. */
 const routeQueueMs = 500;

@@ -5,7 +5,7 @@
 
 import { foldName } from "../base/name.ts";
 
-/** The characters that match each plain one. A slash has none, because it separates folders. */
+/** Typographic variants of plain punctuation. The slash has none, since it separates folders. */
 const variants: Readonly<Record<string, string>> = {
   "'": "‘’‚‛‹›ʻʼ´′＇",
   '"': "“”„‟«»″＂",

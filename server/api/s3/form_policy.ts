@@ -68,7 +68,7 @@ export async function formSigner(fields: FormFields, ports: SignerPorts): Promis
     );
   }
   return await checkWithKey(ports, id, ({ caller, secrets }) => {
-    // Only base64 is a policy, so the signature of a request can never pass for that of a form.
+    // A policy must be base64, so a request's signature cannot be reused to sign a form.
     const isRight = /^[A-Za-z0-9+/=\r\n]+$/.test(policy) &&
       (scope === undefined
         ? hasOldSignature(policy, { signature, secrets })

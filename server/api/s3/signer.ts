@@ -54,7 +54,7 @@ export async function checkWithKey<Result>(
   }
   return await checkDuringCarryOver(() => lookUpAndCheck(ports, id, check), {
     isCarryingOver: ports.isCarryingOver,
-    // A stored key that was found has its own secret, so only a derived one can mismatch for now.
+    // A stored key keeps its own secret, so the new pool secret affects only derived signatures.
     mayBeValid: (error) =>
       error instanceof S3Error && (error.code === "InvalidAccessKeyId" ||
         error.code === "SignatureDoesNotMatch" && rightsOf(id) !== undefined),

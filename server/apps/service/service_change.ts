@@ -1,8 +1,8 @@
 // Installs a service without losing the one that it replaces. The old node may serve the only
 // dashboard from which its admin could get a working command.
 //
-// What can be checked is checked first. Whether a port is free shows only once the old service has
-// stopped, so a service that was running is restored if its successor fails.
+// The command validates the new settings first. It can tell whether a port is free only after the
+// old service has stopped, so it restores that service if the new one fails to start.
 
 import { messageOf } from "../../../shared/base/errors.ts";
 import { checkPair } from "../../api/http/served_certificate.ts";

@@ -129,7 +129,7 @@ export const nodeCalls = {
   "network.save": { input: switches, output: nothing },
   /** Generates the pool's secret if it has none. The node then hands it to the other members. */
   "network.secret": { input: nothing, output: nothing },
-  /** What the switches would do to all nodes, and why they cannot be changed now. */
+  /** Previews "Open to my network" for every node, with the reason if it would be refused. */
   "network.plan": {
     isRead: true,
     input: switches,

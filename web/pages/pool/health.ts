@@ -286,7 +286,7 @@ function healthy({ nodes, health: { problems, summary } }: HeadlineView): Words 
   if (problems.every(isCalmChange)) {
     return { ...look, sentence: summary, because: `${online}.` };
   }
-  // The summary is a warning, which the next steps cover.
+  // Health's own summary warns about having one machine, which "Next steps" already shows.
   const sentence = problems.some(({ code }) => code === "few_copies")
     ? "Your files are stored on this machine."
     : "Every file has all its copies.";

@@ -4,7 +4,7 @@ import { PoolStatePart } from "../../../../web/pages/base/pool_state.tsx";
 import type { App } from "../../app/routes.ts";
 import { part, type Ui } from "../base/page_routes.ts";
 
-/** Adds the route. @throws never */
+/** Serves the header's entry with the pool's state. */
 export function routePoolState(app: App, { views }: Ui): void {
   app.get("/ui/part/state", ({ req }) => {
     const state = views.state(req.raw);

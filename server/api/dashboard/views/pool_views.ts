@@ -97,7 +97,7 @@ export function createViews(services: Services): Views {
       let found: Pick<PoolView, "outage"> | undefined;
       return {
         ...seen,
-        // Most pages show neither.
+        // These are getters because they are expensive, and most pages do not use them.
         get health() {
           return health ??= withPageWords(services.health.report());
         },

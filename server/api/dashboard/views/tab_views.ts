@@ -1,4 +1,4 @@
-// What pages show about seeding tabs: their names, their blocks, and what they have sent.
+// Collects the names, stored blocks and sent blocks of seeding tabs for the dashboard.
 
 import { asCid } from "../../../../shared/base/ids.ts";
 import type { TabBlockMap } from "../../../../shared/peer/tab_copies.ts";

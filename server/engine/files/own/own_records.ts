@@ -55,7 +55,10 @@ export interface OwnKind<Value extends Fields> extends IndexedKind<Value> {
   readonly isUrgent?: boolean;
   /** It gives access. So its delete leaves a marker that never expires, which stops a restore. */
   readonly endsForGood?: boolean;
-  /** Whether a change may exceed the size limit. Never allow one that grows with repetition. */
+  /**
+   * Whether a change, such as a suspension, may use the space above the record's size limit. It
+   * must be false for changes that add more data each time, or they would fill that space too.
+   */
   mayUseReserve?(before: Value, after: Value): boolean;
   /** How to free space in a record, for the error message. */
   readonly adviceIfFull?: string;

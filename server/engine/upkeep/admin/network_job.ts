@@ -23,7 +23,7 @@ export interface NetworkPorts extends RestartPorts {
   readonly isElsewhere: (id: string) => boolean;
 }
 
-/** What the switches would do to each node, and why the job cannot start, if it cannot. */
+/** Previews "Open to my network" for every node, with the reason if the job cannot start. */
 export async function planNetwork(
   ports: NetworkPorts,
   wish: NetworkSwitches,
@@ -94,7 +94,7 @@ export async function runNetworkJob(ports: NetworkPorts, run: JobRun): Promise<v
     // Nodes that are connected have the same secret, so this also waits for its hand-over.
     await waitForNodes(ports, run);
     const before = await persistently(ports, run, () => call(id, "network.read", wish));
-    // A node that has fallen back gets one attempt in each job.
+    // If a node could not listen on the network after this job's restart, it is not retried.
     const hasFailed = wish.network && before.failure !== null && before.bootId !== firstBootId;
     if (!hasFailed) {
       await persistently(ports, run, () => call(id, "network.save", wish));

@@ -213,6 +213,7 @@ Deno.test("--keep-secrets keeps a whole S3 key, and yields to a secret's other v
       const file = ${JSON.stringify(join(folder, "skyring/skyring.env"))};
       for (const [index, variables] of JSON.parse(Deno.args[0]).entries()) {
         for (const [name, value] of Object.entries(variables)) Deno.env.set(name, value);
+        // The stand-in reports a failed start, but the install has written its files by then.
         await runService(["install", "--user", ...index ? ["--keep-secrets"] : []]).catch(() => {});
         console.log(Deno.readTextFileSync(file).match(/^(SKYRING|MINIO)\\w*/gm).sort().join());
         for (const name of Object.keys(variables)) Deno.env.delete(name);
