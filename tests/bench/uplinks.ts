@@ -156,8 +156,15 @@ async function measureUploads(
     ["sent by the entry", entry, "copies"],
     ["sent by the busiest owner", Math.max(...others), "copies"],
     ["at the answer", Math.min(...copies), "copies"],
+    ["answers with under three copies", shortShareOf(copies), "%"],
   ];
   return figures.filter(([, value]) => !Number.isNaN(value));
+}
+
+/** NaN if the system does not tell. */
+function shortShareOf(copies: readonly number[]): number {
+  if (copies.some(Number.isNaN)) return NaN;
+  return 100 * copies.filter((count) => count < 3).length / copies.length;
 }
 
 /** The two other owners lose their route to each other during an upload. */
