@@ -336,7 +336,7 @@ function tokenServices(
   | "addressKeys"
   | "isPoolToken"
   | "retiredKeys"
-  | "isCarryingOver"
+  | "formerKeys"
   | "revocations"
 > {
   const prove = token === undefined ? fixtureProve : createProver(() => [token]);
@@ -346,7 +346,7 @@ function tokenServices(
     isPoolToken: () => true,
     changeToken: () => Promise.resolve([]),
     retiredKeys: () => [],
-    isCarryingOver: () => false,
+    formerKeys: () => undefined,
     revocations: {
       formerNodes: () => [],
       revoke: ({ dryRun }) =>

@@ -25,6 +25,7 @@ export function fixtureNode(ports: Parameters<typeof fixtureJobs>[0], parts: Par
     buckets: ports.buckets,
     links: { useFeature: () => Promise.resolve() },
     accessKeys: () => [],
+    formerKeys: () => undefined,
     now: ports.now,
   });
   return { ...fixtureJobs(ports, { accounts, portsOf, ...parts, own, pageSize }), own };

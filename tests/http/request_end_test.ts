@@ -39,6 +39,7 @@ async function withFailing(error: Error, use: (served: Served) => Promise<void>)
           pool,
           now: () => now,
           poolKeys: () => [],
+          formerKeys: () => undefined,
         }),
       },
     },

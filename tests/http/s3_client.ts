@@ -43,6 +43,7 @@ export async function s3Client(
     isInStep: () => true,
     hasMajority: () => true,
     poolKeys: () => [new Uint8Array(32).fill(8)],
+    formerKeys: () => undefined,
   });
   const ask: Ask = async (method, target, { headers = {}, body, dropped } = {}) => {
     const date = new Date(now).toISOString().replace(/[-:]|\.\d{3}/g, "");

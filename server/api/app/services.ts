@@ -23,6 +23,7 @@ import type { AccessKey } from "../../engine/access/auth/derived_keys.ts";
 import type { Operations } from "../../engine/jobs/folders/operations.ts";
 import type { Crowds } from "../../engine/access/links/crowds.ts";
 import type { LinkEngine } from "../../engine/access/links/link_records.ts";
+import type { FormerKeys } from "../../engine/cluster/membership/keyring.ts";
 import type { OwnRecords } from "../../engine/files/own/own_records.ts";
 import type { RareBlock } from "../../engine/blocks/tabs/rare_blocks.ts";
 import type { TabNews } from "../../engine/blocks/tabs/tab_names.ts";
@@ -192,8 +193,8 @@ export interface Services {
   readonly accessKeys: () => readonly Uint8Array[];
   /** The access keys that revocations have retired. They only decrypt earlier backups. */
   readonly retiredKeys: () => readonly Uint8Array[];
-  /** Whether links and keys still await their carry-over to the pool's first secret. */
-  readonly isCarryingOver: () => boolean;
+  /** Defined while links and keys await their carry-over to the pool's first secret. */
+  readonly formerKeys: () => FormerKeys | undefined;
   readonly revocations: Revocations;
   /** Whether these keys follow from a secret of the group, and not from the pool's id. */
   readonly hasSecret: () => boolean;

@@ -4,9 +4,14 @@ import { Buffer } from "node:buffer";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { type Caller, makerOf, may } from "../../../shared/access/people/rights.ts";
 import { isoTime } from "../../../shared/base/times.ts";
+import { formerKeysOf, openingKeys } from "../../engine/access/auth/former_keys.ts";
 import { restoredSecrets } from "../../engine/access/auth/restored_secrets.ts";
 import type { LinkOwner } from "../../engine/access/links/link_list.ts";
-import type { LinkPorts, MakerRights } from "../../engine/access/links/link_records.ts";
+import {
+  type LinkPorts,
+  linkRecords,
+  type MakerRights,
+} from "../../engine/access/links/link_records.ts";
 import type { LinkMaker } from "../../engine/access/links/new_links.ts";
 import { withAudit } from "../../engine/access/people/pending_commands.ts";
 import { servicesOf } from "../app/caller_services.ts";
@@ -35,8 +40,8 @@ export function linkPortsOf(services: Services): LinkPorts {
     return withAudit(services, { ...deed, cleanup: [id] }, change);
   };
   const keyOf: LinkPorts["keyOf"] = async (id) => {
-    const [restored] = await restoredSecrets({ own, poolKeys }, id);
-    return restored === undefined ? shareKey() : Buffer.from(restored, "base64");
+    const current = shareKey();
+    return await earlierKeyOf(services, id) ?? current;
   };
   const isUser = async (name: string) => (await accounts.directory()).users.has(name);
   return {
@@ -44,7 +49,7 @@ export function linkPortsOf(services: Services): LinkPorts {
     own,
     isUser,
     keyOf,
-    hasEarlierKey: async (id) => (await restoredSecrets({ own, poolKeys }, id)).length > 0,
+    hasEarlierKey: async (id) => await earlierKeyOf(services, id) !== undefined,
     keyMark: () => markOf(poolKeys()[0] ?? new Uint8Array(0)),
     now,
     rightsOf,
@@ -67,6 +72,21 @@ export function linkMakerOf({ pool, caller }: Services, signal: AbortSignal): Li
 export function ownerOf({ caller }: Services): LinkOwner {
   if (!caller.isLimited) return { caller };
   throw new SkyringError("forbidden", "Cannot list or revoke links with a restricted key");
+}
+
+/** The key of a link that has outlived the pool key with which it was created. */
+async function earlierKeyOf(
+  { own, accessKeys, formerKeys }: Services,
+  id: string,
+): Promise<Uint8Array | undefined> {
+  // Read before the records, which a carry-over may change meanwhile.
+  const keys = { current: accessKeys(), former: formerKeys() };
+  const [restored] = await restoredSecrets({ own, poolKeys: () => openingKeys(keys) }, id);
+  if (restored !== undefined) return Buffer.from(restored, "base64");
+  const link = keys.former && (await own.peek(linkRecords, id, { tolerate: true }))?.value;
+  if (link === undefined) return undefined;
+  const marks = link.keyMark === undefined ? [] : [link.keyMark];
+  return formerKeysOf({ marks, madeAt: link.createdAt }, keys.former)?.share;
 }
 
 function rightsWith(pool: Services["pool"], caller: Caller): MakerRights {

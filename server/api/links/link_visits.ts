@@ -10,7 +10,6 @@ import { linkIdIn, linkRefused, openGrant } from "../../engine/access/links/link
 import { LinkPasswords } from "../../engine/access/links/link_passwords.ts";
 import { LinkUploads } from "../../engine/access/links/link_uploads.ts";
 import { assertRecorded, openLink } from "../../engine/access/links/open_link.ts";
-import { checkDuringCarryOver } from "../../engine/access/revocation/carry_over_wait.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { statusOf } from "../http/problems.ts";
 import { decodeSegments, nameFromPath, refuseServiceWorker, typeOf } from "../http/requests.ts";
@@ -99,13 +98,8 @@ async function visitOf(
 ): Promise<LinkVisit> {
   const ports = linkPortsOf(services);
   const isLive = /^(folder|upload)\./.test(grant);
-  const check = async () =>
-    openGrant(grant, { name: isLive ? "" : name, key: await ports.keyOf(linkIdIn(grant) ?? "") });
-  const opened = await checkDuringCarryOver(check, {
-    isCarryingOver: services.isCarryingOver,
-    mayBeValid: (error) => hasCode(error, "forbidden"),
-  });
-  const link = await openLink(ports, opened);
+  const key = await ports.keyOf(linkIdIn(grant) ?? "");
+  const link = await openLink(ports, openGrant(grant, { name: isLive ? "" : name, key }));
   await assertRecorded(ports, { link, signal: request.signal });
   const address = await linkVisitorAddress(request, { ...services, connection });
   const client = networkOf(address);

@@ -38,9 +38,9 @@ const accessBody = v.strictObject({
 
 /** What access keys need of a node. @throws never */
 export function keyPortsOf(services: Services): KeyPorts {
-  const { accessKeys, accounts, own, now, rootKey } = services;
+  const { accessKeys, formerKeys, accounts, own, now, rootKey } = services;
   const audited: KeyPorts["audited"] = (key, change) => withKeyAudit(services, key, change);
-  return { own, accounts, poolKeys: accessKeys, now, rootKey, audited };
+  return { own, accounts, poolKeys: accessKeys, formerKeys, now, rootKey, audited };
 }
 
 /** Adds the routes. */

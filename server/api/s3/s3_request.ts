@@ -45,8 +45,6 @@ export interface SignerPorts extends KeyPorts {
   readonly accounts: Accounts;
   /** Whether this node has compared its catalog with the others. If not, its keys may be old. */
   readonly isInStep: () => boolean;
-  /** Whether keys still await their carry-over to the pool's first secret. */
-  readonly isCarryingOver?: () => boolean;
 }
 
 /** What the operations need. */

@@ -3,8 +3,7 @@
 import { openSecret } from "../../engine/access/auth/stored_keys.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { type LiveKey, liveKey } from "../../engine/access/auth/access_keys.ts";
-import { rightsOf } from "../../engine/access/auth/derived_keys.ts";
-import { checkDuringCarryOver } from "../../engine/access/revocation/carry_over_wait.ts";
+import { openingKeys } from "../../engine/access/auth/former_keys.ts";
 import type { RawRequest } from "../http/raw_request.ts";
 import { S3Error } from "./s3_error.ts";
 import type { Place } from "./s3_place.ts";
@@ -52,20 +51,6 @@ export async function checkWithKey<Result>(
       "Cannot check this key yet: this node is still synchronizing with the pool; try again";
     throw new SkyringError("not_ready", text, { retriable: true });
   }
-  return await checkDuringCarryOver(() => lookUpAndCheck(ports, id, check), {
-    isCarryingOver: ports.isCarryingOver,
-    // A stored key keeps its own secret, so the new pool secret affects only derived signatures.
-    mayBeValid: (error) =>
-      error instanceof S3Error && (error.code === "InvalidAccessKeyId" ||
-        error.code === "SignatureDoesNotMatch" && rightsOf(id) !== undefined),
-  });
-}
-
-async function lookUpAndCheck<Result>(
-  ports: SignerPorts,
-  id: string,
-  check: (key: LiveKey) => Result,
-): Promise<Result> {
   const key = await liveKey(ports, id) ??
     (isUserKeyId(id) ? await userKey(ports, id) : undefined);
   const refusal = (text: string) => new S3Error("InvalidAccessKeyId", text, { AWSAccessKeyId: id });
@@ -83,10 +68,11 @@ async function lookUpAndCheck<Result>(
 }
 
 async function userKey(
-  { accounts, poolKeys }: SignerPorts,
+  { accounts, poolKeys, formerKeys }: SignerPorts,
   id: string,
 ): Promise<LiveKey | undefined> {
+  const keys = openingKeys({ current: poolKeys(), former: formerKeys() });
   const found = await accounts.findKey(id);
-  const secret = found && openSecret(found.key, poolKeys());
+  const secret = found && openSecret(found.key, keys);
   return found && secret !== undefined ? { caller: found.caller, secrets: [secret] } : undefined;
 }

@@ -237,7 +237,7 @@ function makeLinks(
 }
 
 function makeHolds(
-  { live, network: { netmap, clock, accessKeys: poolKeys } }: EngineParts,
+  { live, network: { netmap, clock, keyring, accessKeys: poolKeys } }: EngineParts,
   { ports, catalog, engines }: Pick<HoldsPorts, "catalog"> & Pick<NodeBlocks, "ports"> & {
     readonly engines: () => Pick<NodeEngines, "own" | "accounts">;
   },
@@ -247,6 +247,7 @@ function makeHolds(
     const copies = Math.max(1, Math.min(live.get("replicas"), members.length));
     return members.reduce((sum, member) => sum + member.capacity, 0) / copies;
   };
+  const formerKeys = () => keyring.formerKeys();
   return new Holds({
     catalog,
     capacity,
@@ -255,7 +256,7 @@ function makeHolds(
     own: () => engines().own,
     sample: (file) => sampleFile(ports, file),
     callerOf: async (author) =>
-      (await findAuthor({ ...engines(), poolKeys, now: Date.now }, author))?.caller,
+      (await findAuthor({ ...engines(), poolKeys, formerKeys, now: Date.now }, author))?.caller,
   });
 }
 

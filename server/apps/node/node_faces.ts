@@ -181,7 +181,6 @@ function makeServices(
     crowds: makeCrowds(network),
     revocations: makeRevocations(options),
     hasSecret: () => network.keyring.secrets().length > 0,
-    isCarryingOver: () => options.credentials.isCarryingOver,
     rootKey: config.rootKey,
     callNode: options.callNode,
     nodeActions: options.control.actions,
@@ -198,12 +197,13 @@ function makeKeyServices(
   { tokens, network }: NodeFacesOptions,
 ): Pick<
   Services,
-  "prove" | "isPoolToken" | "addressKeys" | "shareKey" | "accessKeys" | "retiredKeys"
+  "prove" | "isPoolToken" | "addressKeys" | "shareKey" | "accessKeys" | "retiredKeys" | "formerKeys"
 > {
   return {
     shareKey: () => network.shareKey(),
     accessKeys: () => network.accessKeys(),
     retiredKeys: () => network.keyring.retiredKeys(),
+    formerKeys: () => network.keyring.formerKeys(),
     prove: createProver(() => [tokens.own, ...tokens.others]),
     isPoolToken(token) {
       const claim = tokens.claimIn(network.consensus.roster()?.lineage ?? "");
@@ -263,12 +263,13 @@ function httpConfigOf(
 
 /** What answers S3 clients. */
 export function makeS3Face(
-  { config, tokens, engines, network, credentials }: Pick<
+  { config, tokens, engines, network }: Pick<
     NodeFacesOptions,
-    "config" | "tokens" | "engines" | "network" | "credentials"
+    "config" | "tokens" | "engines" | "network"
   >,
 ): S3Handler {
   const accessKeys = () => network.accessKeys();
+  const formerKeys = () => network.keyring.formerKeys();
   return createS3Face({
     hosts: {
       s3Domains: config.s3Domains,
@@ -287,18 +288,18 @@ export function makeS3Face(
     rootKey: config.rootKey,
     wanted: engines.wantedBuckets,
     isInStep: () => engines.sync.canAuthenticate,
-    isCarryingOver: () => credentials.isCarryingOver,
     hasMajority: () => hearsCouncil(network.netmap),
     pool: engines.pool,
     own: engines.own,
     buckets: engines.buckets,
     accounts: engines.accounts,
     poolKeys: accessKeys,
+    formerKeys,
     now: Date.now,
     withAudit: (caller, ...change) => withAudit({ accounts: engines.accounts, caller }, ...change),
     releaseBucket: (bucket, caller) =>
       releaseBucket(
-        { ...engines, caller, accessKeys, rootKey: config.rootKey, now: Date.now },
+        { ...engines, caller, accessKeys, formerKeys, rootKey: config.rootKey, now: Date.now },
         bucket,
       ),
   });

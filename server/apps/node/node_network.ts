@@ -37,6 +37,7 @@ import { swimChannelLimits, SwimDriver } from "../../engine/cluster/membership/s
 import type { NodeDisk } from "./node_disk.ts";
 import { neighboursOf, type Seat } from "./seat.ts";
 import { SecretHandover } from "../../engine/cluster/membership/secret_handover.ts";
+import { openFirstSecret } from "../../platform/disk/first_secret.ts";
 import { readGeneratedSecret } from "../../platform/disk/generated_secret.ts";
 import { maySocketOpen } from "../../api/http/socket_origins.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
@@ -236,6 +237,7 @@ async function makeKeys(
     folder,
     self: { id: identity.id, privateKey: identity.privateKey.raw },
     secrets,
+    firstSecret: await openFirstSecret(folder, consensus.roster()?.lineage),
     host,
     roster: () => consensus.roster(),
   });

@@ -192,7 +192,7 @@ export async function makeParts(
     http: () => reach.http,
     line: () => reach.line,
   });
-  const credentials = await makeCredentials({ seat, network }, engines);
+  const credentials = makeCredentials({ seat, network }, engines);
   const address = new NodeAddress({ config, live, seat, log, disk, network, engines });
   const health = makeHealth({
     config,
@@ -273,7 +273,7 @@ export async function makeParts(
     callNode,
     http: () => reach.http,
   });
-  network.serve(app, makeS3Face({ config, tokens, engines, network, credentials }));
+  network.serve(app, makeS3Face({ config, tokens, engines, network }));
   return {
     config,
     live,

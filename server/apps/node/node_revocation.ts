@@ -9,7 +9,6 @@ import {
   unrevokedFormerNodes,
 } from "../../engine/upkeep/admin/revoke.ts";
 import { lossesOf } from "../../engine/upkeep/replication/losses.ts";
-import { openFirstSecret } from "../../platform/disk/first_secret.ts";
 import { systemClock } from "../../platform/work/clock.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import { lossPorts } from "./node_control.ts";
@@ -25,26 +24,23 @@ interface RevocationParts extends CommonParts, NodeTokens {
   readonly health: NodeHealth;
 }
 
-/** Creates the upkeep of credentials. Call it before the network starts. */
-export async function makeCredentials(
-  { seat: { lock: { folder } }, network: { keyring, handover, consensus, accessKeys } }: Pick<
+/** Creates the upkeep of credentials. */
+export function makeCredentials(
+  { seat: { lock: { folder } }, network: { keyring, consensus, accessKeys } }: Pick<
     CommonParts,
     "seat" | "network"
   >,
   { own, catalog }: NodeEngines,
-): Promise<CredentialUpkeep> {
-  const credentials = new CredentialUpkeep({
+): CredentialUpkeep {
+  return new CredentialUpkeep({
     own,
     catalog,
     folder,
     keyring,
-    firstSecret: await openFirstSecret(folder, consensus.roster()?.lineage),
     poolKeys: accessKeys,
     roster: () => consensus.roster(),
     now: Date.now,
   });
-  handover.onChange((mark) => credentials.followFirstSecret(mark));
-  return credentials;
 }
 
 /** The service behind the routes and pages of revocations. */

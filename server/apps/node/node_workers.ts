@@ -103,6 +103,7 @@ export function listWorkers(parts: NodeParts): WorkerOptions[] {
     createCredentialWorker({
       credentials: parts.credentials,
       keyring,
+      handover: parts.network.handover,
       consensus,
       conditions,
       report,

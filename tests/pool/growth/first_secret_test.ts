@@ -1,13 +1,19 @@
 // A pool without a secret stays whole when one of its nodes generates one.
 
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { makeAccessKey } from "../../../server/engine/access/auth/derived_keys.ts";
+import { linkPath } from "../../../server/engine/access/links/link_grant.ts";
+import { readIfThere } from "../../../server/platform/disk/durable_file.ts";
 import { encodeInvite } from "../../../shared/peer/invite.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { forEachCrashPoint } from "../../crash_points.ts";
 import { until } from "../../e2e/until.ts";
 import { asking } from "../../http/team.ts";
 import { testToken } from "../../http/token_fetch.ts";
+import { HeadBucketCommand, PutObjectCommand } from "../../packages/aws_s3.ts";
 import { simulate, simulatedTest } from "../../sim/world/simulate.ts";
+import { sdkClient } from "../fetch_sdk.ts";
 import { type LocalNode, LocalPool } from "../local_pool.ts";
 import {
   addPeople,
@@ -29,6 +35,10 @@ async function furnish({ url }: LocalNode): Promise<Record<string, Held>> {
 async function assertAllWork(pool: LocalPool, all: Record<string, Held>): Promise<void> {
   await waitFor(3_000);
   for (const { url } of pool.running) assert.deepEqual(await working(all, url), Object.keys(all));
+}
+
+async function awaitsCarryOver({ folder }: LocalNode): Promise<boolean> {
+  return await readIfThere(`${folder}/first-secret.json`) !== undefined;
 }
 
 async function restart(node: LocalNode, flags: readonly string[] = []): Promise<void> {
@@ -70,23 +80,104 @@ simulatedTest(
   },
 );
 
-simulatedTest("links and keys are never refused while they await their carry-over", async () => {
+/** Unlike a read of an object, this request needs no majority. */
+function findsBucket(endpoint: string, key: { id: string; secret: string }): Promise<boolean> {
+  return sdkClient({ ...key, endpoint }).send(new HeadBucketCommand({ Bucket: "anna" }))
+    .then(() => true, (error) => (assert.equal(error.$metadata.httpStatusCode, 403), false));
+}
+
+/** The paths of the links and the IDs of the access keys that a node lists. */
+async function listedAt({ url }: LocalNode): Promise<string[]> {
+  const admin = bearer(url, testToken);
+  const links = (await must(admin, "GET /api/links")).items;
+  const keys = (await must(admin, "GET /api/access")).items;
+  return [...links.map((link) => new URL(link.url, url).pathname), ...keys.map(({ id }) => id)];
+}
+
+simulatedTest("links and keys work and are listed unchanged before their carry-over", async () => {
   await using pool = await LocalPool.start({ nodes: 3 });
-  const all = await furnish(pool.node(0));
-  await Promise.all([pool.node(1).stop(), pool.node(2).stop()]);
   const node = pool.node(0);
-  await must(bearer(node.url, testToken), "POST /ui/network/secret", new URLSearchParams());
+  const admin = bearer(node.url, testToken);
+  const all = await furnish(node);
+  const listed = await listedAt(node);
+  assert.equal(listed.length, 7);
+  // The pool's keys also sign links and keys that it has no record of.
+  const { keys } = await must(admin, "POST /api/backup/keys");
+  const unrecordedKey = makeAccessKey({ mayWrite: false }, Buffer.from(keys.access[0], "base64"));
+  const { cid } = await must(admin, "PUT /api/files/anna/c.txt", "c");
+  const unrecordedLink = linkPath(
+    { subject: cid, id: Math.floor(Date.now() / 1_000 + 3_600).toString(36), name: "c.txt" },
+    Buffer.from(keys.links, "base64"),
+  );
+  const unrecorded = () =>
+    Promise.all([
+      isAllowed(asking(node.url), unrecordedLink),
+      findsBucket(node.url, unrecordedKey),
+    ]);
+  assert.deepEqual(await unrecorded(), [true, true]);
+
+  // Without a majority, the carry-over cannot begin.
+  await Promise.all([pool.node(1).stop(), pool.node(2).stop()]);
+  await must(admin, "POST /ui/network/secret", new URLSearchParams());
   assert.ok(await secretOf(node));
-  const { status, json } = await asking(node.url)(`GET ${all["fixed link"].value}`);
-  assert.deepEqual([status, json.code], [503, "not_ready"]);
-  // These probes retry after 503, and fail at any refusal.
-  const probes = Promise.all(Object.values(all).map(({ works }) => works(node.url)));
-  await waitFor(2_000);
+  for (const [kind, { id, value, works }] of Object.entries(all)) {
+    const probe = kind.endsWith("key")
+      ? findsBucket(node.url, { id, secret: value })
+      : works(node.url);
+    assert.ok(await probe, kind);
+  }
+  assert.deepEqual(await listedAt(node), listed);
+  assert.deepEqual(await unrecorded(), [false, false]);
+  assert.ok(await awaitsCarryOver(node));
+
   await pool.node(1).start();
-  assert.ok((await probes).every(Boolean));
+  await until("the carry-over", async () => !await awaitsCarryOver(node));
   await assertAllWork(pool, all);
-  const forged = all["fixed link"].value.replace("a.txt", "b.txt");
-  assert.equal(await isAllowed(asking(node.url), forged), false);
+  assert.deepEqual(await listedAt(node), listed);
+  assert.deepEqual(await unrecorded(), [false, false]);
+});
+
+simulatedTest("no request fails while running nodes switch to their first secret", async () => {
+  await using pool = await LocalPool.start({ nodes: 3 });
+  const admin = bearer(pool.node(0).url, testToken);
+  await addPeople(admin);
+  const link = await makers["fixed link"](admin);
+  const key = await must(admin, "POST /api/access", { mayWrite: true });
+  let isSwitching = true;
+  const clients = Promise.all(pool.nodes.map(async ({ url }, index) => {
+    const s3 = sdkClient({ ...key, endpoint: url });
+    for (; isSwitching; await waitFor(20)) {
+      assert.equal((await asking(url)(`GET ${link.value}`)).status, 200);
+      await s3.send(new PutObjectCommand({ Bucket: "anna", Key: `${index}.txt`, Body: "x" }));
+    }
+  }));
+  const change = async () => {
+    await must(admin, "POST /ui/network/secret", new URLSearchParams());
+    for (const node of pool.nodes) {
+      await until(
+        "the carry-over",
+        async () => await secretOf(node) && !await awaitsCarryOver(node),
+      );
+    }
+  };
+  await Promise.all([clients, change().finally(() => isSwitching = false)]);
+});
+
+simulatedTest("members that missed the secret pass it to a node that joined them", async () => {
+  await using pool = await LocalPool.start({ nodes: 3 });
+  const [first, ...others] = pool.nodes;
+  const all = await furnish(first);
+  await Promise.all(others.map((node) => node.stop()));
+  await must(bearer(first.url, testToken), "POST /ui/network/secret", new URLSearchParams());
+  const secret = await secretOf(first);
+  await first.stop();
+  await Promise.all(others.map((node) => node.start()));
+  const newcomer = await pool.add();
+  all["later link"] = await makers["fixed link"](bearer(newcomer.url, testToken));
+  assert.equal(await secretOf(newcomer), undefined);
+  await first.start();
+  assert.equal(await untilWhole(pool), secret);
+  await assertAllWork(pool, all);
 });
 
 simulatedTest("a secret from a flag or an invitation is not handed over", async () => {

@@ -83,7 +83,7 @@ export async function signs(
 
 async function accessKey(admin: Ask, wish: object): Promise<Held> {
   const key = await must(admin, "POST /api/access", wish);
-  return { id: key.id, works: (url) => signs(url, key) };
+  return { id: key.id, value: key.secret, works: (url) => signs(url, key) };
 }
 
 async function userKey(admin: Ask, name: string): Promise<Held> {

@@ -9,7 +9,9 @@
 // asked for it.
 
 import * as v from "valibot";
+import type { FormerKeys } from "../../cluster/membership/keyring.ts";
 import { checkedLabel, makerShape, randomKey } from "./credentials.ts";
+import { formerKeysOf, openingKeys } from "./former_keys.ts";
 import {
   asGrant,
   checkedGrants,
@@ -105,6 +107,7 @@ export interface KeyPorts {
   };
   /** The pool's keys for access keys, the newest first. */
   readonly poolKeys: () => readonly Uint8Array[];
+  readonly formerKeys: () => FormerKeys | undefined;
   readonly now: () => number;
   readonly rootKey?: AccessKey | undefined;
   /** Runs the write that creates or revokes a key, and records it in the audit log. */
@@ -309,23 +312,31 @@ async function workingKey(ports: KeyPorts, id: string): Promise<FoundKey | undef
 }
 
 async function findKey(
-  { own, poolKeys, rootKey }: KeyPorts,
+  { own, poolKeys, formerKeys, rootKey }: KeyPorts,
   id: string,
 ): Promise<FoundKey | undefined> {
   const rights = rightsOf(id);
+  if (rights === undefined && id === rootKey?.id) {
+    return { facts: allRights, secrets: [rootKey.secret] };
+  }
+  // Read before the records, which a carry-over may change meanwhile.
+  const keys = { current: poolKeys(), former: formerKeys() };
   if (rights !== undefined) {
     if (await own.peek(revokedKeys, id, { tolerate: true }) !== undefined) return undefined;
-    const { keyMark, ...noted } = (await own.peek(madeKeys, id))?.value ?? {};
+    const record = await own.peek(madeKeys, id);
+    const { keyMark, ...noted } = record?.value ?? {};
     const facts = { ...noted, ...rights, isAdmin: rights.mayWrite && noted.isAdmin === true };
-    const secrets = poolKeys().map((key) => secretOf(id, key));
-    const restored = await restoredSecrets({ own, poolKeys }, id);
-    const isOutdated = keyMark !== undefined && restored.length === 0 &&
-      !hasMarkOf([keyMark], poolKeys());
-    return { facts, secrets: [...secrets, ...restored], isOutdated };
+    const secrets = keys.current.map((key) => secretOf(id, key));
+    const restored = await restoredSecrets({ own, poolKeys: () => openingKeys(keys) }, id);
+    const former = record &&
+      formerKeysOf({ ...record, marks: keyMark ? [keyMark] : [] }, keys.former);
+    const earlier = restored.length === 0 && former ? [secretOf(id, former.access)] : restored;
+    const isOutdated = keyMark !== undefined && earlier.length === 0 &&
+      !hasMarkOf([keyMark], keys.current);
+    return { facts, secrets: [...secrets, ...earlier], isOutdated };
   }
-  if (id === rootKey?.id) return { facts: allRights, secrets: [rootKey.secret] };
   const stored = isChosenId(id) ? (await own.peek(chosenKeys, id))?.value : undefined;
-  const secret = stored && openSecret({ id, ...stored }, poolKeys());
+  const secret = stored && openSecret({ id, ...stored }, openingKeys(keys));
   if (stored === undefined || secret === undefined) return undefined;
   const { sealed: _sealed, buckets, expiresAt, ...facts } = stored;
   return { facts: { ...facts, buckets, expiresAt }, secrets: [secret] };

@@ -11,6 +11,7 @@ import {
 import type { Caller, Grant } from "../../../../shared/access/people/rights.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
 import type { Pool } from "../../files/pool.ts";
+import type { FormerKeys } from "../../cluster/membership/keyring.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { keyUseRecords, type StoredUser, userRecords, withKeysRevoked } from "./account_records.ts";
 import type { Accounts } from "./accounts.ts";
@@ -26,6 +27,7 @@ export interface PeoplePorts {
   readonly pool: Pool;
   /** The pool's keys for access keys, the newest first. */
   readonly accessKeys: () => readonly Uint8Array[];
+  readonly formerKeys: () => FormerKeys | undefined;
   readonly now: () => number;
 }
 

@@ -1,7 +1,6 @@
 // Keeps links and keys in step with the pool's keys on one node. It runs the work of
 // key_changes.ts, lists what a revocation has paused, and applies the owners' decisions.
 
-import { Buffer } from "node:buffer";
 import { type Caller, tokenHolder } from "../../../../shared/access/people/rights.ts";
 import {
   type ChecklistItem,
@@ -13,9 +12,10 @@ import {
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import { checklistActions } from "../../../../shared/words/revocation_words.ts";
-import { clearFirstSecret, type FirstSecret } from "../../../platform/disk/first_secret.ts";
+import { clearFirstSecret } from "../../../platform/disk/first_secret.ts";
 import type { Keyring } from "../../cluster/membership/keyring.ts";
 import type { Catalog } from "../../names/catalog.ts";
+import { openingKeys } from "../auth/former_keys.ts";
 import { hasMarkOf, keysOfOldSecrets } from "../auth/stored_keys.ts";
 import {
   adoptFirstSecret,
@@ -40,8 +40,10 @@ const takeoverMs = 5_000;
 
 interface UpkeepPorts extends CredentialPorts {
   readonly folder: string;
-  readonly firstSecret: FirstSecret | undefined;
-  readonly keyring: Pick<Keyring, "revocation" | "retiredKeys" | "secrets">;
+  readonly keyring: Pick<
+    Keyring,
+    "revocation" | "retiredKeys" | "secrets" | "firstSecret" | "formerKeys" | "finishCarryOver"
+  >;
   readonly catalog: Pick<Catalog, "onChange">;
   readonly roster: () => Roster | undefined;
 }
@@ -54,16 +56,13 @@ interface UpkeepStep {
 /** One instance per node. Its asynchronous methods throw as OwnRecords does. */
 export class CredentialUpkeep {
   readonly #ports: UpkeepPorts;
-  #firstSecret: FirstSecret | undefined;
   #hasMarked = false;
-  #wake: () => void = () => undefined;
   #waitingSince: number | undefined;
   /** Cached, because every health report needs it. */
   #paused: { readonly list: readonly KeyedCredential[]; readonly at: number } | undefined;
 
   constructor(ports: UpkeepPorts) {
     this.#ports = ports;
-    this.#firstSecret = ports.firstSecret;
     const folders = [...credentialKinds, revocationRecords].map(({ folder }) => folder);
     const isRelevant = (name: string): boolean => folders.some((one) => name.startsWith(one));
     ports.catalog.onChange((changes) => {
@@ -71,22 +70,6 @@ export class CredentialUpkeep {
         this.#paused = undefined;
       }
     });
-  }
-
-  /** Sets the function to call when run() has urgent work. */
-  onWork(wake: () => void): void {
-    this.#wake = wake;
-  }
-
-  /** Notes that the running node has switched to a first secret. */
-  followFirstSecret(mark: FirstSecret): void {
-    this.#firstSecret = mark;
-    this.#wake();
-  }
-
-  /** Whether links and keys still await their carry-over to a first secret. */
-  get isCarryingOver(): boolean {
-    return this.#firstSecret !== undefined && this.#ports.keyring.secrets().length > 0;
   }
 
   /** Does any pending work. Call it only in a writable pool. */
@@ -101,7 +84,8 @@ export class CredentialUpkeep {
   /** The IDs of the stored access keys that need an earlier secret, except paused ones. */
   keysOfOldSecrets(): Promise<string[]> {
     const { own, keyring, poolKeys } = this.#ports;
-    return keysOfOldSecrets(own, [...poolKeys().slice(0, 1), ...keyring.retiredKeys()]);
+    const current = [...poolKeys().slice(0, 1), ...keyring.retiredKeys()];
+    return keysOfOldSecrets(own, openingKeys({ current, former: keyring.formerKeys() }));
   }
 
   async #followKeyChange({ isOnDuty, signal }: UpkeepStep): Promise<void> {
@@ -111,19 +95,14 @@ export class CredentialUpkeep {
     const keys = poolKeys();
     const ports = { ...this.#ports, poolKeys: () => keys, signal };
     const { retired = [], replacedCount, keepsAccess = false } = keyring.revocation() ?? {};
-    const mark = this.#firstSecret;
-    const { lineage, at = 0 } = mark ?? {};
-    if (lineage !== undefined) {
-      const isSamePool = lineage === roster()?.lineage;
-      // A revoked machine knows its pool's lineage, so nothing derived from that may return.
-      if (id === undefined) {
-        const replaced = mark?.replaced?.map((key) => Buffer.from(key, "base64")) ?? [];
-        await adoptFirstSecret(ports, { lineage, replaced, unmarkedBefore: isSamePool ? at : 0 });
-      }
+    const mark = keyring.firstSecret();
+    if (mark !== undefined) {
+      const former = keyring.formerKeys();
+      if (former !== undefined) await adoptFirstSecret(ports, former);
       // The node may have switched to another member's secret meanwhile.
-      if (this.#firstSecret !== mark) return;
+      if (keyring.firstSecret() !== mark) return;
+      keyring.finishCarryOver();
       await clearFirstSecret(folder);
-      if (this.#firstSecret === mark) this.#firstSecret = undefined;
     }
     if (!this.#isOverdue(id) && !isOnDuty) return;
     if (id !== undefined) {

@@ -14,7 +14,8 @@ import type { CredentialUpkeep } from "./credential_upkeep.ts";
 
 interface CredentialWorkerOptions {
   readonly credentials: CredentialUpkeep;
-  readonly keyring: Pick<Keyring, "save">;
+  readonly keyring: Pick<Keyring, "save" | "firstSecret">;
+  readonly handover: { onChange(listener: () => void): void };
   readonly consensus: { onRoster(listener: () => void): void };
   readonly conditions: Conditions;
   /** Adds fields to this node's health report. */
@@ -26,7 +27,7 @@ const pollMs = 10_000;
 
 /** Creates the worker. */
 export function createCredentialWorker(options: CredentialWorkerOptions): WorkerOptions {
-  const { credentials, keyring, consensus, conditions, report } = options;
+  const { credentials, keyring, handover, consensus, conditions, report } = options;
   let old: readonly string[] = [];
   report.add(() => {
     const ids = old.slice(0, reportedKeysMax).map((id) => id.slice(0, reportedKeyCharactersMax));
@@ -41,7 +42,7 @@ export function createCredentialWorker(options: CredentialWorkerOptions): Worker
     } finally {
       old = await credentials.keysOfOldSecrets();
     }
-    if (credentials.isCarryingOver) return { more: true, progress: "updating links and keys" };
+    if (keyring.firstSecret()) return { more: true, progress: "updating links and keys" };
     if (credentials.status().state === "running") {
       return { more: false, progress: "waiting for a revocation to finish", restMs: retryMs };
     }
@@ -58,7 +59,7 @@ export function createCredentialWorker(options: CredentialWorkerOptions): Worker
     whileWaiting: () => keyring.save(),
     onStart(wake) {
       consensus.onRoster(wake);
-      credentials.onWork(wake);
+      handover.onChange(wake);
     },
   };
 }

@@ -9,11 +9,13 @@ import {
   httpsFolder,
   notifyFolder,
 } from "../../../../shared/names/own_names.ts";
-import { type CredentialKeys, credentialKeysOf } from "../../../platform/net/group_keys.ts";
+import type { CredentialKeys } from "../../../platform/net/group_keys.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
+import type { FormerKeys } from "../../cluster/membership/keyring.ts";
 import type { OwnRecords } from "../../files/own/own_records.ts";
 import { requireWhole } from "../../files/pool_reads.ts";
 import { randomId } from "../auth/credentials.ts";
+import { formerKeysOf } from "../auth/former_keys.ts";
 import { restoredSecretRecords } from "../auth/restored_secrets.ts";
 import { hasMarkOf, markOf, marksIn } from "../auth/stored_keys.ts";
 import {
@@ -48,31 +50,23 @@ interface KeyRevocation {
   readonly keepsAccess: boolean;
 }
 
-/**
- * Keeps everything that was derived from a pool's lineage, or from the `replaced` pool keys. A
- * record from before 0.9.0 does not name its key, and counts only if it was created before
- * `unmarkedBefore`.
- */
-export async function adoptFirstSecret(
-  ports: ChangePorts,
-  { lineage, replaced, unmarkedBefore }: {
-    readonly lineage: string;
-    readonly replaced: readonly Uint8Array[];
-    readonly unmarkedBefore: number;
-  },
-): Promise<void> {
-  const original = credentialKeysOf(lineage);
-  const earlier = [original, ...replaced.map(credentialKeysOf)];
+/** Carries over everything that depends on the keys that a pool's first secret has replaced. */
+export async function adoptFirstSecret(ports: ChangePorts, keys: FormerKeys): Promise<void> {
   requireWhole({ stale: !await ports.own.refresh() });
-  await forEachCredential(ports, async ({ marks, madeAt, isPaused, setMark, carryOver }) => {
-    if (marks.length === 0 && madeAt < unmarkedBefore) {
-      await setMark?.(markOf(original.access));
-      return await carryOver(original);
-    }
-    const former = earlier.find(({ access }) => hasMarkOf(marks, [access]));
-    if (former !== undefined && !isPaused) await carryOver(former);
-  });
-  await updateSso(ports, earlier);
+  await updateSso(ports, keys.all);
+  const visited = new Set<string>();
+  // A link or key that was being created during the switch may be stored after the first pass.
+  for (let count = -1; count < visited.size;) {
+    count = visited.size;
+    await forEachCredential(ports, async (credential) => {
+      const former = formerKeysOf(credential, keys);
+      const name = `${credential.row.kind} ${credential.row.id}`;
+      if (former === undefined || credential.isPaused || visited.has(name)) return;
+      visited.add(name);
+      if (credential.marks.length === 0) await credential.setMark?.(markOf(former.access));
+      await credential.carryOver(former);
+    });
+  }
 }
 
 /** Notes the key in records from before 0.9.0, so that listings notice when it is dropped. */

@@ -14,6 +14,7 @@ import {
   type Revocation,
   type Roster,
 } from "../../../../shared/cluster/ring/roster.ts";
+import type { FirstSecret } from "../../../platform/disk/first_secret.ts";
 import { retireSecrets } from "../../../platform/disk/pool_secret.ts";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
 import {
@@ -40,6 +41,8 @@ interface KeyringOptions {
   readonly self: Recipient;
   /** The secrets with which `host` was created, newest first. */
   readonly secrets: readonly string[];
+  /** The data folder's mark, if links and keys still await their carry-over. */
+  readonly firstSecret: FirstSecret | undefined;
   readonly host: Pick<Host, "keys" | "dismissRevoked">;
   readonly roster: () => Roster | undefined;
 }
@@ -49,6 +52,14 @@ export interface ActiveRevocation extends Omit<RevocationContents, "retired"> {
   readonly generation: number;
   readonly since: number;
   readonly retired: readonly CredentialKeys[];
+}
+
+/** The keys that a pool's first secret has replaced. */
+export interface FormerKeys {
+  /** Those of the pool's lineage, then those of generated secrets that gave way to another. */
+  readonly all: readonly [CredentialKeys, ...CredentialKeys[]];
+  /** A record from before 0.9.0 names no key. If created before this time, it used the first. */
+  readonly unmarkedBefore: number;
 }
 
 interface DerivedKeys {
@@ -61,6 +72,8 @@ interface DerivedKeys {
 export class Keyring {
   readonly #options: KeyringOptions;
   #secrets: readonly string[];
+  #firstSecret: FirstSecret | undefined;
+  #former: FormerKeys["all"] | undefined;
   #retired: readonly Uint8Array[] = [];
   #active: ActiveRevocation | undefined;
   /** The public key of the last revocation that was applied. */
@@ -74,6 +87,7 @@ export class Keyring {
   constructor(options: KeyringOptions) {
     this.#options = options;
     this.#secrets = options.secrets;
+    this.#firstSecret = options.firstSecret;
     this.follow();
   }
 
@@ -110,6 +124,29 @@ export class Keyring {
     return this.#derived = { lineage, share: credentialKeysOf(newest).share, access };
   }
 
+  /** Defined from the switch to a first secret until finishCarryOver(). */
+  firstSecret(): FirstSecret | undefined {
+    return this.secrets().length > 0 ? this.#firstSecret : undefined;
+  }
+
+  /** The keys from which links and keys still await their carry-over (former_keys.ts). */
+  formerKeys(): FormerKeys | undefined {
+    const { lineage, at = 0, replaced = [] } = this.firstSecret() ?? {};
+    const roster = this.#options.roster();
+    // A revoked machine knows its pool's lineage, so nothing derived from that may return.
+    if (lineage === undefined || roster?.revocation !== undefined) return undefined;
+    this.#former ??= [
+      credentialKeysOf(lineage),
+      ...replaced.map((key) => credentialKeysOf(Buffer.from(key, "base64"))),
+    ];
+    return { all: this.#former, unmarkedBefore: lineage === roster?.lineage ? at : 0 };
+  }
+
+  /** Drops the former keys, on which no record depends any more. */
+  finishCarryOver(): void {
+    this.#firstSecret = this.#former = undefined;
+  }
+
   /** Applies the roster's revocation, if it is new. */
   follow(): void {
     const { host, self, roster } = this.#options;
@@ -142,10 +179,14 @@ export class Keyring {
   }
 
   /** Switches to a pool's first secret, which the caller has stored. `keys` are derived from it. */
-  useFirstSecret(secret: string, keys: GroupKeys): void {
+  useFirstSecret(
+    secret: string,
+    { keys, mark }: { readonly keys: GroupKeys; readonly mark: FirstSecret | undefined },
+  ): void {
     const { host } = this.#options;
     this.#secrets = [secret];
-    this.#derived = undefined;
+    this.#firstSecret = mark;
+    this.#derived = this.#former = undefined;
     host.keys.replace(keys, { generation: 0, retired: [], survivors: [] });
     host.dismissRevoked();
   }

@@ -19,7 +19,7 @@ import {
 } from "../../../../shared/cluster/membership/secret_rank.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import type { SecretOffer } from "../../../../shared/peer/speech.ts";
-import { type FirstSecret, markNewSecret } from "../../../platform/disk/first_secret.ts";
+import { markNewSecret } from "../../../platform/disk/first_secret.ts";
 import {
   type HeldSecret,
   readGeneratedSecret,
@@ -58,7 +58,7 @@ export class SecretHandover implements Handover {
   readonly #ports: HandoverPorts;
   readonly #turn = new Semaphore(() => 1);
   readonly #firstFailures = new RecentMap<NodeId, number>(rosterMembersMax);
-  readonly #listeners: ((mark: FirstSecret) => void)[] = [];
+  readonly #listeners: (() => void)[] = [];
   #held: HeldSecret | undefined;
   #lastWarning = "";
   #isStopped = false;
@@ -76,7 +76,7 @@ export class SecretHandover implements Handover {
   }
 
   /** Calls `listener` when links and keys must be carried over to a new secret. */
-  onChange(listener: (mark: FirstSecret) => void): void {
+  onChange(listener: () => void): void {
     this.#listeners.push(listener);
   }
 
@@ -171,9 +171,9 @@ export class SecretHandover implements Handover {
     const held = { secret, madeAt, isSettled, members };
     await storeGeneratedSecret(folder, held);
     this.#held = held;
-    keyring.useFirstSecret(secret, keys);
+    keyring.useFirstSecret(secret, { keys, mark });
     log.info("secret_stored");
-    if (mark !== undefined) { for (const listener of this.#listeners) listener(mark); }
+    for (const listener of this.#listeners) listener();
     // A pool of one has no connection to wait for.
     if (roster()?.members.length === 1) this.review();
   }

@@ -110,9 +110,9 @@ export async function revocableAttachments(
 
 /** What the functions for access keys need. */
 export function keyPortsFor(
-  { accessKeys: poolKeys, accounts, own, now, rootKey }: FolderPorts,
+  { accessKeys: poolKeys, formerKeys, accounts, own, now, rootKey }: FolderPorts,
 ): KeyPorts {
-  return { own, accounts, poolKeys, now, rootKey };
+  return { own, accounts, poolKeys, formerKeys, now, rootKey };
 }
 
 function* ofPeople(

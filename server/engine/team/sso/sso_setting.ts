@@ -5,6 +5,7 @@ import { ssoSettingShape } from "../../../../shared/api/sso_answers.ts";
 import { isDeepStrictEqual } from "node:util";
 import * as v from "valibot";
 import { checkedLabel, randomId } from "../../access/auth/credentials.ts";
+import { openingKeys } from "../../access/auth/former_keys.ts";
 import { openSecret, sealSecret } from "../../access/auth/stored_keys.ts";
 import { ssoId, ssoRecords, type StoredSso } from "../../access/people/account_records.ts";
 import { withAudit } from "../../access/people/pending_commands.ts";
@@ -122,9 +123,10 @@ export async function requireSso({ accounts }: Pick<PeoplePorts, "accounts">): P
 }
 
 /** The setting with its secret. @throws {SkyringError} conflict if no key of the pool opens that */
-export function providerOf(sso: StoredSso, { accessKeys }: PeoplePorts): Provider {
+export function providerOf(sso: StoredSso, { accessKeys, formerKeys }: PeoplePorts): Provider {
   const { issuer, client, url, scope, sealed } = sso;
-  const secret = openSecret({ id: ssoId, sealed }, accessKeys());
+  const keys = openingKeys({ current: accessKeys(), former: formerKeys() });
+  const secret = openSecret({ id: ssoId, sealed }, keys);
   if (secret !== undefined) return { issuer, client, url, scope, secret };
   const text = "Cannot read the client secret: it was encrypted with an earlier pool secret. An " +
     "admin must enter it again";

@@ -26,6 +26,7 @@ export function withStore(use: (store: Store) => Promise<void>, forge?: Forge): 
       isInStep: () => true,
       hasMajority: () => true,
       poolKeys: () => [new Uint8Array(32).fill(8)],
+      formerKeys: () => undefined,
     });
     const s3 = { answer, domains: {} };
     return withVerbs((bench) => use({ bench, ...services }), forge, { services, s3 });
