@@ -1,6 +1,6 @@
-// Measures the share of blocks that have several copies in one zone, which by default is a machine,
-// and finds capacities that avoid it. Placement follows capacity rather than use (spread.ts), so a
-// machine with several large disks gets such copies even in an empty pool.
+// Measures the share of blocks that have more copies in one zone, by default a machine, than an even
+// spread over the zones needs, and finds capacities that avoid it. Placement follows capacity rather
+// than use (spread.ts), so a machine with several large disks gets such copies even in an empty pool.
 //
 // Hashes spread blocks evenly over the slots, so the share of slots is the share of blocks.
 
@@ -17,14 +17,14 @@ export interface SizedNode {
   readonly capacity: number;
 }
 
-/** A capacity for some nodes with which no block has two copies in one zone. */
+/** A capacity for some nodes with which no block has too many copies in one zone. */
 export interface Remedy {
   readonly nodes: readonly string[];
   readonly bytes: number;
 }
 
 export interface Colocation {
-  /** The share of blocks with two or more copies in one zone, from 0 to 1. */
+  /** The share of blocks with more than zoneCopiesMax() copies in one zone, from 0 to 1. */
   readonly share: number;
   /** The zones that have such copies. */
   readonly zones: readonly string[];
@@ -65,6 +65,12 @@ export function colocationOf(nodes: readonly SizedNode[], question: Question): C
   const colocation = recent.get(key) ?? analyze(nodes, question);
   recent.set(key, colocation);
   return colocation;
+}
+
+/** The most copies of a block that one zone has in an even spread. A single zone counts as 1. */
+export function zoneCopiesMax(nodes: readonly SizedNode[], replicas: number): number {
+  const zones = new Set(nodes.map(({ zone }) => zone)).size;
+  return zones === 1 ? 1 : Math.ceil(Math.min(replicas, nodes.length) / zones);
 }
 
 /** The nodes, with the capacities of a remedy. */
@@ -113,13 +119,14 @@ function firstThatWorks(
     .find((remedy) => measure(withRemedy(nodes, remedy), replicas).share === 0);
 }
 
-/** Whether the nodes' load limits allow all copies while each zone takes at most one per slot. */
+/** Whether the nodes' load limits allow all copies while no zone takes too many of a slot. */
 function canSeparate(nodes: readonly SizedNode[], replicas: number): boolean {
   const fair = fairCopies(nodes.map(({ capacity }) => capacity), replicas);
+  const copiesMax = zoneCopiesMax(nodes, replicas);
   const limits = new Map<string, number>();
   for (const [index, { zone }] of nodes.entries()) {
-    const limit = (limits.get(zone) ?? 0) + (fair[index] ?? 0) * (1 + placementSlack);
-    limits.set(zone, Math.min(1, limit));
+    const limit = (limits.get(zone) ?? 0) + Math.min(1, (fair[index] ?? 0) * (1 + placementSlack));
+    limits.set(zone, Math.min(copiesMax, limit));
   }
   return [...limits.values()].reduce((sum, limit) => sum + limit, 0) >=
     Math.min(replicas, nodes.length);
@@ -132,18 +139,20 @@ function measure(nodes: readonly SizedNode[], replicas: number): Colocation {
   );
   const spread = createSpread(table);
   deepen(spread, replicas);
-  const lastSlotOfZone = new Int32Array(table.zones.length).fill(-1);
+  const copiesMax = zoneCopiesMax(nodes, replicas);
+  const copiesInZone = new Uint8Array(table.zones.length);
   const crowded = new Set<number>();
   let slots = 0;
   for (let slot = 0; slot < slotCount; slot++) {
     let isColocated = false;
+    copiesInZone.fill(0);
     for (let copy = 0; copy < spread.depth; copy++) {
       const zone = table.zoneOf[spread.chosen[slot * ownersMax + copy] as number] as number;
-      if (lastSlotOfZone[zone] === slot) {
+      const copies = copiesInZone[zone] = (copiesInZone[zone] as number) + 1;
+      if (copies > copiesMax) {
         crowded.add(zone);
         isColocated = true;
       }
-      lastSlotOfZone[zone] = slot;
     }
     if (isColocated) slots++;
   }

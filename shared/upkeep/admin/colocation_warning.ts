@@ -1,4 +1,4 @@
-// Describes blocks that have two copies on one machine, for health, resize and "Add a disk".
+// Describes blocks that have too many copies on one machine, for health, resize and "Add a disk".
 
 import { formatSize } from "../../base/units.ts";
 import { capital, listed, percent } from "../../base/words.ts";
@@ -8,6 +8,7 @@ import {
   type Remedy,
   type SizedNode,
   withRemedy,
+  zoneCopiesMax,
 } from "../../cluster/ring/colocation.ts";
 
 /** A node, with the bytes of blocks that it stores. */
@@ -18,6 +19,7 @@ export interface UsedNode extends SizedNode {
 
 /** A warning with its remedy. */
 export interface ColocationWarning {
+  /** The share of blocks with two or more copies in one zone. */
   readonly share: number;
   readonly message: string;
   readonly action: string;
@@ -34,21 +36,33 @@ interface Pool {
 
 /** Shrinking is advised only if it leaves the pool at most this full. */
 const usedShareMax = 0.8;
+const addMachine = "To avoid this, start a node on another machine.";
 
 /** Returns the warning, or undefined if the copies of every block are on different machines. */
 export function colocationWarning(
   { share, zones, shrink: smaller, grow }: Colocation,
   pool: Pool,
 ): ColocationWarning | undefined {
-  if (share === 0) return undefined;
-  const { nodes, changed } = pool;
+  const { nodes, replicas, changed } = pool;
   const places = withZoneNames(listed(zones.map((zone) => `zone ${zone}`), "or"), nodes);
   const have = changed === undefined ? "have" : "would have";
+  const tooMany = zoneCopiesMax(nodes, replicas) + 1;
+  const hasFewZones = tooMany > 2;
+  if (share === 0) {
+    const message = `All blocks ${have} two or more copies in one place, because the pool has ` +
+      "fewer machines or zones than copies.";
+    return hasFewZones ? { share: 1, message, action: addMachine } : undefined;
+  }
+  const copies = !hasFewZones
+    ? "two or more copies"
+    : tooMany === Math.min(replicas, nodes.length)
+    ? "every copy"
+    : `${tooMany} or more copies`;
   const shrink = smaller && holdsData(smaller, nodes) ? smaller : undefined;
   const own = [shrink, grow].find((one) => one?.nodes.length === 1 && one.nodes[0] === changed);
   return {
-    share,
-    message: `${capital(percent(share))} of all blocks ${have} two or more copies in one place ` +
+    share: hasFewZones ? 1 : share,
+    message: `${capital(percent(share))} of all blocks ${have} ${copies} in one place ` +
       `(${places}), and would lose them together.`,
     action: describeRemedies({ shrink, grow }, pool),
     ...own && { safeBytes: own.bytes },
@@ -57,10 +71,10 @@ export function colocationWarning(
 
 function describeRemedies(
   { shrink, grow }: Pick<Colocation, "shrink" | "grow">,
-  { nodes, replicas }: Pool,
+  { nodes }: Pool,
 ): string {
-  if (new Set(nodes.map(({ zone }) => zone)).size < Math.min(replicas, nodes.length)) {
-    return `No capacity avoids this: the pool needs ${replicas} machines or zones.`;
+  if (new Set(nodes.map(({ zone }) => zone)).size === 1) {
+    return addMachine;
   }
   const describe = (verb: string, { nodes: ids, bytes }: Remedy): string => {
     const names = nodes.filter(({ id }) => ids.includes(id)).map(({ name }) => name).sort();

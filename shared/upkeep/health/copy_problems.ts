@@ -3,6 +3,8 @@
 import { agreeing } from "../../base/plurals.ts";
 import { capital, counted, percent, sinceText, whole } from "../../base/words.ts";
 import { zoneWithMajority } from "../../cluster/consensus/council_zones.ts";
+import { colocationOf } from "../../cluster/ring/colocation.ts";
+import { colocationWarning } from "../admin/colocation_warning.ts";
 import { nodesOfForm } from "../policies/form.ts";
 import type { MemberFacts } from "./facts.ts";
 import { shareOf } from "./layout.ts";
@@ -163,7 +165,8 @@ function elderWords({ members, layout }: Survey): string | undefined {
     : undefined;
 }
 
-function singleZone({ members, layout, replicas }: Survey): Problem[] {
+function singleZone(pool: Survey): Problem[] {
+  const { members, layout, replicas } = pool;
   if (members.length < 2 || replicas < 2) return [];
   const zoneOf = new Map(members.map(({ id, zone }) => [id, zone]));
   const alone = layout.owners.filter(({ nodes }) =>
@@ -182,10 +185,24 @@ function singleZone({ members, layout, replicas }: Survey): Problem[] {
             "if it fails, the affected files are lost.",
         action: isAll
           ? `Start a node on another machine. ${orAccept}`
-          : `Add space outside of ${place}. ${orAccept}`,
+          : `${capacityAdvice(pool, { nodes, place })} ${orAccept}`,
       });
     },
   );
+}
+
+/** Explains why a zone's `nodes` have every copy of some blocks, and which capacities end that. */
+function capacityAdvice(
+  { members, replicas }: Survey,
+  { nodes, place }: { readonly nodes: readonly MemberFacts[]; readonly place: string },
+): string {
+  const total = (some: readonly MemberFacts[]): number =>
+    some.reduce((sum, { capacity }) => sum + capacity, 0);
+  const share = percent(total(nodes) / total(members));
+  const pool = { nodes: members, replicas };
+  const remedy = colocationWarning(colocationOf(members, { replicas }), pool)?.action;
+  return `Blocks are placed by capacity, and ${place} has ${share} of it. ` +
+    (remedy ?? "Add space on other machines.");
 }
 
 /** Zones that have most of the council, or most deciders of some names. */

@@ -203,6 +203,17 @@ Deno.test("one machine is a step in a loopback pool, and the headline in any oth
   assert.equal(headlineOf(onLoopback(view({ of, count: short(1) }))).word, "Copies missing");
 });
 
+Deno.test("a second machine that is too small for a copy of every block gets one remedy", () => {
+  const [first, second] = ["vm", "attic"].map((zone) => ({ zone, capacity: 10 * 2 ** 30 }));
+  const facts = poolOf("a b c d", { of: { a: first, b: first, c: first, d: second } });
+  const pool = viewOf({ facts, outage: null });
+  assert.deepEqual(pool.health.advice ?? [], []);
+  const steps = String(NextSteps({ view: pool, headline: { others: pool.health.problems } }));
+  const [step = ""] = /data-problem="single_zone".*?<\/li>/s.exec(steps) ?? [];
+  assert.match(step, /zone vm has 75 % of it\. To avoid this, limit a to .* enlarge d to/);
+  assert.match(step, /href="\/ui\/nodes">Review capacities/);
+});
+
 Deno.test("headlineOf() keeps one sentence while a new node fetches its copies", () => {
   const incidents = [{ kind: "joined", name: "c", from: now }] as const;
   const filling = { of: { c: fetching(4) } };

@@ -1,4 +1,4 @@
-// The warning about a disk size that would put two copies on one machine.
+// The warning about a disk size that would put too many copies on one machine.
 
 import { formatSize } from "../../../shared/base/units.ts";
 import type { ColocationWarning } from "../../../shared/upkeep/admin/colocation_warning.ts";

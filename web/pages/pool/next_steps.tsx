@@ -23,7 +23,14 @@ import { Advice } from "./advice.tsx";
 import { type Headline, lookOf } from "./health.ts";
 import { describeAccess } from "./network_access.tsx";
 import { orderHref } from "./order.tsx";
-import { AcceptButton, AffectedFiles, Remedies, type Remedy, RemedyButton } from "./remedies.tsx";
+import {
+  AcceptButton,
+  AffectedFiles,
+  capacities,
+  Remedies,
+  type Remedy,
+  RemedyButton,
+} from "./remedies.tsx";
 
 /** A node with the default capacity, and the most that its disk could hold. */
 export interface SpareSpace {
@@ -200,7 +207,7 @@ function adviceStep({ code, message, action, graceDays }: HealthAdvice): Step {
     };
   }
   const remedies: Readonly<Record<string, Remedy>> = {
-    [colocatedCode]: ["Review capacities", "/ui/nodes"],
+    [colocatedCode]: capacities,
     [quotaPurgeCode]: ["Review quotas", "/ui/buckets"],
     clock_unconfirmed: ["Show nodes", "/ui/nodes"],
   };

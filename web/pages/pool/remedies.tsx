@@ -21,6 +21,7 @@ export type Remedy = readonly [label: string, href: string];
 
 export const addMachine: Remedy = ["Add a machine…", "/ui/node/add"];
 const backups: Remedy = ["Review backups…", "/ui/backup"];
+export const capacities: Remedy = ["Review capacities", "/ui/nodes"];
 const freeSpace: Remedy = ["Free up space…", "/ui/space"];
 export const heal: Remedy = ["Heal…", "/ui/maintenance#heal"];
 const jobs: Remedy = ["Show jobs", "/ui/jobs"];
@@ -185,6 +186,7 @@ function remedyOf(problem: Problem, view: Pool): Remedy {
     return [isAlarm(problem) ? "Recover…" : "Review…", `/ui/undo?${query}`];
   }
   if (code === "node_full" && node) return [`Resize ${node.name}…`, orderHref(node.id, "resize")];
+  if (code === "single_zone" && nodes.length < view.nodes.length) return capacities;
   // With enough nodes, only the setting keeps files at one copy.
   if (code === "few_copies" && view.health.room.copies < view.nodes.length) {
     return ["Choose copies…", "/ui/policies"];
