@@ -293,7 +293,7 @@ function wholePoolServices(
     changes: new ChangeFeed({
       ...ports,
       self: asNodeId(node.id),
-      signingKey: () => new Uint8Array(32).fill(7),
+      signingKeys: () => [new Uint8Array(32).fill(7)],
       own,
       isSplit: (prefixes) => isSplit(own, prefixes),
       offlineSince: () => 0,

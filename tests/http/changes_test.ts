@@ -132,7 +132,7 @@ Deno.test("a cursor expires only after its issuer has been unreachable for two m
     new ChangeFeed({
       ...ports,
       self: asNodeId(self),
-      signingKey: () => new Uint8Array(32),
+      signingKeys: () => [new Uint8Array(32)],
       isSplit: () => Promise.resolve(false),
       offlineSince: () => state.offlineSince,
       readPeer: () => Promise.reject(new SkyringError("timeout", "Cannot read: no response")),
@@ -186,7 +186,7 @@ Deno.test("a log that may lack recent changes cannot rule out a rename", async (
   const feed = new ChangeFeed({
     ...createPoolPorts(Date.now),
     self: asNodeId("a"),
-    signingKey: () => new Uint8Array(32),
+    signingKeys: () => [new Uint8Array(32)],
     isSplit: () => Promise.resolve(false),
     offlineSince: () => undefined,
     readPeer: () => Promise.resolve(null),

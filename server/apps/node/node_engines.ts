@@ -181,7 +181,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
 }
 
 async function makeChangeFeed(
-  { disk, network: { self, host, netmap, shareKey } }: EngineParts,
+  { disk, network: { self, host, netmap, keyring } }: EngineParts,
   names: NodeCatalog & Pick<ChangeFeedPorts, "assertReadable" | "own">,
 ): Promise<ChangeFeed> {
   const { catalog } = names;
@@ -209,7 +209,7 @@ async function makeChangeFeed(
     offlineSince,
     now: Date.now,
     readPeer,
-    signingKey: shareKey,
+    signingKeys: () => keyring.cursorKeys(),
   });
 }
 

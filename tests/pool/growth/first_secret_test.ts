@@ -9,7 +9,7 @@ import { encodeInvite } from "../../../shared/peer/invite.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { forEachCrashPoint } from "../../crash_points.ts";
 import { until } from "../../e2e/until.ts";
-import { asking } from "../../http/team.ts";
+import { type Ask, asking } from "../../http/team.ts";
 import { testToken } from "../../http/token_fetch.ts";
 import { HeadBucketCommand, PutObjectCommand } from "../../packages/aws_s3.ts";
 import { simulate, simulatedTest } from "../../sim/world/simulate.ts";
@@ -142,7 +142,7 @@ simulatedTest("no request fails while running nodes switch to their first secret
   const admin = bearer(pool.node(0).url, testToken);
   await addPeople(admin);
   const link = await makers["fixed link"](admin);
-  const key = await must(admin, "POST /api/access", { mayWrite: true });
+  const key = await must(admin, "POST /api/access", {});
   let isSwitching = true;
   const clients = Promise.all(pool.nodes.map(async ({ url }, index) => {
     const s3 = sdkClient({ ...key, endpoint: url });
@@ -162,6 +162,39 @@ simulatedTest("no request fails while running nodes switch to their first secret
   };
   await Promise.all([clients, change().finally(() => isSwitching = false)]);
 });
+
+simulatedTest(
+  "cursors and checkpoints outlast the first secret, but not a revocation",
+  async () => {
+    await using pool = await LocalPool.start({ nodes: 3 });
+    const [admin, other] = pool.nodes.map(({ url }) => bearer(url, testToken));
+    const changes = (ask: Ask, query = {}) =>
+      must(ask, `GET /api/changes?${new URLSearchParams(query)}`);
+    await must(admin, "PUT /api/files/top/a/x.txt", "x");
+    const { cursor, checkpoint } = await changes(admin, { checkpoint: "1" });
+    await must(admin, "POST /api/moves", { from: "top/a/", to: "top/b/" });
+    const idsOf = (renames) => renames.filter(({ movedAt }) => movedAt).map(({ id }) => id);
+    const ids = await until("the rename", async () => {
+      const found = idsOf((await changes(admin, { cursor })).renames);
+      return found.length > 0 && found;
+    });
+    await must(admin, "POST /ui/network/secret", new URLSearchParams());
+    assert.ok(await untilWhole(pool));
+    assert.deepEqual(idsOf((await changes(other, { cursor })).renames), ids);
+
+    // After a failover, a client combines a new cursor with its checkpoint.
+    const fresh = await changes(other);
+    const page = await changes(other, { cursor: fresh.cursor, replay: checkpoint.token });
+    assert.deepEqual(idsOf(page.replayed), ids);
+    const renewed = await changes(other, { cursor: page.cursor, checkpoint: "1" });
+    assert.deepEqual(renewed.checkpoint.seen, ids);
+
+    const token = "the-token-after-the-revocation-0123456789";
+    await must(admin, "POST /api/revocation", { token });
+    const { status } = await bearer(pool.node(0).url, token)(`GET /api/changes?cursor=${cursor}`);
+    assert.equal(status, 410);
+  },
+);
 
 simulatedTest("members that missed the secret pass it to a node that joined them", async () => {
   await using pool = await LocalPool.start({ nodes: 3 });

@@ -65,6 +65,8 @@ export interface FormerKeys {
 interface DerivedKeys {
   readonly lineage: string;
   readonly share: Uint8Array;
+  /** What `share` is in this pool without a secret. */
+  readonly original: Uint8Array;
   readonly access: readonly Uint8Array[];
 }
 
@@ -121,7 +123,18 @@ export class Keyring {
     if (this.#derived?.lineage === lineage) return this.#derived;
     const [newest = lineage, ...older] = this.#options.host.keys.current.proofs;
     const access = [newest, ...older].map((source) => credentialKeysOf(source).access);
-    return this.#derived = { lineage, share: credentialKeysOf(newest).share, access };
+    const original = credentialKeysOf(lineage).share;
+    return this.#derived = { lineage, share: credentialKeysOf(newest).share, original, access };
+  }
+
+  /**
+   * The keys of the change feed's cursors, the current one first. A cursor grants no access, so one
+   * from before the pool's first secret stays valid until a revocation.
+   * @throws {SkyringError} not_ready
+   */
+  cursorKeys(): readonly [Uint8Array, ...Uint8Array[]] {
+    const { share, original } = this.keys();
+    return this.#options.roster()?.revocation === undefined ? [share, original] : [share];
   }
 
   /** Defined from the switch to a first secret until finishCarryOver(). */

@@ -13,7 +13,7 @@ export interface ChangeCursor extends LogPosition {
 }
 
 /**
- * The inputs for signing a cursor. `key` is the pool's signing key. `scope` encodes which paths the
+ * The inputs for signing a cursor. `key` is one of the pool's signing keys. `scope` encodes which paths the
  * caller may list, so that a change in those permissions invalidates the cursor.
  */
 export interface CursorSigner {
@@ -46,11 +46,24 @@ export function parseChangeCursor(text: string): ChangeCursor {
   return { node: node as NodeId, epoch, seq: Number(seq) };
 }
 
-/** Decodes and verifies a cursor. @throws {SkyringError} cursor_expired */
-export function decodeChangeCursor(text: string, signer: CursorSigner): ChangeCursor {
+/**
+ * Verifies a request's cursor with one of `signers`, and chooses the signer of the response. A client
+ * keeps the key of its checkpoint or cursor, because the rename IDs that it has seen depend on it.
+ * @throws {SkyringError} cursor_expired
+ */
+export function openCursor(
+  { cursor: text, replay }: {
+    readonly cursor: string | undefined;
+    readonly replay?: string | undefined;
+  },
+  signers: readonly [CursorSigner, ...CursorSigner[]],
+): { readonly cursor: ChangeCursor | undefined; readonly signer: CursorSigner } {
+  const ofCheckpoint = signers.find((one) => replay && decodeCheckpoint(replay, one) !== undefined);
+  if (text === undefined) return { cursor: undefined, signer: ofCheckpoint ?? signers[0] };
   const cursor = parseChangeCursor(text);
-  if (!isSame(text, encodeChangeCursor(cursor, signer))) throw cursorExpired("scope");
-  return cursor;
+  const ofCursor = signers.find((one) => isSame(text, encodeChangeCursor(cursor, one)));
+  if (ofCursor === undefined) throw cursorExpired("scope");
+  return { cursor, signer: ofCheckpoint ?? ofCursor };
 }
 
 /** Encodes the time from which renames can be replayed. Any node accepts the result. */

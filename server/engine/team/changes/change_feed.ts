@@ -22,10 +22,10 @@ import type { ReadPeerChanges } from "./change_channel.ts";
 import {
   cursorExpired,
   type CursorSigner,
-  decodeChangeCursor,
   decodeCheckpoint,
   encodeChangeCursor,
   encodeCheckpoint,
+  openCursor,
   parseChangeCursor,
   renameIdOf,
 } from "./change_cursor.ts";
@@ -53,8 +53,8 @@ export interface ChangeFeedPorts extends ChangeSourcePorts {
   /** When an offline node was last seen: 0 if it has left the pool, undefined if it is online. */
   readonly offlineSince: (node: NodeId) => number | undefined;
   readonly now: () => number;
-  /** A secret that all nodes of the pool share. */
-  readonly signingKey: () => Uint8Array;
+  /** Secrets that all nodes of the pool share. The first one signs new cursors. */
+  readonly signingKeys: () => readonly [Uint8Array, ...Uint8Array[]];
 }
 
 export interface ChangeQuery {
@@ -123,10 +123,9 @@ export class ChangeFeed {
     const { limit, signal } = query;
     const { prefixes, scope } = viewOf(caller, query.prefix);
     await this.#ports.assertReadable();
-    const signer = { key: this.#ports.signingKey(), scope };
-    const cursor = query.cursor === undefined
-      ? undefined
-      : decodeChangeCursor(query.cursor, signer);
+    const [key, ...older] = this.#ports.signingKeys();
+    const signers = [{ key, scope }, ...older.map((key) => ({ key, scope }))] as const;
+    const { cursor, signer } = openCursor(query, signers);
     const node = cursor?.node ?? this.#ports.self;
     const view = { caller, prefixes, signer };
     // Read before the log, so that the log has the files of every rename that is reported here.
