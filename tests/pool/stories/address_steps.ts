@@ -1,5 +1,5 @@
-// Steps that change the pool's address, or reach it through a proxy. Earlier links and logins must
-// keep working.
+// Steps that change the pool's address, give it a secret, or reach it through a proxy. Earlier
+// links and logins must keep working.
 
 import type { Content, Way } from "./model.ts";
 import { allOf, cidOf, filePath, pickAdmin, type Step, Violation } from "./step.ts";
@@ -33,6 +33,22 @@ export const setAddress: Step = {
         if (after === (answer.ok ? address : before)) return answer;
         throw new Violation("result", `the pool's address is ${after}`);
       },
+      apply: () => undefined,
+    };
+  },
+};
+
+export const createSecret: Step = {
+  name: "create the pool's secret",
+  weight: 1,
+  plan(model, dice) {
+    const actor = pickAdmin(model, dice);
+    return actor?.way !== "dashboard" ? undefined : {
+      ...actor,
+      says: "creates the pool's secret",
+      names: [],
+      logs: { action: "network.secret", subject: "the pool" },
+      perform: (visitor) => visitor.form("/ui/network/secret", {}),
       apply: () => undefined,
     };
   },
