@@ -73,7 +73,6 @@ export async function withS3Server(
     events,
     rootKey,
     accessKeys: poolKeys,
-    formerKeys: () => undefined,
     holders: (cids) => Promise.resolve(cids.map(() => state.holders)),
   });
   const domains = { s3Domains: ["s3.test"], siteDomains: ["site.test"] };
@@ -82,7 +81,7 @@ export async function withS3Server(
     hosts,
     rootKey,
     poolKeys,
-    formerKeys: () => undefined,
+    formerKeys: services.formerKeys,
     withAudit: <Result>(
       caller: Caller,
       deed: AuditedChange<Result>,

@@ -1,6 +1,6 @@
-// Measures the share of blocks that have more copies in one zone, by default a machine, than an even
-// spread over the zones needs, and finds capacities that avoid it. Placement follows capacity rather
-// than use (spread.ts), so a machine with several large disks gets such copies even in an empty pool.
+// Measures the share of blocks that have more copies in one zone, by default a machine, than an
+// even spread needs, and finds capacities that avoid it. Placement follows capacity rather than use
+// (spread.ts), so a machine with several large disks gets such copies even in an empty pool.
 //
 // Hashes spread blocks evenly over the slots, so the share of slots is the share of blocks.
 

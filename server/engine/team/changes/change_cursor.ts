@@ -13,8 +13,8 @@ export interface ChangeCursor extends LogPosition {
 }
 
 /**
- * The inputs for signing a cursor. `key` is one of the pool's signing keys. `scope` encodes which paths the
- * caller may list, so that a change in those permissions invalidates the cursor.
+ * The inputs for signing a cursor. `key` is one of the pool's signing keys. `scope` encodes which
+ * paths the caller may list, so that a change in those permissions invalidates the cursor.
  */
 export interface CursorSigner {
   readonly key: Uint8Array;
@@ -47,8 +47,8 @@ export function parseChangeCursor(text: string): ChangeCursor {
 }
 
 /**
- * Verifies a request's cursor with one of `signers`, and chooses the signer of the response. A client
- * keeps the key of its checkpoint or cursor, because the rename IDs that it has seen depend on it.
+ * Verifies a request's cursor with one of `signers`, and chooses the signer of the response. A
+ * client keeps the key of its checkpoint or cursor, on which its known rename IDs depend.
  * @throws {SkyringError} cursor_expired
  */
 export function openCursor(
