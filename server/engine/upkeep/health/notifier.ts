@@ -8,6 +8,7 @@ import { counted } from "../../../../shared/base/words.ts";
 import { type Notice, Notices, type Poster } from "../../../../shared/upkeep/health/notices.ts";
 import type { Problem } from "../../../../shared/upkeep/health/problem.ts";
 import type { NodeReport } from "../../../../shared/cluster/membership/node_report.ts";
+import { orAborted } from "../../../platform/work/until_aborted.ts";
 import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
 import type { Netmap } from "../../cluster/membership/netmap.ts";
 import type { HealthFile } from "./health_file.ts";
@@ -63,7 +64,8 @@ export class Notifier {
     const before = this.#notices.postedKeys();
     let url: string | undefined;
     try {
-      url = await this.#ports.url();
+      // A node that has not joined yet waits ten seconds for its settings, longer than a stop may.
+      url = await orAborted(this.#ports.url(), signal);
     } catch (error) {
       if (!hasCode(error, "not_ready")) throw error;
       return { more: false, progress: "waiting until this node can read the pool's settings" };
