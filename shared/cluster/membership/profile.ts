@@ -5,6 +5,9 @@ import { profileIntervalMs } from "../../base/limits.ts";
 import type { NodeReport } from "./node_report.ts";
 import type { NodeFacts } from "./status.ts";
 
+/** Up to this many members, profiles cost too little to be sent less often. */
+const smallPoolMembers = 5;
+
 /** Times are milliseconds since the epoch on the member's own clock. */
 export interface Profile extends NodeFacts {
   /** Random at each start: it reveals two running nodes with one id. */
@@ -33,9 +36,17 @@ export function urgentPartOf(profile: Profile): string {
 }
 
 /**
+ * The minimum time between two profiles that differ in more than counters. A small pool can afford
+ * a shorter one, and a new pool waits for several such changes before it is ready.
+ */
+export function urgentIntervalMs(members: number): number {
+  return members <= smallPoolMembers ? profileIntervalMs / 5 : profileIntervalMs;
+}
+
+/**
  * The minimum time between two profiles that differ only in counters. Every member receives each of
  * them, so it grows with the pool.
  */
 export function counterIntervalMs(members: number): number {
-  return profileIntervalMs * Math.min(20, Math.max(1, 2 * (members - 5)));
+  return profileIntervalMs * Math.min(20, Math.max(1, 2 * (members - smallPoolMembers)));
 }

@@ -8,7 +8,6 @@ import { messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import {
   controlMessageBytesMax,
-  profileIntervalMs,
   swimGoodbyeMs,
   swimPeriodMs,
   swimQueueMax,
@@ -17,6 +16,7 @@ import {
 import {
   counterIntervalMs,
   type Profile,
+  urgentIntervalMs,
   urgentPartOf,
 } from "../../../../shared/cluster/membership/profile.ts";
 import {
@@ -204,7 +204,7 @@ export class SwimDriver {
   #tellProfile(): void {
     const [profile, kind] = [this.#ownProfile, this.#change];
     if (profile === undefined || kind === undefined) return;
-    const intervalMs = kind === "profile" ? profileIntervalMs : counterIntervalMs(this.#members);
+    const intervalMs = (kind === "profile" ? urgentIntervalMs : counterIntervalMs)(this.#members);
     if (this.#options.now() - this.#profileSentAt < intervalMs) return;
     this.#change = undefined;
     this.#sentUrgentPart = urgentPartOf(profile);

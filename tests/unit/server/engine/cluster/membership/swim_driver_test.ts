@@ -69,6 +69,19 @@ Deno.test("SwimDriver spreads the last profile, at most once each interval", asy
   await hub.stop();
 });
 
+Deno.test("SwimDriver sends urgent changes sooner in a small pool than in a large one", async () => {
+  for (const [members, isSent] of [[3, true], [8, false]] as const) {
+    const hub = new SwimHub(members);
+    hub.run(3_000);
+    for (const ready of [false, true]) hub.driver(0).setProfile({ ...profile, ready });
+    hub.run(700);
+    strictEqual(hub.driver(1).others()[0]?.facts?.ready === true, isSent, `${members} members`);
+    hub.run(3_000);
+    strictEqual(hub.driver(1).others()[0]?.facts?.ready, true);
+    await hub.stop();
+  }
+});
+
 Deno.test("SwimDriver reports when a member was last heard", async () => {
   const hub = new SwimHub(3);
   hub.run(5_000);
