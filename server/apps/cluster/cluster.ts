@@ -14,7 +14,7 @@ import { inheritSecret } from "../launch/inherited_secret.ts";
 import { localUrl } from "../../platform/net/http_address.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
 import type { Config } from "../launch/config.ts";
-import { nodeRights } from "../launch/permissions.ts";
+import { allocatorVariables, nodeRights } from "../launch/permissions.ts";
 import { homeFolder, partArguments, programFolder } from "../../platform/program/program.ts";
 import { founderVariable } from "../launch/supervisor.ts";
 import {
@@ -273,6 +273,7 @@ function supervise(
     args,
     onProcess,
     environment: {
+      ...allocatorVariables,
       ...options.environment,
       ...spaceUnitVariables([node.folder]),
       SKYRING_CWD: userFolder,
