@@ -17,6 +17,7 @@ import {
   partArguments,
   partFile,
   programFile,
+  quickestOf,
   serviceLogVariable,
   userDataFolder,
 } from "./platform/program/program.ts";
@@ -90,7 +91,7 @@ async function run(): Promise<number | void> {
     return await runNodes(args);
   }
   // A single file has all rights of the user, whatever it runs.
-  if (isSingleFile && !chain || isDeno && needsAllRights) return await load(file);
+  if (isSingleFile && !chain || isDeno && needsAllRights) return await load(quickestOf(file));
   const rights = rightsOf[name](isHelp ? [] : args);
   const all = [...partArguments(file, rights), ...args];
   return await startDeno(all, { isSupervised: !needsAllRights }).ended;

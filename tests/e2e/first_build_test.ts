@@ -49,13 +49,20 @@ Deno.test(`nodes that start together with ${cache} build each script once`, asyn
   await stack.disposeAsync();
   assert.equal(builds.folders.size, 3);
   const names = readdirSync(join(checkout, "built")).sort().join(" ");
-  assert.match(names, /^browser-\w+\.json cli-\w+ lock node-\w+\.js$/);
+  assert.match(names, /^browser-\w+\.json cli-\w+ lock node-\w+$/);
   for (const node of nodes) assert.doesNotMatch(node.output(), /Cannot build/);
 
-  // The built client finds the checkout's data, and runs only while it matches the sources.
+  const servers = builtPathOf(checkout, "node");
+  const marked = ["skyring_main.js", "main.js", "engine/names/index/index_worker.js"];
+  for (const name of marked) await markScript(join(servers, name), `built ${name}`);
+  // A newer build deletes these scripts while a node runs, and its threads then use their sources.
+  await Deno.remove(join(servers, "platform/disk/database_worker.js"));
   await using node = startNode({ checkout, env: { ...options.env, SKYRING_NAME: "alone" } });
   await untilServing(node);
-  await Deno.writeTextFile(client, `console.log("built");\n${await Deno.readTextFile(client)}`);
+  for (const name of marked) await until(name, () => node.output().includes(`built ${name}\n`));
+
+  // The built client finds the checkout's data, and runs only while it matches the sources.
+  await markScript(client, "built");
   const status = async () => {
     await using task = startTask(["cli", "nodes"], options);
     assert.equal((await task.ended).code, 0, task.output());
@@ -102,6 +109,11 @@ Deno.test("a node serves even if its scripts are not built", async (test) => {
     assert.ok(existsSync(earlier));
   });
 });
+
+/** Makes a script print this line when it runs. */
+async function markScript(path: string, line: string): Promise<void> {
+  await Deno.writeTextFile(path, `console.log("${line}");\n${await Deno.readTextFile(path)}`);
+}
 
 function startNode(options: TaskOptions): TaskNode {
   const port = freePort();

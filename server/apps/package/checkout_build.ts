@@ -1,7 +1,7 @@
 // Builds a checkout's scripts in `built/`. Each is written to a temporary folder and then renamed,
 // so an interrupted build leaves no partial script. The next build removes what it left behind.
 
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { brotliCompressSync, constants } from "node:zlib";
 import { basename, dirname, join, relative } from "node:path";
 import { bundleEntryOf, type BundleFile, bundleNames } from "../../api/app/tab_bundle.ts";
@@ -11,11 +11,23 @@ import { flushContents } from "../../platform/disk/flush.ts";
 import { type BuildName, builtPathOf } from "../../platform/program/built_node.ts";
 import { orAborted } from "../../platform/work/until_aborted.ts";
 import { checkout } from "./bundled_folder.ts";
+import { withMergedImports } from "./merged_imports.ts";
 import { minify } from "./minify.ts";
 
 const builtFolder = join(checkout, "built");
 /** The other scripts share one document, so each gets a scope of its own. */
 const modules: readonly string[] = ["worker.js", "cipher.js", "edge.js"];
+/** The processes and threads that a start waits for. The others run from their sources. */
+const serverEntries: readonly string[] = [
+  "server/main.ts",
+  "server/skyring_main.ts",
+  "server/apps/cluster/main.ts",
+  "server/apps/cluster/gateway_main.ts",
+  "server/apps/gateway/main.ts",
+  "server/platform/disk/database_worker.ts",
+  "server/platform/disk/reader_worker.ts",
+  "server/engine/names/index/index_worker.ts",
+];
 /** A build that hangs, for example in a download, must not keep pages waiting indefinitely. */
 const buildMsMax = 10 * 60_000;
 
@@ -53,7 +65,7 @@ export async function buildIfMissing(name: BuildName, stopped?: AbortSignal): Pr
   }
   await removeLeftovers({ name, kept: basename(target), isLocked });
   // A node that is the first to parse its script keeps more memory: see parseAhead().
-  if (name === "node") await runDeno([...parseArguments, path], signal);
+  if (name === "node") await runDeno([...parseArguments, join(path, "main.js")], signal);
 }
 
 async function buildBrowserScripts(folder: string, signal: AbortSignal): Promise<string> {
@@ -74,33 +86,32 @@ async function buildBrowserScripts(folder: string, signal: AbortSignal): Promise
   return path;
 }
 
-async function buildNode(folder: string, signal: AbortSignal): Promise<string> {
-  await bundle(folder, ["--platform", "deno", "server/main.ts"], signal);
-  await finishScripts(folder, { publishedIn: builtFolder });
-  return join(folder, "main.js");
+function buildNode(parent: string, signal: AbortSignal): Promise<string> {
+  return buildScripts(parent, serverEntries, signal);
 }
 
 /** The client is split into several files, so that common commands do not load all the others. */
-async function buildCli(parent: string, signal: AbortSignal): Promise<string> {
-  const folder = join(parent, "cli");
-  const args = ["--platform", "deno", "--code-splitting", "server/apps/cli/main.ts"];
-  await bundle(folder, args, signal);
-  await finishScripts(folder, { publishedIn: parent });
-  return folder;
+function buildCli(parent: string, signal: AbortSignal): Promise<string> {
+  return buildScripts(parent, ["--code-splitting", "server/apps/cli/main.ts"], signal);
 }
 
-/** `publishedIn` is any folder at the depth from which the scripts will run. */
-async function finishScripts(
-  folder: string,
-  { publishedIn }: { readonly publishedIn: string },
-): Promise<void> {
-  const toCheckout = relative(publishedIn, checkout).replaceAll("\\", "/");
-  const paths = [...Deno.readDirSync(folder)].map(({ name }) => join(folder, name));
-  for (const path of paths) {
-    const script = withSourceUrls(await Deno.readTextFile(path), toCheckout);
-    await Deno.writeTextFile(path, minify(script));
+/** @returns a new folder in `parent`. Its scripts work once it has moved to `built/`. */
+async function buildScripts(
+  parent: string,
+  args: readonly string[],
+  signal: AbortSignal,
+): Promise<string> {
+  const folder = join(parent, "scripts");
+  await bundle(folder, ["--platform", "deno", ...args], signal);
+  const names = readdirSync(folder, { recursive: true, encoding: "utf8" })
+    .filter((name) => name.endsWith(".js"));
+  for (const name of names) {
+    const toCheckout = relative(dirname(join(parent, name)), checkout).replaceAll("\\", "/");
+    const script = withSourceUrls(await Deno.readTextFile(join(folder, name)), toCheckout);
+    await Deno.writeTextFile(join(folder, name), minify(withMergedImports(script)));
   }
-  await flushContents(paths);
+  await flushContents(names.map((name) => join(folder, name)));
+  return folder;
 }
 
 /** Gives each module the URL of its source, from which it finds its workers and files. */

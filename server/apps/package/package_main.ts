@@ -14,6 +14,7 @@ import { listManualFiles, packagedManualFolder } from "../../platform/program/ma
 import { builtPathOf } from "../../platform/program/built_node.ts";
 import { buildIfMissing } from "./checkout_build.ts";
 import { type Change, lazyBuiltins } from "./lazy_builtins.ts";
+import { withMergedImports } from "./merged_imports.ts";
 import { minify } from "./minify.ts";
 
 const folder = resolve(Deno.args[0] ?? join(checkout, "built/skyring"));
@@ -143,6 +144,6 @@ async function adapt(place: string): Promise<void> {
     for (const [, worker = ""] of text.matchAll(/"(\.\/[\w/]+_worker\.js)"/g)) {
       if (!existsSync(join(place, worker))) throw new Error(`Cannot find ${worker} from ${path}`);
     }
-    await Deno.writeTextFile(path, minify(text));
+    await Deno.writeTextFile(path, minify(withMergedImports(text)));
   }
 }

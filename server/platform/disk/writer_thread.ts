@@ -2,6 +2,7 @@
 // suspended: it ends, and the next request starts another. The reading connection keeps the
 // write-ahead log open meanwhile, so neither step writes to the disk.
 
+import { startThread } from "../work/worker_client.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Opened, Opening } from "./database_messages.ts";
 import { hasSpareHandles } from "./disk_errors.ts";
@@ -27,8 +28,7 @@ export class WriterThread {
   /** Starts the thread, which opens the database. */
   start(): Promise<Opened> {
     const isResumed = this.#worker !== undefined;
-    const module = new URL("./database_worker.ts", import.meta.url);
-    const worker = this.#worker = new Worker(module, { type: "module" });
+    const worker = this.#worker = startThread(new URL("./database_worker.ts", import.meta.url));
     worker.postMessage({ ...this.#opening, isResumed } satisfies Opening);
     return new Promise((resolve) => {
       worker.onmessage = ({ data }: MessageEvent<Opened>) => resolve(data);

@@ -12,18 +12,37 @@ const allSources = ["server", "shared", "web"];
 /** For each build, the folders of its sources, and the end of its path after the stamp. */
 const builds = {
   browser: { folders: ["shared", "web"], suffix: ".json" },
-  node: { folders: allSources, suffix: ".js" },
+  node: { folders: allSources, suffix: "" },
   cli: { folders: allSources, suffix: "/main.js" },
 } as const;
 const buildSettings = ["deno.json", "deno.lock", "server/apps/package/checkout_build.ts"];
 
-/** The browser scripts in one file, the node, or the command line client. */
+/** The browser scripts in one file, a folder with the servers, or the command line client. */
 export type BuildName = keyof typeof builds;
 
 /** The path of a build of the current sources, which may not exist yet. @throws system errors */
 export function builtPathOf(checkout: string, name: BuildName): string {
   const { folders, suffix } = builds[name];
   return join(checkout, "built", `${name}-${stampOf(checkout, folders)}${suffix}`);
+}
+
+/**
+ * The script of a thread, from the build that this process runs. A newer build deletes that one, so
+ * the source remains the fall-back. @throws never
+ */
+export function quickestThreadOf(source: URL): URL {
+  // A thread has no main module.
+  const [build, checkout] = /^(.*\/)built\/node-[0-9a-f]{16}\//.exec(Deno.mainModule ?? "") ?? [];
+  if (build === undefined) return source;
+  const built = new URL(
+    source.href.replace(`${checkout}server/`, () => build).replace(/ts$/, "js"),
+  );
+  try {
+    Deno.statSync(built);
+    return built;
+  } catch {
+    return source;
+  }
 }
 
 /**

@@ -3,7 +3,7 @@
 // loads this file: see launch.ts.
 
 import { existsSync } from "node:fs";
-import { join, resolve } from "node:path";
+import { isAbsolute, join, relative, resolve } from "node:path";
 import process from "node:process";
 import { homedir } from "node:os";
 import { fileURLToPath } from "node:url";
@@ -69,9 +69,12 @@ export function partArguments(file: string, rights: readonly string[]): string[]
 
 /** A script that does the same as this file, and starts sooner if one was built. */
 export function quickestOf(file: string): string {
-  const name = file === programFile("node") ? "node" : file === clientFile() ? "cli" : undefined;
-  const built = isCheckout && name !== undefined ? builtPathOf(programFolder, name) : undefined;
-  return built !== undefined && existsSync(built) ? built : file;
+  const inServer = relative(join(programFolder, "server"), file);
+  if (!isCheckout || inServer.startsWith("..") || isAbsolute(inServer)) return file;
+  const built = file === clientFile()
+    ? builtPathOf(programFolder, "cli")
+    : join(builtPathOf(programFolder, "node"), inServer.replace(/\.ts$/, ".js"));
+  return existsSync(built) ? built : file;
 }
 
 /** The part that a single file was started for; see partArguments(). @throws never */

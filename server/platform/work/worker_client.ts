@@ -1,5 +1,12 @@
 // The parent's end of a worker thread that sends one reply to each request, in order.
 
+import { quickestThreadOf } from "../program/built_node.ts";
+
+/** Starts a thread that runs this source file. */
+export function startThread(module: URL): Worker {
+  return new Worker(quickestThreadOf(module), { type: "module" });
+}
+
 /** Owns a worker. An uncaught error in the worker stops it. */
 export class WorkerClient<Request, Reply> {
   readonly #worker: Worker;
@@ -7,7 +14,7 @@ export class WorkerClient<Request, Reply> {
   #failure: Error | undefined;
 
   constructor(module: URL) {
-    this.#worker = new Worker(module, { type: "module" });
+    this.#worker = startThread(module);
     this.#worker.onmessage = ({ data }: MessageEvent<Reply>) =>
       this.#pending.shift()?.resolve(data);
     this.#worker.onerror = (event) => {

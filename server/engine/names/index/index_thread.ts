@@ -1,6 +1,7 @@
 // Sends requests to the index's worker, which starts on first use. Requests made in the same turn
 // share a message, so a page for a member with many shares needs few round trips.
 
+import { startThread } from "../../../platform/work/worker_client.ts";
 import type { IndexReply, IndexRequest } from "./index_store.ts";
 
 /** The main thread's end of the worker. */
@@ -26,7 +27,7 @@ export class IndexThread {
   }
 
   #start(): Worker {
-    const worker = new Worker(new URL("./index_worker.ts", import.meta.url), { type: "module" });
+    const worker = startThread(new URL("./index_worker.ts", import.meta.url));
     worker.onmessage = ({ data }: MessageEvent<readonly IndexReply[]>) => {
       for (const reply of data) this.#waiting.shift()?.(reply);
     };

@@ -18,7 +18,7 @@ import { namesIn, statIfThere } from "../../../platform/disk/durable_file.ts";
 import { databaseFile, holdsDatabase, renewalIn } from "../../../platform/disk/renewal.ts";
 import { createBlockPaths } from "../../blocks/store/block_paths.ts";
 import { putOffer, setAside } from "../../cluster/consensus/offer_table.ts";
-import { loadConsensus } from "../../cluster/consensus/roster_table.ts";
+import { loadChain } from "../../cluster/consensus/roster_table.ts";
 import { dropAddresses, putAddresses, readAddresses } from "../../cluster/membership/mesh.ts";
 import { readCatalogLineage, readLatestStampMs } from "../../names/catalog_table.ts";
 import { type KnownPool, recordFilesIn, snapshotsFolder } from "./record_file.ts";
@@ -124,7 +124,7 @@ export async function recallPool(
   { folder, database }: Pick<SnapshotSource, "folder" | "database">,
   told: Told,
 ): Promise<Recalled> {
-  const { rosters, ended } = loadConsensus(database);
+  const { rosters, ended } = loadChain(database);
   if (rosters.length + ended.length > 0) return { returns: false, sources: [], rebuilt: false };
   const kept = await renewalIn(folder);
   const databases = (await databasesIn(folder)).filter((path) =>
