@@ -29,6 +29,8 @@ export interface SyncOptions {
   readonly partBytes?: number | undefined;
   /** The local folder as the user has typed it, for the commands that messages suggest. */
   readonly typedRoot: string;
+  /** Whether the user named the pool folder, instead of leaving it to the local folder's name. */
+  readonly hasExplicitFolder: boolean;
   /** Which parts of the login were specified, instead of being read from the saved login. */
   readonly explicitLogin: { readonly token: boolean; readonly node: boolean };
 }

@@ -1,7 +1,8 @@
 // Begins and ends one sync pass: it checks and locks the local folder, opens its state, and makes
 // sure that the state belongs to this pool folder. sync_rounds.ts does the work in between.
 
-import { reasonOf } from "../transfer/local/local_entry.ts";
+import { join } from "node:path";
+import { infoAt, reasonOf } from "../transfer/local/local_entry.ts";
 import { RemoteTree } from "./remote_tree.ts";
 import { detectRestore } from "./restored_folder.ts";
 import { StateFailure } from "./state_database.ts";
@@ -29,6 +30,7 @@ import {
   mismatchOf,
   resetState,
   type SyncState,
+  viewName,
 } from "./sync_state.ts";
 import { requireUsualArguments, StateReopened } from "./folder_choices.ts";
 import { addMissingSamples } from "./folder_samples.ts";
@@ -161,7 +163,10 @@ async function bindState(
   if (!session.resets && await wasRenamedTo(context, { state, binding })) {
     Object.assign(state, { folder, isUnbound: true, cursor: undefined, checkpoint: undefined });
   }
-  if (!session.resets) requireUsualArguments({ ...session, context, state }, binding);
+  if (!session.resets) {
+    requireUsualArguments({ ...session, context, state }, binding);
+    refuseForgottenAll(context, { root, folder, synced: state.folder });
+  }
   const mismatch = opened.damage ?? mismatchOf(state, binding);
   const { restores, suspects, mounts, deselected, folderSamples } = state;
   const kept = { restores, suspects, deselected, folderSamples };
@@ -186,4 +191,17 @@ async function bindState(
   state.isUnproven ||= opened.isUnproven === true;
   const excludes = session.host.controls?.excludes;
   return Object.assign(state, binding, { root: identity, user, excludes });
+}
+
+/**
+ * Refuses `sync ~/Skyring` for a folder of `sync --all`. It would copy the user's home folder to a
+ * new pool folder, Skyring/. `synced` is the pool folder of the saved state. @throws {CliFailure}
+ */
+function refuseForgottenAll(
+  { options }: SyncContext,
+  { root, folder, synced }: { root: string; folder: string; synced: string | undefined },
+): void {
+  if (options.isWholeView || options.hasExplicitFolder || synced === folder) return;
+  if (synced === undefined || infoAt(join(root, viewName)) === undefined) return;
+  throw cannotSync(root, `it was synced with ${synced}/; add --all, or specify a pool folder`);
 }

@@ -69,6 +69,25 @@ Deno.test("sync --all adopts a synced home folder, and keeps shares out of it", 
     await withCommandLine(asBob, (bob) => assert.rejects(bob.run(...all), /another account/));
   }));
 
+Deno.test("a forgotten --all does not copy the home folder to another pool folder", () =>
+  withComputer(async (bench) => {
+    const { root, run, once, grant, office } = bench;
+    change(root, "mine.txt", "mine");
+    await once();
+    await office.order("PUT /api/files/Skyring/x", "x");
+    await grant("Skyring", "write");
+    const before = await poolFiles(bench);
+    assert.match(await failureOf(bench, "sync", "--once", root), /synced with dora\/; add --all/);
+    assert.deepEqual(await poolFiles(bench), before);
+
+    // Naming the pool folder switches to it, and later runs need not repeat the name.
+    await run("sync", "--once", root, "Skyring");
+    change(root, "later.txt", "later");
+    await run("sync", "--once", root);
+    const moved = (await poolFiles(bench)).filter((name) => name.startsWith("Skyring/"));
+    assert.deepEqual(moved, ["Skyring/later.txt", "Skyring/mine.txt", "Skyring/x"]);
+  }));
+
 Deno.test("deselecting or deleting a share deletes nothing in the pool", () =>
   withComputer(async (bench) => {
     const { once, choose, shared } = bench;

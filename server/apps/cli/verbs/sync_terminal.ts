@@ -40,6 +40,7 @@ export function syncOptionsOf(
     rate: rate === undefined ? undefined : parseSyncRate(rate),
     partBytes: partBytesIn(flags),
     typedRoot,
+    hasExplicitFolder: args.operands.length > 1,
     explicitLogin: {
       token: Boolean(flags.get("token") || Deno.env.get("SKYRING_TOKEN")),
       node: Boolean(flags.get("node") || Deno.env.get("SKYRING_NODE")),
