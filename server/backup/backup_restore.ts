@@ -139,7 +139,7 @@ function tell(run: Run, at: number): ExitCode {
   const { output, counts, present, left, states, subjects: { added, deleted } } = run;
   const compared = Object.values(states).every((count) => count === 0)
     ? ""
-    : `; in the pool, ${states.equal} equal, ${states.changed} changed, ${states.deleted} deleted`;
+    : `; the pool had ${states.equal} equal, ${states.changed} changed, ${states.deleted} deleted`;
   const summary = run.summarize?.({ ...states, files: Number(counts.json()["files"]) }) ??
     `restored ${counts.text()} from the backup of ${timeText(at)}${compared}`;
   output.say(summary);

@@ -39,10 +39,11 @@ simulatedTest(
     const rescued = join(pool.folder, "then");
     assert.equal(Deno.readTextFileSync(join(rescued, "docs/deleted")), "good docs/deleted");
     assert.deepEqual([...Deno.readDirSync(rescued)].map(({ name }) => name), ["docs"]);
+    assert.match(await run(`rescue saved --at ${good} docs/same --to one`, 2), /with --folder/);
 
     assert.match(await run("backup --restore saved nothing", 3), /Cannot find nothing/);
     const replaced = await run(`backup --restore --replace --at ${good} saved docs`);
-    assert.match(replaced, /^restored 2 files.* 1 equal, 1 changed, 1 deleted$/m);
+    assert.match(replaced, /^restored 2 files.*; the pool had 1 equal, 1 changed, 1 deleted$/m);
     assert.deepEqual(
       await Promise.all([...names, "docs/new"].map(read)),
       ["good docs/changed", "good docs/deleted", "good docs/same", "bad", "new"],

@@ -32,7 +32,7 @@ import { backupStopMsMax } from "../../../../shared/backup/run_times.ts";
 /** The verb `backup`. */
 export const backupVerb: Verb = {
   group: "Backup",
-  usage: "backup [--list | --prune | --forget] TARGET | backup --restore TARGET [FOLDER]",
+  usage: "backup [--list | --prune | --forget] TARGET | backup --restore TARGET [NAME]",
   help: "backs up the pool to a folder or an S3 store, or restores it",
   details: "TARGET is a folder or https://HOST/BUCKET/PREFIX. A key file encrypts the backup and" +
     " is required for S3. Later runs copy only what has changed.",
@@ -55,7 +55,8 @@ export const backupVerb: Verb = {
       "backs up even if the target has another pool's runs; with --prune, prunes even if runs " +
       "are damaged or the pool has shrunk",
     "--forget": "stops the pool from warning about this backup",
-    "--restore": "restores the pool or one FOLDER; keeps changes made since the backup",
+    "--restore":
+      "restores the pool, or the file or folder NAME; keeps changes made since the backup",
     "--replace": "also restores changed and deleted files, as new versions",
     "--at TIME":
       "restores the last run at or before this time, such as 2026-12-24, 2026-12-24T18:00 or 2h",

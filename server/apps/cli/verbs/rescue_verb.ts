@@ -85,7 +85,12 @@ async function rescue(command: Command): Promise<ExitCode> {
   const isRun = runFlags.some((flag) => flags.has(flag)) ||
     operands.some((one) => isStoreUrl(one) || isEncryptedFolder(resolve(userFolder, one)));
   if (!isRun) return await rescueFolders(command);
-  if (operands.length > 1) throw misuse("Cannot select a backup run: expected exactly one backup");
+  if (operands.length > 1) {
+    throw misuse(
+      "Cannot select a backup run: expected exactly one backup. To recover only one file or " +
+        "folder, pass its name with --folder",
+    );
+  }
   const options = { target: targetOf(command), output: command.terminal };
   return await withCacheFallback(options, (source) => rescueRun(command, source));
 }
