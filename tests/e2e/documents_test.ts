@@ -29,6 +29,8 @@ const preparations: Readonly<Record<string, readonly string[]>> = {
 
 /** The accident that a command undoes. A page must not tell its reader to run that. */
 const accidents: Readonly<Record<string, string>> = {
+  "skyring backup --key-file key --restore --replace pool-backup Documents/notes.txt":
+    "skyring rm Documents/notes.txt",
   "skyring backup --key-file key --restore --replace pool-backup Documents":
     "skyring rm -r Documents",
 };
