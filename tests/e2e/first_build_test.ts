@@ -61,6 +61,16 @@ Deno.test(`nodes that start together with ${cache} build each script once`, asyn
   await untilServing(node);
   for (const name of marked) await until(name, () => node.output().includes(`built ${name}\n`));
 
+  // A service outlasts this build, so it must start from the sources.
+  const install = ["server/skyring_main.ts", "service", "install", "--print", "--port=8080"];
+  const unit = await new Deno.Command(Deno.execPath(), {
+    args: ["run", "-qA", ...install],
+    cwd: checkout,
+    env: options.env,
+    stderr: "inherit",
+  }).output();
+  assert.match(new TextDecoder().decode(unit.stdout), /server.skyring_main\.ts/);
+
   // The built client finds the checkout's data, and runs only while it matches the sources.
   await markScript(client, "built");
   const status = async () => {

@@ -14,9 +14,9 @@ import {
   homeFolder,
   isPackage,
   isSingleFile,
-  partArguments,
   partFile,
   pathPlaces,
+  storableArguments,
   userDataFolder,
   userFolder,
 } from "../../platform/program/program.ts";
@@ -220,7 +220,7 @@ function serviceWith(
   { flags, words, account, home, isSystem }: Order,
   variables: Readonly<Record<string, string>>,
 ): Service {
-  const script = partArguments(partFile("server/skyring_main.ts"), ["--allow-all"]);
+  const script = storableArguments(partFile("server/skyring_main.ts"), ["--allow-all"]);
   const service = planService(words, {
     ...pathPlaces(),
     tildeFolder: () => account.homeFolder,

@@ -60,11 +60,19 @@ export function partFile(path: string): string {
   return join(programFolder, place);
 }
 
-/** Arguments of Deno that start a part with these rights. A single file has all rights. */
+/**
+ * Arguments of Deno that start a part now, with these permissions. A single file has all of them.
+ * Do not store the result: it may name a build, which the next one deletes.
+ */
 export function partArguments(file: string, rights: readonly string[]): string[] {
+  return storableArguments(quickestOf(file), rights);
+}
+
+/** Like partArguments(), but they name `file` itself, and so remain valid after an upgrade. */
+export function storableArguments(file: string, rights: readonly string[]): string[] {
   // A package needs nothing from a deno.json or package.json in the folders above it.
   const alone = isCheckout ? [] : ["--no-config", "--no-lock"];
-  return isSingleFile ? [file] : ["run", "--quiet", ...alone, ...rights, quickestOf(file)];
+  return isSingleFile ? [file] : ["run", "--quiet", ...alone, ...rights, file];
 }
 
 /** A script that does the same as this file, and starts sooner if one was built. */
