@@ -41,6 +41,22 @@ simulatedTest("the pool warns of two copies on one machine, and offers a safe si
   assert.doesNotMatch(await run("resize n3 3GB") + await run("health"), /of all blocks have two/);
 });
 
+simulatedTest("a resize warns if it puts every copy on one of two machines", async () => {
+  await using pool = await LocalPool.start({ nodes: 3 });
+  const run = async (line: string) =>
+    (await runVerb(line.split(" "), {
+      url: pool.node(0).url,
+      token: testToken,
+      folder: pool.folder,
+    }))
+      .text;
+  assert.doesNotMatch(await run("resize n0 11GB"), /one machine|every copy/);
+  await pool.add(["--zone=kitchen", "--capacity=20GB"]);
+  await pool.settled();
+  assert.doesNotMatch(await run("resize n3 18GB"), /every copy/);
+  assert.match(await run("resize n3 5GB"), /of all blocks have every copy.*enlarge n3 to/s);
+});
+
 Deno.test("--disk-capacity reads paths with commas, and refuses what it cannot read", () => {
   const read = (text: string) => readProcessConfig([`--disk-capacity=${text}`]).diskCapacities;
   assert.deepEqual([...read("/a,b=c/=4TB, /d=1.5GB")], [["/a,b=c", 4e12], ["/d", 1.5e9]]);

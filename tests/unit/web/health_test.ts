@@ -212,6 +212,11 @@ Deno.test("a second machine that is too small for a copy of every block gets one
   const [step = ""] = /data-problem="single_zone".*?<\/li>/s.exec(steps) ?? [];
   assert.match(step, /zone vm has 75 % of it\. To avoid this, limit a to .* enlarge d to/);
   assert.match(step, /href="\/ui\/nodes">Review capacities/);
+
+  const spareSpace = pool.nodes.map(({ id, name }) => ({ id, name, possibleBytes: 7e10 }));
+  const offer = String(NextSteps({ view: pool, headline: { others: [] }, spareSpace }));
+  assert.match(offer, /<b>d could store/);
+  assert.doesNotMatch(offer, /unused space too/);
 });
 
 Deno.test("headlineOf() keeps one sentence while a new node fetches its copies", () => {

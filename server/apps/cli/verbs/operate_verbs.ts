@@ -22,8 +22,8 @@ import { followErasure } from "./erasure_wait.ts";
 import { followJob, showJobDuring } from "./job_verbs.ts";
 import { forgottenAccessWarning } from "../../../../shared/words/removal_words.ts";
 import { requireRoute } from "../../../../web/client/old_node.ts";
-import { adviceList } from "../../../../shared/api/health_answers.ts";
-import { colocatedCode } from "../../../../shared/upkeep/health/disk_advice.ts";
+import { adviceList, problemAnswer } from "../../../../shared/api/health_answers.ts";
+import { colocatedCode, oneZoneMessage } from "../../../../shared/upkeep/health/disk_advice.ts";
 import { downtimeShape } from "../../../../shared/upkeep/admin/drill.ts";
 
 const planSchema = allFieldsOf(planShape);
@@ -31,6 +31,8 @@ const planSchema = allFieldsOf(planShape);
 type Plan = v.InferOutput<typeof planSchema>;
 
 const forgottenSchema = fieldsOf(forgottenAnswer, ["done", "forced", "mayBeLost"]);
+
+const problemList = v.array(fieldsOf(problemAnswer, ["code", "message", "action"]));
 
 const dryRunHelp = { "--dry-run": "shows the plan and changes nothing" };
 
@@ -120,7 +122,12 @@ async function resize(command: Command): Promise<void> {
   const advice = readShape(adviceList, health?.["advice"] ?? []).find(({ code }) =>
     code === colocatedCode
   );
-  if (advice) terminal.warn(`${advice.message} ${advice.action}`);
+  // With two machines, only this problem reports it. With one, no capacity would help.
+  const problem = readShape(problemList, health?.["problems"] ?? []).find(({ code, message }) =>
+    code === "single_zone" && message !== oneZoneMessage
+  );
+  const warning = advice ?? problem;
+  if (warning) terminal.warn(`${warning.message} ${warning.action}`);
 }
 
 /** The verb `forget`. */
