@@ -36,6 +36,8 @@ import { passwordCost } from "../../server/engine/access/auth/passwords.ts";
 import { isSplit } from "../../server/engine/jobs/folders/split_folders.ts";
 import { PoolAddress } from "../../server/engine/access/address/pool_address.ts";
 
+const cursorKey = new Uint8Array(32).fill(7);
+
 // A hash names its own cost, so a low one runs the same code. Node processes use the real cost.
 Object.assign(passwordCost, { N: 2 ** 9, p: 1 });
 
@@ -293,7 +295,7 @@ function wholePoolServices(
     changes: new ChangeFeed({
       ...ports,
       self: asNodeId(node.id),
-      signingKeys: () => [new Uint8Array(32).fill(7)],
+      cursorKeys: () => [{ accepted: cursorKey, key: cursorKey, idKey: cursorKey }],
       own,
       isSplit: (prefixes) => isSplit(own, prefixes),
       offlineSince: () => 0,

@@ -10,6 +10,9 @@ import { asNodeId } from "../../shared/base/ids.ts";
 import { tokenHolder } from "../../shared/access/people/rights.ts";
 import { createPoolPorts } from "../unit/server/engine/files/real_pool.ts";
 
+const zeros = new Uint8Array(32);
+const cursorKeys = () => [{ accepted: zeros, key: zeros, idKey: zeros }] as const;
+
 /** Returns a function that reads the changes since its previous call. */
 async function follow(ask: Ask, query = ""): Promise<() => Promise<ChangePage>> {
   let { cursor } = (await ask(`GET /api/changes?${query}`)).json;
@@ -132,7 +135,7 @@ Deno.test("a cursor expires only after its issuer has been unreachable for two m
     new ChangeFeed({
       ...ports,
       self: asNodeId(self),
-      signingKeys: () => [new Uint8Array(32)],
+      cursorKeys,
       isSplit: () => Promise.resolve(false),
       offlineSince: () => state.offlineSince,
       readPeer: () => Promise.reject(new SkyringError("timeout", "Cannot read: no response")),
@@ -186,7 +189,7 @@ Deno.test("a log that may lack recent changes cannot rule out a rename", async (
   const feed = new ChangeFeed({
     ...createPoolPorts(Date.now),
     self: asNodeId("a"),
-    signingKeys: () => [new Uint8Array(32)],
+    cursorKeys,
     isSplit: () => Promise.resolve(false),
     offlineSince: () => undefined,
     readPeer: () => Promise.resolve(null),

@@ -209,7 +209,7 @@ async function makeChangeFeed(
     offlineSince,
     now: Date.now,
     readPeer,
-    signingKeys: () => keyring.cursorKeys(),
+    cursorKeys: () => keyring.cursorKeys(),
   });
 }
 

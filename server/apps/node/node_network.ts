@@ -37,6 +37,7 @@ import { swimChannelLimits, SwimDriver } from "../../engine/cluster/membership/s
 import type { NodeDisk } from "./node_disk.ts";
 import { neighboursOf, type Seat } from "./seat.ts";
 import { SecretHandover } from "../../engine/cluster/membership/secret_handover.ts";
+import { readCursorGrace } from "../../platform/disk/cursor_grace.ts";
 import { openFirstSecret } from "../../platform/disk/first_secret.ts";
 import { readGeneratedSecret } from "../../platform/disk/generated_secret.ts";
 import { maySocketOpen } from "../../api/http/socket_origins.ts";
@@ -238,8 +239,10 @@ async function makeKeys(
     self: { id: identity.id, privateKey: identity.privateKey.raw },
     secrets,
     firstSecret: await openFirstSecret(folder, consensus.roster()?.lineage),
+    cursorGrace: await readCursorGrace(folder),
     host,
     roster: () => consensus.roster(),
+    now: Date.now,
   });
   consensus.onRoster(() => keyring.follow());
   const secret = (): string => keyring.secrets()[0] ?? "";

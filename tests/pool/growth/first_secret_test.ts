@@ -4,7 +4,12 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { makeAccessKey } from "../../../server/engine/access/auth/derived_keys.ts";
 import { linkPath } from "../../../server/engine/access/links/link_grant.ts";
+import {
+  encodeChangeCursor,
+  parseChangeCursor,
+} from "../../../server/engine/team/changes/change_cursor.ts";
 import { readIfThere } from "../../../server/platform/disk/durable_file.ts";
+import { credentialKeysOf } from "../../../server/platform/net/group_keys.ts";
 import { encodeInvite } from "../../../shared/peer/invite.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
 import { forEachCrashPoint } from "../../crash_points.ts";
@@ -23,6 +28,7 @@ import {
   makeAll,
   makers,
   must,
+  secretFlag,
   working,
 } from "../revocation/credentials.ts";
 import { logged, onNetwork, secretOf, underData, untilWhole } from "./local_nodes.ts";
@@ -181,6 +187,10 @@ simulatedTest(
     await must(admin, "POST /ui/network/secret", new URLSearchParams());
     assert.ok(await untilWhole(pool));
     assert.deepEqual(idsOf((await changes(other, { cursor })).renames), ids);
+    await until("the carry-over", async () => !await awaitsCarryOver(pool.node(1)));
+    await restart(pool.node(1));
+    await pool.settled();
+    assert.deepEqual(idsOf((await changes(other, { cursor })).renames), ids);
 
     // After a failover, a client combines a new cursor with its checkpoint.
     const fresh = await changes(other);
@@ -189,12 +199,40 @@ simulatedTest(
     const renewed = await changes(other, { cursor: page.cursor, checkpoint: "1" });
     assert.deepEqual(renewed.checkpoint.seen, ids);
 
+    // A node that never ran without the secret accepts only the cursor's successors.
+    const secret = await secretOf(pool.node(0));
+    const later = bearer((await pool.add([`--secret=${secret}`])).url, testToken);
+    await pool.settled();
+    assert.equal((await later(`GET /api/changes?cursor=${cursor}`)).status, 410);
+    const replayed = await changes(later, {
+      cursor: page.cursor,
+      replay: renewed.checkpoint.token,
+    });
+    assert.deepEqual(idsOf(replayed.replayed), ids);
+
     const token = "the-token-after-the-revocation-0123456789";
     await must(admin, "POST /api/revocation", { token });
-    const { status } = await bearer(pool.node(0).url, token)(`GET /api/changes?cursor=${cursor}`);
-    assert.equal(status, 410);
+    for (const one of [cursor, page.cursor]) {
+      const { status } = await bearer(pool.node(0).url, token)(`GET /api/changes?cursor=${one}`);
+      assert.equal(status, 410);
+    }
   },
 );
+
+simulatedTest("a pool that always had a secret refuses cursors signed with its ID", async () => {
+  await using pool = await LocalPool.start({ nodes: 1, flags: [secretFlag] });
+  const admin = bearer(pool.node(0).url, testToken);
+  const { cursor } = await must(admin, "GET /api/changes");
+  const statusWith = async (key: Uint8Array) => {
+    const scope = JSON.stringify(["", [""], []]);
+    const signed = encodeChangeCursor(parseChangeCursor(cursor), { key, idKey: key, scope });
+    return (await admin(`GET /api/changes?cursor=${signed}`)).status;
+  };
+  const { keys } = await must(admin, "POST /api/backup/keys");
+  assert.equal(await statusWith(Buffer.from(keys.links, "base64")), 200);
+  const { roster } = await must(admin, "GET /api/status");
+  assert.equal(await statusWith(credentialKeysOf(roster.lineage).share), 410);
+});
 
 simulatedTest("members that missed the secret pass it to a node that joined them", async () => {
   await using pool = await LocalPool.start({ nodes: 3 });

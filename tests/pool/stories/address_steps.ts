@@ -49,7 +49,7 @@ export const createSecret: Step = {
       names: [],
       logs: { action: "network.secret", subject: "the pool" },
       perform: (visitor) => visitor.form("/ui/network/secret", {}),
-      apply: () => undefined,
+      apply: (model) => void (model.secretAt ??= model.now),
     };
   },
 };

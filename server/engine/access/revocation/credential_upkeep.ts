@@ -12,6 +12,7 @@ import {
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import { checklistActions } from "../../../../shared/words/revocation_words.ts";
+import { writeCursorGrace } from "../../../platform/disk/cursor_grace.ts";
 import { clearFirstSecret } from "../../../platform/disk/first_secret.ts";
 import type { Keyring } from "../../cluster/membership/keyring.ts";
 import type { Catalog } from "../../names/catalog.ts";
@@ -42,7 +43,13 @@ interface UpkeepPorts extends CredentialPorts {
   readonly folder: string;
   readonly keyring: Pick<
     Keyring,
-    "revocation" | "retiredKeys" | "secrets" | "firstSecret" | "formerKeys" | "finishCarryOver"
+    | "revocation"
+    | "retiredKeys"
+    | "secrets"
+    | "firstSecret"
+    | "formerKeys"
+    | "cursorGrace"
+    | "finishCarryOver"
   >;
   readonly catalog: Pick<Catalog, "onChange">;
   readonly roster: () => Roster | undefined;
@@ -57,6 +64,7 @@ interface UpkeepStep {
 export class CredentialUpkeep {
   readonly #ports: UpkeepPorts;
   #hasMarked = false;
+  #hasSavedGrace = false;
   #waitingSince: number | undefined;
   /** Cached, because every health report needs it. */
   #paused: { readonly list: readonly KeyedCredential[]; readonly at: number } | undefined;
@@ -97,6 +105,7 @@ export class CredentialUpkeep {
     const { retired = [], replacedCount, keepsAccess = false } = keyring.revocation() ?? {};
     const mark = keyring.firstSecret();
     if (mark !== undefined) {
+      await this.#saveCursorGrace();
       const former = keyring.formerKeys();
       if (former !== undefined) await adoptFirstSecret(ports, former);
       // The node may have switched to another member's secret meanwhile.
@@ -115,6 +124,14 @@ export class CredentialUpkeep {
     if (this.#hasMarked || only === undefined || second !== undefined) return;
     await markOldRecords(ports, only);
     this.#hasMarked = true;
+  }
+
+  /** A failure is ignored: after a restart, it only makes some clients list their files again. */
+  async #saveCursorGrace(): Promise<void> {
+    const grace = this.#ports.keyring.cursorGrace();
+    if (grace === undefined || this.#hasSavedGrace) return;
+    this.#hasSavedGrace = await writeCursorGrace(this.#ports.folder, grace)
+      .then(() => true, () => false);
   }
 
   /** What a revocation would do to the credentials that work now. */

@@ -48,6 +48,7 @@ const dataNames = [
   "renewing",
   "collector.json",
   "first-secret.json",
+  "cursor-grace.json",
   "generated-secret.json",
   "catalog-summary",
   "sweep.json",

@@ -14,6 +14,7 @@ import {
   type Revocation,
   type Roster,
 } from "../../../../shared/cluster/ring/roster.ts";
+import type { CursorGrace } from "../../../platform/disk/cursor_grace.ts";
 import type { FirstSecret } from "../../../platform/disk/first_secret.ts";
 import { retireSecrets } from "../../../platform/disk/pool_secret.ts";
 import { randomSecret } from "../../../platform/disk/secret_file.ts";
@@ -25,6 +26,7 @@ import {
   includesKey,
 } from "../../../platform/net/group_keys.ts";
 import type { Host } from "../../../platform/net/host.ts";
+import { cursorGraceOf, type CursorKeys, cursorKeysOf } from "./cursor_keys.ts";
 import {
   openRevocation,
   type Recipient,
@@ -43,8 +45,10 @@ interface KeyringOptions {
   readonly secrets: readonly string[];
   /** The data folder's mark, if links and keys still await their carry-over. */
   readonly firstSecret: FirstSecret | undefined;
+  readonly cursorGrace: CursorGrace | undefined;
   readonly host: Pick<Host, "keys" | "dismissRevoked">;
   readonly roster: () => Roster | undefined;
+  readonly now: () => number;
 }
 
 /** A revocation whose secret this node uses. */
@@ -75,6 +79,7 @@ export class Keyring {
   readonly #options: KeyringOptions;
   #secrets: readonly string[];
   #firstSecret: FirstSecret | undefined;
+  #cursorGrace: CursorGrace | undefined;
   #former: FormerKeys["all"] | undefined;
   #retired: readonly Uint8Array[] = [];
   #active: ActiveRevocation | undefined;
@@ -90,6 +95,7 @@ export class Keyring {
     this.#options = options;
     this.#secrets = options.secrets;
     this.#firstSecret = options.firstSecret;
+    this.#cursorGrace = options.cursorGrace;
     this.follow();
   }
 
@@ -127,14 +133,20 @@ export class Keyring {
     return this.#derived = { lineage, share: credentialKeysOf(newest).share, original, access };
   }
 
-  /**
-   * The keys of the change feed's cursors, the current one first. A cursor grants no access, so one
-   * from before the pool's first secret stays valid until a revocation.
-   * @throws {SkyringError} not_ready
-   */
-  cursorKeys(): readonly [Uint8Array, ...Uint8Array[]] {
-    const { share, original } = this.keys();
-    return this.#options.roster()?.revocation === undefined ? [share, original] : [share];
+  /** The keys of the change feed's cursors. @throws {SkyringError} not_ready */
+  cursorKeys(): CursorKeys {
+    return cursorKeysOf(this.keys(), { grace: this.cursorGrace(), now: this.#options.now() });
+  }
+
+  /** Defined if this node ran in its pool without a secret. @throws {SkyringError} not_ready */
+  cursorGrace(): CursorGrace | undefined {
+    const mark = this.firstSecret();
+    if (mark === undefined) return this.#cursorGrace;
+    const keys = this.keys();
+    // A node that replaced a generated secret has a mark too, even if it always had a secret.
+    const hadNoSecret = mark.lineage === keys.lineage && !mark.replaced?.length;
+    const isRevoked = this.#options.roster()?.revocation !== undefined;
+    return hadNoSecret && !isRevoked ? cursorGraceOf(keys, mark.at) : undefined;
   }
 
   /** Defined from the switch to a first secret until finishCarryOver(). */
@@ -157,6 +169,7 @@ export class Keyring {
 
   /** Drops the former keys, on which no record depends any more. */
   finishCarryOver(): void {
+    this.#cursorGrace = this.cursorGrace();
     this.#firstSecret = this.#former = undefined;
   }
 

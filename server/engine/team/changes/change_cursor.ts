@@ -5,6 +5,7 @@
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { isSame, sign } from "../../access/auth/signing.ts";
+import type { CursorKey, CursorKeys } from "../../cluster/membership/cursor_keys.ts";
 import type { LogPosition } from "../../names/change_log.ts";
 import type { RenameEvent } from "../../jobs/folders/rename_records.ts";
 
@@ -13,12 +14,20 @@ export interface ChangeCursor extends LogPosition {
 }
 
 /**
- * The inputs for signing a cursor. `key` is one of the pool's signing keys. `scope` encodes which
- * paths the caller may list, so that a change in those permissions invalidates the cursor.
+ * The inputs for signing a cursor. `scope` encodes which paths the caller may list, so that a
+ * change in those permissions invalidates the cursor.
  */
-export interface CursorSigner {
-  readonly key: Uint8Array;
+export interface CursorSigner extends Pick<CursorKey, "key" | "idKey"> {
   readonly scope: string;
+}
+
+/** The verified parts of a request. */
+interface OpenedCursor {
+  readonly cursor: ChangeCursor | undefined;
+  /** The time of its checkpoint; undefined if it has no valid one. */
+  readonly replaySince: number | undefined;
+  /** Signs the response. */
+  readonly signer: CursorSigner;
 }
 
 /** The length of a cursor's signature in base64url characters, which gives 132 bits. */
@@ -47,8 +56,8 @@ export function parseChangeCursor(text: string): ChangeCursor {
 }
 
 /**
- * Verifies a request's cursor with one of `signers`, and chooses the signer of the response. A
- * client keeps the key of its checkpoint or cursor, on which its known rename IDs depend.
+ * Verifies a request's cursor and checkpoint. The checkpoint chooses the response's keys before the
+ * cursor does, because the client compares the replayed rename IDs with those of its checkpoint.
  * @throws {SkyringError} cursor_expired
  */
 export function openCursor(
@@ -56,14 +65,17 @@ export function openCursor(
     readonly cursor: string | undefined;
     readonly replay?: string | undefined;
   },
-  signers: readonly [CursorSigner, ...CursorSigner[]],
-): { readonly cursor: ChangeCursor | undefined; readonly signer: CursorSigner } {
-  const ofCheckpoint = signers.find((one) => replay && decodeCheckpoint(replay, one) !== undefined);
-  if (text === undefined) return { cursor: undefined, signer: ofCheckpoint ?? signers[0] };
-  const cursor = parseChangeCursor(text);
-  const ofCursor = signers.find((one) => isSame(text, encodeChangeCursor(cursor, one)));
+  { keys, scope }: { readonly keys: CursorKeys; readonly scope: string },
+): OpenedCursor {
+  const keyOf = (given: string, encode: (signer: CursorSigner) => string) =>
+    keys.find(({ accepted, idKey }) => isSame(given, encode({ key: accepted, idKey, scope })));
+  const cursor = text === undefined ? undefined : parseChangeCursor(text);
+  const ofCursor = cursor ? keyOf(text ?? "", (one) => encodeChangeCursor(cursor, one)) : keys[0];
   if (ofCursor === undefined) throw cursorExpired("scope");
-  return { cursor, signer: ofCheckpoint ?? ofCursor };
+  const since = parseInt(replay ?? "");
+  const ofCheckpoint = replay ? keyOf(replay, (one) => encodeCheckpoint(since, one)) : undefined;
+  const { key, idKey } = ofCheckpoint ?? ofCursor;
+  return { cursor, replaySince: ofCheckpoint && since, signer: { key, idKey, scope } };
 }
 
 /** Encodes the time from which renames can be replayed. Any node accepts the result. */
@@ -71,18 +83,12 @@ export function encodeCheckpoint(since: number, { key, scope }: CursorSigner): s
   return `${since}.${sign(`renames\n${since}\n${scope}`, key).slice(0, signatureLength)}`;
 }
 
-/** Returns a checkpoint's time, or undefined if it was issued for other permissions. */
-export function decodeCheckpoint(text: string, signer: CursorSigner): number | undefined {
-  const since = parseInt(text);
-  return isSame(text, encodeCheckpoint(since, signer)) ? since : undefined;
-}
-
 /** A rename's ID on every node. It is keyed, because the caller may see only one of the names. */
 export function renameIdOf(
   { from, to, previousAt }: Omit<RenameEvent, "movedAt">,
-  { key }: CursorSigner,
+  { idKey }: CursorSigner,
 ): string {
-  return sign(`rename\n${JSON.stringify([from, to, previousAt])}`, key).slice(0, signatureLength);
+  return sign(`rename\n${JSON.stringify([from, to, previousAt])}`, idKey).slice(0, signatureLength);
 }
 
 /** The error that tells a client to start over. */

@@ -17,12 +17,12 @@ import {
 } from "../../../../shared/names/own_names.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { allowedBelow, type Caller, may } from "../../../../shared/access/people/rights.ts";
+import type { CursorKeys } from "../../cluster/membership/cursor_keys.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { ReadPeerChanges } from "./change_channel.ts";
 import {
   cursorExpired,
   type CursorSigner,
-  decodeCheckpoint,
   encodeChangeCursor,
   encodeCheckpoint,
   openCursor,
@@ -53,8 +53,7 @@ export interface ChangeFeedPorts extends ChangeSourcePorts {
   /** When an offline node was last seen: 0 if it has left the pool, undefined if it is online. */
   readonly offlineSince: (node: NodeId) => number | undefined;
   readonly now: () => number;
-  /** Secrets that all nodes of the pool share. The first one signs new cursors. */
-  readonly signingKeys: () => readonly [Uint8Array, ...Uint8Array[]];
+  readonly cursorKeys: () => CursorKeys;
 }
 
 export interface ChangeQuery {
@@ -123,14 +122,13 @@ export class ChangeFeed {
     const { limit, signal } = query;
     const { prefixes, scope } = viewOf(caller, query.prefix);
     await this.#ports.assertReadable();
-    const [key, ...older] = this.#ports.signingKeys();
-    const signers = [{ key, scope }, ...older.map((key) => ({ key, scope }))] as const;
-    const { cursor, signer } = openCursor(query, signers);
+    const keys = this.#ports.cursorKeys();
+    const { cursor, replaySince, signer } = openCursor(query, { keys, scope });
     const node = cursor?.node ?? this.#ports.self;
     const view = { caller, prefixes, signer };
     // Read before the log, so that the log has the files of every rename that is reported here.
     const history = query.wantsCheckpoint || query.replay !== undefined
-      ? await this.#readRenameHistory(query, view)
+      ? await this.#readRenameHistory(query, { view, since: replaySince })
       : {};
     const deadline = cursor === undefined ? 0 : performance.now() + query.waitMs;
     const poll: Poll = { prefixes, deadline, wake: new AbortController() };
@@ -184,8 +182,8 @@ export class ChangeFeed {
   }
 
   async #readRenameHistory(
-    { prefix: asked, wantsCheckpoint, replay }: ChangeQuery,
-    view: View,
+    { prefix: asked, wantsCheckpoint }: ChangeQuery,
+    { view, since }: { readonly view: View; readonly since: number | undefined },
   ): Promise<Pick<ChangePage, "checkpoint" | "replayed">> {
     const { own } = this.#ports;
     const prefix = asked.normalize("NFC");
@@ -194,7 +192,6 @@ export class ChangeFeed {
     const history = wantsCheckpoint
       ? { checkpoint: checkpointOf(index, { prefix, now, view }) }
       : {};
-    const since = replay === undefined ? undefined : decodeCheckpoint(replay, view.signer);
     const missed = since === undefined ? undefined : renamesSince(index, { prefix, since, now });
     if (missed === undefined || missed.length > replayedMax) return history;
     return { ...history, replayed: visibleRenames(missed, view) };
