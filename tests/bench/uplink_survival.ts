@@ -9,6 +9,8 @@ import { untilWhole } from "../lab/lab_pool.ts";
 import type { Sites } from "../lab/sites.ts";
 
 const atOnce = 4;
+/** Each read waits for round trips to another site, and a gigabyte can have thousands of files. */
+const readsAtOnce = 16;
 
 /** @returns the figures; none for Garage @throws if an upload fails, or a file differs */
 export async function surviveLosses(
@@ -36,9 +38,9 @@ export async function surviveLosses(
   await victim.start();
   await untilWhole(sites.nodes);
   await entry.kill();
-  for (const [route, hash] of hashes) {
+  await forEachConcurrent(hashes, readsAtOnce, async ([route, hash]) => {
     assert.equal(hashOf(await (await survivor.request(route)).bytes()), hash, `${route} differs`);
-  }
+  });
   return [
     ["read back intact", sentBytes / 1e6, "MB"],
     ["files", hashes.size, "files"],
