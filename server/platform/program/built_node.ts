@@ -3,7 +3,9 @@
 // stamp of the sources, so a script of earlier sources is never run or served.
 // server/apps/package/checkout_build.ts builds them.
 
-import { join } from "node:path";
+import { existsSync } from "node:fs";
+import { join, relative } from "node:path";
+import { fileURLToPath, pathToFileURL } from "node:url";
 
 /** The variable that gives a node the path of a file which exists while its launcher builds. */
 export const buildMarkerVariable = "SKYRING_BUILD_MARKER";
@@ -16,6 +18,9 @@ const builds = {
   cli: { folders: allSources, suffix: "/main.js" },
 } as const;
 const buildSettings = ["deno.json", "deno.lock", "server/apps/package/checkout_build.ts"];
+/** The servers' build that contains this code, if any. Builds rewrite only the module's URL. */
+const ownBuild = /^.*[/\\]built[/\\]node-[0-9a-f]{16}/.exec(import.meta.dirname ?? "")?.[0];
+const justChosenMs = 2_000;
 
 /** The browser scripts in one file, a folder with the servers, or the command line client. */
 export type BuildName = keyof typeof builds;
@@ -26,23 +31,22 @@ export function builtPathOf(checkout: string, name: BuildName): string {
   return join(checkout, "built", `${name}-${stampOf(checkout, folders)}${suffix}`);
 }
 
+/** The folder of the servers' build of the current sources. @throws system errors */
+export function serversBuildOf(checkout: string): string {
+  // This process's own build was chosen by its stamp just now, and each stamp takes a while.
+  const isJustChosen = ownBuild !== undefined && performance.now() < justChosenMs;
+  return isJustChosen ? ownBuild : builtPathOf(checkout, "node");
+}
+
 /**
  * The script of a thread, from the build that this process runs. A newer build deletes that one, so
  * the source remains the fall-back. @throws never
  */
 export function quickestThreadOf(source: URL): URL {
-  // A thread has no main module.
-  const [build, checkout] = /^(.*\/)built\/node-[0-9a-f]{16}\//.exec(Deno.mainModule ?? "") ?? [];
-  if (build === undefined) return source;
-  const built = new URL(
-    source.href.replace(`${checkout}server/`, () => build).replace(/ts$/, "js"),
-  );
-  try {
-    Deno.statSync(built);
-    return built;
-  } catch {
-    return source;
-  }
+  if (ownBuild === undefined) return source;
+  const inServer = relative(join(ownBuild, "../../server"), fileURLToPath(source));
+  const built = join(ownBuild, inServer.replace(/\.ts$/, ".js"));
+  return existsSync(built) ? pathToFileURL(built) : source;
 }
 
 /**

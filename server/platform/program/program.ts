@@ -8,7 +8,7 @@ import process from "node:process";
 import { homedir } from "node:os";
 import { fileURLToPath } from "node:url";
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { builtPathOf } from "./built_node.ts";
+import { builtPathOf, serversBuildOf } from "./built_node.ts";
 import { type PathPlaces, readPath, variableValue } from "./typed_values.ts";
 
 /** Whether the program runs from its sources. */
@@ -81,7 +81,7 @@ export function quickestOf(file: string): string {
   if (!isCheckout || inServer.startsWith("..") || isAbsolute(inServer)) return file;
   const built = file === clientFile()
     ? builtPathOf(programFolder, "cli")
-    : join(builtPathOf(programFolder, "node"), inServer.replace(/\.ts$/, ".js"));
+    : join(serversBuildOf(programFolder), inServer.replace(/\.ts$/, ".js"));
   return existsSync(built) ? built : file;
 }
 
