@@ -1,6 +1,7 @@
 // Requests to a node of any release, whether it is a process or simulated.
 
 import assert from "node:assert/strict";
+import { waitFor } from "../../shared/peer/wait.ts";
 import { assertSameBytes } from "../e2e/content.ts";
 import type { NodeChild } from "../e2e/node_child.ts";
 import { asking } from "../http/team.ts";
@@ -8,14 +9,21 @@ import { asking } from "../http/team.ts";
 /** What NodeChild and LocalNode have in common. */
 export type AnyNode = Pick<NodeChild, "name" | "url" | "request">;
 
+/** Only releases up to 0.6.0 say this. They refuse a request if a peer is merely slow. */
+const slowPeerRefusal = "Cannot list: a node that may know more did not answer";
+const attemptsMax = 20;
+
 /** A request that must succeed. */
 export async function ask(node: AnyNode, path: string, init?: RequestInit): Promise<Response> {
-  const response = await node.request(path, init);
-  const body = response.status === 204 ? null : await response.bytes();
-  if (!response.ok) {
-    assert.fail(`${path}: ${response.status} ${new TextDecoder().decode(body ?? undefined)}`);
+  for (let attempt = 1;; attempt++) {
+    const response = await node.request(path, init);
+    const body = response.status === 204 ? null : await response.bytes();
+    if (response.ok) return new Response(body, response);
+    const text = new TextDecoder().decode(body ?? undefined);
+    const mayRetry = text.includes(slowPeerRefusal) && attempt < attemptsMax;
+    assert.ok(mayRetry, `${path}: ${response.status} ${text}`);
+    await waitFor(500);
   }
-  return new Response(body, response);
 }
 
 /** A GET that must succeed. @returns its JSON */
