@@ -276,7 +276,7 @@ export const swimProbesMax = 64;
 export const swimTickMs = 125;
 /** Unsent liveness messages for one peer: after a period they are useless. */
 export const swimQueueMax = 64;
-/** The basis of the limits on how often a node sends its profile (profile.ts). */
+/** The minimum time between two profiles of a node. profile.ts scales it by the pool's size. */
 export const profileIntervalMs = 1_000;
 /**
  * From this many members on, background work after a roster change runs less often. Each member

@@ -32,7 +32,7 @@ export const ordersMax = 16;
 /** A transfer is overdue after the time in which this node can send so many blocks. */
 const overdueBlocks = 4;
 const overdueRoundTrips = 8;
-/** A forwarded copy needs four messages, each of which can queue on a busy connection. */
+/** Queueing delays that an order's deadline allows: its order, request, block and reply. */
 const orderQueues = 4;
 /** A trial gets time to open a connection, and at least this share of the usual deadline. */
 const connectMs = 1_000;

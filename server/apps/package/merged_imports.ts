@@ -4,7 +4,7 @@
 /** A default binding, named bindings, or both. Other forms are rare, and stay where they are. */
 const importPattern: RegExp = /^import (?:([\w$]+),? )?(?:\{([^}]*)\} )?from "(node:[^"]+)";$/gm;
 
-/** Returns the script with one import for each module, and the same bindings. @throws never */
+/** Combines each built-in module's imports into one, at the top of the script. @throws never */
 export function withMergedImports(script: string): string {
   const bindings = new Map<string, string[]>();
   const rest = script.replace(importPattern, (_, fallback, named, module) => {

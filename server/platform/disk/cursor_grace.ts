@@ -16,12 +16,12 @@ const shape = v.object({
 
 export type CursorGrace = v.InferOutput<typeof shape>;
 
-/** @throws {SkyringError} disk_failed */
+/** Reads the saved grace period, if there is one. @throws {SkyringError} disk_failed */
 export async function readCursorGrace(folder: string): Promise<CursorGrace | undefined> {
   return parseJsonAs(shape, await readIfThere(join(folder, recordFile)));
 }
 
-/** @throws {SkyringError} disk_failed */
+/** Saves the grace period, so that it survives a restart. @throws {SkyringError} disk_failed */
 export function writeCursorGrace(folder: string, grace: CursorGrace): Promise<void> {
   return writeDurably(join(folder, recordFile), `${JSON.stringify(grace)}\n`);
 }

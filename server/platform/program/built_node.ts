@@ -18,7 +18,10 @@ const builds = {
   cli: { folders: allSources, suffix: "/main.js" },
 } as const;
 const buildSettings = ["deno.json", "deno.lock", "server/apps/package/checkout_build.ts"];
-/** The servers' build that contains this code, if any. Builds rewrite only the module's URL. */
+/**
+ * The build folder from which this code runs, if any. A build points each module's URL at its
+ * source file, so only the directory name shows where the script really is.
+ */
 const ownBuild = /^.*[/\\]built[/\\]node-[0-9a-f]{16}/.exec(import.meta.dirname ?? "")?.[0];
 const justChosenMs = 2_000;
 
@@ -33,14 +36,14 @@ export function builtPathOf(checkout: string, name: BuildName): string {
 
 /** The folder of the servers' build of the current sources. @throws system errors */
 export function serversBuildOf(checkout: string): string {
-  // This process's own build was chosen by its stamp just now, and each stamp takes a while.
+  // The task's entry has just checked this build. Checking again would read every source's time.
   const isJustChosen = ownBuild !== undefined && performance.now() < justChosenMs;
   return isJustChosen ? ownBuild : builtPathOf(checkout, "node");
 }
 
 /**
- * The script of a thread, from the build that this process runs. A newer build deletes that one, so
- * the source remains the fall-back. @throws never
+ * Returns a thread's built script, which loads faster than its source. Returns the source if the
+ * script is missing, as after a newer build has deleted it. @throws never
  */
 export function quickestThreadOf(source: URL): URL {
   if (ownBuild === undefined) return source;

@@ -9,7 +9,10 @@ import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
 import type { CursorGrace } from "../../../platform/disk/cursor_grace.ts";
 import { credentialKeysOf } from "../../../platform/net/group_keys.ts";
 
-/** Long enough for a laptop to return from a trip. A later client lists its files again. */
+/**
+ * How long cursors from before the first secret stay valid. A laptop can return from a trip in this
+ * time; a client that returns later must list its files again.
+ */
 const graceMs = 7 * 86_400_000;
 
 export interface CursorKey {
@@ -21,12 +24,12 @@ export interface CursorKey {
   readonly idKey: Uint8Array;
 }
 
-/** The first one is for new clients. */
+/** All keys that a node accepts. A client without a cursor gets the first. */
 export type CursorKeys = readonly [CursorKey, ...CursorKey[]];
 
 interface PoolKeys {
   readonly share: Uint8Array;
-  /** What `share` is in this pool without a secret. */
+  /** The signing key that follows from the pool's ID, which it uses until it has a secret. */
   readonly original: Uint8Array;
 }
 

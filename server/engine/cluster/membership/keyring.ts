@@ -62,14 +62,14 @@ export interface ActiveRevocation extends Omit<RevocationContents, "retired"> {
 export interface FormerKeys {
   /** Those of the pool's lineage, then those of generated secrets that gave way to another. */
   readonly all: readonly [CredentialKeys, ...CredentialKeys[]];
-  /** A record from before 0.9.0 names no key. If created before this time, it used the first. */
+  /** Records from before 0.9.0 name no key. Those created before this time used `all[0]`. */
   readonly unmarkedBefore: number;
 }
 
 interface DerivedKeys {
   readonly lineage: string;
   readonly share: Uint8Array;
-  /** What `share` is in this pool without a secret. */
+  /** The signing key that follows from the pool's ID, which it uses until it has a secret. */
   readonly original: Uint8Array;
   readonly access: readonly Uint8Array[];
 }
@@ -138,7 +138,10 @@ export class Keyring {
     return cursorKeysOf(this.keys(), { grace: this.cursorGrace(), now: this.#options.now() });
   }
 
-  /** Defined if this node ran in its pool without a secret. @throws {SkyringError} not_ready */
+  /**
+   * The period in which this node accepts change feed cursors from before the pool's first secret.
+   * Undefined if the node never ran without a secret. @throws {SkyringError} not_ready
+   */
   cursorGrace(): CursorGrace | undefined {
     const mark = this.firstSecret();
     if (mark === undefined) return this.#cursorGrace;
@@ -149,12 +152,15 @@ export class Keyring {
     return hadNoSecret && !isRevoked ? cursorGraceOf(keys, mark.at) : undefined;
   }
 
-  /** Defined from the switch to a first secret until finishCarryOver(). */
+  /** Details of the switch to the first secret, while links and keys are being carried over. */
   firstSecret(): FirstSecret | undefined {
     return this.secrets().length > 0 ? this.#firstSecret : undefined;
   }
 
-  /** The keys from which links and keys still await their carry-over (former_keys.ts). */
+  /**
+   * The signing keys that the pool's first secret has replaced. They keep older links and access
+   * keys working until those are stored under the new secret (former_keys.ts).
+   */
   formerKeys(): FormerKeys | undefined {
     const { lineage, at = 0, replaced = [] } = this.firstSecret() ?? {};
     const roster = this.#options.roster();
