@@ -46,8 +46,8 @@ export interface NodeChoice extends Login {
 type Environment = (name: string) => string | undefined;
 
 const startAdvice =
-  "no node is running under data/; start one with `deno task node`, five with `deno task " +
-  "cluster`, or connect to one with `deno task cli login URL` or --node URL";
+  "start one with `deno task node`, five with `deno task cluster`, or connect to one with " +
+  "`deno task cli login URL` or --node URL";
 const drillAdvice = ", because of a failure drill. To end it, restart the node";
 const loginAdvice =
   "none of the saved addresses responds. Check that the nodes are running; if they have moved, " +
@@ -86,7 +86,8 @@ export async function chooseNode(options: {
   }
   if (asked !== undefined) return { urls, tokens };
   if (login !== undefined) return { urls, tokens, login, advice: loginAdvice };
-  return { urls, tokens, ...running.length === 0 && { advice: startAdvice } };
+  if (running.length > 0) return { urls, tokens };
+  return { urls, tokens, advice: `no node is running under ${dataRoot}; ${startAdvice}` };
 }
 
 /**

@@ -45,7 +45,7 @@ Deno.test("chooseNode() prefers what was asked for, then a gateway, then a node,
     urls: ["http://127.0.0.1:8080"],
     tokens: { "http://127.0.0.1:8080": undefined },
   });
-  assert.match(advice ?? "", /^no node is running under data\/; start one with `deno task node`/);
+  assert.ok(advice?.startsWith(`no node is running under ${dataRoot}; start one with`), advice);
   const named = await choose("127.0.0.1:9");
   assert.equal(named.advice, undefined, "who names a node is told about that one");
   const node = await hold("7000", "http://127.0.0.1:7000");
