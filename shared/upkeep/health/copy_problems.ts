@@ -6,7 +6,6 @@ import { zoneWithMajority } from "../../cluster/consensus/council_zones.ts";
 import { colocationOf } from "../../cluster/ring/colocation.ts";
 import { colocationWarning } from "../admin/colocation_warning.ts";
 import { nodesOfForm } from "../policies/form.ts";
-import { oneZoneMessage } from "./disk_advice.ts";
 import type { MemberFacts } from "./facts.ts";
 import { shareOf } from "./layout.ts";
 import { type Problem, problem } from "./problem.ts";
@@ -181,7 +180,7 @@ function singleZone(pool: Survey): Problem[] {
       return problem("single_zone", {
         nodes,
         message: isAll
-          ? oneZoneMessage
+          ? "All nodes are on one machine or in one zone: if it fails, all files are lost."
           : `${capital(percent(shareOf(groups)))} of all blocks have every copy in ${place}: ` +
             "if it fails, the affected files are lost.",
         action: isAll

@@ -10,9 +10,6 @@ import type { Advice } from "./problem.ts";
 export const colocatedCode = "copies_colocated";
 /** The code of the advice that a node may have been started with the wrong data folder. */
 export const emptyPoolCode = "new_empty_pool";
-/** The message of `single_zone` if the pool has only one zone. */
-export const oneZoneMessage =
-  "All nodes are on one machine or in one zone: if it fails, all files are lost.";
 
 const foldersNamedMax = 3;
 

@@ -23,7 +23,8 @@ import { followJob, showJobDuring } from "./job_verbs.ts";
 import { forgottenAccessWarning } from "../../../../shared/words/removal_words.ts";
 import { requireRoute } from "../../../../web/client/old_node.ts";
 import { adviceList, problemAnswer } from "../../../../shared/api/health_answers.ts";
-import { colocatedCode, oneZoneMessage } from "../../../../shared/upkeep/health/disk_advice.ts";
+import { colocatedCode } from "../../../../shared/upkeep/health/disk_advice.ts";
+import { nodeAnswer } from "../../../../shared/api/node_answers.ts";
 import { downtimeShape } from "../../../../shared/upkeep/admin/drill.ts";
 
 const planSchema = allFieldsOf(planShape);
@@ -33,6 +34,8 @@ type Plan = v.InferOutput<typeof planSchema>;
 const forgottenSchema = fieldsOf(forgottenAnswer, ["done", "forced", "mayBeLost"]);
 
 const problemList = v.array(fieldsOf(problemAnswer, ["code", "message", "action"]));
+
+const zoneList = v.array(fieldsOf(nodeAnswer, ["zone", "state"]));
 
 const dryRunHelp = { "--dry-run": "shows the plan and changes nothing" };
 
@@ -115,19 +118,25 @@ async function resize(command: Command): Promise<void> {
     throw misuse(`Cannot use size ${text}: ${sizeAdvice(text)}, at least 1 MiB`);
   }
   await order(command, { method: "PUT", verb: "capacity", json: { bytes } });
-  const { args: { flags }, client, terminal } = command;
+  const { args: { flags }, terminal } = command;
   if (flags.has("dry-run") || flags.has("detach")) return;
   // The resize has succeeded, even if its effect cannot be shown.
-  const health = await client.json("GET", "/api/health").catch(() => undefined);
-  const advice = readShape(adviceList, health?.["advice"] ?? []).find(({ code }) =>
-    code === colocatedCode
-  );
-  // With two machines, only this problem reports it. With one, no capacity would help.
-  const problem = readShape(problemList, health?.["problems"] ?? []).find(({ code, message }) =>
-    code === "single_zone" && message !== oneZoneMessage
-  );
-  const warning = advice ?? problem;
-  if (warning) terminal.warn(`${warning.message} ${warning.action}`);
+  const warning = await placementWarning(command).catch(() => undefined);
+  if (warning !== undefined) terminal.warn(warning);
+}
+
+/** The pool's warning that its capacities put too many copies on one machine, if any. */
+async function placementWarning({ client }: Command): Promise<string | undefined> {
+  const members = readShape(zoneList, await client.items("/api/nodes"))
+    .filter(({ state }) => state !== "left");
+  // If all nodes are in one zone, no capacity would separate the copies.
+  if (new Set(members.map(({ zone }) => zone)).size < 2) return undefined;
+  const health = await client.json("GET", "/api/health");
+  const warning = [
+    ...readShape(adviceList, health["advice"] ?? []),
+    ...readShape(problemList, health["problems"]),
+  ].find(({ code }) => code === colocatedCode || code === "single_zone");
+  return warning && `${warning.message} ${warning.action}`;
 }
 
 /** The verb `forget`. */
