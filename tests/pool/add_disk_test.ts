@@ -55,6 +55,9 @@ simulatedTest("a resize warns if it puts every copy on one of two machines", asy
   await pool.settled();
   assert.doesNotMatch(await run("resize n3 18GB"), /every copy/);
   assert.match(await run("resize n3 5GB"), /of all blocks have every copy.*enlarge n3 to/s);
+  await pool.node(3).stop();
+  await until("n3 as stopped", async () => /^n3 +stopped/m.test(await run("nodes")));
+  assert.match(await run("resize n0 12GB"), /of all blocks have every copy/);
 });
 
 Deno.test("--disk-capacity reads paths with commas, and refuses what it cannot read", () => {

@@ -35,7 +35,7 @@ const forgottenSchema = fieldsOf(forgottenAnswer, ["done", "forced", "mayBeLost"
 
 const problemList = v.array(fieldsOf(problemAnswer, ["code", "message", "action"]));
 
-const zoneList = v.array(fieldsOf(nodeAnswer, ["zone", "state"]));
+const zoneList = v.array(fieldsOf(nodeAnswer, ["zone"]));
 
 const dryRunHelp = { "--dry-run": "shows the plan and changes nothing" };
 
@@ -127,8 +127,7 @@ async function resize(command: Command): Promise<void> {
 
 /** The pool's warning that its capacities put too many copies on one machine, if any. */
 async function placementWarning({ client }: Command): Promise<string | undefined> {
-  const members = readShape(zoneList, await client.items("/api/nodes"))
-    .filter(({ state }) => state !== "left");
+  const members = readShape(zoneList, await client.items("/api/nodes"));
   // If all nodes are in one zone, no capacity would separate the copies.
   if (new Set(members.map(({ zone }) => zone)).size < 2) return undefined;
   const health = await client.json("GET", "/api/health");

@@ -45,7 +45,9 @@ Deno.test("serversBuildOf() trusts the running build only just after a start", (
       new URL("../../../../../server/platform/program/built_node.ts", import.meta.url),
       script,
     );
-    const inBuild = await import(pathToFileURL(script).href);
+    const inBuild: { serversBuildOf: typeof serversBuildOf } = await import(
+      pathToFileURL(script).href
+    );
     writeFileSync(join(checkout, "server/new.ts"), "");
     const current = builtPathOf(checkout, "node");
     assert.notEqual(current, running);
