@@ -6,7 +6,7 @@
 import type { Change, Outcome } from "../../shared/cluster/consensus/consensus_port.ts";
 import type { Ballot, Value } from "../../shared/cluster/consensus/value.ts";
 import { type Condition, historyOf, type Operation, versionText } from "./history.ts";
-import { simDeadlineMs } from "./sim_settings.ts";
+import { resendMs } from "./sim_settings.ts";
 import { feed, type SimNode, steadyOf } from "./sim_node.ts";
 import { bodyText, complain, upNodes, type World } from "./world.ts";
 
@@ -72,7 +72,7 @@ export function ask(
     change,
     known,
     isNew: request.isNew === true && known === undefined,
-    deadlineAt: steadyOf(world, node) + simDeadlineMs,
+    deadlineAt: steadyOf(world, node) + world.profile.deadlineMs,
   });
   return operation;
 }
@@ -218,7 +218,7 @@ function act(world: World, client: Client): void {
   const watching = { node, incarnation, operation, next };
   watch(world, watching);
   if (request.asEdit !== true) return;
-  const patienceMs = 20 + world.prng.int(300);
+  const patienceMs = resendMs.min + world.prng.int(resendMs.max - resendMs.min);
   world.queue.put(world.queue.now + patienceMs, () => {
     if (operation.outcome !== "pending" || node.incarnation !== incarnation) return;
     askElsewhere(world, { watching, request, then });
@@ -249,7 +249,7 @@ function askElsewhere(
     then(operation, outcome);
   });
   const change = changeOf(operation, { request, now: world.queue.now });
-  const deadlineAt = steadyOf(world, other) + simDeadlineMs;
+  const deadlineAt = steadyOf(world, other) + world.profile.deadlineMs;
   feed(world, other, { kind: "operation", id, key, change, deadlineAt });
 }
 

@@ -9,7 +9,6 @@ import { historyOf } from "./history.ts";
 import { launch, startNemesis } from "./nemesis.ts";
 import { readValue, runFor, settleGroup } from "./play.ts";
 import { feed, type SimNode } from "./sim_node.ts";
-import { simDeadlineMs } from "./sim_settings.ts";
 import { addNode, complain, upNodes, type World } from "./world.ts";
 
 /** The longest time until two running nodes have found each other. */
@@ -128,7 +127,7 @@ function discover(world: World): void {
 
 /** Each key must show the latest acknowledged change, or a later one that was not refused. */
 export function checkLatest(world: World): void {
-  runFor(world, simDeadlineMs + 500); // what clients still wait for
+  runFor(world, world.profile.deadlineMs + 500); // what clients still wait for
   for (const [key, { operations }] of world.history) {
     const done = operations.filter(({ kind, outcome }) => kind !== "get" && outcome === "ok");
     const latest = Math.max(...done.map(({ stampMs }) => stampMs));

@@ -3,7 +3,6 @@
 
 import { latestOf, offerOf } from "../../shared/cluster/consensus/offer.ts";
 import { feed, type SimNode, steadyOf } from "./sim_node.ts";
-import { simDeadlineMs } from "./sim_settings.ts";
 import type { World } from "./world.ts";
 
 /** Offers all records that the node has set aside, once. Those with an outcome are deleted. */
@@ -21,7 +20,7 @@ export function offerRecords(world: World, node: SimNode): void {
       if (later.length > 0) node.disk.offers.set(key, later);
       else node.disk.offers.delete(key);
     });
-    const deadlineAt = steadyOf(world, node) + simDeadlineMs;
+    const deadlineAt = steadyOf(world, node) + world.profile.deadlineMs;
     feed(world, node, { kind: "operation", id, key, change: offerOf(latest), deadlineAt });
   }
 }

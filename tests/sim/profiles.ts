@@ -60,7 +60,9 @@ export interface Profile {
    * attempts run past their usual deadline.
    */
   readonly slowness?: { readonly delayMsMax: number; readonly fsyncMsMax: number };
-  /** Age at which tombstones may be dropped. */
+  /** The timeout of an operation. It is short, to test the rules about deadlines. */
+  readonly deadlineMs: number;
+  /** Age at which tombstones may be dropped. It must satisfy `outlivesRequests()`. */
   readonly tombstoneMs: number;
 }
 
@@ -106,7 +108,22 @@ const base: Profile = {
   operatorEveryMs: 0,
   mistakes: 0.02,
   syncMs: 3,
+  deadlineMs: 3_000,
   tombstoneMs: 6_000,
+};
+
+const slow: Profile = {
+  ...base,
+  name: "slow",
+  lengthMs: 30_000,
+  nodesMin: 3,
+  creates: 0.3,
+  crashEveryMs: 8_000,
+  splitEveryMs: 12_000,
+  joinEveryMs: 15_000,
+  leaveEveryMs: 20_000,
+  slowness: { delayMsMax: 300, fsyncMsMax: 800 },
+  tombstoneMs: 16_000,
 };
 
 /**
@@ -123,18 +140,9 @@ const withThree: readonly Profile[] = [
     network: { ...mild, loss: 0.1, doubling: 0.1, slow: 0.05 },
     expelEveryMs: 6_000,
   },
-  {
-    ...base,
-    name: "slow",
-    lengthMs: 30_000,
-    nodesMin: 3,
-    creates: 0.3,
-    crashEveryMs: 8_000,
-    splitEveryMs: 12_000,
-    joinEveryMs: 15_000,
-    leaveEveryMs: 20_000,
-    slowness: { delayMsMax: 300, fsyncMsMax: 800 },
-  },
+  slow,
+  // Few keys stay deleted for 16 seconds, so a shorter timeout lets slow voters drop tombstones.
+  { ...slow, name: "slow-tombs", deletes: 0.3, deadlineMs: 1_000, tombstoneMs: 6_000 },
   {
     ...base,
     name: "doubled",

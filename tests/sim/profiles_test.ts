@@ -6,6 +6,7 @@ import assert from "node:assert/strict";
 import { stories, tell } from "./meeting.ts";
 import { profiles } from "./profiles.ts";
 import { run, type RunReport } from "./run.ts";
+import { outlivesRequests } from "./sim_settings.ts";
 
 /** Seeds of a profile in this test. `deno task sim` runs 200 of each, or any number. */
 const runsUsual = 8;
@@ -16,6 +17,10 @@ function check(report: RunReport, flag: string): void {
   assert.deepEqual(report.violations, [], replay);
   assert.equal(report.stuck, null, replay);
 }
+
+Deno.test("tombstones outlive requests in every profile, as they do in a real pool", () => {
+  assert.deepEqual(profiles.filter((one) => !outlivesRequests(one)).map(({ name }) => name), []);
+});
 
 for (const profile of profiles) {
   const runs = profile.votersEveryMs === 0 ? runsUsual : runsWithVoters;

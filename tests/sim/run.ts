@@ -14,7 +14,7 @@ import type { Profile } from "./profiles.ts";
 import { forgive, operateOnce } from "./operator.ts";
 import type { SimNode } from "./sim_node.ts";
 import { checkSettlements, startSettlement } from "./settlements.ts";
-import { simDeadlineMs } from "./sim_settings.ts";
+import { operationMsMax } from "./sim_settings.ts";
 import { type Counts, createWorld, upNodes, type World } from "./world.ts";
 import { checkVerdict } from "./verdict.ts";
 import { askForVoters } from "./voters.ts";
@@ -197,9 +197,9 @@ export function finalOperations(world: World): string | null {
   return null;
 }
 
-/** Every operation at a living node must be answered by its deadline. */
+/** Every operation at a living node must be answered by its deadline, with any extension. */
 function unanswered(world: World): string | null {
-  const until = world.queue.now + simDeadlineMs + 100;
+  const until = world.queue.now + operationMsMax(world.profile) + 100;
   while (world.queue.runNext(until));
   const open = [...world.results.keys()];
   return open.length === 0 ? null : `operations never answered: ${open.join(" ")}`;

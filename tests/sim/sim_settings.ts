@@ -3,12 +3,23 @@
 // has paged reads, trimmed rosters and jumps.
 
 import type { Prng } from "../../shared/base/prng.ts";
+import { extensionMsOf } from "../../shared/cluster/consensus/attempt.ts";
 import { consensusSettings } from "../../shared/cluster/consensus/consensus.ts";
 import type { ConsensusSettings } from "../../shared/cluster/consensus/consensus_port.ts";
 import type { Profile } from "./profiles.ts";
 
-/** Deadline of an operation in the simulator: short, to test the rules about deadlines. */
-export const simDeadlineMs = 3_000;
+/** How long a client waits before it sends its change to a second node. */
+export const resendMs = { min: 20, max: 320 } as const;
+
+/** The longest time that a node works on an operation, including the extension of P12. */
+export function operationMsMax({ deadlineMs, slowness }: Profile): number {
+  return deadlineMs + (slowness === undefined ? 0 : extensionMsOf(deadlineMs));
+}
+
+/** Whether a tombstone is kept until every operation that it lists has ended, as T7 demands. */
+export function outlivesRequests(profile: Profile): boolean {
+  return profile.tombstoneMs > resendMs.max + operationMsMax(profile);
+}
 
 /** Whether tombstones live long enough to reach all catalogs, as T4 demands. */
 export function outlivesCopies({ tombstoneMs }: Profile): boolean {
@@ -21,7 +32,9 @@ export function simSettings(prng: Prng, profile: Profile): ConsensusSettings {
   return {
     ...consensusSettings,
     helloMs: prng.between(100, 200),
-    attemptMsMax: profile.slowness === undefined ? simDeadlineMs : consensusSettings.attemptMsMax,
+    attemptMsMax: profile.slowness === undefined
+      ? profile.deadlineMs
+      : consensusSettings.attemptMsMax,
     settleMs: 300,
     tombstoneAgeMs: profile.tombstoneMs,
     tombstoneRestMs: outlivesCopies(profile) ? 5_000 : 0,

@@ -32,15 +32,19 @@ export function attemptMs(
   return prng.between(low, high) * 2 ** Math.min(timeouts, attemptDoublingsMax);
 }
 
+/** The longest time by which an operation with this timeout can exceed its deadline. */
+export function extensionMsOf(budgetMs: number): number {
+  return Math.min(deadlineExtensionMsMax, extensionFactor * budgetMs);
+}
+
 /**
  * Whether an operation may exceed its deadline, because a majority of its voters still respond
  * (CONSENSUS.md P12).
  */
 export function isExtended(core: Core, operation: Operation): boolean {
   const { deadlineAt, budgetMs, hasMetHandover, slot } = operation;
-  const extensionMs = Math.min(deadlineExtensionMsMax, extensionFactor * budgetMs);
   const roster = rosterOf(core);
-  if (hasMetHandover || core.now >= deadlineAt + extensionMs) return false;
+  if (hasMetHandover || core.now >= deadlineAt + extensionMsOf(budgetMs)) return false;
   if (roster === undefined || !isMember(core)) return false;
   const voters = core.placement.decidersOf(roster, slot);
   const responsive = voters.filter((id) =>
