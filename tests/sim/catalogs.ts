@@ -50,15 +50,13 @@ function noteDecided(world: World, node: SimNode, entries: Entries): void {
   });
 }
 
-/** Copies from an ended chain are offered to the next one. @returns whose values it copies */
+/** Drops the copies of an ended chain, which are offers now. @returns whose values it copies */
 function followChain({ disk, machine }: SimNode): Lineage | undefined {
-  const { catalog, offers } = disk;
-  const roster = machine?.status().roster;
+  const { catalog, isEnding } = disk;
+  // A real node's writes are ordered, so it empties its catalog only after the offers are stored.
+  const roster = isEnding ? undefined : machine?.status().roster;
   if (roster === undefined || roster.lineage === catalog.lineage) return roster?.lineage;
   if (catalog.lineage !== undefined && !isOf(roster, { lineage: catalog.lineage, epoch: 0 })) {
-    for (const [key, value] of catalog.values) {
-      offers.set(key, [...offers.get(key) ?? [], value]);
-    }
     catalog.values.clear();
   }
   return catalog.lineage = roster.lineage;

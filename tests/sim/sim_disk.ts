@@ -38,6 +38,8 @@ export interface SimDisk {
   /** Takes one transaction, which is not durable yet. */
   write(writes: readonly ConsensusWrite[]): void;
   readonly unsynced: number;
+  /** Whether the end of a chain is among the unsynced transactions. */
+  readonly isEnding: boolean;
   /** The disk is full: it refuses writes until there is room again. */
   isFull: boolean;
   /** Makes the oldest `count` unsynced transactions durable. */
@@ -70,6 +72,7 @@ interface Durable {
   readonly states: Map<Slot, SlotState>;
   readonly slots: Map<Slot, SlotRows>;
   readonly offers: Map<string, Value[]>;
+  readonly catalog: SimCatalog;
 }
 
 /** An empty disk. @throws never */
@@ -82,6 +85,7 @@ export function createSimDisk(): SimDisk {
     states: new Map(),
     slots: new Map(),
     offers: new Map(),
+    catalog: { lineage: undefined, values: new Map(), comparedAt: undefined },
   };
   const overlay: Overlay = { rows: new Map(), floors: new Map(), endedBy: Infinity };
   let pending: (readonly ConsensusWrite[])[] = [];
@@ -90,11 +94,14 @@ export function createSimDisk(): SimDisk {
     boot: 0,
     isFull: false,
     offers: durable.offers,
-    catalog: { lineage: undefined, values: new Map(), comparedAt: undefined },
+    catalog: durable.catalog,
     write(writes) {
       written += 1;
       pending.push(writes);
       for (const write of writes) show(overlay, write, written);
+    },
+    get isEnding() {
+      return overlay.endedBy !== Infinity;
     },
     get unsynced() {
       return pending.length;
@@ -196,12 +203,15 @@ function apply(durable: Durable, write: ConsensusWrite): void {
   }
 }
 
+/** Registers and catalog become offers in one transaction, as in offer_table.ts of the server. */
 function end(durable: Durable, last: Roster | null): void {
+  const setAside = (key: string, value: Value | null): void => {
+    if (value !== null) durable.offers.set(key, [...durable.offers.get(key) ?? [], value]);
+  };
   for (const { rows } of durable.slots.values()) {
-    for (const { key, value } of rows.values()) {
-      if (value !== null) durable.offers.set(key, [...durable.offers.get(key) ?? [], value]);
-    }
+    for (const { key, value } of rows.values()) setAside(key, value);
   }
+  for (const [key, value] of durable.catalog.values) setAside(key, value);
   durable.rosters = [];
   if (last !== null) durable.ended.push(last);
   durable.states.clear();
