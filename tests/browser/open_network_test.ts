@@ -43,6 +43,11 @@ Deno.test({
     const address = await page.getByLabel("Address for other devices").inputValue();
     assert.equal(address, `http://${home.address}:8080`);
     await check(page, "network-opened");
+    const name = await until("the pool's name", async () => {
+      const { text } = await home.run("skyring address");
+      return /skyring\.local:\d+/.exec(text)?.[0];
+    });
+    assert.equal(name, "skyring.local:8080", "the first node to restart has another port");
 
     const joiner = second.start(command);
     await seen(page, "the new node", "main", new RegExp(`${second.name} has joined the pool`));

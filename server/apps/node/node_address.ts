@@ -8,6 +8,7 @@ import {
   type AddressedNode,
   commonPort,
   defaultLanName,
+  nameTrialMs,
 } from "../../../shared/access/address/address_rules.ts";
 import {
   type ClaimState,
@@ -36,8 +37,6 @@ import { containerId } from "../launch/machine.ts";
 import type { CommonParts } from "./engine_parts.ts";
 import type { NodeEngines } from "./node_engines.ts";
 
-/** How long a new name must go undisputed, since a busy owner may miss the probes. */
-const storeDelayMs = 4_000;
 const interfaceCheckMs = 10_000;
 
 type AddressParts = CommonParts & { readonly engines: NodeEngines };
@@ -56,7 +55,8 @@ export class NodeAddress {
   /** When the interfaces were last read, and the multiaddrs that the node had then. */
   #lastCheck = { at: -Infinity, addresses: "" };
   #suffix = "";
-  #storeAt: number | undefined;
+  /** Since when this node has answered the proposed name without a conflict. */
+  #undisputedSince: number | undefined;
 
   constructor(parts: AddressParts) {
     const { config, engines: { own }, network: { netmap } } = parts;
@@ -106,7 +106,7 @@ export class NodeAddress {
     }
     this.#inputs = inputs;
     this.#name = name;
-    this.#storeAt = undefined;
+    this.#undisputedSince = undefined;
     // New responders probe first, so a node that regains its quorum yields to its successor.
     void this.#stopResponders();
     const priority = priorityOf({ hasQuorum: !readOnly, hasHttps: config.httpsLan });
@@ -167,9 +167,10 @@ export class NodeAddress {
   #settle(proposal: LanAddress): void {
     const [state, now] = [this.#state(), performance.now()];
     if (state === "conflict") this.#suffix = this.#poolTag().slice(0, 4);
-    if (state === "conflict" || state === undefined) this.#storeAt = undefined;
-    else if (now >= (this.#storeAt ??= now + storeDelayMs)) {
-      this.#storeAt = undefined;
+    const memberCount = this.#parts.network.netmap.roster()?.members.length ?? 0;
+    if (state === "conflict" || state === undefined) this.#undisputedSince = undefined;
+    else if (now - (this.#undisputedSince ??= now) >= nameTrialMs(this.#nodes(), memberCount)) {
+      this.#undisputedSince = undefined;
       this.pool.keepName(proposal)
         .catch((error) => this.#parts.log.debug("mdns_name_not_stored", { error }));
     }

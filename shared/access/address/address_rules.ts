@@ -20,6 +20,10 @@ interface AddressFacts {
 
 /** Leaves space for a suffix in a DNS label. */
 const groupCharactersMax = 50;
+/** A device that already has the name may be busy, and miss the first probes. */
+const disputeMs = 4_000;
+/** Longer than the restart of the next node, when nodes are opened to the network in turn. */
+const openingMs = 120_000;
 const setAddress = "run `skyring address URL` with a DNS name or load balancer for several nodes.";
 
 /** The mDNS name for a --group, with a suffix if the plain name is taken. */
@@ -33,6 +37,14 @@ export function commonPort(nodes: readonly AddressedNode[]): number | undefined 
   return [...Map.groupBy(nodes, ({ mdns, port }) => mdns?.port ?? port)]
     .sort(([port, some], [otherPort, others]) => others.length - some.length || port - otherPort)
     .at(0)?.[0];
+}
+
+/**
+ * How long a pool answers a new name before it stores it for good. Members that are not on the
+ * network yet may still change the common port, so the pool gives them time.
+ */
+export function nameTrialMs(nodes: readonly AddressedNode[], memberCount: number): number {
+  return nodes.length < memberCount ? openingMs : disputeMs;
 }
 
 /** Explains why the pool's address would not survive the loss of a machine, if that is so. */

@@ -3,6 +3,7 @@ import {
   addressAdvice,
   commonPort,
   defaultLanName,
+  nameTrialMs,
 } from "../../../../../shared/access/address/address_rules.ts";
 
 const lan = { name: "office.local", port: 8080 };
@@ -42,4 +43,10 @@ Deno.test("addressAdvice() reports an address that depends on one of several mac
     addressAdvice({ customHost: "b", lan, nodes: [first, second] })[0].action;
   assert.match(actionWith(node("b", "standby")), /--unset` to use office\.local/);
   assert.doesNotMatch(actionWith(node("b")), /--unset/);
+});
+
+Deno.test("nameTrialMs() outlasts a restart while a member is not on the network", () => {
+  const opened = [node("c", "", 8082), node("b", "", 8081)];
+  assert.ok(nameTrialMs(opened, 3) >= 60_000);
+  assert.ok(nameTrialMs(opened, 2) <= 5_000);
 });
