@@ -55,6 +55,7 @@ simulatedTest("a resize warns if it puts every copy on one of two machines", asy
   await pool.settled();
   assert.doesNotMatch(await run("resize n3 18GB"), /every copy/);
   assert.match(await run("resize n3 5GB"), /of all blocks have every copy.*enlarge n3 to/s);
+  assert.match(await run("resize n3 900TB"), /the disk has space for only [\d.]+ \w+\s*$/);
   await pool.node(3).stop();
   await until("n3 as stopped", async () => /^n3 +stopped/m.test(await run("nodes")));
   assert.match(await run("resize n0 12GB"), /of all blocks have every copy/);

@@ -14,8 +14,9 @@ import {
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { allFieldsOf, fieldsOf } from "../../../../shared/api/fields.ts";
 import { forgottenAnswer, planShape } from "../../../../shared/api/job_answers.ts";
+import { hasCode } from "../../../../shared/base/errors.ts";
 import { agreeing } from "../../../../shared/base/plurals.ts";
-import { listed } from "../../../../shared/base/words.ts";
+import { counted, listed } from "../../../../shared/base/words.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { followErasure } from "./erasure_wait.ts";
@@ -117,7 +118,12 @@ async function resize(command: Command): Promise<void> {
   if (bytes === undefined || bytes < 1) {
     throw misuse(`Cannot use size ${text}: ${sizeAdvice(text)}, at least 1 MiB`);
   }
-  await order(command, { method: "PUT", verb: "capacity", json: { bytes } });
+  await order(command, { method: "PUT", verb: "capacity", json: { bytes } }).catch((error) => {
+    if (!hasCode(error, "full")) throw error;
+    // The usual advice frees space in the pool, which does not make this node's disk larger.
+    const { exitCode, problem } = failureOf(error);
+    throw new CliFailure(exitCode, error.message, { problem, cause: error });
+  });
   const { args: { flags }, terminal } = command;
   if (flags.has("dry-run") || flags.has("detach")) return;
   // The resize has succeeded, even if its effect cannot be shown.
@@ -258,10 +264,10 @@ export function withForceAdvice(error: unknown): unknown {
 
 function rowsOf(plan: Plan): string[][] {
   const rows = [
-    ["held here", `${plan.held} blocks, ${formatSize(plan.heldBytes)}`],
-    ["will move", `${plan.blocks} blocks, ${formatSize(plan.bytes)}`],
-    ["with too few copies afterwards", `${plan.below} blocks`],
-    ["without any copy afterwards", `${plan.lost} blocks`],
+    ["held here", `${counted(plan.held, "block")}, ${formatSize(plan.heldBytes)}`],
+    ["will move", `${counted(plan.blocks, "block")}, ${formatSize(plan.bytes)}`],
+    ["with too few copies afterwards", counted(plan.below, "block")],
+    ["without any copy afterwards", counted(plan.lost, "block")],
     ["free space on the others", formatSize(plan.freeBytes)],
     ["nodes afterwards", String(plan.remaining)],
   ];

@@ -123,8 +123,8 @@ function withCapacity(ports: ResizePorts, bytes: number): readonly Member[] {
   if (!Number.isSafeInteger(bytes) || bytes < capacityMin) {
     throw new SkyringError(
       "bad_setting",
-      `Cannot use a capacity of ${bytes} bytes: it must be a whole number and at least ` +
-        formatSize(capacityMin),
+      `Cannot use a capacity of ${bytes} bytes: it must be a whole number of at least ` +
+        `${capacityMin} bytes`,
       { data: { min: capacityMin } },
     );
   }
