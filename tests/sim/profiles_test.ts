@@ -4,7 +4,7 @@
 
 import assert from "node:assert/strict";
 import { stories, tell } from "./meeting.ts";
-import { profiles } from "./profiles.ts";
+import { profileNamed, profiles } from "./profiles.ts";
 import { run, type RunReport } from "./run.ts";
 import { outlivesRequests } from "./sim_settings.ts";
 
@@ -20,6 +20,12 @@ function check(report: RunReport, flag: string): void {
 
 Deno.test("tombstones outlive requests in every profile, as they do in a real pool", () => {
   assert.deepEqual(profiles.filter((one) => !outlivesRequests(one)).map(({ name }) => name), []);
+});
+
+Deno.test("the profile slow-tombs removes tombstones", () => {
+  const profile = profileNamed("slow-tombs");
+  const reports = [1, 2, 3, 4, 5].map((seed) => run({ seed, profile }));
+  assert.ok(reports.some(({ counts }) => counts.tombstones > 0));
 });
 
 for (const profile of profiles) {

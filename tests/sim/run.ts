@@ -81,6 +81,7 @@ export function run({ seed, profile, settings, trace }: RunOptions): RunReport {
 
 function judge(world: World): void {
   for (const [key, history] of world.history) {
+    world.counts.tombstones += history.dropped.size;
     const judged = forgive(history);
     world.violations.push(...checkKey(key, judged));
     world.violations.push(...checkSettlements(key, judged, world.settlements));

@@ -57,7 +57,9 @@ export interface Counts {
   /** Trimmed rosters, and jumps over them. */
   trims: number;
   jumps: number;
+  /** Removed rows, and the versions of tombstones among them. */
   drops: number;
+  tombstones: number;
   /** Promises that everything older is settled, one for each key. */
   settled: number;
 }
@@ -164,6 +166,7 @@ export function createWorld(options: WorldOptions): World {
       trims: 0,
       jumps: 0,
       drops: 0,
+      tombstones: 0,
       settled: 0,
     },
     pathsOf: (node) => profile.slowness && pathsOf(world, node),
