@@ -38,8 +38,8 @@ export const hugeFileRows: ModelRows = {
       await reader.cancel();
     });
 
-    // This leaf is a hole, so the node discards it.
-    await fetchWithToken(`${node.url}/api/files/${hugeFile}`, { headers: { range: "bytes=0-9" } })
+    // This leaf is a hole. A download checks only its CRC, but /ipfs hashes it, and discards it.
+    await fetchWithToken(`${node.url}/ipfs/${huge.cid}`, { headers: { range: "bytes=0-9" } })
       .then((response) => response.bytes()).catch(() => undefined);
     const isMissing = async () =>
       (await filesOf(node).info(hugeFile, { copies: false })).replicas.uncertain;

@@ -1,6 +1,6 @@
 // Adds files to the data folder of a stopped node, as if they had been uploaded. The folder gets
-// all their rows, segments and inner blocks. Leaves are holes in sparse files, so a node that reads
-// one finds it corrupt.
+// all their rows, segments and inner blocks. Leaves are holes in sparse files, with matching CRCs,
+// so a node finds one corrupt only if it hashes it.
 //
 // An outline is built several times as fast, and serves only to measure starts and memory. Its
 // leaves have made-up CIDs in ascending order, and no inner block or reference lists them.
