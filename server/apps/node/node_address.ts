@@ -55,8 +55,8 @@ export class NodeAddress {
   /** When the interfaces were last read, and the multiaddrs that the node had then. */
   #lastCheck = { at: -Infinity, addresses: "" };
   #suffix = "";
-  /** Since when this node has answered the proposed name without a conflict. */
-  #undisputedSince: number | undefined;
+  /** The wait before the proposed name is stored. It restarts for each node that opens. */
+  #trial: { readonly startedAt: number; readonly nodeCount: number } | undefined;
 
   constructor(parts: AddressParts) {
     const { config, engines: { own }, network: { netmap } } = parts;
@@ -106,7 +106,7 @@ export class NodeAddress {
     }
     this.#inputs = inputs;
     this.#name = name;
-    this.#undisputedSince = undefined;
+    this.#trial = undefined;
     // New responders probe first, so a node that regains its quorum yields to its successor.
     void this.#stopResponders();
     const priority = priorityOf({ hasQuorum: !readOnly, hasHttps: config.httpsLan });
@@ -167,10 +167,13 @@ export class NodeAddress {
   #settle(proposal: LanAddress): void {
     const [state, now] = [this.#state(), performance.now()];
     if (state === "conflict") this.#suffix = this.#poolTag().slice(0, 4);
+    const nodes = this.#nodes();
     const memberCount = this.#parts.network.netmap.roster()?.members.length ?? 0;
-    if (state === "conflict" || state === undefined) this.#undisputedSince = undefined;
-    else if (now - (this.#undisputedSince ??= now) >= nameTrialMs(this.#nodes(), memberCount)) {
-      this.#undisputedSince = undefined;
+    if (state === "conflict" || state === undefined) this.#trial = undefined;
+    else if (this.#trial === undefined || nodes.length > this.#trial.nodeCount) {
+      this.#trial = { startedAt: now, nodeCount: nodes.length };
+    } else if (now - this.#trial.startedAt >= nameTrialMs(nodes, memberCount)) {
+      this.#trial = undefined;
       this.pool.keepName(proposal)
         .catch((error) => this.#parts.log.debug("mdns_name_not_stored", { error }));
     }

@@ -40,7 +40,7 @@ export function commonPort(nodes: readonly AddressedNode[]): number | undefined 
 }
 
 /**
- * How long a pool answers a new name before it stores it for good. Members that are not on the
+ * How long a pool answers a new name before it stores it permanently. Members that are not on the
  * network yet may still change the common port, so the pool gives them time.
  */
 export function nameTrialMs(nodes: readonly AddressedNode[], memberCount: number): number {
@@ -62,6 +62,8 @@ export function addressAdvice({ customHost, lan, nodes }: AddressFacts): Advice[
     return advise(`The pool's address depends on ${only.name}.`, action);
   }
   if (lan === undefined) {
+    // The pool will store the name that a node is answering.
+    if (nodes.some(({ mdns }) => mdns?.state === "answering")) return [];
     return advise(
       "The pool has no address of its own, so each link and drive depends on one machine.",
       `Allow mDNS on the local network, or ${setAddress}`,

@@ -33,6 +33,7 @@ Deno.test("addressAdvice() reports an address that depends on one of several mac
     [{ lan, nodes: [node("a", "conflict")] }, /Another device or pool/],
     [{ lan: { ...lan, name: "new.local" }, nodes: [node("a", "conflict")] }, /^$/],
     [{ nodes: [node("a"), node("b")] }, /no address of its own/],
+    [{ nodes: [first, node("b")] }, /^$/],
     [{ customHost: "b", nodes: [first, node("b")] }, /depends on b/],
     [{ customHost: "files.example.org", nodes: [first, node("b")] }, /^$/],
   ];
