@@ -55,7 +55,7 @@ export class NodeAddress {
   /** When the interfaces were last read, and the multiaddrs that the node had then. */
   #lastCheck = { at: -Infinity, addresses: "" };
   #suffix = "";
-  /** The wait before the proposed name is stored. It restarts for each node that opens. */
+  /** The wait before the proposed name is stored. It restarts when more nodes are open. */
   #trial: { readonly startedAt: number; readonly nodeCount: number } | undefined;
 
   constructor(parts: AddressParts) {
