@@ -158,6 +158,8 @@ Deno.test("a killed node returns to its own folder, by itself or from the dashbo
 
     startNode(port);
     await untilState("alive");
+    // A node counts as alive before its profile has arrived, and only the profile has its address.
+    await until("its profile", async () => Boolean(JSON.parse(await ask(`/api/nodes/${id}`)).http));
     await run("kill", "--force", "--for=1h", id);
     await seen("failure drill: starting in 1 hour");
     await untilState("dead");
