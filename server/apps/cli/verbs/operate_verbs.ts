@@ -15,8 +15,8 @@ import { readShape } from "../../../../web/client/answer_shape.ts";
 import { allFieldsOf, fieldsOf } from "../../../../shared/api/fields.ts";
 import { forgottenAnswer, planShape } from "../../../../shared/api/job_answers.ts";
 import { hasCode } from "../../../../shared/base/errors.ts";
-import { agreeing } from "../../../../shared/base/plurals.ts";
-import { counted, listed } from "../../../../shared/base/words.ts";
+import { agreeing, nounFor } from "../../../../shared/base/plurals.ts";
+import { listed } from "../../../../shared/base/words.ts";
 import { CliFailure, exitCodes, failureOf, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 import { followErasure } from "./erasure_wait.ts";
@@ -126,8 +126,10 @@ async function resize(command: Command): Promise<void> {
   });
   const { args: { flags }, terminal } = command;
   if (flags.has("dry-run") || flags.has("detach")) return;
-  // The resize has succeeded, even if its effect cannot be shown.
-  const warning = await placementWarning(command).catch(() => undefined);
+  const warning = await placementWarning(command).catch((error) =>
+    `The node was resized, but its effect on the copies is unknown: ${failureOf(error).message}. ` +
+    "Run `skyring health`."
+  );
   if (warning !== undefined) terminal.warn(warning);
 }
 
@@ -263,11 +265,13 @@ export function withForceAdvice(error: unknown): unknown {
 }
 
 function rowsOf(plan: Plan): string[][] {
+  // Scripts read these numbers, so they have no thousands separators.
+  const blocks = (count: number): string => `${count} ${nounFor(count, "block")}`;
   const rows = [
-    ["held here", `${counted(plan.held, "block")}, ${formatSize(plan.heldBytes)}`],
-    ["will move", `${counted(plan.blocks, "block")}, ${formatSize(plan.bytes)}`],
-    ["with too few copies afterwards", counted(plan.below, "block")],
-    ["without any copy afterwards", counted(plan.lost, "block")],
+    ["held here", `${blocks(plan.held)}, ${formatSize(plan.heldBytes)}`],
+    ["will move", `${blocks(plan.blocks)}, ${formatSize(plan.bytes)}`],
+    ["with too few copies afterwards", blocks(plan.below)],
+    ["without any copy afterwards", blocks(plan.lost)],
     ["free space on the others", formatSize(plan.freeBytes)],
     ["nodes afterwards", String(plan.remaining)],
   ];
