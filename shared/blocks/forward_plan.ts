@@ -32,7 +32,7 @@ export const ordersMax = 16;
 /** A transfer is overdue after the time in which this node can send so many blocks. */
 const overdueBlocks = 4;
 const overdueRoundTrips = 8;
-/** Queueing delays that an order's deadline allows: its order, request, block and reply. */
+/** Forwarding one block takes four messages, and its deadline lets each wait in a queue. */
 const orderQueues = 4;
 /** A trial gets time to open a connection, and at least this share of the usual deadline. */
 const connectMs = 1_000;

@@ -16,7 +16,10 @@ const shape = v.object({
 
 export type CursorGrace = v.InferOutput<typeof shape>;
 
-/** Reads the saved grace period, if there is one. @throws {SkyringError} disk_failed */
+/**
+ * Reads how long this node accepts change feed cursors from before the pool's first secret.
+ * @throws {SkyringError} disk_failed
+ */
 export async function readCursorGrace(folder: string): Promise<CursorGrace | undefined> {
   return parseJsonAs(shape, await readIfThere(join(folder, recordFile)));
 }

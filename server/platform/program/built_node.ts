@@ -36,7 +36,7 @@ export function builtPathOf(checkout: string, name: BuildName): string {
 
 /** The folder of the servers' build of the current sources. @throws system errors */
 export function serversBuildOf(checkout: string): string {
-  // The task's entry has just checked this build. Checking again would read every source's time.
+  // `deno task` has just found this build current. Checking again would stat every source file.
   const isJustChosen = ownBuild !== undefined && performance.now() < justChosenMs;
   return isJustChosen ? ownBuild : builtPathOf(checkout, "node");
 }

@@ -20,9 +20,9 @@ interface AddressFacts {
 
 /** Leaves space for a suffix in a DNS label. */
 const groupCharactersMax = 50;
-/** A device that already has the name may be busy, and miss the first probes. */
+/** How long other devices get to dispute a new mDNS name. A busy one may miss the first query. */
 const disputeMs = 4_000;
-/** Longer than the restart of the next node, when nodes are opened to the network in turn. */
+/** How long a new mDNS name waits for the next node that "Open to my network" restarts. */
 const openingMs = 120_000;
 const setAddress = "run `skyring address URL` with a DNS name or load balancer for several nodes.";
 

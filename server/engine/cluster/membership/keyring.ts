@@ -62,7 +62,10 @@ export interface ActiveRevocation extends Omit<RevocationContents, "retired"> {
 export interface FormerKeys {
   /** Those of the pool's lineage, then those of generated secrets that gave way to another. */
   readonly all: readonly [CredentialKeys, ...CredentialKeys[]];
-  /** Records from before 0.9.0 name no key. Those created before this time used `all[0]`. */
+  /**
+   * Links and access keys from before 0.9.0 do not record which key signed them. Those created
+   * before this time were signed with the key from the pool's ID.
+   */
   readonly unmarkedBefore: number;
 }
 
