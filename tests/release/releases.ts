@@ -65,10 +65,17 @@ export const sixthRelease: Release = {
   cli: "server/apps/cli/main.ts",
 };
 
-/** The release before this one, with which nodes must work in one pool. */
-export const lastRelease: Release = {
+/** The last release that stores values which later ones refuse, such as a quota of 0. */
+export const seventhRelease: Release = {
   commit: "b363468c3eca7464790cfe4853d781c85055be65",
   version: "0.9.0",
+  cli: "server/apps/cli/main.ts",
+};
+
+/** The release before this one, with which nodes must work in one pool. */
+export const lastRelease: Release = {
+  commit: "9e497119c2523f988f9c1819075acfa97ecf9efd",
+  version: "0.10.0",
   cli: "server/apps/cli/main.ts",
 };
 
@@ -80,6 +87,7 @@ export const releases: readonly Release[] = [
   fourthRelease,
   fifthRelease,
   sixthRelease,
+  seventhRelease,
   lastRelease,
 ];
 

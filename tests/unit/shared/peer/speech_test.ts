@@ -21,7 +21,7 @@ Deno.test("clashOf() lets programs meet until a pool needs what one of them lack
     [ownSpeech, first, []],
     [ownSpeech, knowing, []],
     [ownSpeech, { ...knowing, version: "0.5.9" }, []],
-    [ownSpeech, { ...knowing, version: "0.9.0" }, undefined],
+    [ownSpeech, { ...knowing, version: "0.11.0" }, undefined],
     [ownSpeech, { ...knowing, version: "0.10.0" }, undefined],
     [knowing, first, undefined],
     [using, knowing, undefined],
