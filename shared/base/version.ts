@@ -71,11 +71,6 @@ export function isOlderRelease(one: string, { than }: { readonly than: string })
   return rank(one) < rank(than);
 }
 
-/** Whether a node of this version takes a pool's first secret from another member. */
-export function receivesFirstSecret(other: string): boolean {
-  return !isOlderRelease(other, { than: "0.10.0" });
-}
-
 /** Why a node of this version is too old, and how to upgrade; "" if it is not too old. */
 export function upgradeDetour(other: string): string {
   if (!isOlderRelease(other, { than: oldestPeerVersion })) return "";

@@ -1,20 +1,17 @@
 // Explains a refused connection between two nodes in one sentence, with the remedy.
 
-import { receivesFirstSecret } from "../base/version.ts";
 import type { RefusalReason } from "./admission.ts";
 
 /** A failed handshake, as one of its two sides saw it. */
 export interface PeerRefusal {
   readonly code: RefusalReason;
   readonly by: "us" | "them";
-  /** The peer's release, if it has told it. */
-  readonly version?: string | undefined;
 }
 
 const invitation = "--join and an invitation from `skyring invite`";
 
 /** The sentence for a log. It is the same whichever side dialled. `peer` is a name or an ID. */
-export function explainRefusal({ code, by, version }: PeerRefusal, peer: string): string {
+export function explainRefusal({ code, by }: PeerRefusal, peer: string): string {
   const [refuser, refused] = by === "us" ? ["this node", peer] : [peer, "this node"];
   const withoutSecret = (node: string, holder: string): string =>
     `${node} has no pool secret, but ${holder} has one; restart ${node} with --secret-file and ` +
@@ -22,11 +19,9 @@ export function explainRefusal({ code, by, version }: PeerRefusal, peer: string)
   switch (code) {
     case "no_secret":
     case "secret_here_missing":
-      if ((code === "no_secret") !== (by === "us")) return withoutSecret("this node", peer);
-      return version === undefined || receivesFirstSecret(version)
+      return (code === "no_secret") === (by === "us")
         ? withoutSecret(peer, "this node")
-        : `${peer} runs ${version}, which cannot receive the pool secret; restart it with this ` +
-          "release, or with --secret-file and the file named secret in this node's data folder";
+        : withoutSecret("this node", peer);
     case "wrong_secret":
       return `${peer} and this node have different pool secrets; if they belong to one pool and ` +
         `neither was revoked, restart the one that is outside the pool with ${invitation}`;

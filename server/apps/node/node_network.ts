@@ -4,7 +4,7 @@
 import { HybridClock } from "../../../shared/cluster/consensus/clock.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { NodeId } from "../../../shared/base/ids.ts";
-import { receivesFirstSecret, version } from "../../../shared/base/version.ts";
+import { version } from "../../../shared/base/version.ts";
 import type { Prng } from "../../../shared/base/prng.ts";
 import { needing, ownSpeech, type Speaks } from "../../../shared/peer/speech.ts";
 import { type Config, publicUrlOf } from "../launch/config.ts";
@@ -171,7 +171,7 @@ export async function makeNetwork(options: NodeNetworkOptions): Promise<NodeNetw
       options.disk.blocks.noteDiskFull().catch(fail);
     },
   });
-  const keys = await makeKeys(options, { consensus, host, netmap, secrets });
+  const keys = await makeKeys(options, { consensus, host, secrets });
   const features = new Features({
     consensus,
     placing: netmap.roster,
@@ -225,7 +225,7 @@ async function currentSecrets(
 
 async function makeKeys(
   options: NodeNetworkOptions,
-  { consensus, host, netmap, secrets }: Pick<NodeNetwork, "consensus" | "host" | "netmap"> & {
+  { consensus, host, secrets }: Pick<NodeNetwork, "consensus" | "host"> & {
     readonly secrets: readonly string[];
   },
 ): Promise<
@@ -254,7 +254,7 @@ async function makeKeys(
   );
   return {
     keyring,
-    handover: await openHandover(options, { consensus, host, netmap, keyring }),
+    handover: await openHandover(options, { consensus, host, keyring }),
     shareKey: () => keyring.keys().share,
     accessKeys: () => keyring.keys().access,
     createBareHost: () => transports.createHost(bareHostOptions(options, keyring.secrets())),
@@ -263,9 +263,9 @@ async function makeKeys(
 
 async function openHandover(
   { config, seat: { lock: { folder } }, log, disk: { identity } }: NodeNetworkOptions,
-  { consensus, host, netmap, keyring }: Pick<
+  { consensus, host, keyring }: Pick<
     NodeNetwork,
-    "consensus" | "host" | "netmap" | "keyring"
+    "consensus" | "host" | "keyring"
   >,
 ): Promise<SecretHandover> {
   const handover = new SecretHandover({
@@ -276,9 +276,6 @@ async function openHandover(
     host,
     roster: () => consensus.roster(),
     isConfigured: config.secrets !== undefined,
-    outdatedMembers: () =>
-      host.connected().filter((id) => !receivesFirstSecret(netmap.profileOf(id)?.version ?? ""))
-        .map(netmap.nameOf),
     neighbours: async () =>
       await Promise.all(
         (await neighboursOf(config, folder)).map((other) => readGeneratedSecret(other.folder)),

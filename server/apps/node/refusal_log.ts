@@ -20,8 +20,8 @@ export function createRefusalLog(
     const { kind, id, reason, refusal, clash } = event;
     const kinds = logged.getOrCreate(id, () => new Set());
     const help = id && refusal && !clash ? explainRefusal(refusal, nameOf(id)) : undefined;
-    // A peer's name and version may become known later, and a peer can claim any version.
-    const key = refusal ? explainRefusal({ ...refusal, version: undefined }, "") : reason;
+    // A peer's name may become known later.
+    const key = refusal ? explainRefusal(refusal, "") : reason;
     if (kinds.has(key)) return;
     kinds.add(key);
     log.warn("peer_refused", { kind, id, reason, clash, help });

@@ -241,12 +241,11 @@ export class Admission {
 
   #turnAway(
     connection: Connection,
-    { clash, version, ...why }: {
+    { clash, ...why }: {
       reason: RefusalReason;
       by: "us" | "them";
       detail?: string;
       clash?: VersionClash | undefined;
-      version?: string | undefined;
     },
   ) {
     const entry = this.#entries.get(connection);
@@ -258,7 +257,7 @@ export class Admission {
       kind: "refused",
       id: peerOf(connection),
       reason: why.by === "us" ? text : `refused by peer: ${text}`,
-      refusal: { code: why.reason, by: why.by, version },
+      refusal: { code: why.reason, by: why.by },
       ...(clash === undefined ? {} : { clash }),
     });
     connection.close().catch((error) => connection.abort(error));
@@ -417,7 +416,7 @@ export class Admission {
     const { reason, by, proof } = outcome;
     if (reason === "wrong_secret") this.#options.keys.noteRefusal(peerOf(connection));
     if (proof !== undefined) void this.#weigh(proof, connection);
-    this.#turnAway(connection, { reason, by, version: outcome.speaks?.version });
+    this.#turnAway(connection, { reason, by });
   }
 
   async #converse(

@@ -221,17 +221,15 @@ Deno.test("the switches do not apply to a container or a cluster", () => {
   });
 });
 
-Deno.test("the plan names older nodes to restart, and keeps other machines connected", async () => {
-  const nodes = [{ id: "a", version: "0.10.0" }, { id: "b", version: "0.9.0" }]
-    .map((node) => ({ ...node, name: node.id, state: "alive" }));
-  const refusalOf = async (network: boolean, hasSecret: boolean) =>
+Deno.test("the plan keeps other machines connected", async () => {
+  const nodes = ["a", "b"].map((id) => ({ id, name: id, state: "alive" }));
+  const refusalOf = async (network: boolean) =>
     (await planNetwork({
       self: "a",
       nodes: () => nodes,
-      call: () => Promise.resolve({ hasSecret }),
+      call: () => Promise.resolve({}),
       isElsewhere: (id: string) => id === "b",
     } as never, { network, httpsLan: false })).refusal;
-  assert.match(await refusalOf(true, false) ?? "", /first restart b with this one/);
-  assert.equal(await refusalOf(true, true), null);
-  assert.match(await refusalOf(false, true) ?? "", /needs the network to reach b/);
+  assert.equal(await refusalOf(true), null);
+  assert.match(await refusalOf(false) ?? "", /needs the network to reach b/);
 });

@@ -93,10 +93,7 @@ async function readLocalNetwork(services: Services, request: Request): Promise<L
   const wish = { network: true, httpsLan: true };
   const plan = await unlessRefused(services.callNode(services.status().id, "network.plan", wish)) ??
     noPlan;
-  // A node of an older release would split a pool without a secret if it ran the command.
-  const manual = plan.nodes.filter(({ obstacle, state }) =>
-    obstacle !== null && (state !== null || services.hasSecret())
-  );
+  const manual = plan.nodes.filter(({ obstacle }) => obstacle !== null);
   const commands = await Promise.all(
     services.nodes().filter(({ id, state }) =>
       state === "alive" && manual.some((one) => one.id === id)

@@ -6,12 +6,9 @@
 // Invariants: only a generated secret is offered, and only to those members. A secret is stored
 // before it is used. A secret from a flag, an invitation or a revocation is never replaced.
 
-import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { rosterMembersMax } from "../../../../shared/base/limits.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
-import { receivesFirstSecret } from "../../../../shared/base/version.ts";
-import { listed } from "../../../../shared/base/words.ts";
 import { majority } from "../../../../shared/cluster/consensus/roster_change.ts";
 import {
   type GeneratedSecret,
@@ -46,8 +43,6 @@ interface HandoverPorts {
   readonly roster: () => Roster | undefined;
   /** Whether a flag, a variable or skyring.json sets this node's secret. */
   readonly isConfigured: boolean;
-  /** The names of connected members whose release cannot receive a secret. */
-  readonly outdatedMembers: () => readonly string[];
   /** For each other node of the pool that runs under data/, its secret if that was generated. */
   readonly neighbours: () => Promise<readonly (GeneratedSecret | undefined)[]>;
   readonly log: Log;
@@ -80,12 +75,10 @@ export class SecretHandover implements Handover {
     this.#listeners.push(listener);
   }
 
-  /** Generates the pool's secret, if it has none. @throws {SkyringError} conflict, disk_failed */
+  /** Generates the pool's secret, if it has none. @throws {SkyringError} disk_failed */
   generate(): Promise<void> {
     return this.#turn.run(async () => {
       if (this.#ports.keyring.secrets().length > 0) return;
-      const obstacle = this.#obstacle();
-      if (obstacle) throw new SkyringError("conflict", `Cannot create the secret: ${obstacle}`);
       await this.#use({ secret: randomSecret(), madeAt: Date.now(), isSettled: false }, []);
     });
   }
@@ -121,7 +114,7 @@ export class SecretHandover implements Handover {
       const mayInherit = this.#current() !== undefined && isLoopback && neighbours.length > 0;
       const isUnderWay = mayInherit || this.#isRecipient(peer) ||
         speaks?.firstSecret !== undefined;
-      return isUnderWay && receivesFirstSecret(speaks?.version ?? "") &&
+      return isUnderWay &&
         performance.now() - since < handoverMsMax;
     } catch (error) {
       this.#warn("this node cannot store the pool secret", error);
@@ -146,11 +139,6 @@ export class SecretHandover implements Handover {
     const better = [offered || undefined, ...own?.isSettled ? [] : neighbours]
       .find((other) => other !== undefined && (own === undefined || replacesSecret(other, own)));
     if (better === undefined) return false;
-    const obstacle = this.#obstacle();
-    if (obstacle) {
-      this.#warn(`this node does not take the new pool secret yet: ${obstacle}`);
-      return false;
-    }
     await this.#use(better, better === offered ? [peer] : []);
     return true;
   }
@@ -190,13 +178,6 @@ export class SecretHandover implements Handover {
 
   #memberIds(): string[] {
     return this.#ports.roster()?.members.map(({ id }) => id) ?? [];
-  }
-
-  /** With the secret, this node would lose its connections to members that cannot receive it. */
-  #obstacle(): string | undefined {
-    const names = this.#ports.keyring.secrets().length > 0 ? [] : this.#ports.outdatedMembers();
-    if (names.length === 0) return undefined;
-    return `an older release cannot receive it, so first restart ${listed(names)} with this one`;
   }
 
   /** A failure here loses only what the next start works out again. */

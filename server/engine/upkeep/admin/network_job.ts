@@ -5,7 +5,6 @@
 // twice, and the pool is whole between any two of them.
 
 import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { receivesFirstSecret } from "../../../../shared/base/version.ts";
 import { agreeing } from "../../../../shared/base/plurals.ts";
 import { listed } from "../../../../shared/base/words.ts";
 import type { NodeSnapshot } from "../../../../shared/cluster/membership/status.ts";
@@ -33,14 +32,10 @@ export async function planNetwork(
   const namesOf = (test: (node: NodeSnapshot) => boolean): string[] =>
     nodes.filter(test).map(({ name }) => name);
   const offline = namesOf(({ state }) => state !== "alive");
-  const hasSecret = rows.some(({ id, state }) => id === ports.self && state?.hasSecret);
-  const outdated = hasSecret ? [] : namesOf(({ version }) => !receivesFirstSecret(version));
   const remote = wish.network ? [] : namesOf(({ id }) => ports.isElsewhere(id));
   const [refusal = null] = [
     offline.length > 0 && `${listed(offline)} ${agreeing(offline.length, "is")} offline, and the ` +
       "nodes restart only while all are online. Start or forget the offline nodes first",
-    outdated.length > 0 && "an older release cannot receive the pool's secret, so first restart " +
-      `${listed(outdated)} with this one`,
     remote.length > 0 && `the pool needs the network to reach ${listed(remote)}. First remove ` +
       "the nodes of other machines from the pool",
   ].filter((reason) => reason !== false);
@@ -49,7 +44,7 @@ export async function planNetwork(
 
 async function planNode(
   { call, self }: NetworkPorts,
-  { node: { id, name, version, state: liveness }, wish }: {
+  { node: { id, name, state: liveness }, wish }: {
     readonly node: NodeSnapshot;
     readonly wish: NetworkSwitches;
   },
@@ -57,9 +52,7 @@ async function planNode(
   const isOnline = liveness === "alive";
   const state = isOnline ? await undefinedIf(isRefusal, call(id, "network.read", wish)) : undefined;
   if (state === undefined) {
-    const isOld = isOnline && !receivesFirstSecret(version);
-    const obstacle = isOld ? `it runs version ${version}` : "it is not responding";
-    return { id, name, takesPart: false, obstacle, state: null };
+    return { id, name, takesPart: false, obstacle: "it is not responding", state: null };
   }
   if (id !== self && !state.obeysOthers) {
     return { id, name, takesPart: false, obstacle: "it was started with --control self", state };
