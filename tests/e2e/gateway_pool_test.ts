@@ -4,6 +4,7 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { connect } from "node:net";
+import { testToken } from "../http/token_fetch.ts";
 import { needing } from "../gate/needs.ts";
 import { fetchWithToken as fetch } from "../http/token_fetch.ts";
 import { assertSameBytes, bytesOf, digestOfBody, digestOfSeed, partsOf } from "./content.ts";
@@ -21,13 +22,15 @@ Deno.test({
   ...needing(["nc"], "a gateway serves a pool of three"),
   fn: (test) => {
     const linePorts = [freePort(), freePort(), freePort()];
-    const flagsOf = (index: number) => [`--line-port=${linePorts[index]}`];
+    const flagsOf = (index: number) => [`--line-port=${linePorts[index]}`, "--no-line-auth"];
     return NodePool.with({ nodes: 3, flagsOf }, (pool) =>
       withGateway(pool, async (gateway) => {
         await test.step("shell scripts drive a node and the gateway with nc -q 0", async () => {
-          for (const port of [linePorts[0] ?? 0, gateway.linePort]) {
-            await scriptOver({ port, linePorts });
-          }
+          await scriptOver({ port: linePorts[0] ?? 0, linePorts, auth: "" });
+          const port = gateway.linePort;
+          const refusal = await netcat({ port, input: new TextEncoder().encode("FILE LIST\n") });
+          assert.match(new TextDecoder().decode(refusal), /^ERR AUTH is needed first: .*\n$/);
+          await scriptOver({ port, linePorts, auth: `AUTH ${testToken}\n` });
         });
         await test.step("downloads through the gateway outlive the node that serves them", () =>
           outliveNodes(pool, gateway));
@@ -120,13 +123,18 @@ async function netcat({ port, input }: Talk): Promise<Uint8Array> {
 }
 
 async function scriptOver(
-  { port, linePorts }: { readonly port: number; readonly linePorts: readonly number[] },
+  { port, linePorts, auth }: {
+    readonly port: number;
+    readonly linePorts: readonly number[];
+    readonly auth: string;
+  },
 ): Promise<void> {
   const say = async (...parts: (string | Uint8Array<ArrayBuffer>)[]) => {
-    const encoded = parts.map((part) => {
+    const encoded = [auth, ...parts].map((part) => {
       return typeof part === "string" ? new TextEncoder().encode(part) : part;
     });
-    return await netcat({ port, input: new Uint8Array(await new Blob(encoded).arrayBuffer()) });
+    const input = new Uint8Array(await new Blob(encoded).arrayBuffer());
+    return (await netcat({ port, input })).subarray(auth === "" ? 0 : "OK\n".length);
   };
   const text = async (...parts: (string | Uint8Array<ArrayBuffer>)[]) => {
     return new TextDecoder().decode(await say(...parts));
@@ -168,7 +176,7 @@ async function scriptOver(
 Deno.test("a file larger than memory goes in and out by the line protocol", async () => {
   const linePort = freePort();
   const flags = [`--line-port=${linePort}`, `--capacity=${2 * largeBytes + 256 * mebibyte}`];
-  await NodePool.with({ nodes: 1, flags }, async (pool) => {
+  await NodePool.with({ nodes: 1, flags: [...flags, "--no-line-auth"] }, async (pool) => {
     await withGateway(pool, async (gateway) => {
       const processes = Object.entries({ node: pool.node(0), gateway })
         .map(([name, { pid }]) => ({ name, pid, before: residentBytesOf(pid) }));
@@ -185,7 +193,7 @@ Deno.test("a file larger than memory goes in and out by the line protocol", asyn
         console.log(`  the ${name} grew by ${Math.round(grown / mebibyte)} MiB`);
         assert.ok(grown < 320 * mebibyte, `the ${name} grew by ${grown} bytes`);
       }
-    });
+    }, ["--no-line-auth"]);
   });
 });
 

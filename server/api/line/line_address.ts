@@ -1,4 +1,4 @@
-// The address under which others reach a line listener.
+// The address under which others reach a line listener, and how banners describe it.
 
 import { isLoopback } from "../../platform/net/loopback.ts";
 
@@ -12,6 +12,11 @@ export function lineAddress(host: string, port: number, multiaddrs: readonly str
   const family = bare === "::" ? /^\/ip[46]\/([^/]+)\// : /^\/ip4\/([^/]+)\//;
   const hosts = multiaddrs.flatMap((address) => family.exec(address)?.[1] ?? []);
   return joined(hosts.find((each) => !isLoopback(each)) ?? "127.0.0.1", port);
+}
+
+/** What a banner adds to the listener's address. */
+export function lineHint({ lineAuth }: { readonly lineAuth: boolean }): string {
+  return lineAuth ? "  (send `AUTH TOKEN` first)" : "  (open to every local user)";
 }
 
 function joined(host: string, port: number): string {

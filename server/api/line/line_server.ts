@@ -1,7 +1,4 @@
 // The listener of the line protocol. stop() ends all its connections.
-//
-// On loopback it asks for no token, so that netcat works. Only /proc/net/tcp tells which user owns
-// a socket, and a node may not read it.
 
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Server } from "node:net";

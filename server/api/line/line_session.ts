@@ -48,6 +48,8 @@ interface Session extends SessionOptions {
 /** What the session does after a command. */
 type After = "next" | "end";
 
+const authNeeded = "AUTH is needed first: send the line `AUTH TOKEN`, with the admin token";
+
 /** Serves one connection until it is over. @throws never */
 export async function runSession(socket: LineSocket, options: SessionOptions): Promise<void> {
   const session: Session = {
@@ -96,7 +98,7 @@ async function obey(session: Session, command: LineCommand): Promise<After> {
     return "end";
   }
   if (command.kind === "auth") return await authenticate(session, command.token);
-  if (!session.admitted) return await refuse(session, "AUTH is needed first", "end");
+  if (!session.admitted) return await refuse(session, authNeeded, "end");
   if (command.kind === "file_push") return await push(session, command);
   if (command.kind === "file_pull") return await pull(session, command.name);
   if (command.kind === "file_list") return await list(session);

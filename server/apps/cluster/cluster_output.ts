@@ -3,6 +3,7 @@
 
 import { formatCount } from "../../../shared/base/units.ts";
 import { version } from "../../../shared/base/version.ts";
+import { lineHint } from "../../api/line/line_address.ts";
 import type { Config } from "../launch/config.ts";
 import { namedLine } from "../launch/plain_or_json.ts";
 import {
@@ -40,7 +41,7 @@ interface Facts {
 
 /** Says that the cluster starts. @returns its further output */
 export function startClusterOutput(config: Config, facts: Facts): ClusterOutput {
-  return isForPerson(config) ? forPerson(facts) : forPrograms(config.log === "json", facts);
+  return isForPerson(config) ? forPerson(facts) : forPrograms(config, facts);
 }
 
 function clusterBanner({ nodeCount, dataRoot }: Facts, state: string, link: string): string {
@@ -49,7 +50,8 @@ function clusterBanner({ nodeCount, dataRoot }: Facts, state: string, link: stri
   return `\n${banner({ title, rows, link })}`;
 }
 
-function forPrograms(isJson: boolean, facts: Facts): ClusterOutput {
+function forPrograms(config: Config, facts: Facts): ClusterOutput {
+  const isJson = config.log === "json";
   const { nodeCount } = facts;
   let link = "";
   let timer: ReturnType<typeof setTimeout> | undefined;
@@ -72,7 +74,7 @@ function forPrograms(isJson: boolean, facts: Facts): ClusterOutput {
     say,
     serving: ({ dashboard, line }) => {
       link = dashboard;
-      say("gateway", `dashboard ${dashboard}  line ${line}`);
+      say("gateway", `dashboard ${dashboard}  line ${line}${lineHint(config)}`);
     },
     ready: () => {
       // People read this output too, through a pipe or in the panel of an editor.

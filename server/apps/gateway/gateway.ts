@@ -54,7 +54,7 @@ export interface GatewayOptions
   readonly proxyProtocol?: readonly string[] | undefined;
   readonly lineHost: string;
   readonly linePort: number;
-  /** The line protocol also needs AUTH on loopback. */
+  /** Whether the line protocol requires AUTH. */
   readonly lineAuth: boolean;
   /** HTTP origins of the first nodes to ask. */
   readonly nodes: readonly string[];
@@ -135,7 +135,7 @@ export async function startGateway(options: GatewayOptions): Promise<Gateway> {
     get token() {
       return nodes.token;
     },
-    open: isLoopback(options.lineHost) && !options.lineAuth,
+    open: !options.lineAuth,
     log,
   });
   const leaveUpgrades = joinUpgrades(http.node, {

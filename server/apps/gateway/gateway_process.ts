@@ -7,6 +7,7 @@ import { withoutSecrets } from "../../../shared/base/visible.ts";
 import { type Config, httpsUrlOf, publicUrlOf, takeFlags } from "../launch/config.ts";
 import { type FolderHolder, holdersIn, lockFolder } from "../../platform/disk/folder_lock.ts";
 import { readSecret, writeSecret } from "../../platform/disk/secret_file.ts";
+import { lineHint } from "../../api/line/line_address.ts";
 import { version } from "../../../shared/base/version.ts";
 import { banner, createProcessLog, isForPerson } from "../launch/process_output.ts";
 import { sayFailure } from "../launch/plain_or_json.ts";
@@ -28,7 +29,7 @@ const help = `Usage: deno task gateway [--port 8000] [--nodes URL,URL] [flags]
   --port PORT       HTTP (default ${defaultPort})
   --line-port PORT  line protocol (default: the HTTP port + ${linePortOffset})
   --token, --token-file: the nodes' token (default: from a node under data/)
-  --host, --line-host, --line-auth, --allow-host, --trusted-proxy, --advertise, --public,
+  --host, --line-host, --no-line-auth, --allow-host, --trusted-proxy, --advertise, --public,
   --https, --https-lan, --https-port, --redirect-port, --acme-directory, --acme-email,
   --proxy-protocol, --secret, --tls-cert, --tls-key, --log, --log-level, --config: as for a node`;
 
@@ -73,7 +74,7 @@ export async function runGatewayProcess(
       console.log(banner({ title, rows: { Nodes: given.join(", ") }, link: dashboard }));
     } else {
       console.log(`Skyring gateway, pid ${Deno.pid}`);
-      console.log(`  dashboard  ${dashboard}\n  line       ${line}`);
+      console.log(`  dashboard  ${dashboard}\n  line       ${line}${lineHint(config)}`);
       console.log(`  nodes      ${given.join(", ")}`);
     }
     await stopped;

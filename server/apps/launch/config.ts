@@ -32,7 +32,9 @@ type Values = {
 };
 
 /** The settings of one start; `undefined` means not set. Paths are absolute. */
-export interface Config extends Omit<Values, "secretFile" | "tokenFile"> {
+export interface Config extends Omit<Values, "secretFile" | "tokenFile" | "noLineAuth"> {
+  /** Whether the line protocol requires the token. False only if its port is on loopback. */
+  readonly lineAuth: boolean;
   /** All folders of --data, each for a node of its own. `data` is the first. */
   readonly disks: readonly string[];
   /** The pool secret in an invitation of --join. It may be outdated (pool_secret.ts). */
@@ -86,7 +88,7 @@ export function resolveConfig(sources: ConfigSources): Config {
   const values = Object.fromEntries(
     keys.map((key) => [key, readValue(key, given[key], sources)]),
   ) as Values;
-  const { secretFile, tokenFile, ...rest } = values;
+  const { secretFile, tokenFile, noLineAuth, ...rest } = values;
   const invited = acceptInvites(values.join, given.group && values.group);
   // What was typed for --join may hold an invite or a token.
   const joined = given.join && { ...given.join, text: invited.addresses.join(", ") };
@@ -103,6 +105,7 @@ export function resolveConfig(sources: ConfigSources): Config {
     invitedSecret: invited.secret,
     token: values.token ?? fromFile("token", tokenFile, sources),
     rootKey: rootKeyOf(values),
+    lineAuth: values.lineAuth || !noLineAuth,
     dataRoot: join(sources.home, "data"),
     isLogChosen: given.log !== undefined || given.logLevel !== undefined,
     settings: keys.map((key) => shownSetting(settingTable[key], shown[key])),
@@ -305,6 +308,10 @@ function checkTogether(config: Config): void {
   const local = config.https.find(isPrivateName);
   if (local !== undefined && config.acmeDirectory === settingTable.acmeDirectory.fallback) {
     throw badUse(`Cannot use --https ${local}: it is not a public name; use --https-lan`, local);
+  }
+  if (!config.lineAuth && !isLoopback(config.lineHost)) {
+    const reason = `--line-host ${config.lineHost} lets other machines connect`;
+    throw badUse(`Cannot use --no-line-auth: ${reason}`, "no-line-auth");
   }
   const ports = [config.port, config.p2pPort, config.blockPort, config.linePort]
     .filter((port) => port !== undefined && port !== 0);

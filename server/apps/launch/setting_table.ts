@@ -300,7 +300,11 @@ export const settingTable = {
   blockPort: port("block-port", "port for TLS block transfers between nodes (default: any)"),
   linePort: port("line-port", "port for the line protocol (default off)"),
   lineHost: host("line-host", "address for the line protocol (default 127.0.0.1)"),
-  lineAuth: toggle("line-auth", "require line protocol AUTH even on loopback"),
+  noLineAuth: toggle(
+    "no-line-auth",
+    "let every local user read and change files on the line port, without a token",
+  ),
+  lineAuth: toggle("line-auth", "require the token on the line port even with --no-line-auth"),
   join: list("join", {
     help: "nodes to join: URLs, multiaddrs or invitations, separated by commas",
     allowed: "host:port, URLs (http://...), multiaddrs (/ip4/...) or invitations (sky1...)",

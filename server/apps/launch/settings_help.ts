@@ -23,7 +23,7 @@ const groups: Readonly<Record<string, readonly SettingKey[]>> = {
     "tlsKey",
   ],
   "S3 and websites": ["accessKey", "secretKey", "buckets", "s3Domains", "siteDomains"],
-  "Line protocol": ["linePort", "lineHost", "lineAuth"],
+  "Line protocol": ["linePort", "lineHost", "noLineAuth", "lineAuth"],
   "Logs and alerts": ["log", "logLevel", "notify"],
   "Recovery": ["renew", "newPool"],
 };

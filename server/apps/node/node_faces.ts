@@ -324,7 +324,7 @@ export function makeLine(
     get otherTokens() {
       return tokens.others;
     },
-    open: isLoopback(config.lineHost) && !config.lineAuth,
+    open: !config.lineAuth,
     log,
   });
 }

@@ -5,6 +5,7 @@ import { version } from "../../../shared/base/version.ts";
 import { printable } from "../../../shared/base/visible.ts";
 import { type PoolLook, PoolNews } from "../../../shared/upkeep/health/pool_news.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
+import { lineHint } from "../../api/line/line_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
 import { idlePollMs, type IdleScheduler } from "../../platform/work/idle_scheduler.ts";
 import type { Log } from "../../platform/work/log.ts";
@@ -139,7 +140,7 @@ function welcome(node: NodeFace, { seat, config }: Place): string {
     // The gateway of a cluster prints the one address that logs in.
     ["dashboard", isInCluster ? `${node.http}/` : node.dashboard()],
     ...node.p2p.map((address, index) => [index === 0 ? "p2p" : "", address] as const),
-    ...(node.line === null ? [] : [["line", node.line] as const]),
+    ...(node.line === null ? [] : [["line", node.line + lineHint(config)] as const]),
     ["data", seat.lock.folder],
     ...(token === undefined ? [] : [["token", token] as const]),
     isLoopback(node.host)

@@ -206,8 +206,9 @@ Deno.test("a line session has limits: a long line, an idle client, a stalled bod
 
 Deno.test("a line session asks for AUTH first where a token is demanded", async () => {
   await withLine(async ({ talk }) => {
-    assert.equal(await talk("NODE PING\n"), "ERR AUTH is needed first\n");
-    assert.equal(await talk("FILE PUSH 3 f\nabc"), "ERR AUTH is needed first\n");
+    const refusal = "ERR AUTH is needed first: send the line `AUTH TOKEN`, with the admin token\n";
+    assert.equal(await talk("NODE PING\n"), refusal);
+    assert.equal(await talk("FILE PUSH 3 f\nabc"), refusal);
     assert.equal(await talk("AUTH wrong\nNODE PING\n"), "ERR wrong token\n");
     assert.equal(await talk(`auth ${testToken}\nNODE PING\n`), "OK\nPONG\n");
   }, { open: false });

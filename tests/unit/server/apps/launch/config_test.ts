@@ -323,3 +323,14 @@ Deno.test("--https takes public names, and excludes other sources of a certifica
   }
   assert.match(refusal(() => resolve(["--https=a.example", "--https-lan"])), /only one of/);
 });
+
+Deno.test("the line port requires the token unless --no-line-auth opens it on loopback", () => {
+  assert.equal(resolve([]).lineAuth, true);
+  assert.equal(resolve(["--line-auth=false"]).lineAuth, true);
+  assert.equal(resolve(["--no-line-auth"]).lineAuth, false);
+  assert.equal(resolve(["--no-line-auth", "--line-auth"]).lineAuth, true);
+  assert.equal(
+    refusal(() => resolve(["--no-line-auth", "--line-host=0.0.0.0"])),
+    "Cannot use --no-line-auth: --line-host 0.0.0.0 lets other machines connect",
+  );
+});
