@@ -18,35 +18,27 @@ export const protocolOldest = 9;
 /** The feature of files that are stored as shards. With it, members get points (points.ts). */
 export const erasureFeature = "erasure";
 
-/** The feature of links and permissions that a deletion pauses. An older node would honor them. */
-export const pausedAccessFeature = "paused-access";
+/** Without this feature, a node of 0.10.0 neither audits roster changes nor reports authors. */
+export const accountsFeature = "accounts";
 
 /** The feature of a roster that says how many nodes vote on a name (voters.ts). */
 export const votersFeature = "voters";
 
-/**
- * The pool feature needed for links that serve a file's latest version or have an edited expiry.
- */
-export const liveLinksFeature = "live-links";
-
-/** The feature of settings that apply to all nodes. An older node would ignore them. */
+/** The feature of settings that apply to all nodes. */
 export const poolSettingsFeature = "pool-settings";
 
 /** The feature of a roster that carries a new pool secret (`skyring revoke`). */
 export const revocationFeature = "revocation";
 
-/** The feature of a quota of 0 from a backup or a merged pool. An older node cannot read it. */
-export const zeroQuotaFeature = "zero-quota";
-
 /**
  * Abilities that a node without them would damage or ignore, such as rights that it does not check.
  * A pool switches one on when a user first needs it (server/engine/cluster/membership/features.ts).
- * A name that was released stays here for ever.
+ * A name that was released stays here for ever, because rosters and data folders record it.
  */
 export const knownFeatures: readonly string[] = [
   "versions",
   "secrets",
-  "accounts",
+  accountsFeature,
   "links",
   erasureFeature,
   "grants",
@@ -54,12 +46,12 @@ export const knownFeatures: readonly string[] = [
   "sso",
   votersFeature,
   "crowds",
-  pausedAccessFeature,
-  liveLinksFeature,
+  "paused-access",
+  "live-links",
   "login-rules",
   poolSettingsFeature,
   revocationFeature,
-  zeroQuotaFeature,
+  "zero-quota",
 ];
 
 /** Compares major and minor numbers. False if either text is not a version. */

@@ -136,7 +136,6 @@ export function testAccounts(
   return new Accounts({
     catalog: { onChange: () => undefined, cleared: 0 },
     isInStep: () => true,
-    switchOn: () => Promise.resolve(),
     nodeName: node.name,
     poolLabel: () => "office-3fa9c1",
     now: () => now,
@@ -303,7 +302,6 @@ function wholePoolServices(
     }),
     fileIndex: ports.catalog.index,
     links: {
-      useFeature: () => Promise.resolve(),
       findContents,
       files: createLinkedFiles(ports),
       openContent: pool.openCid,

@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { canSeed } from "../../server/api/app/tab_bundle.ts";
-import { SkyringError } from "../../shared/base/errors.ts";
 import { MiB } from "../../shared/base/limits.ts";
 import { cidOfDigest } from "../../shared/blocks/cid.ts";
 import { now } from "./app_fixture.ts";
@@ -73,8 +72,6 @@ Deno.test("a crowd link lists the leaves of its large files, and changes nothing
     }
     const refused = await create({ kind: "upload", names: ["d/"], bytesMax: 9 });
     assert.match(JSON.stringify(refused), /applies only to downloads/);
-    fixture.refusal = new SkyringError("conflict", "Cannot enable crowds");
-    assert.match(JSON.stringify(await create()), /Cannot enable crowds/);
   }));
 
 Deno.test("a crowd introduces only visitors of the same link, file and network", () =>

@@ -23,7 +23,6 @@ export function fixtureNode(ports: Parameters<typeof fixtureJobs>[0], parts: Par
     own,
     accounts,
     buckets: ports.buckets,
-    links: { useFeature: () => Promise.resolve() },
     accessKeys: () => [],
     formerKeys: () => undefined,
     now: ports.now,

@@ -2,7 +2,6 @@
 
 import * as sdk from "../packages/aws_s3.ts";
 import assert from "node:assert/strict";
-import { featuresOfOwnRecord } from "../../shared/files/record_features.ts";
 import { actions } from "../../shared/access/people/rights.ts";
 import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
 import { rename, withOffice } from "./office.ts";
@@ -182,8 +181,8 @@ Deno.test("patterns and prefixes that end within a name reach and list only thei
     }
   }));
 
-Deno.test("grants move with their folder, and keep out the nodes that do not know them", () =>
-  withOffice(async ({ admin, order, keyOf, clientOf, ports: { own } }) => {
+Deno.test("grants move with their folder", () =>
+  withOffice(async ({ admin, order, keyOf, clientOf }) => {
     const grants = [
       { prefix: "team/offers/", actions: appendOnly },
       { prefix: "team/offers/locks/", actions: ["delete"] },
@@ -203,13 +202,6 @@ Deno.test("grants move with their folder, and keep out the nodes that do not kno
         false,
       ]);
     }
-    const needsFeature = async (name) =>
-      featuresOfOwnRecord(name, (await own.files.peek(name))?.headers).includes("grants");
-    const names = [`keys/${key.id}`, "people/users/bob", "people/users/anna"];
-    assert.deepEqual(
-      await Promise.all(names.map((one) => needsFeature(`.skyring/secret/${one}`))),
-      [true, true, false],
-    );
   }));
 
 Deno.test("the command line and the page of keys show label, rights and last use of every key", () =>

@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { createHmac } from "node:crypto";
-import { SkyringError } from "../../shared/base/errors.ts";
 import { createFixture, now } from "./app_fixture.ts";
 import { type RealFixture, withRealFixture } from "./real_fixture.ts";
 
@@ -104,19 +103,6 @@ Deno.test("a link of 0.1.0 is ended by its address", () =>
     assert.equal(await read(url), "200 a");
     assert.equal((await send(`DELETE /api/links/${url.split("/")[2]}`)).status, 204);
     assert.match(await read(url), /^403/);
-  }));
-
-Deno.test("beside an old node, only plain links are created, and none is ended", () =>
-  withRealFixture(async (fixture) => {
-    const { put, create, send } = helpersOf(fixture);
-    fixture.refusal = new SkyringError("conflict", "Upgrade attic");
-    await put("d/a");
-    const { id } = await create({ names: ["d/a"] });
-    assert.equal((await send(`DELETE /api/links/${id}`)).status, 409);
-    for (const wish of [{ password: "x" }, { kind: "folder" }, { kind: "upload", bytesMax: 1 }]) {
-      const body = { names: ["d/"], expires, ...wish };
-      assert.equal((await send("POST /api/links", { body })).status, 409);
-    }
   }));
 
 Deno.test("a password guards the page, the bytes and every file of a link", () =>

@@ -1,7 +1,6 @@
 // The links and shares of a deleted folder are paused, and only a restore or a person resumes them.
 
 import assert from "node:assert/strict";
-import { SkyringError } from "../../shared/base/errors.ts";
 import { grantsText } from "../../shared/words/people_words.ts";
 import { until } from "../e2e/until.ts";
 import { submit } from "./html_forms.ts";
@@ -227,8 +226,3 @@ sharedTest(
       await assert.rejects(run("share", "--resume", folder), /no paused links or shares/);
     }),
 );
-
-sharedTest("a deletion warns if an older node prevents the pause", async (scene) => {
-  scene.services.links.useFeature = () => Promise.reject(new SkyringError("conflict", "upgrade"));
-  assert.match(await scene.remove(), /2 files were deleted.*apply to a new folder.*User carl/s);
-});

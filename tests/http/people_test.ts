@@ -202,7 +202,7 @@ Deno.test("one member logs the nodes that a roster adds and drops", () =>
       nameOf: (id: string) => `node-${id}`,
     };
     for (const self of ["a", "c", "d", "e"]) {
-      const network = { self, netmap, features: { isOn: () => true } };
+      const network = { self, netmap };
       await auditRoster(rosterOf("a", "b", "c", "d") as never, { accounts, network } as never);
     }
     const log: Record<string, string>[] = (await admin("GET /api/audit")).json.items;

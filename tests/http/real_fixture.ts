@@ -11,8 +11,6 @@ type Headers = Readonly<Record<string, string>>;
 export interface RealFixture extends Fixture {
   /** The time of the pool, in ms. Tests move it. */
   time: number;
-  /** Why links cannot switch their feature on, as beside an old node. */
-  refusal?: Error;
   /** Asks with the token. An object is sent as JSON. */
   send(
     request: string,
@@ -25,10 +23,9 @@ export function withRealFixture(
   use: (fixture: RealFixture) => Promise<void>,
   services: Partial<Services> = {},
 ): Promise<void> {
-  const clock: Pick<RealFixture, "time" | "refusal"> = { time: now };
+  const clock: Pick<RealFixture, "time"> = { time: now };
   const pool = createFixturePool(() => clock.time, { nodeName: "a", replicas: () => 1 });
   const links: Services["links"] = {
-    useFeature: () => clock.refusal ? Promise.reject(clock.refusal) : Promise.resolve(),
     files: createLinkedFiles(pool.ports),
     findContents: createFindContents({ ...pool.ports, kept: pool.kept }),
     openContent: (...given) => pool.openCid(...given),

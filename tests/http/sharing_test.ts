@@ -1,7 +1,6 @@
 // Members share from their own folders: who may, and what becomes of a share later.
 
 import assert from "node:assert/strict";
-import { featuresOfOwnRecord } from "../../shared/files/record_features.ts";
 import { type Office, rename, statusFor, withOffice } from "./office.ts";
 import type { Ask } from "./team.ts";
 
@@ -164,12 +163,6 @@ Deno.test("a colleague's link and key end with the share, and a share ends with 
     await order("PATCH /api/groups/hr", { add: ["bob"] });
     assert.equal(await statusFor(bob, file), 403);
   }));
-
-Deno.test("only a name of two letters keeps out the nodes of the last release", () => {
-  const features = (id: string) => featuresOfOwnRecord(`.skyring/secret/people/${id}`, {});
-  for (const id of ["users/jo", "groups/hr"]) assert.ok(features(id).includes("short-names"));
-  assert.deepEqual(features("users/joe"), ["secrets", "accounts"]);
-});
 
 Deno.test("shares leave room in their holder's record for what admins give", () =>
   withShare(async ({ anna, admin }) => {

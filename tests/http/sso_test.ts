@@ -3,7 +3,6 @@
 import assert from "node:assert/strict";
 import { ssoId, ssoRecords } from "../../server/engine/access/people/account_records.ts";
 import { editUser } from "../../server/engine/access/people/user_changes.ts";
-import { featuresOfOwnRecord } from "../../shared/files/record_features.ts";
 import { accountNameFor, isAccountName } from "../../shared/access/people/account_forms.ts";
 import { namesFor, verdictOf } from "../../shared/access/people/sso.ts";
 import { withVerbs } from "../unit/server/apps/cli/verb_bench.ts";
@@ -144,7 +143,6 @@ Deno.test("keys pause without a login, and at once when the provider refuses the
     assert.deepEqual(await statuses(), [200, 200]);
     await logIn({ person: { ...dora, groups: [] } });
     assert.deepEqual(await statuses(), [401, 401]);
-    assert.ok(featuresOfOwnRecord(".skyring/secret/people/sso/provider", {}).includes("sso"));
   }));
 
 Deno.test("single sign-on needs no code, and refuses a suspended user", () =>

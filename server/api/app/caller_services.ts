@@ -91,7 +91,9 @@ function bucketsOf(buckets: Buckets, caller: Caller): Buckets {
     quotaOf: async (bucket) =>
       sees(caller, `${bucket}/`) ? await buckets.quotaOf(bucket) : undefined,
     spareBytesOf: () => Promise.reject(forAdmins("read the size of a bucket's trash")),
-    editFor: () => Promise.reject(forAdmins("change the versioning of a bucket")),
+    editFor() {
+      throw forAdmins("change the versioning of a bucket");
+    },
   };
 }
 

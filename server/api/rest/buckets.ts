@@ -34,7 +34,7 @@ export function routeBuckets(app: App, services: Services): void {
       ? (create: () => Promise<void>) =>
         claimBucket(services, { name: bucket, formerAccess }, create)
       : undefined;
-    await changeBucket(services, { bucket, change: asked, claim, signal: raw.signal });
+    await changeBucket(services, { bucket, change: asked, claim });
     return jsonResponse(await bucketView(services, bucket));
   };
   route(app, "GET /api/buckets", {

@@ -113,9 +113,8 @@ async function createBucket(request: S3Request, ports: S3Ports): Promise<Respons
       const text = `Cannot create this bucket: expected ${newBucketRule}`;
       throw new S3Error("InvalidBucketName", text, { BucketName: bucket });
     }
-    const { signal } = request;
     const locks = isLocked &&
-      await ports.buckets.editFor({ bucket, signal, versioning: "Enabled", lock: {} });
+      ports.buckets.editFor({ bucket, versioning: "Enabled", lock: {} });
     const named = headerOf(request, "x-amz-object-ownership");
     const ownership = named ? checkedOwnership(named) : undefined;
     const edit: SettingsEdit = (settings) => ({ acl, ownership, ...(locks && locks(settings)) });

@@ -20,11 +20,11 @@ export const versionOperations: readonly Operation[] = [
 
 /** Changes versioning or object lock of a request's bucket. @throws {S3Error}, {SkyringError} */
 export async function changeVersioning(
-  { bucket, signal }: S3Request,
+  { bucket }: S3Request,
   { ports, change }: { readonly ports: S3Ports; readonly change: VersioningChange },
 ): Promise<void> {
   await requireBucket(bucket, ports);
-  const edit = await ports.buckets.editFor({ bucket, signal, ...change });
+  const edit = ports.buckets.editFor({ bucket, ...change });
   await changeSettings(ports, { bucket, edit });
 }
 

@@ -14,8 +14,6 @@ import type { CatalogChange } from "../../engine/names/catalog.ts";
 interface ActivityPorts {
   readonly events: EventHub;
   readonly history: PoolHistory;
-  /** Whether the pool has accounts, so that changes have authors. */
-  readonly hasAuthors: boolean;
 }
 
 /** Older changes are left out of the activity history. */
@@ -24,18 +22,17 @@ const newsMs = 60_000;
 /** Publishes a change of the catalog, if users can see it. */
 export function publishFileChange(
   { entry: { key, value }, before }: CatalogChange,
-  { events, history, hasAuthors }: ActivityPorts,
+  { events, history }: ActivityPorts,
 ): void {
   if (key.kind !== "file" || isUnlistedName(key.name)) return;
   if (isConversion(before?.value, value)) return;
   if (isImpliedRecord({ name: key.name, body: value.body })) return;
-  const by = hasAuthors ? lastAuthor(decodeEntry(value)) : undefined;
-  const change = { name: key.name, deleted: value.deleted, by };
+  const entry = decodeEntry(value);
+  const change = { name: key.name, deleted: value.deleted, by: lastAuthor(entry) };
   events.publish("file", change);
   // A joining node also receives old records as changes.
   const [now] = value.stamp;
   if (Date.now() - now >= newsMs) return;
-  const entry = decodeEntry(value);
   // Leave two kinds of deletion out of the activity history: the old name of a renamed file,
   // and the name of an already deleted file, which changes when a file in the trash is moved.
   if (value.deleted && (wasMovedAway(entry) || before?.value.deleted !== false)) return;

@@ -30,7 +30,6 @@ export function makeAccounts(
       const id = network.consensus.roster()?.revocation?.publicKey;
       return id !== undefined && revocationProgress(own, id) === undefined;
     },
-    switchOn: () => network.features.use("accounts", new AbortController().signal),
     nodeName: seat.name,
     // Most pools have the default name, so the label includes the start of the pool's ID.
     poolLabel: () => `${config.group}-${network.netmap.roster()?.lineage.slice(0, 6) ?? ""}`,
@@ -45,12 +44,12 @@ export function makeAccounts(
  */
 export async function auditRoster(
   roster: Roster,
-  { accounts, network: { self, netmap, features } }: Pick<EngineParts, "network"> & {
+  { accounts, network: { self, netmap } }: Pick<EngineParts, "network"> & {
     readonly accounts: Accounts;
   },
 ): Promise<void> {
   // A node that catches up goes through changes that others have logged.
-  if (!features.isOn("accounts") || !accounts.options.isInStep()) return;
+  if (!accounts.options.isInStep()) return;
   const before = netmap.roster()?.members.map(({ id }) => id) ?? [];
   const after = roster.members.map(({ id }) => id);
   if (after.find((id) => before.includes(id) && netmap.isUsable(id)) !== self) return;
@@ -58,5 +57,6 @@ export async function auditRoster(
     ...after.filter((id) => !before.includes(id)).map((id) => ({ action: "node.added", id })),
     ...before.filter((id) => !after.includes(id)).map((id) => ({ action: "node.removed", id })),
   ].map(({ action, id }) => ({ action, subject: netmap.nameOf(id), detail: id }));
+  if (deeds.length === 0 || !(await accounts.directory()).isUsed) return;
   for (const deed of deeds) await audit({ accounts, caller: {} }, deed);
 }

@@ -135,7 +135,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     ...service,
     policies,
     holds: makeHolds(options, { ...named, ports, engines: () => ({ own, accounts }) }),
-    buckets: createBucketRules({ ...named, own: () => own, useFeature, lockMsMax }),
+    buckets: createBucketRules({ ...named, own: () => own, lockMsMax }),
     ...linkHooksOf(() => own),
     reportPurge: purgeReporter(options, () => own),
     renames: new KnownRenames({ ...named, own: () => own, now: network.clock.now, retention }),
@@ -170,7 +170,7 @@ export async function makeEngines(options: EngineParts): Promise<NodeEngines> {
     converter: new Converter(files),
     wantedBuckets: wantedBuckets(config.buckets, { pool, own, now: Date.now, conditions }),
     accounts,
-    links: makeLinks(files, { wholePool, useFeature }),
+    links: makeLinks(files, wholePool),
     poolRecords: createPoolRecords({ ...files, pool, useFeature }),
     sets: createSets({ ...service, channel }),
     keys: createKeys({ ...service, members: () => network.netmap.roster()?.members.length ?? 0 }),
@@ -223,13 +223,9 @@ function makePresence(
   return new Presence({ catalog, peers, channel: host.channel("presence", presenceChannelLimits) });
 }
 
-function makeLinks(
-  files: PoolPorts,
-  { wholePool, useFeature }: Pick<NodeEngines, "wholePool"> & Pick<LinkEngine, "useFeature">,
-): LinkEngine {
+function makeLinks(files: PoolPorts, wholePool: NodeEngines["wholePool"]): LinkEngine {
   const findContents = createFindContents({ ...files, kept: wholePool.kept });
   return {
-    useFeature,
     findContents,
     files: createLinkedFiles(files),
     openContent: wholePool.openCid,

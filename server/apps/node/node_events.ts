@@ -19,7 +19,7 @@ export const refreshDelay = { ms: 500, idleMs: 5_000 };
 /** Connects the events of one part with the actions of others. */
 export function connect(parts: NodeParts): void {
   const { engines, workers, events, history, tokens, log, fail } = parts;
-  const { host, swim, netmap, consensus, features, scheduler } = parts.network;
+  const { host, swim, netmap, consensus, scheduler } = parts.network;
   const trouble = (event: string) => (error: unknown) => log.warn(event, { error });
   reportFacts(parts);
   host.barTabs((id) => isBarred({ accounts: engines.accounts, tokens }, { id }));
@@ -61,8 +61,7 @@ export function connect(parts: NodeParts): void {
   engines.catalog.onChange((changes) => {
     scheduler.noteActivity();
     workers.noteDiskUse();
-    const hasAuthors = features.isOn("accounts");
-    for (const change of changes) publishFileChange(change, { events, history, hasAuthors });
+    for (const change of changes) publishFileChange(change, { events, history });
   });
 }
 

@@ -149,7 +149,7 @@ async function newMark(ports: FilePorts, request: RenameRequest): Promise<Rename
   const { from, to, keepsCopy, by, keyId, operation, movedFolder, inherited } = request;
   const common = { id: randomBytes(fileIdBytes).toString("hex"), to, at: ports.now() };
   if (keepsCopy) return { ...common, keepsCopy };
-  const settings = await ports.buckets.settingsFor(from, request.signal);
+  const settings = await ports.buckets.settingsFor(from);
   const mover = { name: by, inherited };
   const isColleague = request.isMember === true && !owns(mover, from);
   // If a member moves someone else's file to a folder with a different owner, keep a copy in the

@@ -40,7 +40,7 @@ export function createFileRemoval(
       const known = ports.catalog.get(fileKey(name))?.value;
       if (known !== undefined) await keepBucket(ports, pool, { name, value: known });
       if (options.renamed && await removeMoved(ports, name, options)) return {};
-      const settings = await ports.buckets.settingsFor(name, options.signal);
+      const settings = await ports.buckets.settingsFor(name);
       await ports.histories.fold(name);
       const time = changeTime(ports);
       const versionId = newVersionId(settings, { ...options, what: `delete ${name}` });

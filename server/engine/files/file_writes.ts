@@ -316,7 +316,7 @@ function restorePast(
 async function renamed(
   ports: FilePorts,
   { name: from, condition, rename }: RenameSource & { readonly rename: AtomicRename },
-  { name, keepsCopy, movedFolder, signal }: Parameters<Pool["rename"]>[1],
+  { name, keepsCopy, movedFolder }: Parameters<Pool["rename"]>[1],
 ): Promise<Source> {
   const entry = decodeEntry(rename.source);
   const { current: file, changedAt } = entry;
@@ -337,7 +337,7 @@ async function renamed(
   if (from === name) {
     // Clients change a file's mode by renaming it to its own name. The quota already counts a
     // renamed file's content, so charge it again only if versioning keeps the previous state.
-    const isFree = file.isRenamed && !(await ports.buckets.settingsFor(name, signal)).versioning;
+    const isFree = file.isRenamed && !(await ports.buckets.settingsFor(name)).versioning;
     return { ...same, ...isFree && counted, copyOf };
   }
   // If a client repeats a rename, the copy that it left must not displace the file's ID.
@@ -441,7 +441,7 @@ async function recount(
 
 /** Refuses a write before its content is stored, if it would be refused afterwards. */
 async function assertMayWrite(ports: FilePorts, options: CheckedWrite): Promise<void> {
-  const { name, lock, signal, condition, request } = options;
+  const { name, lock, condition, request } = options;
   assertFreeToUse(ports, name);
   await ports.assertReadable();
   ports.assertWritable();
@@ -456,7 +456,7 @@ async function assertMayWrite(ports: FilePorts, options: CheckedWrite): Promise<
     const holds = stale || made || holdsFor(condition, { name, entry: decodeEntry(last) });
     if (!holds) throw conditionFailed(name, value);
   }
-  const settings = await ports.buckets.settingsFor(name, signal);
+  const settings = await ports.buckets.settingsFor(name);
   if (lock !== undefined) {
     assertLockAllowed({ ...ports, now: ports.catalog.clock.wall }, { name, lock, settings });
   }
@@ -467,12 +467,12 @@ async function decideName(
   { file: content, copies, predecessors: prefetched, source }: Stored,
   options: FinalWrite,
 ): Promise<PushResult> {
-  const { name, condition, imported, inherits, by, signal } = options;
+  const { name, condition, imported, inherits, by } = options;
   const { brought = [], rename, restoresLabels, origin } = source ?? {};
   const provenance: Provenance = source?.provenance ?? { kind: "new" };
   const recheck = await options.finalCheck?.(name);
   const predecessors = prefetched ?? await predecessorsOf(ports, name);
-  const settings = isImplied(content) ? {} : await ports.buckets.settingsFor(name, signal);
+  const settings = isImplied(content) ? {} : await ports.buckets.settingsFor(name);
   await ports.histories.fold(name);
   // Time and id are those of the request, so that a repeated attempt writes the same.
   const [now, trusted] = [ports.now(), ports.catalog.clock.trusted()];

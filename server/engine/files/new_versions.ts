@@ -15,7 +15,7 @@ import { randomBytes } from "../../platform/work/random.ts";
 /** What the settings of buckets ask of the pool. Methods throw as those of Pool. */
 export interface BucketRules {
   /** The settings for a change of this name; none for names outside of buckets. */
-  settingsFor(name: string, signal: AbortSignal | undefined): Promise<VersioningSettings>;
+  settingsFor(name: string): Promise<VersioningSettings>;
   readonly quotas: QuotaRules;
   /** The longest retention, in ms. */
   readonly lockMsMax: number;

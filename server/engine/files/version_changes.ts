@@ -59,7 +59,7 @@ export function createVersionChanges(
     },
 
     async setLock(name, { versionId, lock, bypassesGovernance, ...caller }) {
-      const settings = await ports.buckets.settingsFor(name, caller.signal);
+      const settings = await ports.buckets.settingsFor(name);
       assertLockAllowed(ports, { name, lock, settings });
       await histories.change(name, {
         edit: (entry, open) => setLock(entry, { name, versionId, open, lock }),

@@ -16,9 +16,6 @@ import {
   sees,
 } from "./rights.ts";
 
-/** Nodes without this feature would give such a key all rights of its user. */
-export const grantsFeature = "grants";
-
 /** A grant as it is stored and sent. */
 export const keyGrantShape = v.object({
   prefix: v.pipe(

@@ -3,12 +3,6 @@
 import * as v from "valibot";
 import type { Role } from "./rights.ts";
 
-/**
- * The pool feature for second factors, suspended users and the login policy. Once it is enabled,
- * the pool refuses older nodes, which would not enforce these rules.
- */
-export const loginRulesFeature = "login-rules";
-
 /** The policy's choices for which users need a second factor when they log in with a password. */
 export const secondFactorRules = ["optional", "admins", "all"] as const;
 

@@ -5,9 +5,6 @@ import { unquoted } from "../../base/pasted.ts";
 import { isAccountName, slugOf } from "./account_forms.ts";
 import type { Role } from "./rights.ts";
 
-/** Nodes without this feature would accept passwords that are off, and keys that are paused. */
-export const ssoFeature = "sso";
-
 /** Where a login begins, and where the provider sends the browser back to. */
 export const ssoPath = "/login/sso";
 export const ssoCallbackPath = `${ssoPath}/callback`;

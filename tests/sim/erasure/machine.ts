@@ -142,7 +142,7 @@ async function enginesOf(world: World, parts: Parts): Promise<Engines> {
     ...common,
     policies,
     records: recordsOf(world, { self, catalog, killed }),
-    buckets: createBucketRules({ catalog, own: () => own, useFeature, lockMsMax: 0 }),
+    buckets: createBucketRules({ catalog, own: () => own, lockMsMax: 0 }),
     holds: { since: () => undefined, check: () => Promise.resolve(undefined), isAny: () => false },
     renames: new KnownRenames({
       catalog,

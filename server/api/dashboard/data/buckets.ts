@@ -39,11 +39,11 @@ export function routeBucketPages(app: App, ui: Ui): void {
     },
   });
   const save = async (
-    { request: { signal }, fields }: Asked,
+    { fields }: Asked,
     order: Pick<Parameters<typeof changeBucket>[1], "change" | "claim">,
   ) => {
     const bucket = nameOf(fields);
-    await changeBucket(services, { bucket, signal, ...order });
+    await changeBucket(services, { bucket, ...order });
     return bucketHref(bucket) + (order.claim ? "" : "&done=saved");
   };
   page.form(path, async (asked) => {

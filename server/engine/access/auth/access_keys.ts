@@ -179,7 +179,6 @@ async function storeKey(
     expiresAt,
     sealed: sealSecret({ id, secret }, ports.poolKeys()),
   };
-  await ports.own.prepareForValue(chosenKeys, value);
   await ports.own.change(chosenKeys, { id, edit: () => value });
 }
 

@@ -4,7 +4,6 @@ import { versionKey } from "../../../../shared/files/linked_versions.ts";
 import { isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { asCid, type Cid } from "../../../../shared/base/ids.ts";
 import { shareLifetimeMsMax } from "../../../../shared/base/limits.ts";
-import { liveLinksFeature } from "../../../../shared/base/version.ts";
 import {
   type Caller,
   controls,
@@ -23,7 +22,6 @@ import {
   type LinkPorts,
   type LinkRecord,
   linkRecords,
-  linksFeature,
   makerOfLink,
 } from "./link_records.ts";
 import { dropUnfinished } from "./link_uploads.ts";
@@ -148,7 +146,6 @@ export async function changeExpiry(
       "Cannot extend that link: only its creator or an admin can",
     );
   }
-  await ports.useFeature(liveLinksFeature, signal);
   const cids = await fixedContentsOf(ports, { id, record: old, signal });
   await ports.audited({ ...old, expiresAt, verb: "change" }, async () => {
     const edit = (record: LinkRecord) => ({ ...record, expiresAt });
@@ -174,7 +171,7 @@ export async function findLink(
 
 /**
  * Ends a link, which is named by its id or its address.
- * @throws {SkyringError} not_found, conflict (an old node would go on serving it)
+ * @throws {SkyringError} not_found, forbidden
  */
 export async function endLink(
   ports: LinkPorts,
@@ -188,7 +185,6 @@ export async function endLink(
     const text = "Cannot revoke that link: only its creator, the folder's owner or an admin can";
     throw isShown ? new SkyringError("forbidden", text) : unknownLink();
   }
-  await ports.useFeature(linksFeature, signal);
   await ports.audited({ ...record, verb: "end", id }, () => markRevoked(ports, { id, record }));
   await dropUnfinished(ports, { id, ...record });
   await tryToUpdateRetention(ports, { id, record, signal }, { old: expiryOf(id, record) });

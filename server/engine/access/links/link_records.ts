@@ -166,12 +166,6 @@ function keysOf(link: LinkRecord): string[] {
 /** The lists behind links to several files. Their ids begin with the expiry, too. */
 export const linkLists = { folder: ownFolders.shares, shape: v.object({}) } as const;
 
-/** The feature of all that a node of 0.1.0 would serve wrongly, or not at all. */
-export const linksFeature = "links";
-
-/** The feature of crowd links. An older node would drop `crowd` when it rewrites a record. */
-export const crowdsFeature = "crowds";
-
 /** What somebody may do now. */
 export interface MakerRights {
   /** A suspended user's links do not open, but can still be listed and revoked. */
@@ -209,7 +203,6 @@ export interface LinkedFiles {
 
 /** What a node has for links alone. */
 export interface LinkEngine {
-  readonly useFeature: (name: string, signal: AbortSignal) => Promise<void>;
   readonly findContents: FindContents;
   readonly files: LinkedFiles;
   /** Opens content without checking permissions. Pass only CIDs that a checked link grants. */

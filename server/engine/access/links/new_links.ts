@@ -3,7 +3,6 @@
 // A link to several files opens a small file of the pool itself, which lists them. The name in such
 // a link ends with a slash, so a link to one file never opens as a list.
 
-import { liveLinksFeature } from "../../../../shared/base/version.ts";
 import { expiryWithin, type Maker } from "../../../../shared/access/people/rights.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { formatCount } from "../../../../shared/base/units.ts";
@@ -14,14 +13,12 @@ import { expiryOfId, linkIdIn, linkPath, newLinkId } from "./link_grant.ts";
 import { checkExpiry, type ListedLink, listedLink, tryToUpdateRetention } from "./link_list.ts";
 import { hashLinkPassword } from "./link_passwords.ts";
 import {
-  crowdsFeature,
   expiryOf,
   linkLists,
   linkNamesMax,
   type LinkPorts,
   type LinkRecord,
   linkRecords,
-  linksFeature,
   type MakerRights,
 } from "./link_records.ts";
 import {
@@ -66,7 +63,7 @@ type Target = Pick<
 
 const cleanedAtOnce = 100;
 
-/** Creates a link. @throws {SkyringError} bad_setting, not_found, conflict (an old node) */
+/** Creates a link. @throws {SkyringError} bad_setting, not_found */
 export async function createLink(
   ports: LinkPorts,
   { wish, maker }: { readonly wish: LinkWish; readonly maker: LinkMaker },
@@ -80,10 +77,6 @@ export async function createLink(
   const target = kind === "files"
     ? await sharedFiles(ports, { picked, maker, id, follow })
     : await liveFolder(kind, { picked, maker });
-  const isPlain = kind === "files" && password === undefined && !crowd && !follow;
-  if (follow) await ports.useFeature(liveLinksFeature, maker.signal);
-  if (crowd) await ports.useFeature(crowdsFeature, maker.signal);
-  if (!isPlain) await ports.useFeature(linksFeature, maker.signal);
   if (kind === "upload") await keepFolder(target.folder.slice(0, -1), maker.pool);
   const showsSince = kind === "folder" ? ports.own.clock.tick() : createdAt;
   const record: LinkRecord = {
@@ -103,9 +96,10 @@ export async function createLink(
     const store = () => ports.own.change(linkRecords, { id, edit: () => record });
     await ports.audited({ ...record, verb: "create", id }, store);
   } catch (error) {
+    const isPlain = kind === "files" && password === undefined && !crowd && !follow;
     const mayLackRecord = isPlain && maker.user === undefined;
     if (!mayLackRecord || !hasCode(error, "full", "metadata_full", "read_only")) throw error;
-    // A pool that can store nothing still gives out its files, by a link as 0.1.0 made them.
+    // A pool that can store nothing still gives out its files, by a link without a record.
     const url = linkPath({ ...target, id: id.replace(/-.*/, "") }, await ports.keyOf(id));
     return { ...await listedLink(ports, { id: linkIdIn(url) ?? id, value: record }), url };
   }

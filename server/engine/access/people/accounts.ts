@@ -87,8 +87,6 @@ export interface AccountsOptions extends ChallengeContext {
   readonly waitUntilInStep?: () => Promise<void>;
   /** Whether a revocation has yet to invalidate the sessions and keys that it exposes. */
   readonly isRevoking?: () => boolean;
-  /** Resolves once every node checks rights. @throws as Features.use() */
-  readonly switchOn: () => Promise<void>;
   readonly nodeName: string;
   readonly log: Log;
 }

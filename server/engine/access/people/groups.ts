@@ -39,13 +39,12 @@ export async function changeGroup(
   ports: PeoplePorts,
   { name, add = [], remove = [], grants, follows }: GroupChange & { readonly name: string },
 ): Promise<GroupRow> {
-  const { accounts, own } = ports;
+  const { own } = ports;
   assertAdmin(ports.caller);
   assertAccountName(name);
   const [joining, leaving] = [await idsOf(own, add), await idsOf(own, remove)];
   const made: StoredGroup = { id: randomId(), grants: withGrants([], grants) };
   let group = made;
-  await accounts.options.switchOn();
   const before = await undefinedIf("not_found", requireGroup(own, name));
   withGrants(before?.grants ?? [], grants); // Rejects invalid permissions before the first write.
   const detail = [

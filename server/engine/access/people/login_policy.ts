@@ -26,7 +26,6 @@ export async function changeLoginPolicy(
   });
   const old = (await ports.own.get(loginPolicyRecords, loginPolicyId))?.value ?? defaultLoginPolicy;
   const next = apply(old);
-  // Skip the write if nothing changed: it would enable a pool feature that prevents downgrades.
   if (next.secondFactor === old.secondFactor && next.idleMinutes === old.idleMinutes) return next;
   const deed = { action: "login.policy", subject: "", detail: loginPolicyText(next) };
   await withAudit(ports, deed, () =>

@@ -14,7 +14,7 @@ import { randomId } from "../auth/credentials.ts";
 import type { GuessSource } from "../auth/guess_limits.ts";
 import { loginRefused, withLoginLog } from "../auth/login_log.ts";
 import { findTotpStep, generateRecoveryCodes, hashRecoveryCode } from "../auth/totp.ts";
-import { type StoredUser, userRecords } from "./account_records.ts";
+import { type StoredUser } from "./account_records.ts";
 import type { Accounts, LoginWish } from "./accounts.ts";
 import { audit } from "./audit.ts";
 import type { NamedUser } from "./directory.ts";
@@ -105,7 +105,6 @@ export async function beginSetup(
   { setupId, ...given }: Confirmation & Pick<LoginWish, "setupId">,
 ): Promise<Challenge> {
   const user = await confirmIdentity(ports, given);
-  await ports.own.prepareForValue(userRecords, { user: { secondFactor: {} } });
   return await createChallenge(user, { ...ports.accounts.options, purpose: "setup", setupId });
 }
 

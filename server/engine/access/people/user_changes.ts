@@ -92,7 +92,6 @@ export async function editUser<Next extends StoredUser | null>(
   { name, edit }: { readonly name: string; readonly edit: (user: StoredUser) => Next },
 ): Promise<Next> {
   let next = edit(await requireUser(own, name));
-  await own.prepareForValue(userRecords, { user: next });
   await own.change(userRecords, {
     id: name,
     edit(record) {

@@ -26,7 +26,6 @@ import {
   keyUseRecords,
   type StoredKey,
   type StoredUser,
-  userRecords,
   withKeysRevoked,
 } from "./account_records.ts";
 import { Accounts } from "./accounts.ts";
@@ -94,7 +93,6 @@ export async function makeUserKey(
     const text = `Cannot create this key: ${name} cannot read ${foreign.folder}`;
     throw new SkyringError("forbidden", text);
   }
-  await own.prepareForValue(userRecords, { user: { keys: [key] } });
   const rights = key.grants
     ? keyRightsText(grants)
     : `${key.access} on ${key.folder ?? "all own folders"}`;

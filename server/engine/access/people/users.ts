@@ -114,7 +114,6 @@ export async function addAccount(
     return await rowOf(ports, { name, stored: existing });
   }
   if (!wish.takesFolder) await assertFolderFree(ports, name);
-  await accounts.options.switchOn();
   await claimFolder();
   const quotas = [wish.quota, (await knownSettings(own, name)).quota];
   const pending = await beginCommand(ports, {

@@ -44,11 +44,10 @@ export async function bucketView(
  */
 export async function changeBucket(
   ports: Ports,
-  { bucket, change, claim, signal }: {
+  { bucket, change, claim }: {
     readonly bucket: string;
     readonly change: BucketChange;
     readonly claim?: ((create: () => Promise<void>) => Promise<void>) | undefined;
-    readonly signal: AbortSignal;
   },
 ): Promise<void> {
   const exists = await hasTopFolder(ports, { bucket, isSure: true });
@@ -67,7 +66,7 @@ export async function changeBucket(
   }
   const { lock, versioning = lock && "Enabled" } = change;
   const keeping = versioning &&
-    await ports.buckets.editFor({ bucket, signal, versioning, ...(lock && { lock }) });
+    ports.buckets.editFor({ bucket, versioning, ...(lock && { lock }) });
   const edit: SettingsEdit | undefined = Object.keys(change).length === 0
     ? undefined
     : (settings) => ({ ...changedBy(change, { bucket, settings }), ...keeping?.(settings) });

@@ -27,7 +27,6 @@ export interface BucketRulesPorts {
   readonly freshCatalog: FreshCatalog;
   /** A function, since the store of own records is made from a pool that has these rules. */
   readonly own: () => OwnRecords;
-  readonly useFeature: (name: string, signal: AbortSignal) => Promise<void>;
   readonly lockMsMax: number;
 }
 
@@ -45,12 +44,12 @@ export interface Buckets extends Pick<BucketRules, "lockMsMax"> {
   /** The bytes that are used and left of a quota, for display; undefined without a readable one. */
   quotaOf(bucket: string): Promise<{ readonly used: number; readonly left: number } | undefined>;
   /**
-   * Checks new settings, and makes the pool ready for them. @returns the edit for changeSettings(),
+   * Checks new settings. @returns the edit for changeSettings(),
    * which throws `conflict` if a lock would be without versioning
    */
   editFor(
-    change: VersioningChange & { readonly bucket: string; readonly signal: AbortSignal },
-  ): Promise<(settings: VersioningSettings) => VersioningSettings>;
+    change: VersioningChange & { readonly bucket: string },
+  ): (settings: VersioningSettings) => VersioningSettings;
 }
 
 const cachedBucketsMax = 1_000;
@@ -71,8 +70,6 @@ export function createBucketRules(ports: BucketRulesPorts): BucketRules & Bucket
     cache.set(bucket, [version, settings]);
     return settings;
   };
-  const useVersions = (signal = new AbortController().signal) =>
-    ports.useFeature("versions", signal);
   return {
     lockMsMax,
     quotas: new Quotas({ catalog, usage, settingsOf: known, freshCatalog }),
@@ -84,19 +81,16 @@ export function createBucketRules(ports: BucketRulesPorts): BucketRules & Bucket
       const { bytes: used } = await usage.of(bucket);
       return { used, left: Math.max(0, quota - used) };
     },
-    async settingsFor(name, signal) {
+    async settingsFor(name) {
       const bucket = bucketOf(name);
       if (bucket === undefined || name === `${bucket}/`) return {};
       const settings = await known(bucket);
-      // Settings may come from a backup, into a pool that never had versions.
-      if (settings.versioning !== undefined) await useVersions(signal);
       // A version that misses its default retention could not be protected afterwards.
       return settings.lock === undefined ? settings : await currentSettings(own(), bucket);
     },
-    async editFor({ bucket, signal, ...change }) {
+    editFor({ bucket, ...change }) {
       const retention = change.lock?.retention;
       if (retention !== undefined) assertRetainable(lengthOf(retention), lockMsMax);
-      if (change.versioning !== undefined) await useVersions(signal);
       return (settings) => {
         assertLockable(bucket, { ...settings, ...change });
         return change;

@@ -1,9 +1,6 @@
 // The one store for the pool's own records. A record is a file below `.skyring/` (own_names.ts).
 // Its value is JSON in a header of that file and not in its content. So each node has all values in
 // its catalog, a change is exact, and no value has a CID by which it could be fetched.
-//
-// Nodes that came before this store serve every header. So the first secret record switches the
-// feature `secrets` on, which keeps such nodes out of the pool.
 
 import type { HybridClock } from "../../../../shared/cluster/consensus/clock.ts";
 import { nothing, utf8Of } from "../../../../shared/base/bytes.ts";
@@ -244,7 +241,7 @@ export class OwnRecords {
    * Makes or changes a record, so that no other change is lost. `edit` may run several times.
    * Fields that the shape does not know stay: a later release may have written them.
    * @throws {SkyringError} bad_setting if the kind's schema would not read the new value; conflict
-   * for a secret record, while a member is of an older release
+   * if the record needs a feature that a member lacks
    */
   async change<Value extends Fields>(
     kind: OwnKind<Value>,
@@ -274,18 +271,10 @@ export class OwnRecords {
   }
 
   /** Switches on what a new record needs. Call it before a write to `files`. @throws as change() */
-  async prepareFor(name: string, headers?: KnownFile["headers"]): Promise<void> {
-    for (const feature of featuresOfOwnRecord(name, headers)) {
+  async prepareFor(name: string): Promise<void> {
+    for (const feature of featuresOfOwnRecord(name)) {
       await this.#ports.useFeature?.(feature, new AbortController().signal);
     }
-  }
-
-  /** The same for a value that change() is about to store. @throws as change() */
-  prepareForValue(
-    { folder }: AnyKind,
-    value: Fields,
-  ): Promise<void> {
-    return this.prepareFor(folder, { [valueHeader]: JSON.stringify(value) });
   }
 
   /** Changes a record as change() does. @returns false when there is none */
@@ -379,7 +368,7 @@ export class OwnRecords {
     };
     const condition = { kind: "judged", allows } as const;
     const headers = value && headersOf(kind, { value, hasReserve: true });
-    await this.prepareFor(name, headers);
+    await this.prepareFor(name);
     try {
       if (headers !== undefined) await this.files.setHeaders(name, () => headers, { condition });
       else await this.files.remove(name, { isOwn: true, isForGood: kind.endsForGood, condition });

@@ -1,7 +1,6 @@
 // Copies, moves and ends attachments in the records that hold them. Each change can be repeated, so
 // an order that broke off does the same again. Nothing here checks the caller's rights.
 
-import { isRefusal } from "../../../../shared/base/errors.ts";
 import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
 import {
   type Attachment,
@@ -18,7 +17,6 @@ import {
 import {
   asGrant,
   folderOfGrant,
-  grantsFeature,
   type KeyGrant,
 } from "../../../../shared/access/people/key_grants.ts";
 import { policyIdOf, policyRecords } from "../../../../shared/upkeep/policies/policy.ts";
@@ -28,7 +26,7 @@ import { revokeKey } from "../../access/auth/access_keys.ts";
 import { changeSettings, currentSettings } from "../../files/buckets/settings.ts";
 import { dropUploadsTo } from "../../files/buckets/uploads.ts";
 import type { Pair } from "../bulk/work.ts";
-import { linkRecords, linksFeature } from "../../access/links/link_records.ts";
+import { linkRecords } from "../../access/links/link_records.ts";
 import {
   groupRecords,
   keyUseRecords,
@@ -65,10 +63,7 @@ export async function copyAttachments(
     else if (item.kind === "stored-key") {
       await editStoredKey(ports, item, (name) => [name, renamed(name, pair)]);
     } else if (item.kind === "user-key") {
-      // Without the feature, the key gets the new name only when all files have moved.
-      if (await enableGrants(ports)) {
-        await changeUserKey(ports, item, (name) => [name, renamed(name, pair)]);
-      }
+      await changeUserKey(ports, item, (name) => [name, renamed(name, pair)]);
     } else if (item.kind === "user-right" || item.kind === "group-right") {
       await editGrants(
         ports,
@@ -240,16 +235,9 @@ function withFolders(
     : { ...rest, grants, hadFolder: true };
 }
 
-/** @returns false if the pool cannot store keys with grants now */
-function enableGrants({ links }: FolderPorts): Promise<boolean> {
-  return links.useFeature(grantsFeature, new AbortController().signal)
-    .then(() => true, (error) => isRefusal(error) ? false : Promise.reject(error));
-}
-
 async function revokeLinks(ports: FolderPorts, links: readonly Attachment[]): Promise<void> {
   await forEachConcurrent(links, linksAtOnce, async ({ id }) => {
     const endedAt = ports.now();
-    await ports.links.useFeature(linksFeature, new AbortController().signal);
     await ports.own.changeIfThere(linkRecords, { id, edit: (link) => ({ ...link, endedAt }) });
   });
 }

@@ -20,16 +20,14 @@ import {
   keysNear,
   type MadeKey,
 } from "../../access/auth/access_keys.ts";
-import { type LinkEngine, linkRecords } from "../../access/links/link_records.ts";
+import { linkRecords } from "../../access/links/link_records.ts";
 import { callerOfKey, type Directory } from "../../access/people/directory.ts";
 import type { PeoplePorts } from "../../access/people/user_changes.ts";
 import { FolderLinks } from "./folder_links.ts";
 import type { Pause, PausedAttachment } from "../../../../shared/jobs/folders/access_pause.ts";
 
 /** A node's records, and who asks. `pool` applies the caller's rights. */
-export interface FolderPorts extends PeoplePorts, Pick<KeyPorts, "rootKey"> {
-  readonly links: Pick<LinkEngine, "useFeature">;
-}
+export type FolderPorts = PeoplePorts & Pick<KeyPorts, "rootKey">;
 
 interface AttachmentQuery {
   readonly folder: string;

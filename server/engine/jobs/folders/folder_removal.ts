@@ -113,9 +113,7 @@ export const deleteKind: OperationKind<DeleteRequest, DeletePlan> = {
       // The caller's own key may be among the attachments.
       step(async () => {
         if (plan.pausesAccess) {
-          // While an older node prevents the pause, the result lists the access that remains.
-          const deletion = { folder: chosen.folder, operation: work.operation };
-          await undefinedIf("conflict", pauseAccess(work.ports, deletion));
+          await pauseAccess(work.ports, { folder: chosen.folder, operation: work.operation });
         }
         if (work.tally.failed > 0) return;
         const { stay } = await detach(work.ports, chosen);

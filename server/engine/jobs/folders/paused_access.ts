@@ -2,7 +2,6 @@
 // can be repeated. It edits only items that still exist, so it never revives a revoked one.
 
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { pausedAccessFeature } from "../../../../shared/base/version.ts";
 import { isImplied } from "../../../../shared/files/file_labels.ts";
 import {
   followsRename,
@@ -34,7 +33,7 @@ const linksAtOnce = 16;
 
 /**
  * Pauses the links and permissions in a deleted folder, except on subfolders that still exist.
- * @returns the paused items @throws {SkyringError} conflict if a node would ignore the pause
+ * @returns the paused items
  */
 export async function pauseAccess(
   ports: FolderPorts,
@@ -49,7 +48,6 @@ export async function pauseAccess(
   }
   const items = pausable.filter((item) => absent.has(item.folder));
   if (items.length === 0) return [];
-  await ports.links.useFeature(pausedAccessFeature, new AbortController().signal);
   const at = Math.max(own.clock.cutoff(), await own.facts.lastDeletedAt(folder) ?? 0);
   const depthOf = (item: Attachment): number =>
     item.folder.slice(folder.length).split("/").length - 1;

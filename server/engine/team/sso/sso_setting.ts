@@ -44,7 +44,7 @@ function viewOf(stored: StoredSso | undefined): SsoView {
  * while the present one is down. @throws {SkyringError} bad_setting, unavailable, conflict
  */
 export async function changeSso(ports: PeoplePorts, typed: SsoChange): Promise<SsoView> {
-  const { accounts, own } = ports;
+  const { own } = ports;
   const change = { ...typed };
   for (const field of pastedFields) change[field] &&= unquoted(change[field]);
   assertAdmin(ports.caller);
@@ -69,7 +69,6 @@ export async function changeSso(ports: PeoplePorts, typed: SsoChange): Promise<S
     sealed: sealSecret({ id: ssoId, secret }, ports.accessKeys()),
     stateKey: kept?.stateKey ?? randomId(),
   };
-  await accounts.options.switchOn();
   const admitted = sso.everybody ? "everybody" : sso.allowGroups.join(" ") || "nobody else";
   const detail = `admins: ${sso.adminGroups.join(" ") || "none"}, admitted: ${admitted}, ` +
     `passwords ${sso.passwords ? "on" : "off"}`;

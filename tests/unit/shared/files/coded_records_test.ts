@@ -49,7 +49,7 @@ Deno.test("a record of copies has the fields of earlier releases, and needs no n
   const wire = decode(body);
   assert.deepEqual(Object.keys(wire), ["!", "b", "c", "k", "o", "r", "s", "v", "w"]);
   assert.deepEqual([wire.o[0].length, wire.v[1].length], [9, 11]);
-  assert.deepEqual(featuresOfRecord(key, { body }), ["versions"]);
+  assert.deepEqual(featuresOfRecord(key, { body }), []);
 });
 
 Deno.test("a code anywhere in a record needs the feature erasure", () => {

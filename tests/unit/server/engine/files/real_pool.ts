@@ -73,7 +73,6 @@ export function createPoolPorts(
     freshCatalog: () => Promise.resolve(true),
     catalog,
     own,
-    useFeature: () => Promise.resolve(),
     lockMsMax: 3_653 * 86_400_000,
   });
   const ports: Ports = {

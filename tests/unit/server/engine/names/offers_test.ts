@@ -192,13 +192,13 @@ Deno.test("an offer from the future gets today's stamp, and replaces nothing", a
   }
 });
 
-Deno.test("a secret is offered only once the pool keeps out the nodes that serve it", async () => {
+Deno.test("a record is offered only once the pool has enabled its feature", async () => {
   const folder = await Deno.makeTempDir();
   const migrations = [catalogMigrations, ...consensusMigrations];
   const database = await openDatabase({ path: `${folder}/test.sqlite`, migrations });
   try {
-    const secret = ".skyring/secret/users/alice";
-    const stored = [secret, "plain"].flatMap((name) => {
+    const user = ".skyring/secret/people/users/alice";
+    const stored = [user, "plain"].flatMap((name) => {
       const key = registerKey(keyOf(name));
       const row = { key, promised: null, accepted: ballot, value: valueOf(5) };
       return registerStatements([{ kind: "row", slot: asSlot(1), row }]);
@@ -229,11 +229,11 @@ Deno.test("a secret is offered only once the pool keeps out the nodes that serve
       for (let turn = 0; turn < 6; turn++) await step(AbortSignal.timeout(60_000));
     };
     await turns();
-    assert.equal((await offers.operate(keyOf(secret), { kind: "get" })).kind, "no_quorum");
+    assert.equal((await offers.operate(keyOf(user), { kind: "get" })).kind, "no_quorum");
     assert.deepEqual([[...written], offers.done()], [["plain"], false]);
-    features.add("secrets");
+    features.add("accounts");
     await turns();
-    assert.deepEqual([[...written], offers.done()], [["plain", secret], true]);
+    assert.deepEqual([[...written], offers.done()], [["plain", user], true]);
   } finally {
     await database.stop();
     await Deno.remove(folder, { recursive: true });

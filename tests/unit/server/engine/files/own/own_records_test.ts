@@ -8,8 +8,12 @@ import {
   registerKey,
 } from "../../../../../../shared/cluster/consensus/register_key.ts";
 import type { RecordKey } from "../../../../../../shared/cluster/consensus/value.ts";
-import { accountFolder, linkFolder, ownFolders } from "../../../../../../shared/names/own_names.ts";
-import { bucketRecords } from "../../../../../../shared/files/buckets/bucket_settings.ts";
+import {
+  accountFolder,
+  linkFolder,
+  ownFolders,
+  policyFolder,
+} from "../../../../../../shared/names/own_names.ts";
 import { featuresOfRecord } from "../../../../../../shared/files/record_features.ts";
 import { OwnRecords } from "../../../../../../server/engine/files/own/own_records.ts";
 import { createPool } from "../../../../../../server/engine/files/pool_service.ts";
@@ -55,14 +59,14 @@ Deno.test("neither the cursors of a backup nor the list of damaged files name a 
     assert.deepEqual(damaged.files, [".a", "z"]);
   }));
 
-Deno.test("OwnRecords stores no secret before the feature is on, and peek() follows a change", () =>
+Deno.test("OwnRecords stores no record before its feature is on, and peek() follows a change", () =>
   withPoolPorts(Date.now, async (ports) => {
     const useFeature = (name: string) => Promise.reject(new Error(`cannot switch on ${name}`));
     const own = new OwnRecords(createPool({ ...ports, isOwn: true }), { ...ports, useFeature });
     const shape = v.object({ count: v.number() });
-    const secret = { folder: ownFolders.secret, shape };
-    await assert.rejects(own.change(secret, { id: "a", edit: () => ({ count: 1 }) }), /on secrets/);
-    assert.equal(await own.peek(secret, "a"), undefined);
+    const policy = { folder: policyFolder, shape };
+    await assert.rejects(own.change(policy, { id: "a", edit: () => ({ count: 1 }) }), /on erasure/);
+    assert.equal(await own.peek(policy, "a"), undefined);
     const plain = { folder: ownFolders.records, shape };
     for (const count of [1, 2]) {
       await own.change(plain, { id: "a", edit: () => ({ count }) });
@@ -70,10 +74,10 @@ Deno.test("OwnRecords stores no secret before the feature is on, and peek() foll
     }
   }));
 
-Deno.test("restoreRecord() stores no secret while a node would serve it", () =>
+Deno.test("restoreRecord() stores no record whose feature cannot be enabled", () =>
   withPoolPorts(Date.now, async (ports) => {
     const files = createPool({ ...ports, isOwn: true });
-    const names = [`${ownFolders.records}plain`, `${ownFolders.secret}users/alice`];
+    const names = [`${ownFolders.records}plain`, `${accountFolder}users/alice`];
     for (const name of names) await files.push(new Blob([]).stream(), { name });
     const useFeature = (name: string) => Promise.reject(new Error(`a node lacks ${name}`));
     const backup = {
@@ -86,11 +90,11 @@ Deno.test("restoreRecord() stores no secret while a node would serve it", () =>
     const target = { ...backup, own: new OwnRecords(next, { ...nextPorts, useFeature }) };
     assert.ok(plain !== undefined && sealed !== undefined);
     assert.equal((await restoreRecord(target, plain)).outcome, "added");
-    await assert.rejects(restoreRecord(target, sealed), /a node lacks secrets/);
+    await assert.rejects(restoreRecord(target, sealed), /a node lacks accounts/);
     await assert.rejects(next.stat(names[1] ?? ""), { code: "not_found" });
   }));
 
-Deno.test("restoreRecord() switches on what a link or a user needs, and nothing for a plain link", () =>
+Deno.test("restoreRecord() enables the features that a record needs", () =>
   withPoolPorts(Date.now, async (ports) => {
     const files = createPool({ ...ports, isOwn: true });
     const used: string[] = [];
@@ -98,22 +102,9 @@ Deno.test("restoreRecord() switches on what a link or a user needs, and nothing 
     const own = new OwnRecords(files, { ...ports, useFeature });
     const backup = { own, poolKeys: () => [new Uint8Array(32)] };
     const cases = [
-      [linkFolder, { kind: "files" }, []],
-      [linkFolder, { kind: "files", endedAt: 1 }, ["links"]],
-      [linkFolder, { kind: "files", password: "x" }, ["links"]],
-      [linkFolder, { kind: "upload" }, ["links"]],
-      [linkFolder, { kind: "folder", pause: {} }, ["links", "paused-access"]],
-      [accountFolder, { group: { grants: [{ pause: {} }] } }, [
-        "secrets",
-        "accounts",
-        "paused-access",
-      ]],
-      [bucketRecords.folder, { quota: 1 }, []],
-      [bucketRecords.folder, { quota: 0 }, ["zero-quota"]],
-      [bucketRecords.folder, { quota: 1e20 }, ["zero-quota"]],
-      [accountFolder, { user: null }, ["secrets", "accounts"]],
-      [accountFolder, { user: { suspendedAt: 1 } }, ["secrets", "accounts", "login-rules"]],
-      [accountFolder, { user: { secondFactor: {} } }, ["secrets", "accounts", "login-rules"]],
+      [linkFolder, { kind: "upload" }, []],
+      [accountFolder, { user: null }, ["accounts"]],
+      [policyFolder, {}, ["erasure"]],
     ] as const;
     for (const [folder, value, features] of cases) {
       const kind = { folder, shape: v.looseObject({}) };
