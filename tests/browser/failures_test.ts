@@ -133,6 +133,25 @@ async function submitWhileUnreachable(page, url: string): Promise<void> {
   await page.waitForURL("**/ui/files?q=typed");
 }
 
+/** The node does not return a stranger's text, so the browser must keep it. */
+async function saveAfterLogout({ page, context }, url: string, hasScripts: boolean): Promise<void> {
+  const logIn = () => context.request.post(`${url}/login`, { form: { name: "boss", password } });
+  const [name, text] = [`team/late-${hasScripts}.txt`, 'two "lines"\n</textarea> & ü'];
+  await logIn();
+  await page.goto(`${url}/ui/edit?name=${name}&new=1`);
+  await page.getByLabel("Text", { exact: true }).fill(text);
+  await context.clearCookies();
+  const save = () => page.getByRole("button", { name: "Save", exact: true }).click();
+  await save();
+  await page.getByText("Your login has expired.").waitFor();
+  assert.equal(await page.getByRole("link", { name: /^Log in/ }).getAttribute("target"), "_blank");
+  await shoot(page, `unsaved-${hasScripts ? "with" : "without"}-scripts`);
+  await logIn();
+  await (hasScripts ? save() : page.reload());
+  await page.waitForURL("**/ui/file?**");
+  assert.equal((await teamAt(url).admin(`GET /api/files/${name}`)).text, text);
+}
+
 Deno.test({
   ...needing(["chromium"], "every button and form shows a failure"),
   ...inProcess,
@@ -174,6 +193,14 @@ Deno.test({
           await submitWhileUnreachable(page, url);
         })
       ));
+
+    await test.step("if the login ends while a text is edited", () =>
+      withBrowser(async (browser) => {
+        for (const javaScript of [true, false]) {
+          const view = { width: javaScript ? 390 : 1_280, javaScript };
+          await withPage(browser, view, (watched) => saveAfterLogout(watched, url, javaScript));
+        }
+      }));
 
     await test.step("if the browser sends it, and the node refuses", async () => {
       const anna = await logIn(url, "anna");

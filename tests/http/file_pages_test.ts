@@ -158,10 +158,7 @@ Deno.test("a new text file exists once it is saved, also if the login ends in be
       ...edit,
     });
     assert.equal(late.status, 401);
-    assert.match(
-      await late.text(),
-      /action="\/ui\/edit".*value="a\/b.md".*&lt;\/textarea&gt;mine/s,
-    );
+    assert.match(await late.text(), /not saved yet.*reload this\s+page/s);
     assert.equal((await send("GET /api/files/a/b.md")).status, 404);
     assert.equal((await send("POST /ui/edit", edit)).status, 303);
     assert.match((await create()).text, /a file with that name already exists/);

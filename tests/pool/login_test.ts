@@ -13,6 +13,7 @@ import { totpCode } from "../http/authenticator.ts";
 import { asking } from "../http/team.ts";
 import { logInto } from "../http/test_logs.ts";
 import { testToken } from "../http/token_fetch.ts";
+import { assertBoundsStrangers } from "./large_bodies.ts";
 import { inProcess, LocalPool } from "./local_pool.ts";
 import { runVerb } from "./local_verbs.ts";
 
@@ -64,6 +65,9 @@ Deno.test({
       const site = { pool, gateway: gateway.http, gatewayLog, codes: [] };
       await Deno.writeTextFile(join(pool.folder, "word"), password);
       for (const name of ["anna", "ben"]) await cli(site, `user add ${name} --password-file=word`);
+      await test.step("no route reads or returns much without a credential", async () => {
+        for (const url of [pool.node(0).url, gateway.http]) await assertBoundsStrangers(url);
+      });
       const steps = [limitGuesses, useCodesOnce, logAddresses, useUrlsOnce, approve, loseQuorum];
       for (const step of steps) {
         await test.step(step.name, () => step(site));

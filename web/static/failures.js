@@ -23,7 +23,7 @@
 
   /** @param {Failure} failure */
   function describe({ status, text = "", isChange }) {
-    if (status === 401) return "Your login has expired. Reload the page to log in again.";
+    if (status === 401) return "Your login has expired. Log in, then try again here.";
     const reason = reasonIn(text);
     if (reason) return reason;
     if (status !== undefined && status < 500) return `The request was refused (HTTP ${status}).`;
@@ -37,6 +37,12 @@
 
   function clear() {
     document.getElementById("failure")?.remove();
+  }
+
+  /** Opens another tab, so that this one keeps what the user has typed. */
+  function loginLink() {
+    const link = { href: "/login", target: "_blank", className: "btn", textContent: "Log in" };
+    return Object.assign(document.createElement("a"), link);
   }
 
   /** @param {Failure} failure */
@@ -53,7 +59,7 @@
     notice.id = "failure";
     notice.setAttribute("role", "alert");
     notice.popover = "manual";
-    notice.append(message, close);
+    notice.append(message, ...failure.status === 401 ? [loginLink()] : [], close);
     // Everything outside a modal dialog is inert, so it could be neither announced nor dismissed.
     (document.querySelector("dialog:modal") ?? document.body).append(notice);
     notice.showPopover();

@@ -1,6 +1,7 @@
 // Lets uploads and seeding go on while one visits other pages. A browser ends both with their
 // document. So as long as one of them runs, links and forms of the dashboard fill this document
-// anew. Otherwise they work as everywhere.
+// anew. So does a form with `data-keeps-input`, whose text must survive a failed request. Otherwise
+// they work as everywhere.
 
 (() => {
   const isUploading = () => document.querySelector("#uploads[data-open]") !== null;
@@ -34,8 +35,8 @@
       .map((each) => each.getAttribute("src") ?? each.getAttribute("href") ?? "")
       .filter((address) => common.test(address)).join();
 
-  /** @param {URL} url @param {RequestInit & { isBack?: boolean, form?: HTMLFormElement }} [options] */
-  async function visit(url, { isBack = false, form, ...init } = {}) {
+  /** @param {URL} url @param {RequestInit & { isBack?: boolean }} [options] */
+  async function visit(url, { isBack = false, ...init } = {}) {
     const number = ++visits;
     // A request to a machine that is switched off can take minutes to fail.
     const wasCut = isCut();
@@ -54,7 +55,8 @@
     }
     const next = new DOMParser().parseFromString(text, "text/html");
     const isBareError = !answer.ok && next.getElementById("uploads") === null;
-    if (isBareError && answer.status !== 401 && !hasFallback) {
+    // The login form would replace what the user has typed.
+    if (isBareError && (isChange || answer.status !== 401) && !hasFallback) {
       reportFailure({ status: answer.status, text, isChange });
       return;
     }
@@ -62,8 +64,6 @@
     const isUpgraded = init.method === undefined && assetsOf(next) !== assetsOf(document);
     if (next.getElementById("uploads") === null || (isUpgraded && !isUploading())) {
       if (init.method === undefined) location.assign(url);
-      // The node has done nothing, and its answer to the plain form keeps an edited text.
-      else if (answer.status === 401) form?.submit();
       else location.reload();
       return;
     }
@@ -147,7 +147,7 @@
     const { target: form, submitter } = event;
     if (!(form instanceof HTMLFormElement) || event.defaultPrevented) return;
     const protectsTab = needsThisTab() && (form.method === "get" || isCut());
-    if (!isKept() && !protectsTab) return;
+    if (!isKept() && !protectsTab && !form.hasAttribute("data-keeps-input")) return;
     const given = submitter?.getAttribute("formaction") ?? form.getAttribute("action") ?? "";
     const url = new URL(given, document.baseURI);
     if (url.pathname === "/logout") return; // the browser asks before it ends the uploads
@@ -160,7 +160,7 @@
     event.preventDefault();
     const fields = [...new FormData(form, submitter)].map(([name, value]) => [name, String(value)]);
     const body = new URLSearchParams(fields);
-    if (form.method === "post") visit(url, { method: "POST", body, form });
+    if (form.method === "post") visit(url, { method: "POST", body });
     else visit(new URL(`?${body}`, url));
   });
 

@@ -9,8 +9,6 @@ import { isRefusal, undefinedIf } from "../../../shared/base/errors.ts";
 import { networkOf } from "../../../shared/base/places.ts";
 import { LoginPage, type LoginRefusal } from "../../../web/pages/access/login.tsx";
 import { UnsavedPage } from "../../../web/pages/files/edit.tsx";
-import { editFormBytesMax } from "../http/previews.ts";
-import { readForm } from "./form_fields.ts";
 import { loginAnswer } from "../../../shared/api/node_answers.ts";
 import type { Shaped } from "../../../shared/api/fields.ts";
 import { adminTokens, isSecure, placeOf } from "../http/auth.ts";
@@ -160,8 +158,7 @@ export async function loginPage(
     & { readonly refused?: LoginRefusal | null; readonly target?: string },
 ): Promise<Response> {
   const { pathname, search } = new URL(request.url);
-  const unsaved = `${request.method} ${pathname}` === "POST /ui/edit" && await unsavedPage(request);
-  if (unsaved) return lonePage(unsaved, status);
+  if (`${request.method} ${pathname}` === "POST /ui/edit") return lonePage(UnsavedPage(), status);
   const isKnown = request.method === "GET" && refused === null && status === 401 &&
     await isLoggedIn(request.headers, { config, now, accounts });
   // Two slashes would lead to another host.
@@ -171,15 +168,6 @@ export async function loginPage(
   const trust = httpsOffer(next, request, config);
   const page = lonePage(LoginPage({ refused, onward, next, trust, ...ways }), status);
   return allowHttpsProbe(page, trust);
-}
-
-/** Gives an edited text back to its author, whose login has ended; undefined for a bad form. */
-async function unsavedPage(request: Request): Promise<unknown> {
-  const fields = await readForm(request, editFormBytesMax).catch(() => undefined);
-  const [name = "", cid = "", text = ""] = ["name", "cid", "text"].map((one) =>
-    fields?.get(one) ?? ""
-  );
-  return fields && UnsavedPage({ name, cid, text });
 }
 
 /** A page of the login, which contains its style and any script. */

@@ -40,8 +40,12 @@ export function EditPage({ view, frame }: PageProps<EditView>) {
         above={<Folders prefix={name} home={frame.user?.home} />}
         title={`${cid === "" ? "Write" : "Edit"} ${baseOf(name)}`}
       />
-      <form method="post" action="/ui/edit" class="stack">
-        <EditFields name={name} cid={cid} text={text} />
+      <form method="post" action="/ui/edit" class="stack" data-keeps-input>
+        <Hidden name={name} cid={cid} />
+        {/* Browsers drop the first line end of a text area. */}
+        <textarea class="input editor" name="text" aria-label="Text" spellcheck={false}>
+          {`\n${text}`}
+        </textarea>
         <div class="acts">
           <button type="submit" class="btn btn-main">
             {theirs === undefined ? "Save" : "Replace it with my text"}
@@ -62,33 +66,18 @@ export function EditPage({ view, frame }: PageProps<EditView>) {
   );
 }
 
-/** The answer to a text that comes after its login has ended. It tells nothing about the pool. */
-export function UnsavedPage(edit: Edited) {
+/**
+ * The response to a save without a login, in a browser without scripts. It must not repeat the
+ * text: anyone could then make a node hold large responses. A reload sends the text again.
+ */
+export function UnsavedPage() {
   return (
     <LoneBox title="Not saved yet" heading="Your text is not saved yet.">
+      <p>Your login has expired. Your browser still has the text, so keep this tab open.</p>
       <p>
-        Your session has expired.{" "}
-        <a href="/login" target="_blank" rel="noopener">Log in in a new tab</a>, then come back and
-        save.
+        <a href="/login" target="_blank" rel="noopener">Log in in a new tab</a>. Then reload this
+        page, and confirm that you want to send the form again.
       </p>
-      <form method="post" action="/ui/edit">
-        <EditFields {...edit} />
-        <button type="submit" class="btn btn-main">Save {baseOf(edit.name)}</button>
-      </form>
     </LoneBox>
-  );
-}
-
-type Edited = Pick<EditView, "name" | "cid" | "text">;
-
-function EditFields({ name, cid, text }: Edited) {
-  return (
-    <>
-      <Hidden name={name} cid={cid} />
-      {/* Browsers drop the first line end of a text area. */}
-      <textarea class="input editor" name="text" aria-label="Text" spellcheck={false}>
-        {`\n${text}`}
-      </textarea>
-    </>
   );
 }
