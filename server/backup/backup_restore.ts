@@ -33,7 +33,6 @@ import { timeText } from "../command/terminal.ts";
 import { chooseRun, type ChosenRun } from "./chosen_run.ts";
 import { RecordCounts } from "./record_counts.ts";
 import { BlockSender, type SenderPorts } from "./restored_blocks.ts";
-import { nodeTooOld } from "../../web/client/old_node.ts";
 import { fileCountOf, isFolderMarker } from "../engine/upkeep/rescue/run_totals.ts";
 
 interface RestoreOptions {
@@ -260,8 +259,7 @@ async function post(
     isRepeatable: true,
     quietMs: restoreQuietMs,
   });
-  const { items, needMax = 1, canReplace } = readShape(restoredAnswer, answer);
-  if (replaces && !canReplace) throw nodeTooOld("use --replace");
+  const { items, needMax = 1 } = readShape(restoredAnswer, answer);
   run.needMax = needMax;
   return records.filter(({ key }, index) => {
     const { outcome = "failed", reason = "the node gave no reason", state } = items[index] ?? {};

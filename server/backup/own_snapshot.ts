@@ -6,7 +6,6 @@ import { savedRecordListAnswer } from "../../shared/api/access_answers.ts";
 import { type PoolKeys, poolKeysAnswer } from "../../shared/api/backup_answers.ts";
 import { hasCode } from "../../shared/base/errors.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
-import { requireRoute } from "../../web/client/old_node.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts } from "./backup_ports.ts";
 import { answersOf } from "./pool_pages.ts";
@@ -77,8 +76,8 @@ async function poolKeys(
   { client, output, isEncrypted }: SnapshotPorts,
 ): Promise<PoolKeys | undefined> {
   try {
-    const answer = client.json("POST", "/api/backup/keys", { isRepeatable: true });
-    const { keys, hasSecret } = readShape(poolKeysAnswer, await requireRoute("back up", answer));
+    const answer = await client.json("POST", "/api/backup/keys", { isRepeatable: true });
+    const { keys, hasSecret } = readShape(poolKeysAnswer, answer);
     return isEncrypted || !hasSecret ? keys : undefined;
   } catch (error) {
     if (!hasCode(error, "forbidden")) throw error;

@@ -11,7 +11,6 @@ import { bare, isFolder } from "../../shared/sync/sides.ts";
 import type { ChangeOptions, ChangePage, RenameCondition } from "../../web/client/changes.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import type { SyncState } from "./sync_state.ts";
-import { requireRoute } from "../../web/client/old_node.ts";
 import type { SyncContext } from "./sync_context.ts";
 
 /** One busy node is enough for an incomplete list, and `--once` has no later pass. */
@@ -217,8 +216,7 @@ export class RemoteTree {
     options: ChangeOptions = {},
   ): Promise<ChangePage | undefined> {
     try {
-      const request = this.#context.client.files.changes(this.#prefix, { ...options, cursor });
-      const page = await requireRoute("sync", request);
+      const page = await this.#context.client.files.changes(this.#prefix, { ...options, cursor });
       this.#poolTime = page.time;
       return page;
     } catch (error) {

@@ -16,21 +16,17 @@ import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { someOf } from "../command/question.ts";
 import type { Pass } from "./sync_pass.ts";
 import type { Listing } from "./sync_survey.ts";
-import { nodeTooOld } from "../../web/client/old_node.ts";
-import { isOlderRelease, oldestPeerVersion } from "../../shared/base/version.ts";
 import { conditions } from "./state_database.ts";
 import type { SyncContext } from "./sync_context.ts";
 
 const askedAtOnce = 4;
-const statusShape = fieldsOf(statusAnswer, ["roster", "bootId", "version"]);
+const statusShape = fieldsOf(statusAnswer, ["roster", "bootId"]);
 
-/** Which pool answers, and which start of which node. @throws {SkyringError} as nodeTooOld() */
+/** Which pool answers, and which start of which node. */
 export async function statusOf(
   { client }: SyncContext,
 ): Promise<{ readonly roster: { readonly lineage: string }; readonly bootId: string }> {
-  const status = readShape(statusShape, await client.json("GET", "/api/status"));
-  if (isOlderRelease(status.version, { than: oldestPeerVersion })) throw nodeTooOld("sync");
-  return status;
+  return readShape(statusShape, await client.json("GET", "/api/status"));
 }
 
 /**

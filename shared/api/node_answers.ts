@@ -96,6 +96,9 @@ export const statusAnswer = answer(
     group: text,
     startedAt: time,
     bootId: text,
+    oldestVersion: v.exactOptional(
+      v.pipe(text, v.description("The oldest version among the running nodes of the pool")),
+    ),
     catalogDigest: v.exactOptional(
       v.pipe(text, v.description("Equal on nodes whose catalogs have the same entries")),
     ),

@@ -54,6 +54,7 @@ export const problemKinds: Readonly<Record<ErrorCode, ProblemKind>> = {
   locked: { status: 409, title: "Locked" },
   copied_identity: { status: 409, title: "Copied identity" },
   restored_disk: { status: 409, title: "Restored data folder" },
+  node_too_old: { status: 409, title: "Node too old" },
   not_admitted: { status: 403, title: "Not admitted" },
   unreachable: { status: 504, title: "Cannot reach node" },
   timeout: { status: 504, title: "Timed out" },

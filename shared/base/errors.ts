@@ -45,6 +45,7 @@ export type ErrorCode =
   | "copied_identity" // another process runs with our peer id
   | "restored_disk" // a member knows a later start of this node: its data folder is an old copy
   | "not_admitted" // the peer did not prove membership
+  | "node_too_old" // the client needs a later release of the nodes
   | "unreachable" // cannot dial
   | "timeout"
   | "stopped" // the component is stopping

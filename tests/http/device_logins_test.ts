@@ -118,7 +118,7 @@ Deno.test("connect handles an old node, a denial, a lost response and a saved lo
     let mode: "old" | "deny" | "expire" | "lose" | "approve" = "old";
     const forge: Forge = async (request) => {
       const { pathname } = new URL(request.url);
-      if (mode === "old") return Response.json({ code: "unauthorized" }, { status: 401 });
+      if (mode === "old") return Response.json({}, { headers: { "skyring-version": "0.7.0" } });
       if (pathname === "/api/device-logins") {
         const started = await start(office);
         if (mode === "expire") return Response.json({ ...started, deviceCode: "1.a" });
@@ -135,7 +135,7 @@ Deno.test("connect handles an old node, a denial, a lost response and a saved lo
       Deno.env.set("SKYRING_HOME", folder);
       const connect = (...flags: string[]) =>
         run("connect", url, "--no-sync", "--no-browser", ...flags);
-      await assert.rejects(connect(), /older than 0\.8\.0/);
+      await assert.rejects(connect(), /runs 0\.7\.0; upgrade all nodes/);
       await assert.rejects(connect("--ca=12"), /64 hex digits/);
       await assert.rejects(connect("--folder=~anna/Work"), /only ~\/ is expanded/);
       mode = "expire";

@@ -12,6 +12,7 @@ import { errorOfAnswer, isProxyFailure, unreachable } from "./answer_error.ts";
 import { type Candidate, NodeList, type NodeListOptions } from "./node_list.ts";
 import { labelRequest } from "./pending_probe.ts";
 import { livenessOf, type QuietWatch, startWatch, untilAborted } from "./quiet_watch.ts";
+import { checkBeforeChange, noteRelease, type ReleaseNeed, tooOld } from "./release_check.ts";
 import { BodyFailure, bytesIn, type Progress, sendBody, type SentBody } from "./sent_body.ts";
 import { cutMsMin } from "./upload_window.ts";
 import { redirect } from "./fetch_rules.ts";
@@ -67,6 +68,11 @@ export interface Ask extends CallOptions {
   readonly except?: readonly string[];
   /** How another request for the same change has failed before. */
   readonly doubt?: SkyringError;
+  /**
+   * Refuses the request unless all running nodes have this release, because a gateway or a failover
+   * may bring it to any of them. The check costs one more request.
+   */
+  readonly needs?: ReleaseNeed | undefined;
 }
 
 /** Sends requests to a pool. All methods throw SkyringError, or the reason of an abort. */
@@ -106,6 +112,7 @@ export function connect(
   const askWith = async (asked: Ask, more: Pick<Request, "method" | "path" | "isWhole">) => {
     const signal = bothOf(asked.isCleanup ? undefined : options.signal, asked.signal);
     try {
+      if (asked.needs) await checkPool(asked.needs, { ...asked, signal });
       return await askAny(nodes, { ...options, ...defined(asked), ...more, signal });
     } finally {
       asked.body?.end();
@@ -113,6 +120,17 @@ export function connect(
   };
   const askWhole = (method: string, path: string, asked: Ask = {}) =>
     askWith(asked, { method, path, isWhole: true });
+  const askJson = async (method: string, path: string, asked?: Ask): Promise<JsonAnswer> => {
+    const { response, bytes } = await askWhole(method, path, asked);
+    const text = new TextDecoder().decode(bytes);
+    return { value: objectOf(text, response.url), headers: response.headers };
+  };
+  const checkPool = async (need: ReleaseNeed, { signal, patienceMs, onWait }: CallOptions) => {
+    const { value } = await askJson("GET", "/api/status", { signal, patienceMs, onWait });
+    // A node of 0.10.0 reports only its own version.
+    const refusal = tooOld(String(value["oldestVersion"] ?? value["version"]), need);
+    if (refusal) throw refusal;
+  };
   return {
     get base() {
       return nodes.base;
@@ -126,11 +144,7 @@ export function connect(
     ask: async (method, path, asked = {}) =>
       (await askWith(asked, { method, path, isWhole: false })).response,
     askWhole,
-    askJson: async (method, path, asked) => {
-      const { response, bytes } = await askWhole(method, path, asked);
-      const text = new TextDecoder().decode(bytes);
-      return { value: objectOf(text, response.url), headers: response.headers };
-    },
+    askJson,
   };
 }
 
@@ -168,7 +182,7 @@ async function askAny(nodes: NodeList, given: Request): Promise<WholeAnswer> {
     // A search for another node that finds none must not use up the time for a retry.
     let failedAt = performance.now();
     for await (const node of nodes.candidates(request.except ?? [], request.signal)) {
-      const answer = await askOne(request, { node, nodes });
+      const answer = await refusalBefore(request, node) ?? await askOne(request, { node, nodes });
       if ("response" in answer) return answer;
       failedAt = performance.now();
       if (!mayRepeat(request, answer.error)) throw settled(answer.error, doubt);
@@ -193,6 +207,14 @@ async function askAny(nodes: NodeList, given: Request): Promise<WholeAnswer> {
 interface Failure {
   readonly error: SkyringError;
   readonly waitMs: number | undefined;
+}
+
+/** The failure of a change that this node is too old for. */
+async function refusalBefore(request: Request, node: Candidate): Promise<Failure | undefined> {
+  if (isRead(request)) return undefined;
+  const { needs, body, signal } = request;
+  const error = await checkBeforeChange(node.monitor, { needs, isUpload: !!body, signal });
+  return error && { error, waitMs: undefined };
 }
 
 /** Sends a request to one node, and records the result in the list. */
@@ -220,6 +242,12 @@ async function askOne(
     const mayFailOver = nodes.all.length > 1;
     let response = await send({ ...request, headers, token }, { base, watch, mayFailOver });
     monitor.markAlive();
+    const outdated = tooOld(noteRelease(monitor, response), request.needs);
+    // A change that was made, or may have been, keeps its own result.
+    if (outdated && response.status < 500 && (isRead(request) || !response.ok)) {
+      await response.body?.cancel();
+      return { error: outdated, waitMs: undefined };
+    }
     // A downloaded file may have any type, so the type alone is not enough.
     if (acceptLate(request) && response.headers.get("content-type") === lateType) {
       response = unwrapLate(await readBody(response, onPiece));
@@ -323,7 +351,8 @@ export function newRequestKey(): Record<string, string> {
 }
 
 function mayRepeat({ method, body, isRepeatable }: Request, error: SkyringError): boolean {
-  if (!error.retriable || body?.isSpent === true) return false;
+  if (body?.isSpent === true) return false;
+  if (!error.retriable) return error.code === "node_too_old";
   if (method !== "POST" || isRepeatable === true) return true;
   return error.code === "busy" || error.data["refused"] === true;
 }
@@ -340,7 +369,14 @@ export function mayHaveHappened({ code, data }: SkyringError): boolean {
  * So after a doubt, a node that refuses the condition may do so because of this very change.
  */
 function settled(error: SkyringError, doubt: SkyringError | undefined): SkyringError {
-  const claimsNothing = ["precondition_failed", "exists", "not_found", "no_quorum", "busy"];
+  const claimsNothing = [
+    "precondition_failed",
+    "exists",
+    "not_found",
+    "no_quorum",
+    "busy",
+    "node_too_old",
+  ];
   if (doubt === undefined || !claimsNothing.includes(error.code)) return error;
   const text = `Cannot tell whether the change was made: ${doubt.message}`;
   return new SkyringError("outcome_unknown", text, { data: error.data, cause: error });

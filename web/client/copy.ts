@@ -7,7 +7,6 @@ import { SkyringError } from "../../shared/base/errors.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type JobProgress, pollJob } from "./operations.ts";
-import { requireRoute } from "./old_node.ts";
 
 const jobShape = fieldsOf(jobAnswer, ["id", "state", "blocks", "error"]);
 const startShape = v.object({ job: v.nullable(jobShape) });
@@ -33,8 +32,11 @@ export async function copyAtNode(
     readonly to: string;
   },
 ): Promise<Copied> {
-  const started = connection.askJson("POST", "/api/copy", { ...call, json: { from, to, replace } });
-  let { job } = readShape(startShape, (await requireRoute(`copy ${from}`, started)).value);
+  const started = await connection.askJson("POST", "/api/copy", {
+    ...call,
+    json: { from, to, replace },
+  });
+  let { job } = readShape(startShape, started.value);
   if (job === null) return { files: 1 };
   job = await pollJob(connection, {
     ...call,

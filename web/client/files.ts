@@ -21,7 +21,6 @@ import {
   readFileInfo,
   readKnownFile,
 } from "./file_info.ts";
-import { atHeader } from "../../shared/api/undo_answers.ts";
 import { moveAtNode, type Moved, moveEach, type MoveOptions } from "./folder_moves.ts";
 import type { NameCipher } from "./hidden_names.ts";
 import { KeptVersions } from "./kept_versions.ts";
@@ -39,7 +38,6 @@ import {
   type RenameCondition,
   renameHeaders,
 } from "./changes.ts";
-import { nodeTooOld } from "./old_node.ts";
 
 /** A header for some hundred recipients fits. Small files come whole with it. */
 const beginningBytes = 64 * 1024;
@@ -251,10 +249,6 @@ export class Files {
     const path = await this.#path(name);
     const method = usesRanges ? "HEAD" : "GET";
     const answer = await this.#connection.ask(method, path + query, { ...call, headers });
-    if (query.startsWith("?at=") && !answer.headers.has(atHeader)) {
-      await answer.body?.cancel();
-      throw nodeTooOld("read past files");
-    }
     const found = /"(.*)"/.exec(answer.headers.get("etag") ?? "")?.[1] ?? "";
     // A proxy may drop the length of a HEAD response, or set it to 0. Any other length is verified
     // with the first block.
@@ -332,7 +326,6 @@ export class Files {
       : { prefix: folder === "" ? "" : `${names.hide(folder.slice(0, -1))}/` };
     if (at !== undefined) query["at"] = String(at);
     for await (const page of pagesOf(this.#connection, "/api/files", { ...call, query })) {
-      if (at !== undefined && !page.headers.has(atHeader)) throw nodeTooOld("read past files");
       onDoubts?.(doubtsOf(page.headers));
       if (typeof page.withheld === "number" && page.withheld > 0) onWithheld?.(page.withheld);
       for (const hidden of Array.isArray(page.unknown) ? page.unknown.map(String) : []) {

@@ -14,7 +14,6 @@ import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { type Copied, copyAtNode, type CopyOptions } from "./copy.ts";
 import { type JobProgress, runAtNode, type Stayed } from "./operations.ts";
-import { requireRoute } from "./old_node.ts";
 
 /** Something that is attached to a folder, and holds for all names below it. */
 export interface FolderAttachment {
@@ -175,12 +174,11 @@ export class Folders {
     verb: "pause" | "resume",
     { folder, call }: { readonly folder: string; readonly call: CallOptions },
   ): Promise<readonly FolderAttachment[]> {
-    const request = this.#ask("POST", {
+    const value = await this.#ask("POST", {
       path: `/api/attachments/${verb}`,
       query: { folder },
       call,
     });
-    const value = await requireRoute(`${verb} access to ${folder}`, request);
     return readShape(allFieldsOf(changedAccessAnswer), value).changed;
   }
 

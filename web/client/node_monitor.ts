@@ -19,6 +19,8 @@ export class NodeMonitor {
   readonly base: string;
   /** Whether the last request or probe failed. */
   isSuspect = false;
+  /** The release that responded last: "" if it has not named one, undefined before a response. */
+  release: string | undefined;
   readonly #isLost: (signal: AbortSignal) => Promise<boolean>;
   readonly #waiting = new Set<AbortController>();
   #timer: ReturnType<typeof setTimeout> | undefined;

@@ -4,7 +4,6 @@
 import { hasCode } from "../../shared/base/errors.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import type { CallOptions, Connection } from "./connection.ts";
-import { requireRoute } from "./old_node.ts";
 
 /** The job of an operation, with its progress in files. */
 export interface JobProgress {
@@ -72,8 +71,8 @@ export async function runAtNode<Read extends Answer>(
 ): Promise<Read> {
   const search = new URLSearchParams({ ...query, wait: String(jobWaitMs) });
   for (;;) {
-    const response = connection.askJson(method, `${path}?${search}`, request);
-    const answer = read((await requireRoute("change a folder", response)).value);
+    const response = await connection.askJson(method, `${path}?${search}`, request);
+    const answer = read(response.value);
     onAnswer(answer);
     if (answer.isDone) return answer;
     if (answer.job !== undefined) search.set("job", answer.job.id);

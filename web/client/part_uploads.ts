@@ -46,7 +46,6 @@ import { bodyOf, type Progress, type SentBody } from "./sent_body.ts";
 import { isCutOff, requestBytesMin, UploadWindow } from "./upload_window.ts";
 import { isBrowser } from "./browser_upload.ts";
 import { untilAborted } from "./quiet_watch.ts";
-import { requireRoute } from "./old_node.ts";
 
 /** Of all files together, but each file has one. While a part waits for disks, others travel. */
 const partsAtOnce = 3;
@@ -218,8 +217,7 @@ export class PartUploads {
       const path = `${partsPath}?${new URLSearchParams(query)}`;
       const request = { ...ask, quietMs: completeQuietMs.least, isRepeatable: true };
       const begin = (more: Ask) => this.#connection.askJson("POST", path, { ...request, ...more });
-      const response = upload.insists ? this.#insist(upload, begin) : begin({});
-      const { value } = await requireRoute(`upload ${name}`, response);
+      const { value } = await (upload.insists ? this.#insist(upload, begin) : begin({}));
       const begun = readShape(uploadShape, value);
       const base = upload.usesBase ? begun.base : undefined;
       const current = base &&
@@ -324,13 +322,13 @@ export class PartUploads {
     const search = String(query); // Safari 16 lacks URLSearchParams.size.
     const path = `${begun.path}/${number}${search && `?${search}`}`;
     try {
-      const response = this.#connection.askJson(method, path, {
+      const response = await this.#connection.askJson(method, path, {
         ...ask,
         ...keptBytes > 0 && { quietMs: baseQuietMs.least + baseQuietMs.perMiB * end / MiB },
         body: bodyOfPart(slice),
         onSent: ({ done }) => onSent(start + done),
       });
-      const stored = readShape(partShape, (await requireRoute("upload", response)).value);
+      const stored = readShape(partShape, response.value);
       if (stored.size !== end) {
         throw new SkyringError(
           "bad_message",

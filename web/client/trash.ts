@@ -9,7 +9,6 @@ import { type JobProgress, jobWaitMs } from "./operations.ts";
 import { pagesOf } from "./pages.ts";
 import { type DeletedFile, readDeleted, readTrashChange, type TrashChange } from "./past_files.ts";
 import { type Doubts, doubtsOf } from "./file_info.ts";
-import { requireRoute } from "./old_node.ts";
 
 /** Files that one request changes: it then ends within seconds. */
 const filesAtOnce = 200;
@@ -65,14 +64,14 @@ export class Trash {
 
   /** Restores all deleted files below a folder (`DIR/`), or all of them. */
   restore(folder = "", options: TrashOptions = {}): Promise<TrashChange> {
-    return requireRoute("restore from the trash", this.#changeAll("POST", folder, options));
+    return this.#changeAll("POST", folder, options);
   }
 
   /** The links and public access that would newly show a content deleted or replaced at a time. */
   async obstacles(name: string, at: number, call: CallOptions = {}): Promise<readonly string[]> {
     const query = { name: (await this.#names())?.hide(name) ?? name, at: String(at) };
     const path = `/api/trash/obstacles?${new URLSearchParams(query)}`;
-    const { value } = await requireRoute("restore", this.#connection.askJson("GET", path, call));
+    const { value } = await this.#connection.askJson("GET", path, call);
     return readShape(allFieldsOf(restoreObstaclesAnswer), value).obstacles;
   }
 

@@ -12,7 +12,6 @@ import { SkyringError } from "../../shared/base/errors.ts";
 import { readShape } from "./answer_shape.ts";
 import type { CallOptions, Connection } from "./connection.ts";
 import { pollJob } from "./operations.ts";
-import { nodeTooOld } from "./old_node.ts";
 
 const holdsShape = v.object({ items: v.array(allFieldsOf(holdListAnswer.entries.items.item)) });
 const planShape = allFieldsOf(undoPlanAnswer);
@@ -189,13 +188,7 @@ export class Undo {
   ): Promise<void> {
     const query = new URLSearchParams({ folder: await this.#hidden(folder) });
     if (always) query.set("always", "1");
-    if (change !== undefined) {
-      // A node of 0.5.0 would ignore the id, and accept every change.
-      if ((await this.holds(call)).some(({ changes }) => changes === undefined)) {
-        throw nodeTooOld("accept a single change");
-      }
-      query.set("change", change);
-    }
+    if (change !== undefined) query.set("change", change);
     await (await this.#connection.ask("DELETE", `/api/holds?${query}`, call)).body?.cancel();
   }
 
@@ -210,7 +203,6 @@ export class Undo {
     if (trashNewer) query.set("trash-newer", "1");
     const { value } = await this.#connection.askJson("GET", `/api/undo?${query}`, call);
     const plan = { ...readShape(planShape, value) };
-    if (plan.by !== by) throw nodeTooOld(`undo only the changes made by ${by}`);
     const { replaced, deleted, renamed, newer, unknown, authors = [] } = plan;
     const ofOthers = [plan.changedLater, plan.changedEarlier];
     const ofAuthors = authors.flatMap(({ undone, kept }) => [undone, kept]);

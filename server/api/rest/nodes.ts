@@ -8,7 +8,12 @@ import { type App, pageQuery, route } from "../app/routes.ts";
 import type { Connection } from "../http/http_sockets.ts";
 import { decodeSegments, encodeCursor, pageOf } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
-import type { NodeSnapshot, StatusSnapshot } from "../../../shared/cluster/membership/status.ts";
+import {
+  isGone,
+  type NodeSnapshot,
+  type StatusSnapshot,
+} from "../../../shared/cluster/membership/status.ts";
+import { isOlderRelease } from "../../../shared/base/version.ts";
 import {
   inviteAnswer,
   nodeAnswer,
@@ -38,7 +43,11 @@ export function routeNodes(app: App, services: Services): void {
       const [own = status] = seenFrom(context, { here: status, nodes: [status] });
       const { lineage: whole } = status.roster;
       const lineage = maySeeLineage(services.caller) ? whole : lineageBeginning(whole);
-      return jsonResponse({ ...own, roster: { ...status.roster, lineage }, jobs });
+      const oldestVersion = services.nodes().filter(({ state }) => !isGone(state)).reduce(
+        (than, { version }) => isOlderRelease(version, { than }) ? version : than,
+        status.version,
+      );
+      return jsonResponse({ ...own, oldestVersion, roster: { ...status.roster, lineage }, jobs });
     },
   });
   route(app, "GET /api/nodes", {

@@ -9,7 +9,6 @@ import { waitFor } from "../../../shared/peer/wait.ts";
 import type { Caller } from "../../../shared/access/people/rights.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
-import { requireRoute } from "../../../web/client/old_node.ts";
 
 /** The dashboard's instructions, and the pool's time when they were read. */
 export type Instructions = NonNullable<Shaped<typeof syncUpdateAnswer>["instructions"]> & {
@@ -64,8 +63,7 @@ export class PoolUpdates {
     });
     const quietMs = wait * 1_000 + responseMs;
     const startedAt = performance.now();
-    const request = client().json("GET", `/api/syncs/${id}?${query}`, { signal, quietMs });
-    const answer = await requireRoute("sync", request);
+    const answer = await client().json("GET", `/api/syncs/${id}?${query}`, { signal, quietMs });
     const { instructions, changed, ...update } = readShape(allFieldsOf(syncUpdateAnswer), answer);
     [this.#tag, this.#cursor, this.#mayWait] = [update.tag, update.cursor, true];
     onChange(changed);

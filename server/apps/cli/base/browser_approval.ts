@@ -20,13 +20,8 @@ export async function obtainKey(command: Command, origin: string): Promise<strin
     client.json("POST", `/api/device-logins${path}`, { json, quietMs, isRepeatable: true });
   const started = await post("", { computer: hostname().slice(0, 64) }).catch((error) => {
     if (!isSkyringError(error) || "base" in error.data) throw error;
-    if (error.code !== "unauthorized") {
-      const text = `Cannot connect to ${origin}. ${error.message}`;
-      throw new SkyringError(error.code, text, { cause: error, data: error.data });
-    }
-    // Up to 0.7.0, this path requires a token, like any unknown one.
-    const advice = 'upgrade it, or create a key under "Connect a device" and run skyring login URL';
-    throw new Error(`Cannot connect: ${origin} is older than 0.8.0; ${advice}`);
+    const text = `Cannot connect to ${origin}. ${error.message}`;
+    throw new SkyringError(error.code, text, { cause: error, data: error.data });
   });
   const { deviceCode, userCode, url, shortUrl, expiresInMs } = readShape(
     deviceLoginAnswer,
@@ -41,8 +36,8 @@ export async function obtainKey(command: Command, origin: string): Promise<strin
   for (const deadline = now() + expiresInMs; now() < deadline;) {
     await waitFor(pollMs, signal);
     const answer = await post("/poll", { deviceCode }).catch((error) => {
-      // A node may be restarting, or a gateway may have chosen one that is not upgraded yet.
-      const isTemporary = isRefusal(error) && (error.retriable || error.code === "unauthorized");
+      // A node may be restarting.
+      const isTemporary = isRefusal(error) && error.retriable;
       if (isTemporary && now() < deadline) return { state: "pending" };
       throw error;
     });

@@ -6,7 +6,6 @@ import { allFieldsOf } from "../../../../shared/api/fields.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { isoTime } from "../../../../shared/base/times.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requireRoute } from "../../../../web/client/old_node.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
 
@@ -75,6 +74,5 @@ async function send({ client }: Command, action?: string) {
   const request = action === undefined
     ? client.json("GET", "/api/certificates")
     : client.json("POST", "/api/certificates/actions", { json: { action } });
-  const answer = await requireRoute("manage certificates", request);
-  return readShape(allFieldsOf(certificatesAnswer), answer);
+  return readShape(allFieldsOf(certificatesAnswer), await request);
 }

@@ -6,7 +6,6 @@ import type { Finding } from "../../../../shared/upkeep/health/finding.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import type { Command } from "../../../command/command.ts";
-import { requireRoute } from "../../../../web/client/old_node.ts";
 
 const what = "file index";
 const pollMs = 250;
@@ -20,8 +19,7 @@ export async function aboutIndex({ client, args: { flags } }: Command): Promise<
   const ask = async (method: string, path = "") =>
     readShape(allFieldsOf(fileIndexAnswer), await client.json(method, `/api/index${path}`));
   const action = ["rebuild", "check"].find((name) => flags.has(`${name}-index`));
-  const first = action ? ask("POST", `/${action}`) : ask("GET");
-  let status = await requireRoute("check the file index", first);
+  let status = await (action ? ask("POST", `/${action}`) : ask("GET"));
   while (action && (status.state === "building" || status.state === "checking")) {
     await waitFor(pollMs);
     status = await ask("GET");

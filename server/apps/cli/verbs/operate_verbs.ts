@@ -22,7 +22,6 @@ import type { Command, Verb } from "../../../command/command.ts";
 import { followErasure } from "./erasure_wait.ts";
 import { followJob, showJobDuring } from "./job_verbs.ts";
 import { forgottenAccessWarning } from "../../../../shared/words/removal_words.ts";
-import { requireRoute } from "../../../../web/client/old_node.ts";
 import { adviceList, problemAnswer } from "../../../../shared/api/health_answers.ts";
 import { colocatedCode } from "../../../../shared/upkeep/health/disk_advice.ts";
 import { nodeAnswer } from "../../../../shared/api/node_answers.ts";
@@ -64,7 +63,7 @@ async function leave(command: Command): Promise<void> {
   if (!command.args.flags.has("erase")) return order(command, { method: "POST", verb: "leave" });
   const { id: servedBy } = await command.client.json("GET", "/api/status");
   const follow = (leaveId: string): Promise<void> => followErasure(command, { leaveId, servedBy });
-  return requireRoute("use --erase", order(command, { method: "POST", verb: "erase", follow }));
+  return order(command, { method: "POST", verb: "erase", follow });
 }
 
 /** The verb `stop`. */
@@ -215,8 +214,7 @@ async function killFor(command: Command, time: string): Promise<void> {
   if (downtimeMs === undefined) throw misuse(`Cannot use --for: ${durationAdvice(time)}`);
   const [issue] = v.safeParse(downtimeShape, downtimeMs).issues ?? [];
   if (issue !== undefined) throw misuse(`Cannot use --for: it ${issue.message}`);
-  const killed = order(command, { method: "POST", verb: "drill", json: { downtimeMs } });
-  await requireRoute("use --for", killed);
+  await order(command, { method: "POST", verb: "drill", json: { downtimeMs } });
   if (command.args.flags.has("dry-run")) return;
   command.terminal.remark(
     `It starts again in ${formatDuration(downtimeMs)}. Watch the pool with \`skyring health\`.`,

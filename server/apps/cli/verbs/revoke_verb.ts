@@ -17,7 +17,6 @@ import {
 } from "../../../../shared/words/revocation_words.ts";
 import { waitFor } from "../../../../shared/peer/wait.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
-import { requireRoute } from "../../../../web/client/old_node.ts";
 import { SkyringClient } from "../../../../web/client/skyring_client.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
@@ -137,7 +136,7 @@ async function send(
     keepAccess: flags.has("keep-access"),
     ...step,
   };
-  const answer = await requireRoute("revoke", client.json("POST", path, { json, quietMs }));
+  const answer = await client.json("POST", path, { json, quietMs });
   return readShape(revocationPlanAnswer, answer);
 }
 
@@ -177,7 +176,7 @@ function showPlan(terminal: Terminal, plan: RevocationPlan): void {
 }
 
 async function readStatus(client: SkyringClient): Promise<RevocationStatus> {
-  return readShape(revocationAnswer, await requireRoute("revoke", client.json("GET", path)));
+  return readShape(revocationAnswer, await client.json("GET", path));
 }
 
 async function showStatus({ client, terminal }: Command): Promise<void> {
@@ -204,7 +203,7 @@ async function showStatus({ client, terminal }: Command): Promise<void> {
 }
 
 async function decide({ client, terminal }: Command, json: RevocationDecision): Promise<void> {
-  await requireRoute("revoke", client.request("POST", `${path}/decisions`, { json }));
+  await client.request("POST", `${path}/decisions`, { json });
   const lines = {
     keep: `${json.id} works again, even for whoever has the lost disk`,
     discard:
