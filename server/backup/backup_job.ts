@@ -12,8 +12,8 @@ import {
 } from "../../shared/backup/run_times.ts";
 import { hasCode, messageOf, SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
-import { formatCount, formatSize } from "../../shared/base/units.ts";
-import { listed, sinceText } from "../../shared/base/words.ts";
+import { formatSize } from "../../shared/base/units.ts";
+import { counted, listed, sinceText } from "../../shared/base/words.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
 import {
   type BackupWriter,
@@ -134,7 +134,7 @@ export async function backUp(ports: BackupPorts, order: JobOrder): Promise<ExitC
   if (written.postponed) output.warn(written.postponed.message);
   for (const { message } of faults) output.warn(message);
   const error = failed > 0
-    ? `${formatCount(failed, "name")} not copied completely`
+    ? `${counted(failed, "name")} not copied completely`
     : faults[0]?.message ?? written.warning;
   const state = failed > 0 ? "incomplete" : "done";
   const step = faults.length > 0 && faults[0] === written.pruneFault && state === "done" &&
@@ -398,12 +398,12 @@ async function copyPool(
   }
   await writer.close();
   const { counts, fetched } = result;
-  const news = `${formatCount(fetched.blocks, "new block")} (${formatSize(fetched.bytes)})`;
+  const news = `${counted(fetched.blocks, "new block")} (${formatSize(fetched.bytes)})`;
   const sound = writer.badCopies === 0 && !isFaulty ? " without damage" : "";
   const checked = checkedShare === 0 ? "" : `; read back ${formatSize(checkedBytes)}${sound}`;
   output.say(`backed up ${counts.text()} to ${name}: ${news}${checked}`);
   if (writer.badCopies > 0) {
-    const found = `found ${formatCount(writer.badCopies, "damaged block")} in ${name}`;
+    const found = `found ${counted(writer.badCopies, "damaged block")} in ${name}`;
     output.warn(`${found}; those still in the pool were copied again`);
   }
   return { ...result, checkedBytes, badBlocks: writer.badCopies, faults: [] };
@@ -414,7 +414,7 @@ async function requireWholeRuns(backup: PackBackup): Promise<void> {
   const damaged = (await new NeededBlocks(backup).mark(backup.runs)).map(timeText);
   if (damaged.length === 0) return;
   const text =
-    `Cannot repair ${formatCount(damaged.length, "run")} in ${backup.name} (${listed(damaged)}): ` +
+    `Cannot repair ${counted(damaged.length, "run")} in ${backup.name} (${listed(damaged)}): ` +
     "the pool no longer has the data to replace the damaged blocks. To list the affected " +
     "files, use rescue --list --at TIME";
   throw new CliFailure(exitCodes.notEnough, text);

@@ -12,7 +12,8 @@ import {
 } from "../../shared/backup/keep_rule.ts";
 import { runsUpTo } from "../../shared/backup/run_times.ts";
 import { hasCode, messageOf } from "../../shared/base/errors.ts";
-import { formatCount, formatSize } from "../../shared/base/units.ts";
+import { counted } from "../../shared/base/words.ts";
+import { formatSize } from "../../shared/base/units.ts";
 import { dayMs } from "../../shared/files/buckets/lifecycle.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
 import { unlessDamaged } from "../engine/upkeep/rescue/backup_port.ts";
@@ -80,7 +81,7 @@ export async function pruneBackup(
   });
   await updateMergedIndexes({ output, signal }, backup);
   if (pruned.unindexedPacks !== undefined) {
-    const packs = formatCount(pruned.unindexedPacks, "pack");
+    const packs = counted(pruned.unindexedPacks, "pack");
     output.warn(`kept ${packs} without a readable index, which a damaged run may need`);
   }
   const isHidden = (await backup.store.blindSpots()).versions;
@@ -90,10 +91,10 @@ export async function pruneBackup(
   }
   const { runs: count, freedBytes, lockedRuns } = pruned;
   const days = Math.round(await backup.store.retentionMs() / dayMs);
-  const period = days === 0 ? "" : ` (the bucket locks a new run for ${formatCount(days, "day")})`;
+  const period = days === 0 ? "" : ` (the bucket locks a new run for ${counted(days, "day")})`;
   const locked = lockedRuns === 0 ? "" : `; object lock still keeps ${lockedRuns} more${period}`;
   const freed = formatSize(Math.max(0, freedBytes));
-  output.say(`pruned ${formatCount(count, "run")}, freed ${freed}${locked}`);
+  output.say(`pruned ${counted(count, "run")}, freed ${freed}${locked}`);
   return pruned;
 }
 

@@ -8,7 +8,7 @@ import { shrunkFilesMin } from "../../shared/backup/keep_rule.ts";
 import { isRefusal, type SkyringError } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { MiB } from "../../shared/base/limits.ts";
-import { formatCount } from "../../shared/base/units.ts";
+import { counted } from "../../shared/base/words.ts";
 import { decodeEntry } from "../../shared/files/file_entry.ts";
 import type { Version } from "../../shared/files/kept_list.ts";
 import { restoredAtOnceMax } from "../../shared/names/record_json.ts";
@@ -154,7 +154,7 @@ function tell(run: Run, at: number): ExitCode {
     const advice = run.replaces
       ? "A file set that is in use or unfinished is never replaced"
       : `Add --replace to restore ${left === 1 ? "it as a new version" : "them as new versions"}`;
-    output.warn(`${formatCount(left, "changed or deleted name")} not restored. ${advice}`);
+    output.warn(`${counted(left, "changed or deleted name")} not restored. ${advice}`);
   }
   return counts.exitCode("restored") || (left > 0 ? exitCodes.failed : exitCodes.done);
 }

@@ -8,7 +8,7 @@ import { savedRecordsAnswer } from "../../shared/api/backup_answers.ts";
 import { hasCode, messageOf } from "../../shared/base/errors.ts";
 import type { Cid } from "../../shared/base/ids.ts";
 import { MiB } from "../../shared/base/limits.ts";
-import { formatCount } from "../../shared/base/units.ts";
+import { counted } from "../../shared/base/words.ts";
 import { codecOf } from "../../shared/blocks/cid.ts";
 import { readShape } from "../../web/client/answer_shape.ts";
 import { batchesOf, blocksOf, type DagBlock } from "../engine/blocks/dag_blocks.ts";
@@ -218,7 +218,7 @@ export async function compareWithPool(
       if (allContentsOf(record).some(({ cid }) => has(cid)) || foreign.pool === undefined) files++;
     }
   }
-  const count = formatCount(fileCountOf(foreign), "file");
+  const count = counted(fileCountOf(foreign), "file");
   const doubt = `has ${count} from another pool, and this pool lacks ${
     fileCountOf(foreign) === 1 ? "it" : "most of them"
   }`;

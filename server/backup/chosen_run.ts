@@ -1,7 +1,7 @@
 // The run of a backup that `--at` chooses, and its records in the order in which they are needed.
 
 import { runsUpTo } from "../../shared/backup/run_times.ts";
-import { formatCount } from "../../shared/base/units.ts";
+import { counted } from "../../shared/base/words.ts";
 import type { Backup, OnDamage, SavedRun } from "../engine/upkeep/rescue/backup_port.ts";
 import { LatestRecords } from "../engine/upkeep/rescue/latest_records.ts";
 import type { SavedRecord } from "../engine/upkeep/rescue/saved_record.ts";
@@ -76,7 +76,7 @@ export async function chooseRun(
 
 /** The warning about the `runs` that are not among the `dated` ones. */
 export function futureRunsText(runs: readonly number[], dated: readonly number[]): string {
-  return `ignoring ${formatCount(runs.length - dated.length, "run")} dated in the future. Check ` +
+  return `ignoring ${counted(runs.length - dated.length, "run")} dated in the future. Check ` +
     `this computer's clock. Such runs are kept; --at ${timeText(runs[0] ?? 0)} selects the newest`;
 }
 

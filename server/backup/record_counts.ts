@@ -1,6 +1,6 @@
 // The sums of a backup or a restore.
 
-import { formatCount } from "../../shared/base/units.ts";
+import { counted } from "../../shared/base/words.ts";
 import type { SavedRecord } from "../engine/upkeep/rescue/saved_record.ts";
 import { type ExitCode, exitCodes } from "../command/cli_failure.ts";
 import type { BackupPorts } from "./backup_ports.ts";
@@ -39,7 +39,7 @@ export class RecordCounts {
       "pool record": this.own,
     };
     const some = Object.entries(others).filter(([, count]) => count > 0);
-    return [["file", files] as const, ...some].map(([noun, count]) => formatCount(count, noun))
+    return [["file", files] as const, ...some].map(([noun, count]) => counted(count, noun))
       .join(", ");
   }
 
@@ -51,7 +51,7 @@ export class RecordCounts {
   exitCode(done: string): ExitCode {
     if (this.failures === 0) return exitCodes.done;
     this.#output.warn(
-      `${formatCount(this.failures, "name")} not ${done} completely: see above`,
+      `${counted(this.failures, "name")} not ${done} completely: see above`,
     );
     return exitCodes.notEnough;
   }

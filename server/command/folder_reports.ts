@@ -2,7 +2,8 @@
 // attached to a folder that was deleted.
 
 import { hasCode } from "../../shared/base/errors.ts";
-import { formatCount, formatSize } from "../../shared/base/units.ts";
+import { counted } from "../../shared/base/words.ts";
+import { formatSize } from "../../shared/base/units.ts";
 import { attachedWithin, attachmentLine } from "../../shared/jobs/folders/attachment.ts";
 import type { FolderAttachment, FolderInfo } from "../../web/client/folders.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
@@ -43,7 +44,7 @@ export function folderRows(folder: FolderInfo): string[][] {
   };
   return [
     ["folder", name],
-    ["size", `${isWhole ? "" : "more than "}${formatCount(files, "file")}, ${formatSize(bytes)}`],
+    ["size", `${isWhole ? "" : "more than "}${counted(files, "file")}, ${formatSize(bytes)}`],
     ...Object.entries(groups).flatMap(([label, lines]) =>
       lines.map((line, at) => [at === 0 ? label : "", line])
     ),

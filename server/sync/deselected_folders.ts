@@ -5,7 +5,7 @@
 // Invariant: a file that vanishes from a deselected folder is flagged `isFreed` before a rename
 // or a selection takes it out of that folder. Its absence therefore never counts as a deletion.
 
-import { formatCount } from "../../shared/base/units.ts";
+import { counted } from "../../shared/base/words.ts";
 import { renamed } from "../../shared/jobs/folders/attachment.ts";
 import type { FolderRename } from "../../shared/sync/folder_renames.ts";
 import { isInAny } from "../../shared/sync/folder_selection.ts";
@@ -148,7 +148,7 @@ export function remarksOnDeselected({ folder, state: { deselected, database } }:
   return deselected.flatMap((name) => {
     const unsent = unsentFilesIn(database, name);
     if (unsent.length === 0) return [];
-    return `${folder}/${name} is deselected, and has ${formatCount(unsent.length, "unsent file")}` +
+    return `${folder}/${name} is deselected, and has ${counted(unsent.length, "unsent file")}` +
       `: ${someOf(unsent)}. To upload changes, select the folder`;
   });
 }

@@ -7,7 +7,8 @@
 
 import { undefinedIf } from "../../shared/base/errors.ts";
 import { lastSegment } from "../../shared/base/name.ts";
-import { formatCount, formatSize } from "../../shared/base/units.ts";
+import { counted } from "../../shared/base/words.ts";
+import { formatSize } from "../../shared/base/units.ts";
 import { type Content, foldersAbove, isFolder } from "../../shared/sync/sides.ts";
 import { changesAtOnce, isFailureOfPool } from "../command/command.ts";
 import { someOf } from "../command/question.ts";
@@ -61,10 +62,10 @@ export async function freeFolder(pass: Freeing, inner: string): Promise<ChoiceOu
     pass.scanner.invalidate();
     if (store.isUnsaved) store.open()[Symbol.dispose]();
   }
-  const note = `freed ${formatSize(freed.bytes)} (${formatCount(freed.files, "file")}) in ` +
+  const note = `freed ${formatSize(freed.bytes)} (${counted(freed.files, "file")}) in ` +
     `${pass.folder}/${inner}`;
   if (kept.length === 0) return { note };
-  return { error: `${note}, but kept ${formatCount(kept.length, "file")}: ${someOf(kept.sort())}` };
+  return { error: `${note}, but kept ${counted(kept.length, "file")}: ${someOf(kept.sort())}` };
 }
 
 /** Frees all or part of a folder that no engine is syncing, such as a deselected share. */

@@ -2,7 +2,7 @@
 // a rollback, this computer may have their only copy. After a deletion that has left the trash,
 // uploading them would bring them back. Until the user answers, neither side changes.
 
-import { formatCount } from "../../shared/base/units.ts";
+import { counted } from "../../shared/base/words.ts";
 import { awaitsDecision } from "../../shared/sync/lost_versions.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
 import { someOf } from "../command/question.ts";
@@ -27,8 +27,7 @@ export async function askAboutVanished(pass: Pass): Promise<"answered" | CliFail
   const warning = state.isUnapproved
     ? ". The folder may have been replaced, so other people may be able to read what you upload"
     : "";
-  const text =
-    `The pool no longer has the synced content of ${formatCount(names.length, "file")} ` +
+  const text = `The pool no longer has the synced content of ${counted(names.length, "file")} ` +
     `in ${folder}/: ${someOf(names)}. Either someone moved, deleted or replaced that content ` +
     `and it is not in the trash, or the pool was rolled back${warning}`;
   const verb = names.some((name) => remote.has(name)) ? "Discard" : "Delete";

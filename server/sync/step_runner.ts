@@ -4,7 +4,7 @@
 import { backoffMs } from "../../shared/base/backoff.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { MiB } from "../../shared/base/limits.ts";
-import { formatCount } from "../../shared/base/units.ts";
+import { counted } from "../../shared/base/words.ts";
 import { bare, foldersAbove, foldersAround, isFolder, type Step } from "../../shared/sync/sides.ts";
 import { CliFailure } from "../command/cli_failure.ts";
 import { isFailureOfPool, transferEach } from "../command/command.ts";
@@ -223,7 +223,7 @@ function trackProgress(
   steps: readonly { readonly size: number }[],
 ): Progress & { finishStep(): void } {
   const total = steps.reduce((sum, { size }) => sum + size, 0);
-  const bar = startProgress({ label: formatCount(steps.length, "file"), total });
+  const bar = startProgress({ label: counted(steps.length, "file"), total });
   const done = { files: 0, filesTotal: steps.length, bytes: 0, bytesTotal: total };
   const report = () =>
     void host.onStatus?.({ ...status, phase: "transferring", progress: { ...done } });

@@ -1,7 +1,6 @@
 // Asks before `sync` repeats a mass deletion on the other side, and counts the other deletions.
 
 import { agreeing } from "../../shared/base/plurals.ts";
-import { formatCount } from "../../shared/base/units.ts";
 import { counted } from "../../shared/base/words.ts";
 import { isInAny } from "../../shared/sync/folder_selection.ts";
 import {
@@ -114,7 +113,7 @@ async function withoutSuspects(
     local.has(name) && !remote.has(name)
   );
   if (names.length === 0) return { allowed: steps };
-  const text = `Ransomware may have written ${formatCount(names.length, "file")}, which sync has ` +
+  const text = `Ransomware may have written ${counted(names.length, "file")}, which sync has ` +
     `not uploaded: ${someOf(names)}. If so, remove the malware, and delete those files`;
   const prompt = () => questions.confirms(context, `${text}. Upload them anyway?`);
   const answer = context.options.isForced || await questions.ask({
@@ -171,7 +170,7 @@ function deletionWarning(
   }
   if (similar === 0) return "";
   const names = similar === 1 ? "a similar name" : "similar names";
-  return `. Ransomware may have written ${formatCount(similar, "new file")} with ${names}, ` +
+  return `. Ransomware may have written ${counted(similar, "new file")} with ${names}, ` +
     "which sync has not uploaded. If so, the pool still has the originals: revoke this " +
     "computer's key, remove the malware, and sync into a new, empty folder";
 }

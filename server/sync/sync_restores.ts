@@ -3,7 +3,7 @@
 // revoked. So all local changes are held back until somebody replaces or uploads them.
 
 import { dirname, join } from "node:path";
-import { formatCount } from "../../shared/base/units.ts";
+import { counted } from "../../shared/base/words.ts";
 import { foldersOf } from "../../shared/sync/folder_renames.ts";
 import { bare, foldersAbove, isFolder, type Step } from "../../shared/sync/sides.ts";
 import { utcText } from "../../shared/jobs/undo/hold.ts";
@@ -94,7 +94,7 @@ export class RestoreGuard {
       }
       return this.#settle();
     }
-    const count = formatCount(changes.length, "local change");
+    const count = counted(changes.length, "local change");
     const what = `A restore of ${restore.folder} on ${utcText(restore.startedAt)} reverted your ` +
       `changes. As a precaution, sync is holding back ${count}: ` +
       someOf(changes.map(({ name }) => name));

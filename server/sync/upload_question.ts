@@ -3,7 +3,7 @@
 // no other copy may exist.
 
 import { messageOf } from "../../shared/base/errors.ts";
-import { formatCount } from "../../shared/base/units.ts";
+import { counted } from "../../shared/base/words.ts";
 import { bare, foldersAbove } from "../../shared/sync/sides.ts";
 import type { SyncPlan } from "../../shared/sync/sync_plan.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
@@ -59,7 +59,7 @@ export async function askAboutUploads(
   if (unapproved.length > 0) {
     const text = `The folder ${folder}/${state.unapprovedFolder ?? ""} may have been replaced by ` +
       "one with other readers. Your copy has " +
-      `${formatCount(unapproved.length, "unsent change")}: ${someOf(unapproved)}`;
+      `${counted(unapproved.length, "unsent change")}: ${someOf(unapproved)}`;
     const refusal = await askForConsent(pass, { text, names: unapproved });
     state.isUnapproved = refusal !== undefined;
     state.unapprovedNames = refusal ? [...new Set([...state.unapprovedNames, ...unapproved])] : [];
@@ -74,8 +74,7 @@ export async function askAboutUploads(
     .filter((name) => database.local.has(name) && !isOutcomeKnown(database, name)).sort();
   state.unconfirmedStamps = names.flatMap((name) => database.local.get(name) ?? []).map(stampOf);
   if (names.length === 0) return undefined;
-  const text =
-    `The upload of ${formatCount(names.length, "file")} to ${folder}/ was interrupted: ` +
+  const text = `The upload of ${counted(names.length, "file")} to ${folder}/ was interrupted: ` +
     `${someOf(names)}. Either it never arrived, or someone has since deleted or moved its content`;
   const refusal = await askForConsent(pass, { text, names });
   if (refusal !== undefined) return refusal;

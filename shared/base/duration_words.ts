@@ -1,6 +1,6 @@
 // Writes durations with full unit names, for places where "6m" could be mistaken for months.
 
-import { formatCount } from "./units.ts";
+import { nounFor } from "./plurals.ts";
 
 const secondMs = 1_000;
 const unitsMs = { day: 86_400_000, hour: 3_600_000, minute: 60_000, second: secondMs };
@@ -18,14 +18,8 @@ export function spellDuration(ms: number): string {
   let restMs = ms;
   for (const [unit, unitMs] of Object.entries(unitsMs)) {
     const count = unitMs === secondMs ? restMs / unitMs : Math.floor(restMs / unitMs);
-    if (count > 0) parts.push(formatCount(count, unit));
+    if (count > 0) parts.push(`${count} ${nounFor(count, unit)}`);
     restMs %= unitMs;
   }
   return parts.join(" ") || "0 seconds";
-}
-
-/** The duration rounded down to its largest unit: `30 days`. */
-export function spellRoughDuration(ms: number): string {
-  const unitMs = Object.values(unitsMs).find((one) => one <= ms) ?? secondMs;
-  return spellDuration(ms - ms % unitMs);
 }

@@ -2,8 +2,6 @@
 // People may write `512MiB`, `2GB`, `10g` or `1h 30 min`. GB is 10^9 bytes; GiB and a lone G are
 // 2^30, as in Docker and rclone. What has two meanings is not read, and an advice says why.
 
-import { nounFor } from "./plurals.ts";
-
 /** undefined when the text is not a number with a known unit. */
 type Read = number | undefined;
 
@@ -135,11 +133,6 @@ export function formatSize(bytes: number): string {
 /** Bytes in units of 1024 for people: `1.50 GiB`. @param bytes finite, 0 or more */
 export function formatBinarySize(bytes: number): string {
   return scaled(bytes, 1_024, ["B", "KiB", "MiB", "GiB", "TiB", "PiB"]);
-}
-
-/** A count with its noun: `1 zone`, `2 zones`. The digits are not grouped. */
-export function formatCount(count: number, noun: string): string {
-  return `${count} ${nounFor(count, noun)}`;
 }
 
 /** A rate for people: `12.3 MB/s`. @param bytesPerSecond finite, 0 or more */

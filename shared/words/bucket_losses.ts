@@ -1,7 +1,8 @@
 // Describes what a change to the settings of a bucket would delete.
 
 import type { BucketChange } from "../api/bucket_answers.ts";
-import { formatCount, formatSize } from "../base/units.ts";
+import { counted } from "../base/words.ts";
+import { formatSize } from "../base/units.ts";
 
 /** The settings that delete data. A missing or null one sets no limit. */
 export type BucketLimits = Pick<
@@ -19,7 +20,7 @@ export function describeLosses(
 ): string[] {
   const isLowered = (limit: keyof BucketLimits) =>
     (change[limit] ?? Infinity) < (before[limit] ?? Infinity);
-  const days = (limit: keyof BucketLimits) => formatCount(change[limit] ?? 0, "day");
+  const days = (limit: keyof BucketLimits) => counted(change[limit] ?? 0, "day");
   const quota = change.quota ?? Infinity;
   const losses: string[] = [];
   if (isLowered("expireDays")) {

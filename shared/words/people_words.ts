@@ -1,8 +1,8 @@
 // Users and their rights in words, for the dashboard and the command line.
 
 import type { UserRow } from "../api/people_answers.ts";
-import { formatCount, formatDuration, formatSize } from "../base/units.ts";
-import { sizeOf } from "../base/words.ts";
+import { formatDuration, formatSize } from "../base/units.ts";
+import { counted, sizeOf } from "../base/words.ts";
 import type { LoginPolicy } from "../access/people/login_policy.ts";
 import { isoTime } from "../base/times.ts";
 
@@ -32,14 +32,14 @@ export function loginText(user: UserRow): string {
 export function secondFactorText({ secondFactor }: UserRow): string {
   const { isEnabled, isRequired, recoveryCodesLeft = 0 } = secondFactor ?? {};
   if (!isEnabled) return isRequired ? "required, but not set up yet" : "off";
-  const codes = formatCount(recoveryCodesLeft, "recovery code");
+  const codes = counted(recoveryCodesLeft, "recovery code");
   return `on${isRequired ? " and required" : ""}, with ${codes} left`;
 }
 
 /** Returns a warning about a user's consecutive failed logins, or undefined if there are none. */
 export function failedLoginsText({ failedLogins }: UserRow): string | undefined {
   if (!failedLogins) return undefined;
-  return `${formatCount(failedLogins, "failed login")} in a row from unknown browsers.`;
+  return `${counted(failedLogins, "failed login")} in a row from unknown browsers.`;
 }
 
 /** The display text for each setting of who must use a second factor. */

@@ -5,7 +5,7 @@ import * as v from "valibot";
 import type { Shaped } from "../../../shared/api/fields.ts";
 import { shareAnswer } from "../../../shared/api/file_answers.ts";
 import { linkAnswer, linkKinds, linkListAnswer } from "../../../shared/api/link_answers.ts";
-import { formatCount } from "../../../shared/base/units.ts";
+import { counted } from "../../../shared/base/words.ts";
 import { sizeInput } from "../../../shared/api/inputs.ts";
 import {
   changeExpiry,
@@ -53,9 +53,7 @@ export function routeLinks(app: App, services: Services): void {
       maker: linkMakerOf(services, signal),
     });
   route(app, "POST /api/shares", {
-    summary: `Creates a link to the current versions of at most ${
-      formatCount(sharedFilesMax, "file")
-    }`,
+    summary: `Creates a link to the current versions of at most ${counted(sharedFilesMax, "file")}`,
     access: "member",
     body: shareBody,
     gives: shareAnswer,

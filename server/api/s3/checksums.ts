@@ -1,25 +1,32 @@
-// Sums of a body that clients of S3 send along. CRC32, MD5 and SHA are the platform's, and xxHash
-// is WebAssembly. The two other CRCs read eight bytes a step with tables.
+// Sums of a body that clients of S3 send along. CRC32, MD5 and SHA are the platform's, and the
+// others are WebAssembly.
 // Source: RFC 3720, B.4 (CRC32C); NVM Express NVM Command Set, 5.2.1.3.4 (CRC-64/NVME)
 
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { crc32 } from "node:zlib";
-import { createXXHash128, createXXHash3, createXXHash64, type IHasher } from "hash-wasm";
+import {
+  createCRC32,
+  createCRC64,
+  createXXHash128,
+  createXXHash3,
+  createXXHash64,
+  type IHasher,
+} from "hash-wasm";
 
 const polynomials = { crc32: 0xedb88320n, crc32c: 0x82f63b78n, crc64nvme: 0x9a6c9329ac4bc9b5n };
 
 const makers = {
   crc32: createCrc32,
-  crc32c: () => createCrc(polynomials.crc32c, 4),
-  crc64nvme: () => createCrc(polynomials.crc64nvme, 8),
+  crc32c: wasmSums(() => createCRC32(Number(polynomials.crc32c))),
+  crc64nvme: wasmSums(() => createCRC64(polynomials.crc64nvme.toString(16))),
   sha1: () => createHash("sha1"),
   sha256: () => createHash("sha256"),
   sha512: () => createHash("sha512"),
   md5: () => createHash("md5"),
-  xxhash64: () => createXXHash64().then(wasmSum),
-  xxhash3: () => createXXHash3().then(wasmSum),
-  xxhash128: () => createXXHash128().then(wasmSum),
+  xxhash64: wasmSums(createXXHash64),
+  xxhash3: wasmSums(createXXHash3),
+  xxhash128: wasmSums(createXXHash128),
 };
 
 export type SumName = keyof typeof makers;
@@ -80,8 +87,17 @@ export function joinedCrc(
   return Buffer.from(sum.toString(16).padStart(bits / 4, "0"), "hex");
 }
 
-function wasmSum(hasher: IHasher): Sum {
-  return { update: (bytes) => hasher.update(bytes), digest: () => hasher.digest("binary") };
+/** A new instance costs more than summing a small body, so sums share one and keep their states. */
+function wasmSums(create: () => Promise<IHasher>): () => Promise<Sum> {
+  let instance: Promise<IHasher> | undefined;
+  return async () => {
+    const hasher = await (instance ??= create());
+    let state = hasher.init().save();
+    return {
+      update: (bytes) => state = hasher.load(state).update(bytes).save(),
+      digest: () => hasher.load(state).digest("binary"),
+    };
+  };
 }
 
 function createCrc32(): Sum {
@@ -94,76 +110,4 @@ function createCrc32(): Sum {
       return digest;
     },
   };
-}
-
-/** Eight tables for a reflected polynomial: the low and the high half of each entry. */
-interface Tables {
-  readonly low: Int32Array;
-  readonly high: Int32Array;
-}
-
-const made = new Map<bigint, Tables>();
-
-function tablesOf(polynomial: bigint): Tables {
-  const known = made.get(polynomial);
-  if (known !== undefined) return known;
-  const entries: bigint[] = [];
-  for (let byte = 0n; byte < 256n; byte++) {
-    let sum = byte;
-    for (let bit = 0; bit < 8; bit++) sum = (sum >> 1n) ^ ((sum & 1n) * polynomial);
-    entries.push(sum);
-  }
-  for (let at = 256; at < 8 * 256; at++) {
-    const last = entries[at - 256] ?? 0n;
-    entries.push((last >> 8n) ^ (entries[Number(last & 255n)] ?? 0n));
-  }
-  const tables = {
-    low: Int32Array.from(entries, (entry) => Number(BigInt.asIntN(32, entry))),
-    high: Int32Array.from(entries, (entry) => Number(BigInt.asIntN(32, entry >> 32n))),
-  };
-  made.set(polynomial, tables);
-  return tables;
-}
-
-/** A CRC of 4 or 8 bytes that begins with all ones and ends inverted. */
-function createCrc(polynomial: bigint, length: 4 | 8): Sum {
-  const tables = tablesOf(polynomial);
-  const state = new Int32Array([-1, length === 8 ? -1 : 0]);
-  return {
-    update: (bytes) => advance(state, bytes, tables),
-    digest: () => {
-      const digest = Buffer.alloc(8);
-      digest.writeInt32BE(~(state[1] as number), 0);
-      digest.writeInt32BE(~(state[0] as number), 4);
-      return digest.subarray(8 - length);
-    },
-  };
-}
-
-function advance(state: Int32Array, bytes: Uint8Array, { low, high }: Tables): void {
-  let [l, h] = [state[0] as number, state[1] as number];
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const even = bytes.length - bytes.length % 8;
-  for (let at = 0; at < even; at += 8) {
-    l ^= view.getInt32(at, true);
-    h ^= view.getInt32(at + 4, true);
-    const next = joined(low, l, h);
-    h = joined(high, l, h);
-    l = next;
-  }
-  for (let at = even; at < bytes.length; at++) {
-    const entry = (l ^ (bytes[at] as number)) & 255;
-    l = (l >>> 8 | h << 24) ^ (low[entry] as number);
-    h = h >>> 8 ^ (high[entry] as number);
-  }
-  state[0] = l;
-  state[1] = h;
-}
-
-/** What one table gives for the eight bytes of `l` and `h`. */
-function joined(table: Int32Array, l: number, h: number): number {
-  return (table[1_792 + (l & 255)] as number) ^ (table[1_536 + (l >>> 8 & 255)] as number) ^
-    (table[1_280 + (l >>> 16 & 255)] as number) ^ (table[1_024 + (l >>> 24)] as number) ^
-    (table[768 + (h & 255)] as number) ^ (table[512 + (h >>> 8 & 255)] as number) ^
-    (table[256 + (h >>> 16 & 255)] as number) ^ (table[h >>> 24] as number);
 }

@@ -1,7 +1,7 @@
 // What a cluster prints. Programs get every line of every process, with its name. A person gets
 // only short messages. Both get a banner with the dashboard's address when all nodes are ready.
 
-import { formatCount } from "../../../shared/base/units.ts";
+import { counted } from "../../../shared/base/words.ts";
 import { version } from "../../../shared/base/version.ts";
 import { lineHint } from "../../api/line/line_address.ts";
 import type { Config } from "../launch/config.ts";
@@ -45,7 +45,7 @@ export function startClusterOutput(config: Config, facts: Facts): ClusterOutput 
 }
 
 function clusterBanner({ nodeCount, dataRoot }: Facts, state: string, link: string): string {
-  const title = `Skyring ${version}: a cluster of ${formatCount(nodeCount, "node")} ${state}.`;
+  const title = `Skyring ${version}: a cluster of ${counted(nodeCount, "node")} ${state}.`;
   const rows = { Data: dataRoot, "Try a failure": "deno task cli cluster kill node-2" };
   return `\n${banner({ title, rows, link })}`;
 }
@@ -67,7 +67,7 @@ function forPrograms(config: Config, facts: Facts): ClusterOutput {
     timer = setTimeout(showBanner, pauseMs);
   };
   const tell = (line: string) => isJson ? say("cluster", line) : console.log(line);
-  const nodes = formatCount(nodeCount, "node");
+  const nodes = counted(nodeCount, "node");
   tell(`Skyring cluster of ${nodes}, pid ${Deno.pid}; press Ctrl-C to stop it`);
   return {
     environment: {},
@@ -79,7 +79,7 @@ function forPrograms(config: Config, facts: Facts): ClusterOutput {
     ready: () => {
       // People read this output too, through a pipe or in the panel of an editor.
       if (!isJson) bannerDueAt = performance.now() + pauseWaitMsMax;
-      say("gateway", `the cluster is ready, with ${formatCount(nodeCount, "node")}`);
+      say("gateway", `the cluster is ready, with ${counted(nodeCount, "node")}`);
     },
     stopping: () => {
       bannerDueAt = 0;
@@ -96,7 +96,7 @@ function forPerson(facts: Facts): ClusterOutput {
     clearTimeout(timer);
     console.log(clusterBanner(facts, state, link));
   };
-  console.log(`Starting ${formatCount(facts.nodeCount, "node")}…`);
+  console.log(`Starting ${counted(facts.nodeCount, "node")}…`);
   return {
     environment: { [relayedVariable]: "1" },
     say: (name, line) => {

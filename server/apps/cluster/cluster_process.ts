@@ -18,7 +18,8 @@ import { type ClusterPlan, planCluster, plannedNode, requireFreePorts } from "./
 import { startClusterOutput } from "./cluster_output.ts";
 import { type GatewayChild, startGatewayChild } from "./gateway_child.ts";
 import { startProcessGuard } from "./process_guard.ts";
-import { formatCount, formatSize } from "../../../shared/base/units.ts";
+import { counted } from "../../../shared/base/words.ts";
+import { formatSize } from "../../../shared/base/units.ts";
 import { askLine, isYes } from "../../platform/work/question.ts";
 import { onStopSignals } from "../../platform/work/system.ts";
 import { bypassProxy } from "../launch/proxy_bypass.ts";
@@ -166,7 +167,7 @@ async function confirmWipe({ nodes }: ClusterPlan, signal: AbortSignal): Promise
   const sizes = nodes.map(({ folder }) => bytesIn(folder));
   const bytes = sizes.reduce((sum, size) => sum + size, 0);
   if (bytes === 0) return;
-  const count = formatCount(sizes.filter((size) => size > 0).length, "node");
+  const count = counted(sizes.filter((size) => size > 0).length, "node");
   const question = `Permanently delete all files on ${count} (${formatSize(bytes)})? [y/N] `;
   const answer = await askLine(question, signal);
   if (answer === undefined || isYes(answer)) return;

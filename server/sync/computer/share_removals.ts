@@ -6,7 +6,7 @@
 // ID are restored from the pool's trash. If the folder stays, the ID is discarded.
 
 import { hasCode } from "../../../shared/base/errors.ts";
-import { formatCount } from "../../../shared/base/units.ts";
+import { counted } from "../../../shared/base/words.ts";
 import { failureOf } from "../../command/cli_failure.ts";
 import { someOf } from "../../command/question.ts";
 import type { SyncStatus } from "../sync_host.ts";
@@ -126,7 +126,7 @@ export class ShareRemovals {
     const when = `deleted from ${folder} before its local folder was removed`;
     const note = total === 0
       ? `files were ${when}; check the pool's trash for any that you did not mean to delete`
-      : `restored ${formatCount(total, "file")} that this computer had just ${when}`;
+      : `restored ${counted(total, "file")} that this computer had just ${when}`;
     this.#notes.set(id, note + (taken.length > 0 ? `; not restored: ${someOf(taken)}` : ""));
   }
 }

@@ -6,7 +6,7 @@ import { join, resolve, win32 } from "node:path";
 import { inflateRawSync } from "node:zlib";
 import * as v from "valibot";
 import { hasCode, messageOf } from "../../../shared/base/errors.ts";
-import { formatCount } from "../../../shared/base/units.ts";
+import { counted } from "../../../shared/base/words.ts";
 import { keysOfMinio, minioExportShape } from "../../../shared/files/buckets/minio_keys.ts";
 import { allowsChanges, asGrant } from "../../../shared/access/people/key_grants.ts";
 import { keyRightsText } from "../../../shared/words/key_words.ts";
@@ -62,8 +62,7 @@ export async function importKeys(command: Command, path: string): Promise<void> 
   for (const { id, why } of refused) terminal.warn(`not imported: ${id}: ${why}`);
   const count = changed.length + refused.length;
   if (count === 0) return;
-  const text =
-    `Cannot import ${formatCount(count, "key")} with the same permissions: see above. Use ` +
+  const text = `Cannot import ${counted(count, "key")} with the same permissions: see above. Use ` +
     "access --id to give a key different permissions";
   throw new CliFailure(exitCodes.failed, text);
 }

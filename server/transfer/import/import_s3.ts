@@ -5,7 +5,8 @@
 import { accessKeyAnswer } from "../../../shared/api/access_answers.ts";
 import { bucketListAnswer } from "../../../shared/api/bucket_answers.ts";
 import { fieldsOf } from "../../../shared/api/fields.ts";
-import { formatCount, formatSize } from "../../../shared/base/units.ts";
+import { counted } from "../../../shared/base/words.ts";
+import { formatSize } from "../../../shared/base/units.ts";
 import { readShape } from "../../../web/client/answer_shape.ts";
 import { CliFailure, exitCodes, misuse } from "../../command/cli_failure.ts";
 import type { Command } from "../../command/command.ts";
@@ -54,7 +55,7 @@ export async function importStore(command: Command): Promise<void> {
   }
   const failures = reports.reduce((sum, { failed }) => sum + failed.size, 0);
   if (failures === 0) return;
-  const text = `Cannot import ${formatCount(failures, "item")}: see above`;
+  const text = `Cannot import ${counted(failures, "item")}: see above`;
   throw new CliFailure(exitCodes.failed, text);
 }
 
@@ -83,11 +84,11 @@ async function importBucket(run: BucketImport): Promise<void> {
 function summaryOf({ bucket, isDry, report }: BucketImport): string {
   const { versions, bytes, present, expired, failed } = report;
   return [
-    `${bucket}: ${isDry ? "would import" : "imported"} ${formatCount(versions, "version")}, ` +
+    `${bucket}: ${isDry ? "would import" : "imported"} ${counted(versions, "version")}, ` +
     formatSize(bytes),
     present > 0 && `${present} ${present === 1 ? "was" : "were"} there already`,
     expired > 0 && `${expired} ${expired === 1 ? "has" : "have"} expired here`,
-    failed.size > 0 && `${formatCount(failed.size, "item")} left out`,
+    failed.size > 0 && `${counted(failed.size, "item")} left out`,
   ].filter(Boolean).join("; ");
 }
 

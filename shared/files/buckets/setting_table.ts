@@ -5,7 +5,8 @@
 import * as v from "valibot";
 import { tombstoneAgeMs } from "../../base/limits.ts";
 import { count } from "../../base/number_shapes.ts";
-import { formatCount, formatSize } from "../../base/units.ts";
+import { counted } from "../../base/words.ts";
+import { formatSize } from "../../base/units.ts";
 import { corsRuleShape } from "./cors.ts";
 import { dayMs, lifecycleRuleShape, ownRuleIn, withOwnRule } from "./lifecycle.ts";
 import { levelOf, policyOf, publicLevels } from "./policy.ts";
@@ -203,7 +204,7 @@ export const settingTable = [
     rows: ({ expireDays, expireVersionDays, otherRules }) => ({
       "files expire": expireDays !== null && `after ${daysText(expireDays)}`,
       "old versions expire": expireVersionDays !== null && `after ${daysText(expireVersionDays)}`,
-      "lifecycle": otherRules > 0 && formatCount(otherRules, "rule"),
+      "lifecycle": otherRules > 0 && counted(otherRules, "rule"),
     }),
     options: {
       expireDays: {
@@ -299,11 +300,11 @@ export const settingTable = [
     accepted: {},
   }, {
     rename: {
-      cors: { id: "cors", describe: ({ length }) => formatCount(length, "CORS rule") },
-      tags: { id: "tags", describe: ({ length }) => formatCount(length, "bucket tag") },
+      cors: { id: "cors", describe: ({ length }) => counted(length, "CORS rule") },
+      tags: { id: "tags", describe: ({ length }) => counted(length, "bucket tag") },
     },
     view: ({ cors = [] }) => ({ corsRules: cors.length }),
-    rows: ({ corsRules }) => ({ CORS: corsRules > 0 && formatCount(corsRules, "rule") }),
+    rows: ({ corsRules }) => ({ CORS: corsRules > 0 && counted(corsRules, "rule") }),
     options: {},
   }),
 
@@ -359,7 +360,7 @@ export const settingTable = [
 ] as const;
 
 function daysText(days: number): string {
-  return formatCount(days, "day");
+  return counted(days, "day");
 }
 
 function stateText(versioning: "Enabled" | "Suspended"): string {

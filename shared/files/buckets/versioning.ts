@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import { SkyringError } from "../../base/errors.ts";
-import { formatCount } from "../../base/units.ts";
+import { counted } from "../../base/words.ts";
 import { type Retention, retentionModes } from "../file_record.ts";
 import { dayMs } from "./lifecycle.ts";
 import { storedQuota } from "./quota_values.ts";
@@ -53,7 +53,7 @@ export function assertLockable(bucket: string, { versioning, lock }: VersioningS
 export function assertRetainable(lengthMs: number, lockMsMax: number): void {
   if (lengthMs <= lockMsMax) return;
   const days = Math.floor(lockMsMax / dayMs);
-  const text = `Cannot set this retention period: the maximum is ${formatCount(days, "day")} ` +
+  const text = `Cannot set this retention period: the maximum is ${counted(days, "day")} ` +
     "(see --lock-max)";
   throw new SkyringError("bad_setting", text, { data: { limit: lockMsMax } });
 }

@@ -2,8 +2,7 @@
 // belong to the top folder. A lifecycle rule or a public policy with a prefix belongs to the folder
 // that the prefix names.
 
-import { formatCount } from "../../base/units.ts";
-import { listed } from "../../base/words.ts";
+import { counted, listed } from "../../base/words.ts";
 import type { BucketSettings } from "../../files/buckets/bucket_settings.ts";
 import type { LifecycleRule } from "../../files/buckets/lifecycle.ts";
 import { type Grant, type PolicyAction, withPolicyNames } from "../../files/buckets/policy.ts";
@@ -159,5 +158,5 @@ function folderOfKey(bucket: string, key: string): string {
 }
 
 function daysText(days: number): string {
-  return formatCount(days, "day");
+  return counted(days, "day");
 }

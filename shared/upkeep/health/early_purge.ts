@@ -3,7 +3,8 @@
 // even after a restart.
 
 import * as v from "valibot";
-import { spellRoughDuration } from "../../base/duration_words.ts";
+import { sinceText } from "../../base/words.ts";
+import { spellDuration } from "../../base/duration_words.ts";
 import { utcText } from "../../jobs/undo/hold.ts";
 import { earlyPurgeFolder } from "../../names/own_names.ts";
 import { type Advice, type Problem, problem } from "./problem.ts";
@@ -44,12 +45,12 @@ export function earlyPurgeProblems(facts: PurgeFacts): Problem[] {
     .map(({ at, ageMs, isFull }) =>
       problem("retention_shortened", {
         message: "Some earlier versions or deleted files were purged after " +
-          `${spellRoughDuration(ageMs)} instead of ${spellRoughDuration(retentionMs)}, because ` +
+          `${sinceText(ageMs)} instead of ${spellDuration(retentionMs)}, because ` +
           (isFull ? "the pool was nearly full." : "they exceeded their share of the pool."),
         action: "Restore what you still need. Then add space, " +
           (isFull ? "delete files" : "raise `versions-share`") +
           `, or lower \`keep-versions\`. The last purge was at ${utcText(at)}, and this warning ` +
-          `clears ${spellRoughDuration(reportedMs)} later.`,
+          `clears ${spellDuration(reportedMs)} later.`,
       })
     );
 }
@@ -62,7 +63,7 @@ export function quotaPurgeAdvice(facts: PurgeFacts): Advice[] {
     .map(({ at, ageMs, quotaFolder }) => ({
       code: quotaPurgeCode,
       message: `Some earlier versions or deleted files in ${quotaFolder}/ were purged after ` +
-        `${spellRoughDuration(ageMs)} instead of ${spellRoughDuration(retentionMs)}, because ` +
+        `${sinceText(ageMs)} instead of ${spellDuration(retentionMs)}, because ` +
         "they exceeded the folder's quota.",
       action: `To keep them longer, raise the quota. The last purge was at ${utcText(at)}.`,
     }));

@@ -2,7 +2,7 @@
 
 import * as v from "valibot";
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { formatCount } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import { readShape } from "../../../../web/client/answer_shape.ts";
 import { processShape } from "../../../../shared/api/cluster_answers.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
@@ -72,7 +72,7 @@ async function missedWithout({ client }: Command, name: string): Promise<string 
       return "too few shards would be left, so files would become unreadable";
     }
     return `the node has the only copy of ${
-      formatCount(lost, "block")
+      counted(lost, "block")
     }, so files would become unreadable`;
   } catch (error) {
     if (!(error instanceof SkyringError)) throw error;

@@ -3,7 +3,7 @@
 // deleted. `link` also restores a deleted file while its blocks are kept.
 
 import { hasCode, type SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { formatBinarySize, formatCount, formatSize } from "../../../../shared/base/units.ts";
+import { formatBinarySize, formatSize } from "../../../../shared/base/units.ts";
 import { counted } from "../../../../shared/base/words.ts";
 import { dateOf, type FileAttributes, kindOf } from "../../../../shared/files/file_attributes.ts";
 import type { Doubts, FileInfo } from "../../../../web/client/file_info.ts";
@@ -119,7 +119,7 @@ async function stat(command: Command): Promise<void> {
   if (folder !== undefined) return terminal.table(folderRows(folder), { ...found, ...folder });
   const { stale, copiesUnknown, ...file } = found ?? await statFile(client, name);
   const { least, wanted, zones } = file.replicas;
-  const copies = `${least} of ${wanted}, over ${formatCount(zones, "zone")}`;
+  const copies = `${least} of ${wanted}, over ${counted(zones, "zone")}`;
   const rows = [
     ["name", file.name],
     ["cid", file.cid],
@@ -153,7 +153,7 @@ function countingFor({ args }: Command): { readonly copies: true | "estimate" } 
 
 /** The size with its unit, and the exact bytes where the unit rounds. */
 function sizeInFull(bytes: number): string {
-  if (bytes < 1_000) return formatCount(bytes, "byte");
+  if (bytes < 1_000) return counted(bytes, "byte");
   return `${formatSize(bytes)} (${formatBinarySize(bytes)}, ${bytes} bytes)`;
 }
 
@@ -221,7 +221,7 @@ async function moveFolder(
     ...moved.carried?.map((line) => `also moved: ${line}`) ?? [],
     ...moved.ended?.map((line) => `removed: ${line}`) ?? [],
   ];
-  terminal.report(`moved ${formatCount(moved.files, "file")} from ${from}/ to ${to}/`, moved);
+  terminal.report(`moved ${counted(moved.files, "file")} from ${from}/ to ${to}/`, moved);
   if (!terminal.quiet) { for (const line of lines) terminal.say(line); }
   return warnOfStayed(command, moved);
 }

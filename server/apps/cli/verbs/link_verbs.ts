@@ -2,9 +2,9 @@
 // a folder to a user or a group.
 
 import { encodeName } from "../../../../shared/base/name.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import {
   durationAdvice,
-  formatCount,
   formatSize,
   parseDuration,
   parseSize,
@@ -196,7 +196,7 @@ async function links({ client, terminal, args: { operands, flags } }: Command): 
   }
   if (subcommand !== "end" || given.length === 0) throw misuse("Expected: links end LINK");
   for (const link of given) await client.links.end(link);
-  terminal.report(`revoked ${formatCount(given.length, "link")}`, { ended: given });
+  terminal.report(`revoked ${counted(given.length, "link")}`, { ended: given });
 }
 
 function rowOf(link: LinkInfo): string[] {
@@ -207,7 +207,7 @@ function rowOf(link: LinkInfo): string[] {
       ? "inactive: file deleted"
       : (kind === "folder" || link.follow) && "live view",
     kind === "upload" && `uploads, ${formatSize(bytes)} of ${formatSize(bytesMax ?? 0)}`,
-    kind === "files" && files > 1 && formatCount(files, "file"),
+    kind === "files" && files > 1 && counted(files, "file"),
     link.hasPassword && "password",
     link.crowd && "crowd",
   ].filter(Boolean).join(", ");

@@ -3,7 +3,8 @@
 import { dirname, resolve } from "node:path";
 import { lastSegment } from "../../../../shared/base/name.ts";
 import { agreeing } from "../../../../shared/base/plurals.ts";
-import { formatCount, formatSize } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { foldersAround } from "../../../../shared/sync/sides.ts";
@@ -155,14 +156,14 @@ async function pullFolder(command: Command): Promise<void> {
   const others = same.length > 0
     ? `; the other ${same.length} ${agreeing(same.length, "was")} up to date`
     : "";
-  const said = `${args.verb}ed ${formatCount(pulled.length, "file")}, ${
+  const said = `${args.verb}ed ${counted(pulled.length, "file")}, ${
     formatSize(bytes)
   }, to ${root}${others}`;
   const kept = plan.kept.map(({ name }) => name);
   terminal.report(said, { items: pulled, same: same.length, kept });
   tellUnchanged(command, pulled);
   const ignored = files.length - placed.targets.length - placed.refused.length;
-  if (ignored > 0) terminal.remark(`skipped by ignore patterns: ${formatCount(ignored, "file")}`);
+  if (ignored > 0) terminal.remark(`skipped by ignore patterns: ${counted(ignored, "file")}`);
   requireNoneFailed(command, { verb: "download", failed, count: files.length - ignored });
   requireNoneKept(plan);
   requireSure(root, { doubted, gap: holeWords(holes) });

@@ -3,7 +3,8 @@
 
 import { basename, resolve } from "node:path";
 import { checkMark, checkName } from "../../../../shared/base/name.ts";
-import { formatCount, formatSize } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { isPrivate } from "../../../../shared/files/file_attributes.ts";
 import { foldersAround, isFolder, topOf } from "../../../../shared/sync/sides.ts";
@@ -158,15 +159,15 @@ function tellAll(
   const bytes = pushed.reduce((sum, { size }) => sum + size, 0);
   if (!isOne) {
     const others = same > 0 ? `; the pool already has the other ${same}` : "";
-    terminal.say(`${verb}ed ${formatCount(pushed.length, "file")}, ${formatSize(bytes)}${others}`);
+    terminal.say(`${verb}ed ${counted(pushed.length, "file")}, ${formatSize(bytes)}${others}`);
   }
   if (keptBytes > 0) terminal.remark(unchangedWords({ keptBytes, bytes }));
   if (unsent > 0) {
-    const what = isOne ? "this file" : formatCount(unsent, "file");
+    const what = isOne ? "this file" : counted(unsent, "file");
     terminal.remark(`no bytes were sent for ${what}: the pool already had the content`);
   }
   if (same > 0 && flags.has("encrypt")) {
-    const what = formatCount(same, "unchanged file");
+    const what = counted(same, "unchanged file");
     terminal.remark(`skipped ${what}; use --force to encrypt with new keys`);
   }
   if (kept.length > 0) terminal.remark(`not replaced in the pool: ${someOf(kept)}`);

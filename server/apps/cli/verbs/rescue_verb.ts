@@ -4,7 +4,8 @@
 import { join, resolve, sep } from "node:path";
 import { setImmediate as turn } from "node:timers/promises";
 import { MiB } from "../../../../shared/base/limits.ts";
-import { formatCount, formatSize } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
 import { isDamage } from "../../../engine/upkeep/rescue/backup_port.ts";
 import { type Searched, searchFolders } from "../../../engine/upkeep/rescue/folder_search.ts";
 import { FoundBlocks } from "../../../engine/upkeep/rescue/found_blocks.ts";
@@ -248,7 +249,7 @@ function stateOf({ isWhole, pages, at }: Source): string {
   const state = isWhole
     ? "whole"
     : pages?.bad
-    ? `${pages.bad} of ${formatCount(pages.pages, "page")} damaged`
+    ? `${pages.bad} of ${counted(pages.pages, "page")} damaged`
     : "damaged";
   return at === undefined ? state : `${state}, with file names as of ${timeText(at)}`;
 }
@@ -325,7 +326,7 @@ class Tally {
     const terminal = this.#terminal;
     const counts = Object.entries(nouns).flatMap(([kind, noun]) => {
       const count = this.#whole[kind as keyof typeof nouns];
-      return count > 0 || kind === "file" ? [formatCount(count, noun)] : [];
+      return count > 0 || kind === "file" ? [counted(count, noun)] : [];
     });
     const all = `${counts.join(", ")} (${formatSize(this.#bytes)})`;
     // Beside whole lists of names, a part without a name is what is left of a deleted file.
@@ -345,9 +346,9 @@ class Tally {
         `files in ${unnamedFolder} were deleted, or their names could not be recovered`,
       );
     }
-    if (badCopies > 0) terminal.warn(`passed over ${formatCount(badCopies, "damaged block")}`);
+    if (badCopies > 0) terminal.warn(`passed over ${counted(badCopies, "damaged block")}`);
     if (missing === 0) return this.unverified > 0 ? exitCodes.notEnough : exitCodes.done;
-    terminal.warn(`${formatCount(missing, "file")} cannot be rescued ${advice}`);
+    terminal.warn(`${counted(missing, "file")} cannot be rescued ${advice}`);
     return exitCodes.notEnough;
   }
 }

@@ -2,7 +2,7 @@
 // file by file only if names are hidden.
 
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
-import { formatCount } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { foldersOf } from "../../../../shared/files/lineage.ts";
 import { attachmentLine } from "../../../../shared/jobs/folders/attachment.ts";
@@ -71,7 +71,7 @@ async function rm(command: Command): Promise<ExitCode | void> {
   }
   const removed = [...new Set(removals.flatMap((one) => one.removed))];
   const ended = removals.flatMap((one) => one.ended);
-  const [what = ""] = removed.length === 1 ? removed : [formatCount(removed.length, "file")];
+  const [what = ""] = removed.length === 1 ? removed : [counted(removed.length, "file")];
   const markers = new Set(
     [...listed.values()].flat().filter((file) => !isFile(file)).map(({ name }) => name),
   );

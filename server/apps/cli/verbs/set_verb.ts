@@ -2,7 +2,7 @@
 // root, `get` knows that the member is the right one, whatever node sent it.
 
 import { resolve } from "node:path";
-import { formatCount } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import type { BlobLike } from "../../../../web/client/sent_body.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { type Command, operandsMax, type Verb } from "../../../command/command.ts";
@@ -56,7 +56,7 @@ async function put(
 ): Promise<void> {
   const members = await Promise.all(names.map((name) => fileAt(resolve(userFolder, name))));
   const { root, size } = await client.sets.put(id, members, { signal });
-  terminal.report(`${id}: ${formatCount(size, "member")}, root ${root}`, { id, size, root });
+  terminal.report(`${id}: ${counted(size, "member")}, root ${root}`, { id, size, root });
 }
 
 async function get(

@@ -3,7 +3,8 @@
 
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { checkOldName } from "../../../../shared/base/name.ts";
-import { formatCount, formatSize } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
 import { foreignWords } from "../../../../shared/files/purge_rights.ts";
 import { heldWords, purgeHoldWords } from "../../../../shared/jobs/undo/hold.ts";
 import type { PastVersion, PastVersions } from "../../../../web/client/past_files.ts";
@@ -244,12 +245,12 @@ async function restoreBelow(
   let done = await restoreAll(command.args.flags.has("yes"));
   const { obstacles, unconfirmed: { length } = [] } = done;
   if (
-    obstacles && await acceptsWarnings(command, { what: formatCount(length, "file"), obstacles })
+    obstacles && await acceptsWarnings(command, { what: counted(length, "file"), obstacles })
   ) {
     const rest = await restoreAll(true);
     done = { ...rest, files: done.files + rest.files, bytes: done.bytes + rest.bytes };
   }
-  terminal.report(`restored ${formatCount(done.files, "file")}, ${formatSize(done.bytes)}`, done);
+  terminal.report(`restored ${counted(done.files, "file")}, ${formatSize(done.bytes)}`, done);
   await reportPaused(command, folder, { before: paused });
   const unconfirmed = new Set(done.unconfirmed);
   for (const name of done.taken.filter((name) => !unconfirmed.has(name))) {
@@ -263,7 +264,7 @@ async function restoreBelow(
   }
   const missing = expected - done.files - done.taken.length;
   if (missing > 0) {
-    const text = `Cannot find ${formatCount(missing, "file")} of that deletion in the trash. ` +
+    const text = `Cannot find ${counted(missing, "file")} of that deletion in the trash. ` +
       "Files that were since restored, replaced, moved or purged are skipped; " +
       "check with `skyring trash`";
     throw new CliFailure(exitCodes.failed, text);
@@ -308,7 +309,7 @@ async function emptyBelow(command: Command, folder: string): Promise<void> {
     throw new CliFailure(exitCodes.notFound, `Cannot find deleted files below ${folder}`);
   }
   if (heldNames.length > 0) terminal.remark(purgeHoldWords(heldNames.length));
-  const question = `Delete ${formatCount(count, "file")}, ${formatSize(bytes)}, permanently?`;
+  const question = `Delete ${counted(count, "file")}, ${formatSize(bytes)}, permanently?`;
   const isAsked = count > 0 && !flags.has("force");
   if (isAsked && await agrees(command, question) === false) {
     throw new CliFailure(exitCodes.failed, "Nothing was deleted");
@@ -316,10 +317,10 @@ async function emptyBelow(command: Command, folder: string): Promise<void> {
   const done = await withCount(command, (options) => client.files.trash.empty(folder, options));
   // Only admins may start the collector. For others, it frees the blocks at its next run.
   await undefinedIf("forbidden", client.json("POST", "/api/collect"));
-  const what = `${formatCount(done.files, "file")}, ${formatSize(done.bytes)}`;
+  const what = `${counted(done.files, "file")}, ${formatSize(done.bytes)}`;
   terminal.report(`deleted ${what} permanently`, done);
   const describe = (files: number, names: readonly string[]): string =>
-    formatCount(files, "file") + (names.length === 0 ? "" : ` (${someOf(names)})`);
+    counted(files, "file") + (names.length === 0 ? "" : ` (${someOf(names)})`);
   if (done.foreign) {
     terminal.remark(`kept ${describe(done.foreign, foreignNames)}: ${foreignWords}`);
   }

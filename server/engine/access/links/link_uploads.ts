@@ -10,7 +10,8 @@ import type { partAnswer, partUploadAnswer } from "../../../../shared/api/part_a
 import { assert } from "../../../../shared/base/assert.ts";
 import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { allowed, checkName } from "../../../../shared/base/name.ts";
-import { formatCount, formatSize } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
 import {
   noUpload,
   type PartSlice,
@@ -341,7 +342,7 @@ function lackOfRoom(
   if (files + unfinished.length >= filesMax) {
     return refusal(
       "too_large",
-      `this link has reached its limit of ${formatCount(filesMax, "file")}; ask for a new link`,
+      `this link has reached its limit of ${counted(filesMax, "file")}; ask for a new link`,
     );
   }
   if (more > left) {

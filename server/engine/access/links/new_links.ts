@@ -5,7 +5,7 @@
 
 import { expiryWithin, type Maker } from "../../../../shared/access/people/rights.ts";
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
-import { formatCount } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import { versionKey } from "../../../../shared/files/linked_versions.ts";
 import { isOwnName, isOwnRecord, ownNameRefused } from "../../../../shared/names/own_names.ts";
 import { keepFolder } from "../../files/folder_marks.ts";
@@ -135,7 +135,7 @@ async function sharedFiles(
   const all = await currentFiles(maker.pool, picked).catch((error) => {
     if (!hasCode(error, "too_large")) throw error;
     const text =
-      `Cannot share more than ${formatCount(sharedFilesMax, "file")} in one link: a live view ` +
+      `Cannot share more than ${counted(sharedFilesMax, "file")} in one link: a live view ` +
       "of a folder (--follow) has no such limit";
     throw new SkyringError("too_large", text, { data: error.data });
   });
@@ -165,7 +165,7 @@ async function sharedFiles(
     name: linkLists.folder + id,
     contentLength: list.size,
   });
-  const name = `${titleOf(picked) ?? formatCount(files.length, "file")}/`;
+  const name = `${titleOf(picked) ?? counted(files.length, "file")}/`;
   const tops = picked.folder === "" ? files.map((file) => file.name.replace(/\/.*/s, "/")) : [];
   const topFolders = [...new Set(tops)].filter((top) => top.endsWith("/"));
   const spread = topFolders.length > 0 && { topFolders };

@@ -4,7 +4,7 @@
 import { dropOldSeeders, isBarred } from "./seeders.ts";
 import { isRefusal, messageOf } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
-import { formatCount } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import type { WorkerOptions } from "../../../platform/work/workers.ts";
 import { Accounts } from "./accounts.ts";
 import type { KnownTokens } from "./tab_logins.ts";
@@ -38,7 +38,7 @@ export function createAccountWorker(options: AccountWorkOptions): WorkerOptions 
     await dropBarredTabs();
     if (!accounts.options.isInStep()) return { more: false, progress: "waiting for the accounts" };
     const { users, isUsed } = await accounts.directory();
-    const progress = formatCount(users.size, "user");
+    const progress = counted(users.size, "user");
     let completedAt = task?.completedAt ?? now();
     try {
       await accounts.tabLogins.publish(options.tokens);

@@ -1,7 +1,7 @@
 // The worker that updates links, keys and sessions after the pool's keys have changed.
 
 import { isRefusal } from "../../../../shared/base/errors.ts";
-import { formatCount } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import {
   type NodeReport,
   reportedKeyCharactersMax,
@@ -46,7 +46,7 @@ export function createCredentialWorker(options: CredentialWorkerOptions): Worker
     if (credentials.status().state === "running") {
       return { more: false, progress: "waiting for a revocation to finish", restMs: retryMs };
     }
-    const progress = `${formatCount(old.length, "key")} still encrypted with an old pool secret`;
+    const progress = `${counted(old.length, "key")} still encrypted with an old pool secret`;
     return { more: false, progress, restMs: pollMs, isPolling: true };
   };
   return {

@@ -4,7 +4,7 @@
 
 import { policyOf, publicLevels } from "../../../../shared/files/buckets/policy.ts";
 import { type BucketPorts, hasBucket, makeBucket } from "./buckets.ts";
-import { formatCount } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import type { WorkerOptions } from "../../../platform/work/workers.ts";
 import type { Conditions } from "../../../../shared/upkeep/worker_conditions.ts";
 
@@ -48,7 +48,7 @@ export function createBucketWorker(wanted: WantedBuckets): WorkerOptions | undef
   if (wanted.left() === 0) return undefined;
   const step = async () => {
     await wanted.create();
-    return { more: false, progress: `${formatCount(wanted.left(), "bucket")} still to create` };
+    return { more: false, progress: `${counted(wanted.left(), "bucket")} still to create` };
   };
   return { name: "buckets", needs, everyMs, step };
 }

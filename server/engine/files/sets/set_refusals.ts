@@ -4,7 +4,7 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import { toHex } from "../../../../shared/base/hash.ts";
 import { setMembersMax } from "../../../../shared/base/limits.ts";
 import { allowed } from "../../../../shared/base/name.ts";
-import { formatCount } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import { checkSetId } from "../../../../shared/files/sets/set_record.ts";
 
 /** An id in NFC. @throws {SkyringError} bad_name */
@@ -29,7 +29,7 @@ export function assertIndex(id: string, index: number, count: number): void {
 /** @throws {SkyringError} set_count_mismatch: `given` is not the number of members of the set */
 export function assertSameCount(id: string, count: number, given: number): void {
   if (count === given) return;
-  const text = `Cannot add to set ${id}: it has ${formatCount(count, "member")}, not ${given}`;
+  const text = `Cannot add to set ${id}: it has ${counted(count, "member")}, not ${given}`;
   throw new SkyringError("set_count_mismatch", text, { data: { id, setCount: count } });
 }
 

@@ -22,7 +22,7 @@ import {
   placerFor,
   type Placing,
 } from "../replication/held_blocks.ts";
-import { formatCount } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import type { SlotTally } from "../replication/references/reference_rows.ts";
 import type { BlockKind } from "../../../../shared/blocks/block_store.ts";
 import { handOffPageBlocks } from "../../../../shared/base/limits.ts";
@@ -246,7 +246,7 @@ const remedy = "Add a node first, or use skyring policy to switch to copies or t
 
 function lostText({ lost, codeNeed: need, codeShards: shards, remaining }: MovePlan): string {
   if (need === undefined || shards === undefined) {
-    return `${formatCount(lost, "block")} would have no copy left`;
+    return `${counted(lost, "block")} would have no copy left`;
   }
   const files = `files with erasure code ${need}+${shards - need} would be unreadable`;
   return remaining < need
@@ -256,12 +256,12 @@ function lostText({ lost, codeNeed: need, codeShards: shards, remaining }: MoveP
 
 function belowText({ below, codeNeed: need, codeShards: shards, remaining }: MovePlan): string {
   if (need === undefined || shards === undefined) {
-    return `${formatCount(below, "block")} would have too few copies`;
+    return `${counted(below, "block")} would have too few copies`;
   }
   const files = `files with erasure code ${need}+${shards - need}`;
   return remaining < shards
     ? `${files} need ${shards} nodes, and ${remaining} would be left. ${remedy}`
     : `${
-      formatCount(below, "block")
+      counted(below, "block")
     } would have too few copies or shards, including blocks of ${files}`;
 }

@@ -4,7 +4,7 @@
 import * as v from "valibot";
 import { isRefusal, messageOf } from "../../../../shared/base/errors.ts";
 import { sha256, toHex } from "../../../../shared/base/hash.ts";
-import { formatCount } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import { bucketRecords } from "../../../../shared/files/buckets/bucket_settings.ts";
 import { isExpiryDue } from "../../../../shared/files/buckets/lifecycle.ts";
 import type { WorkerOptions } from "../../../platform/work/workers.ts";
@@ -46,7 +46,7 @@ export function createExpiryTask(ports: ExpiryPorts): WorkerOptions {
 function createStep(ports: ExpiryPorts): WorkerOptions["step"] {
   const { own, now } = ports;
   let expired = 0;
-  const progress = (): string => `${formatCount(expired, "file")} expired since startup`;
+  const progress = (): string => `${counted(expired, "file")} expired since startup`;
   return async (signal, isDiskResting, task) => {
     if (isDiskResting) return { more: false, progress: progress() };
     const failures: unknown[] = [];

@@ -8,7 +8,8 @@
 
 import { join } from "node:path";
 import * as v from "valibot";
-import { formatCount, formatSize } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import { readIfThere, writeDurably } from "../../../platform/disk/durable_file.ts";
 import { parseJsonAs } from "../../../platform/work/json.ts";
@@ -136,7 +137,7 @@ export async function openBrake(options: BrakeOptions): Promise<Brake> {
         trust();
         return false;
       }
-      const reason = `${unreferenced.blocks} of the node's ${formatCount(held.blocks, "block")} ` +
+      const reason = `${unreferenced.blocks} of the node's ${counted(held.blocks, "block")} ` +
         `(${formatSize(unreferenced.bytes)}) may belong to files whose metadata was lost`;
       const help = `skyring rescue ${shellWord(options.folder)} --to DIR copies them out, ` +
         "and skyring collect --force deletes them";

@@ -11,8 +11,8 @@
 import * as v from "valibot";
 import { SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { asCid, type NodeId } from "../../../../shared/base/ids.ts";
-import { formatCount, formatSize } from "../../../../shared/base/units.ts";
-import { listed } from "../../../../shared/base/words.ts";
+import { formatSize } from "../../../../shared/base/units.ts";
+import { counted, listed } from "../../../../shared/base/words.ts";
 import type {
   BlockAmount,
   ReadStep,
@@ -185,8 +185,8 @@ function foundText(readings: readonly Reading[]): string {
   const { blocks, bytes } = sumOf(readings.map(({ read }) => read));
   const nodes = readings.filter((reading) => reading !== notBegun).length;
   const bad = readings.reduce((sum, reading) => sum + reading.bad, 0);
-  return `read ${formatCount(blocks, "block")} (${formatSize(bytes)}) on ` +
-    `${formatCount(nodes, "node")}, ${bad} damaged`;
+  return `read ${counted(blocks, "block")} (${formatSize(bytes)}) on ` +
+    `${counted(nodes, "node")}, ${bad} damaged`;
 }
 
 function assertWhole(
@@ -199,8 +199,8 @@ function assertWhole(
   const { blocksLost = 0, filesLost = 0, files = [] } = report ?? {};
   if (blocksLost > 0) {
     const names = [...files.slice(0, filesNamed), ...filesLost > filesNamed ? ["..."] : []];
-    const of = filesLost === 0 ? "" : ` of ${formatCount(filesLost, "file")} (${names.join(", ")})`;
-    const what = `${formatCount(blocksLost, "block")}${of}`;
+    const of = filesLost === 0 ? "" : ` of ${counted(filesLost, "file")} (${names.join(", ")})`;
+    const what = `${counted(blocksLost, "block")}${of}`;
     throw new SkyringError(
       "corrupt",
       `Cannot repair ${what}: no node has an intact copy; ${found}`,

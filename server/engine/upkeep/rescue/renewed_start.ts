@@ -9,7 +9,7 @@ import { basename, join } from "node:path";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { asNodeId, type NodeId } from "../../../../shared/base/ids.ts";
 import { isCid } from "../../../../shared/blocks/cid.ts";
-import { formatCount } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import { registerKey } from "../../../../shared/cluster/consensus/register_key.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import { isDiskFull } from "../../../platform/disk/disk_errors.ts";
@@ -60,9 +60,9 @@ export function remainsIn(folder: string): string[] {
   const snapshots = recordFilesIn(folder).length;
   const isLoose = (name: string) => /^\d+$/.test(name) && namesIn(join(blocks, name)).some(isCid);
   return [
-    ...(segments > 0 ? [`${formatCount(segments, "file")} of blocks`] : []),
+    ...(segments > 0 ? [`${counted(segments, "file")} of blocks`] : []),
     ...(namesIn(blocks).some(isLoose) ? ["folders of blocks"] : []),
-    ...(snapshots > 0 ? [formatCount(snapshots, "snapshot")] : []),
+    ...(snapshots > 0 ? [counted(snapshots, "snapshot")] : []),
     ...(namesIn(folder).includes("identity") ? ["an identity"] : []),
   ];
 }

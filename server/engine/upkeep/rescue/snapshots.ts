@@ -12,7 +12,7 @@ import * as v from "valibot";
 import { messageOf, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { sha256, toHex } from "../../../../shared/base/hash.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
-import { formatCount } from "../../../../shared/base/units.ts";
+import { counted } from "../../../../shared/base/words.ts";
 import { marginFor } from "../../../../shared/blocks/metadata_limit.ts";
 import type { Database } from "../../../platform/disk/database.ts";
 import { freeBytes } from "../../../platform/disk/disk_space.ts";
@@ -260,7 +260,7 @@ export async function takeSnapshot(
   const { records } = await undefinedIf("full", writeRecordFile(folder, content)) ?? {};
   if (records === undefined) return undefined;
   for (const { path } of recordFilesIn(folder).slice(snapshotsKept)) await removeIfThere(path);
-  return `${formatCount(records, "record")} saved at ${new Date(now()).toISOString()}`;
+  return `${counted(records, "record")} saved at ${new Date(now()).toISOString()}`;
 }
 
 /**

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { agreeing, nounFor } from "../../../../shared/base/plurals.ts";
-import { formatCount } from "../../../../shared/base/units.ts";
 import { counted } from "../../../../shared/base/words.ts";
 
 Deno.test("nounFor() gives the plural for every count but one", () => {
@@ -19,8 +18,7 @@ Deno.test("agreeing() gives verbs and pronouns the form of their count", () => {
   );
 });
 
-Deno.test("counted() and formatCount() follow the same rule", () => {
+Deno.test("counted() groups digits, and follows the same rule", () => {
   assert.equal(counted(1, "extra copy", "stays"), "1 extra copy stays");
   assert.equal(counted(1200, "extra copy", "stays"), "1,200 extra copies stay");
-  assert.equal(formatCount(1200, "copy"), "1200 copies");
 });

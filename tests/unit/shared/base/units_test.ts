@@ -3,7 +3,6 @@ import { fc } from "../../../property.ts";
 import {
   durationAdvice,
   formatBinarySize,
-  formatCount,
   formatDuration,
   formatRate,
   formatSize,
@@ -109,11 +108,6 @@ Deno.test("formatSize() is read back by parseSize() within its digits", () => {
       assert.ok(back !== undefined && Math.abs(back - bytes) <= Math.max(1, bytes * 0.006), text);
     }
   }));
-});
-
-Deno.test("formatCount() has a plural for all but one", () => {
-  const said = [0, 1, 2].map((count) => formatCount(count, "zone"));
-  assert.deepEqual(said, ["0 zones", "1 zone", "2 zones"]);
 });
 
 Deno.test("parseDuration() reads back spelled and split durations exactly", () => {

@@ -153,6 +153,8 @@ Deno.test("createSum() gives the sums that are published for 123456789", async (
     for (const cut of [0, 1, 8]) {
       const sum = await createSum(name as keyof typeof sums);
       sum.update(bytes.subarray(0, cut));
+      // Sums of one algorithm share a WebAssembly instance.
+      (await createSum(name as keyof typeof sums)).update(bytes);
       sum.update(bytes.subarray(cut));
       assert.equal(Buffer.from(sum.digest()).toString("base64"), expected);
     }
