@@ -42,7 +42,7 @@
   /** Opens another tab, so that this one keeps what the user has typed. */
   function loginLink() {
     const link = { href: "/login", target: "_blank", className: "btn", textContent: "Log in" };
-    return Object.assign(document.createElement("a"), link);
+    return Object.assign(document.createElement("a"), link, { onclick: clear });
   }
 
   /** @param {Failure} failure */
