@@ -63,6 +63,12 @@ export const userAnswer = answer(
     ),
     sso: v.optional(v.object({
       subject: v.pipe(text, v.description("The user's identity at the single sign-on provider")),
+      isRefused: v.pipe(
+        v.optional(v.boolean()),
+        v.description(
+          "Whether the user is suspended because the provider refused their last login",
+        ),
+      ),
       keysPauseAt: v.pipe(
         v.nullable(time),
         v.description(

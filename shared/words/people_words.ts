@@ -23,7 +23,7 @@ export function loginText(user: UserRow): string {
   const { hasPassword, invitedUntil, sso, suspendedAt, secondFactor } = user;
   if (user.isUnreadable) return "unreadable record";
   if (suspendedAt !== undefined) return "suspended";
-  if (sso !== undefined) return "single sign-on";
+  if (sso !== undefined) return sso.isRefused ? "refused by the provider" : "single sign-on";
   if (hasPassword) return secondFactor?.isEnabled ? "password and second factor" : "has a password";
   return invitedUntil === null ? "needs an invitation" : "invited";
 }
@@ -76,6 +76,10 @@ export function browserText(agent: string): string {
 
 /** What becomes of the keys of a user with single sign-on; undefined if they never pause. */
 export function keysPauseText({ sso }: Pick<UserRow, "sso">, now: number): string | undefined {
+  if (sso?.isRefused) {
+    return "Their password, links and keys are suspended until the provider admits them again, " +
+      "or you unlink them.";
+  }
   const at = sso?.keysPauseAt ?? undefined;
   if (at === undefined) return undefined;
   if (at <= now) return "Keys are suspended until the next login.";

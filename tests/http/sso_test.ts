@@ -145,6 +145,57 @@ Deno.test("keys pause without a login, and at once when the provider refuses the
     assert.deepEqual(await statuses(), [401, 401]);
   }));
 
+Deno.test("a refusal by the provider suspends a user's password, links and keys for others", () =>
+  withSso(async ({ logIn, order, admin, stranger, endpoint, ports: { own } }) => {
+    const [admitted, refused] = [{ ...dora, groups: ["it"] }, { ...dora, groups: [] }];
+    await logIn({ person: admitted });
+    await order("PUT /api/sso", { adminGroups: [], allowGroups: ["it"] });
+    await order("PATCH /api/users/dora-b", { password });
+    await admin("PUT /api/files/dora-b/a.txt", { body: "a" });
+    const { ask } = await logIn({ person: admitted });
+    const wish = { kind: "folder", names: ["dora-b/"], expires: Date.now() + 3_600_000 };
+    const link = (await ask("POST /api/links", { body: wish })).json.url;
+    const keys = await Promise.all([ask, admin].map(async (maker) => {
+      const { secret } = (await maker("POST /api/users/bob/keys", { body: { label: "a" } })).json;
+      return asking(endpoint, { authorization: `Bearer ${secret}` });
+    }));
+    const assertAccess = async (isOpen, when) => {
+      const answers = [
+        await stranger("POST /login", { body: { name: "dora-b", password } }),
+        await stranger(`GET ${link}a.txt`),
+        ...await Promise.all(keys.map((key) => key("GET /api/me"))),
+      ];
+      assert.deepEqual(
+        answers.map(({ status }) => status < 400),
+        [isOpen, isOpen, isOpen, true],
+        when,
+      );
+    };
+    await assertAccess(true, "at first");
+    await logIn({ person: refused });
+    await assertAccess(false, "after the refusal");
+    assert.match((await admin("GET /ui/person?name=dora-b")).text, /refused by the provider/);
+    await order("PATCH /api/users/dora-b", { suspended: false });
+    await assertAccess(false, "after a reinstatement");
+    await logIn({ person: admitted });
+    await assertAccess(true, "after a good login");
+
+    await logIn({ person: refused });
+    await editUser(own, {
+      name: "dora-b",
+      edit: (user) => ({ ...user, sso: { ...user.sso, seenAt: user.refusedAt + 1 } }),
+    });
+    await assertAccess(true, "after a good login at a node of the last release");
+
+    for (const request of ["DELETE /api/users/dora-b/sso", "DELETE /api/sso"]) {
+      await order("PUT /api/users/dora-b/sso", { subject: dora.sub });
+      await logIn({ person: refused });
+      await assertAccess(false, `before ${request}`);
+      await order(request);
+      await assertAccess(true, `after ${request}`);
+    }
+  }));
+
 Deno.test("single sign-on needs no code, and refuses a suspended user", () =>
   withSso(async ({ logIn, order }) => {
     await order("PATCH /api/login-policy", { secondFactor: "all" });

@@ -144,7 +144,10 @@ const refusals = {
     "Use a browser in which you have logged in before, or try again in 15 minutes. If that fails, " +
     "ask an admin to reset your password.",
   ],
-  suspended: ["This account is suspended.", "An admin can reinstate it."],
+  suspended: [
+    "This account is suspended.",
+    "An admin can reinstate it. If it uses single sign-on, try that login.",
+  ],
   expired: ["This login has expired.", "Enter your password again."],
   unavailable: [
     "The pool cannot check this login right now.",

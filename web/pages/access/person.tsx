@@ -59,7 +59,11 @@ export function PersonPage({ view, frame }: PageProps<PersonView>) {
       <Head
         above={<Crumbs href="/ui/people" group="People" here={name} />}
         title={`${name} is ${
-          user.suspendedAt ? "suspended" : role === "admin" ? "an admin" : "a member"
+          user.suspendedAt || user.sso?.isRefused
+            ? "suspended"
+            : role === "admin"
+            ? "an admin"
+            : "a member"
         }.`}
         says={`Folder ${user.folder}: ${usedText(user)}. Login: ${loginText(user)}.`}
       >

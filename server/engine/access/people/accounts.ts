@@ -32,6 +32,7 @@ import {
   callerOfKey,
   callerOfMaker,
   type Directory,
+  isLockedOut,
   isSuspended,
   type KnownUser,
   readDirectory,
@@ -338,8 +339,9 @@ export class Accounts implements Visitors {
 }
 
 /** Users who lack a required second factor must log in again, unless they use single sign-on. */
-function mayHaveSession(user: StoredUser, { loginPolicy, sso }: Directory): boolean {
-  if (user.suspendedAt !== undefined) return false;
+function mayHaveSession(user: StoredUser, directory: Directory): boolean {
+  if (isLockedOut(user, directory)) return false;
+  const { loginPolicy, sso } = directory;
   const usesSso = sso !== undefined && user.sso?.issuer === sso.issuer;
   return usesSso || user.secondFactor !== undefined || !requiresSecondFactor(user, loginPolicy);
 }

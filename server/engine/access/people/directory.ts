@@ -108,12 +108,28 @@ export function hasItsMaker(
   return maker === undefined || callerOfMaker(directory, { maker, now }) !== undefined;
 }
 
+/**
+ * Whether the provider has refused a user, and has not admitted them since. That suspends them
+ * until it does, or until an admin unlinks them or removes single sign-on.
+ */
+export function isRefused({ refusedAt, sso: link }: StoredUser, directory: Directory): boolean {
+  const hasProvider = directory.sso !== undefined || directory.isSsoUnreadable;
+  // A node of 0.10.0 admits a user without clearing `refusedAt`.
+  return hasProvider && link !== undefined && refusedAt !== undefined && refusedAt >= link.seenAt;
+}
+
+/** Whether an admin has suspended a user, or the provider refuses them. */
+export function isLockedOut(user: StoredUser, directory: Directory): boolean {
+  return user.suspendedAt !== undefined || isRefused(user, directory);
+}
+
 /** Whether a user is suspended, or acts through a key that a suspended user has created. */
 export function isSuspended(
   directory: Directory,
   { name, key }: Pick<Maker, "name" | "key">,
 ): boolean {
-  if (directory.users.get(name)?.stored.suspendedAt !== undefined) return true;
+  const user = directory.users.get(name)?.stored;
+  if (user !== undefined && isLockedOut(user, directory)) return true;
   const maker = directory.keys.get(key ?? "")?.key.maker;
   return maker !== undefined && isSuspended(directory, maker);
 }

@@ -19,7 +19,7 @@ import {
 } from "./user_changes.ts";
 import { isOpenInvitation, newPassword } from "./users.ts";
 import type { PasswordReset } from "../../../../shared/api/login_answers.ts";
-import type { NamedUser } from "./directory.ts";
+import { isLockedOut, type NamedUser } from "./directory.ts";
 import { changeOwnLogin, type Confirmation, confirmIdentity } from "./second_factor.ts";
 
 const invitationMs = 7 * 24 * 3_600_000;
@@ -86,13 +86,14 @@ export async function acceptInvitation(
   if (name === undefined) throw ended;
   await ports.accounts.assertPasswordsOn();
   const fields = await newPassword(password);
+  const directory = await ports.accounts.current();
   const deed = { action: "user.password", subject: name, detail: "by invitation" };
   const stored = await withAudit({ ...ports, caller: { name } }, deed, () =>
     editUser(ports.own, {
       name,
       edit(user) {
         if (!isInvited(user, { code, now: ports.now() })) throw ended;
-        if (user.suspendedAt !== undefined) {
+        if (isLockedOut(user, directory)) {
           throw new SkyringError(
             "forbidden",
             "Cannot use this invitation: the account is suspended",

@@ -14,7 +14,7 @@ import type { GuessSource } from "../auth/guess_limits.ts";
 import { loginRefused, withLoginLog } from "../auth/login_log.ts";
 import { isSame } from "../auth/signing.ts";
 import type { Accounts, Login, LoginWish } from "./accounts.ts";
-import type { NamedUser } from "./directory.ts";
+import { isLockedOut, type NamedUser } from "./directory.ts";
 import { enableSecondFactor, redeemCode } from "./second_factor.ts";
 
 /**
@@ -89,6 +89,6 @@ async function checkFirstStep(
     () => accounts.passwords.check(password, attempt),
   );
   if (user === undefined || !isRight) throw loginRefused("wrong_password");
-  if (user.stored.suspendedAt !== undefined) throw loginRefused("suspended");
+  if (isLockedOut(user.stored, await accounts.current())) throw loginRefused("suspended");
   return await challengeFor(accounts, { user, setupId });
 }

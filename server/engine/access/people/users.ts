@@ -21,7 +21,7 @@ import { hasTopFolder } from "../../files/buckets/buckets.ts";
 import { changeSettings, knownSettings } from "../../files/buckets/settings.ts";
 import { activityRecords, keyUseRecords, type StoredUser, userRecords } from "./account_records.ts";
 import { storeAuditEntry } from "./audit.ts";
-import { listedGrants, type NamedUser } from "./directory.ts";
+import { isRefused, listedGrants, type NamedUser } from "./directory.ts";
 import { bequeath, dropEarlierHeirs, planBequest } from "./heirs.ts";
 import {
   beginCommand,
@@ -301,7 +301,8 @@ async function rowOf(
   { name, stored, isUnreadable }: NamedUser & { readonly isUnreadable?: boolean },
 ): Promise<UserRow> {
   const { role, maySeed, grants, madeAt, invitation } = stored;
-  const { groups, sso, loginPolicy } = await accounts.directory();
+  const directory = await accounts.directory();
+  const { groups, sso, loginPolicy } = directory;
   const failures = async (factor: "password" | "code") => {
     const guess = { user: { name, stored }, factor, source: "unknown" } as const;
     return (await undefinedIf("corrupt", accounts.guesses.stored(guess)))?.count ?? 0;
@@ -333,8 +334,13 @@ async function rowOf(
       recoveryCodesLeft: stored.secondFactor?.recoveryHashes.length ?? 0,
     },
     failedLogins: await failures("password") + await failures("code"),
-    ...stored.sso && stored.sso.issuer === sso?.issuer &&
-      { sso: { subject: stored.sso.subject, keysPauseAt: keysPauseAt(stored, sso) ?? null } },
+    ...stored.sso && (stored.sso.issuer === sso?.issuer || isRefused(stored, directory)) && {
+      sso: {
+        subject: stored.sso.subject,
+        keysPauseAt: keysPauseAt(stored, sso) ?? null,
+        ...isRefused(stored, directory) && { isRefused: true },
+      },
+    },
   };
 }
 

@@ -69,6 +69,7 @@ export async function admit(
       ...roleChange(user, { role: verdict.role, now }),
       groups: [...own, ...given],
       keysPaused: undefined,
+      refusedAt: undefined,
       sso: { issuer, subject, seenAt: now, groups: given },
     };
   };
@@ -119,7 +120,7 @@ export function notAdmitted(person: Person, { groups, hasClaim }: Verdict): Skyr
   return new SkyringError("forbidden", `Cannot log in: ${why}`, { data });
 }
 
-/** The provider no longer admits them. So their logins end, and their keys pause. */
+/** The provider no longer admits them. So their logins end, and their other access pauses. */
 async function shutOut(
   ports: PeoplePorts,
   { name, verdict: { role } }: { readonly name: string; readonly verdict: Verdict },
@@ -134,6 +135,8 @@ async function shutOut(
         sessionKey: randomId(),
         invitation: undefined,
         keysPaused: true,
+        // The node that last admitted them may have a faster clock.
+        refusedAt: Math.max(ports.now(), user.sso?.seenAt ?? 0),
         groups: ownGroups(user),
         sso: user.sso && { ...user.sso, groups: [] },
       }),
@@ -190,7 +193,7 @@ export async function linkUser(
         const keysPaused = now >= (keysPauseAt(user, directory.sso) ?? Infinity) || undefined;
         // Whoever was linked before must not stay logged in.
         const ended = user.sso && { sessionKey: randomId(), groups: ownGroups(user) };
-        return { ...user, sso, keysPaused, ...ended };
+        return { ...user, sso, keysPaused, refusedAt: undefined, ...ended };
       },
     }));
 }
