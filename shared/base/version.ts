@@ -66,8 +66,6 @@ export function isOlderRelease(one: string, { than }: { readonly than: string })
 /** Why a node of this version is too old, and how to upgrade; "" if it is not too old. */
 export function upgradeDetour(other: string): string {
   if (!isOlderRelease(other, { than: oldestPeerVersion })) return "";
-  return other === "0.1.0"
-    ? "Upgrade to version 0.4.3 first: every node of a running pool must run that version."
-    : `Version ${other} is more than one release behind, and may ignore newer rules that protect ` +
-      `files. Every node must run ${oldestPeerVersion} or later.`;
+  return `Version ${other} is more than one release behind, and may ignore newer rules that protect ` +
+    `files. Every node must run ${oldestPeerVersion} or later.`;
 }

@@ -11,7 +11,7 @@ import {
   type Transcript,
 } from "./admission.ts";
 import type { SignedStart, StartProof } from "./start_proof.ts";
-import { refusalSpeech, type Speaks } from "./speech.ts";
+import type { Speaks } from "./speech.ts";
 import type { PeerRole } from "./caller.ts";
 import type { Mailbox } from "./mailbox.ts";
 
@@ -72,7 +72,7 @@ export function refuseVersion(
 ): ExchangeOutcome {
   const reason = "other_version";
   mail.send(
-    encodeAdmission({ t: "refused", reason, speaks: refusalSpeech(speaks.own, speaks.other) }),
+    encodeAdmission({ t: "refused", reason, speaks: speaks.own }),
   );
   return { ok: false, reason, by: "us", speaks: speaks.other };
 }

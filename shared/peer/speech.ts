@@ -65,8 +65,8 @@ export interface VersionClash {
   readonly lacks: readonly string[];
 }
 
-/** A program that says nothing speaks the first protocol. */
-const silent: Speaks = { protocol: 1, version: "" };
+/** A peer that names no protocol fits no program. */
+const silent: Speaks = { protocol: 0, version: "" };
 
 /** What a program says once its pool has switched these features on. */
 export function needing(speaks: Speaks, needs: readonly string[]): Speaks {
@@ -84,22 +84,9 @@ export function clashOf(own: Speaks, other: Speaks = silent): VersionClash | und
 /** The features that a program lacks for a peer; undefined if it is new enough for that peer. */
 function shortfall(program: Speaks, { of }: { readonly of: Speaks }): string[] | undefined {
   const lacks = (of.needs ?? []).filter((name) => !program.knows?.includes(name));
-  const isTooOld = (program.newest ?? program.protocol) < of.protocol || isOutdated(program, of);
+  const isTooOld = (program.newest ?? program.protocol) < of.protocol ||
+    isOlderRelease(program.version, { than: of.admits ?? "" });
   return isTooOld || lacks.length > 0 ? lacks : undefined;
-}
-
-function isOutdated({ version }: Speaks, { admits = "" }: Speaks): boolean {
-  return isOlderRelease(version, { than: admits });
-}
-
-/**
- * Returns the version information to send to a peer that this node refuses. Old releases ignore the
- * minimum version in `admits`, so for them the result also lists a made-up required feature. The
- * old peer lacks that feature, so it asks to be upgraded instead of removing this node from the
- * pool.
- */
-export function refusalSpeech(own: Speaks, other: Speaks = silent): Speaks {
-  return isOutdated(other, own) ? needing(own, ["a-newer-release"]) : own;
 }
 
 /** Both versions and what to do, in one line for the log. */

@@ -52,8 +52,7 @@ export function describeOtherEffects(plan: RevocationPlan): string[] {
       "use `skyring leave --erase` instead, which hands over its data first.",
     `Gives ${names(survivors)} a new pool secret and admin token, without a restart.`,
     offline.length > 0 &&
-    `Offline, but keeping access: ${names(offline)}. Revoke any that are lost too. ` +
-      "To return, a node must run 0.9.0 or later.",
+    `Offline, but keeping access: ${names(offline)}. Revoke any that are lost too.`,
     expelled.length > 0 && `To return, ${listed(expelled)} will need a new invitation.`,
     "The old admin token, node invitations and all sessions stop working. Passwords stay valid.",
     "Gateways, edge nodes and scripts that use the admin token fail until you give them the new one.",

@@ -49,7 +49,7 @@ Deno.test("routes and pages plan, refuse and set a policy, and files say their c
     assert.doesNotMatch(await (await ask("/")).text(), offer, "an empty pool has no need for it");
     const plan = await (await ask("/ui/policies/plan?folder=in&form=2")).text();
     assert.match(plan, /Only 1 node failure would be tolerated, instead of 2.*name="force"/);
-    assert.match(plan, /in\/ has no files yet.*erasure feature/);
+    assert.match(plan, /in\/ has no files yet/);
     const body = new URLSearchParams({ folder: "in", form: "4+2" });
     assert.equal((await ask("/ui/policies", { method: "POST", body })).status, 303);
 

@@ -147,7 +147,7 @@ const controlRequests = [
   { kind: "resize", bytes: 9, dryRun: false, force: true },
   ...["jobs", "cancel"].map((kind) => ({ kind, id })),
   { kind: "told", job },
-  ...["time", "look", "collect", "release", "settings", "stamp"].map((kind) => ({ kind })),
+  ...["time", "look", "release", "settings", "stamp"].map((kind) => ({ kind })),
   { kind: "trustedTime" },
   { kind: "uptime" },
 ];

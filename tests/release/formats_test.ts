@@ -8,10 +8,14 @@ import { needing } from "../gate/needs.ts";
 import { type Sample, samplesByName } from "./format_codecs.ts";
 import { lastRelease, releases, succeed } from "./releases.ts";
 
+/** Messages that neither this program nor the last release sends. Stored data is never listed. */
+const retired = new Set(["control request: collect"]);
+
 /** The samples that a release has written, each with its bytes. */
 function writtenBy(release: string): (Sample & { name: string; hex: string })[] {
   const text = Deno.readTextFileSync(new URL(`samples/${release}.json`, import.meta.url));
-  return Object.entries<string>(JSON.parse(text)).map(([name, hex]) => {
+  const written = Object.entries<string>(JSON.parse(text));
+  return written.filter(([name]) => !retired.has(name)).map(([name, hex]) => {
     const sample = samplesByName.get(name) ?? assert.fail(`the sample "${name}" is gone`);
     return { ...sample, name, hex };
   });

@@ -11,10 +11,8 @@ import { isSame, sign } from "../../engine/access/auth/signing.ts";
 
 /** Header of a request: random text. */
 export const challengeHeader = "skyring-challenge";
-/** Header of the answer. */
+/** Header of the answer: a proof for each of the node's tokens, separated by commas. */
 export const proofHeader = "skyring-proof";
-/** Header with the proofs for a node's further tokens. Version 0.1.0 does not read it. */
-export const otherProofsHeader = "skyring-other-proofs";
 
 const challengePattern = /^[0-9a-f]{32}$/;
 
@@ -54,11 +52,10 @@ export function createProver(
   let provers = new Map<string, TokenProver>();
   return async (challenge) => {
     provers = new Map(tokens().map((one) => [one, provers.get(one) ?? new TokenProver(one)]));
-    const [own, ...others] = await Promise.all(
+    const proofs = await Promise.all(
       [...provers.values()].map((prover) => prover.prove(challenge)),
     );
-    if (own === undefined) return {};
-    return { [proofHeader]: own, ...others.length > 0 && { [otherProofsHeader]: others.join() } };
+    return proofs[0] === undefined ? {} : { [proofHeader]: proofs.join() };
   };
 }
 

@@ -27,7 +27,6 @@ import {
   type Challenge,
   challengeHeader,
   newChallenge,
-  otherProofsHeader,
   proofHeader,
   TokenProver,
 } from "../../api/http/token_proof.ts";
@@ -498,5 +497,8 @@ export class NodeSet {
 }
 
 function proofsIn(headers: Headers): string[] {
-  return [proofHeader, otherProofsHeader].flatMap((name) => headers.get(name)?.split(",") ?? []);
+  // A node of 0.10.0 sends the proofs for its further tokens in a second header.
+  return [proofHeader, "skyring-other-proofs"].flatMap((name) =>
+    headers.get(name)?.split(",") ?? []
+  );
 }

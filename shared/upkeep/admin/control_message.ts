@@ -85,7 +85,7 @@ const setting = v.strictObject({
 export type NodeSetting = v.InferOutput<typeof setting>;
 
 const flag = v.boolean();
-/** Without `mayEstimate`, a node of 0.9.0 never estimates the plan of a dry run. */
+/** Nodes of 0.10.0 send `mayEstimate`, which has no effect. */
 const preview = { dryRun: flag, mayEstimate: v.exactOptional(v.literal(true)) };
 const request = v.variant("kind", [
   v.strictObject({
@@ -110,17 +110,15 @@ const request = v.variant("kind", [
   v.strictObject({ kind: v.literal("time") }),
   /** The time of the newest stamp that the asked node knows. */
   v.strictObject({ kind: v.literal("stamp") }),
-  /** Its trusted time (trusted_time.ts). Nodes of 0.9.0 refuse this. */
+  /** Its trusted time (trusted_time.ts). */
   v.strictObject({ kind: v.literal("trustedTime") }),
-  /** Its machine's uptime in ms, or 0 if that is unknown. Nodes of 0.9.0 refuse this. */
+  /** Its machine's uptime in ms, or 0 if that is unknown. */
   v.strictObject({ kind: v.literal("uptime") }),
   /** What the asked node does now. */
   v.strictObject({ kind: v.literal("look") }),
   /** How the asked node was started. */
   v.strictObject({ kind: v.literal("settings") }),
-  /** Delete unreferenced blocks now. Nodes of 0.9.0 send it only if `pollCollect` is rejected. */
-  v.strictObject({ kind: v.literal("collect") }),
-  /** The same without a deadline: starts the collection `id`, or polls it. */
+  /** Deletes unreferenced blocks now: starts the collection `id`, or polls it. */
   v.strictObject({ kind: v.literal("pollCollect"), id: jobId }),
   /** Give up blocks that have lost their names. */
   v.strictObject({ kind: v.literal("release") }),

@@ -66,10 +66,6 @@ const gainMin = 1.3;
 /** Wider codes gain little more, and each repair reads k shards. */
 const suggestedNeeds = [2, 3, 4];
 
-const firstPolicyNote =
-  "The first policy permanently enables the erasure feature. After that, nodes older than " +
-  "0.4.3 cannot join, and the pool cannot be downgraded to such a release";
-
 const zoneLosses = new WeakMap<readonly Member[], Map<string, Outlook["zones"]>>();
 
 /** What a pool with at least one member holds and bears in a form. */
@@ -136,11 +132,9 @@ export function planOf(
     readonly isUnset?: boolean;
     /** Whether the folder has no files. */
     readonly isEmpty?: boolean;
-    /** Whether the change switches the feature `erasure` on. */
-    readonly isFirst?: boolean;
   },
 ): PolicyPlan {
-  const { folder, stored, freeBytes, full = [], isUnset, isEmpty, isFirst } = change;
+  const { folder, stored, freeBytes, full = [], isUnset, isEmpty } = change;
   const [before, after] = [outlookOf(pool, change.from), outlookOf(pool, change.to)];
   const takesNoRoom = isUnset && isEmpty;
   const warnings = [...takesNoRoom ? [] : lessRoom(before, after), ...lessSafety(before, after)];
@@ -166,7 +160,6 @@ export function planOf(
     ...isEmpty && !isUnset && folder !== ""
       ? [`The folder ${folder} has no files yet. The policy applies to new files`]
       : [],
-    ...isFirst ? [firstPolicyNote] : [],
     ...advice === undefined ? [] : [advice],
   ];
   return { folder, before, after, stored, warnings, notes };

@@ -46,10 +46,6 @@ export interface VotersPlan {
   readonly notes: readonly string[];
 }
 
-const firstChangeNote =
-  "The first change permanently enables the voters feature. After that, nodes older than " +
-  "0.5.0 cannot join, and the pool cannot be downgraded to such a release";
-
 /** By members and count: it takes a pass over all slots, and health asks often. */
 const known = new WeakMap<Roster["members"], Map<number, ReadonlyMap<string, number>>>();
 
@@ -130,12 +126,9 @@ export function whyNotVoters(
 /** The plan of a change. @throws never */
 export function votersPlanOf(roster: Voting, count: VoterCount): VotersPlan {
   const [before, after] = [writingOf(roster), writingOf(withVoters(roster, count))];
-  const notes = [
-    ...after.voters > before.voters
-      ? ["Each write is sent to five voters, and waits for three of them"]
-      : [],
-    ...roster.voters === undefined ? [firstChangeNote] : [],
-  ];
+  const notes = after.voters > before.voters
+    ? ["Each write is sent to five voters, and waits for three of them"]
+    : [];
   return { before, after, notes };
 }
 

@@ -57,9 +57,9 @@ export type RepairRequest =
   | { readonly kind: "read"; readonly after: Cid | null }
   /** The same in the order of the disk. */
   | { readonly kind: "scan"; readonly after: string | null }
-  /** Reads these blocks back in the given order, for about a second. 0.9.0 ignores it. */
+  /** Reads these blocks back in the given order, for about a second. */
   | { readonly kind: "verify"; readonly cids: readonly Cid[] }
-  /** A scan whose response names the damaged blocks. 0.9.0 ignores it. */
+  /** A scan whose response names the damaged blocks. */
   | { readonly kind: "sweep"; readonly after: string | null }
   /** Compares the answerer's shard with the others of its leaf, and replaces a wrong one. */
   | { readonly kind: "remake"; readonly cid: Cid };

@@ -360,7 +360,7 @@ export function needsConfirmation(
 ): SkyringError {
   const names = listed(folders.map(({ from }) => from));
   const text = `Cannot rename ${names} without confirmation: ${someObstacles(obstacles)}. ` +
-    "Confirm it in the dashboard, or with `mv --yes` (release 0.5.0 or later)";
+    "Confirm it in the dashboard, or with `mv --yes`";
   return new SkyringError("conflict", text, { data: { obstacles } });
 }
 

@@ -28,7 +28,7 @@ const sums = [
   "finder_size",
 ] as const;
 const updateFolder = `UPDATE folders SET ${sums.map((sum) => `${sum} = ?`).join()},
-  changed = ?, author = ?, stored = ? WHERE id = ?`;
+  changed = ?, author = ? WHERE id = ?`;
 
 /** A folder whose row has unwritten changes. */
 export interface OpenFolder extends Record<typeof sums[number], number> {
@@ -128,13 +128,8 @@ export class FolderTotals {
 
   #update(folder: OpenFolder): void {
     const { changed = 0, author = "" } = this.#newestIn(folder) ?? {};
-    const { stored = 0 } = this.#tables.get<{ stored: number }>(
-      `SELECT max(ifnull((SELECT max(at) FROM recent WHERE parent = ?1), 0),
-         ifnull((SELECT max(stored) FROM folders WHERE parent = ?1), 0)) AS stored`,
-      folder.id,
-    ) ?? {};
     const values = sums.map((sum) => folder[sum]);
-    this.#tables.run(updateFolder, ...values, changed, author, stored, folder.id);
+    this.#tables.run(updateFolder, ...values, changed, author, folder.id);
   }
 
   /**

@@ -12,11 +12,10 @@
 //   renamed    how many names reference the content of a renamed file, which a quota counts once
 //   *_text     trigrams of names and folders, for search
 //
-// rollups.ts adds further tables. `recent_visitors` is unused, but part of the stored schema.
+// rollups.ts adds further tables. `folders.stored` is unused, but 0.10.0 writes it.
 
 import { DatabaseSync, type SQLInputValue, type StatementSync } from "node:sqlite";
 import { foldName, lastSegment } from "../../../../shared/base/name.ts";
-import { visitorName } from "../../../../shared/access/people/account_forms.ts";
 import { bindable, cacheStatements } from "../../../platform/disk/sqlite_statement.ts";
 import {
   lowercasedIndexVersion,
@@ -57,11 +56,6 @@ export interface StoredFolder {
   /** The newest modification or deletion time, and its author. */
   readonly changed: number;
   readonly author: string;
-  /**
-   * When a file below this folder was last uploaded or deleted. Unlike `changed`, it ignores the
-   * modification times that clients supply. No query needs it, but 0.9.0 still writes it.
-   */
-  readonly stored: number;
 }
 
 const searchableAndSortable = (table: string, group: string): string => `
@@ -93,13 +87,11 @@ const schema = `
     stored DEFAULT 0
   );
   CREATE INDEX folders_path ON folders (name, tree);
-  CREATE INDEX folders_stored ON folders (parent, stored);
   ${searchableAndSortable("folders", "parent")}
   CREATE TABLE recent (
     parent, author, hour, folder, files, at, PRIMARY KEY (parent, author, hour)
   ) WITHOUT ROWID;
   CREATE INDEX recent_at ON recent (parent, at);
-  CREATE INDEX recent_visitors ON recent (folder) WHERE author = '${visitorName}';
   CREATE TABLE trash (folder, stamp, file, PRIMARY KEY (folder, stamp, file)) WITHOUT ROWID;
   CREATE TABLE deleters (folder, author, names, size, PRIMARY KEY (folder, author)) WITHOUT ROWID;
   CREATE TABLE contents (hash, file, PRIMARY KEY (hash, file)) WITHOUT ROWID;

@@ -178,8 +178,6 @@ export class Control {
             -controlJobsMax,
           ),
         };
-      case "collect":
-        return this.#options.collect().then((done) => ({ kind: "collected", ...done }));
       case "pollCollect":
         return this.#pollCollection(request.id);
       case "release":

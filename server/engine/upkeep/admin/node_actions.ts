@@ -99,7 +99,7 @@ export function createNodeActions(options: NodeActionsOptions): NodeActions {
   const { self, control, jobs, obey } = options;
 
   const order = async (to: NodeId, given: Order): Promise<Ordered> => {
-    const result = ordered(await deliver(options, to, given));
+    const result = ordered(await (to === self ? obey(given) : send(options, to, given)));
     if (result.kind !== "plan" || given.kind !== "leave" && given.kind !== "resize") return result;
     const room = options.roomChange(to, given.kind === "resize" ? given.bytes : 0);
     return { kind: "plan", plan: { ...result.plan, ...room, ...refusalOf(result.plan, given) } };
@@ -203,17 +203,6 @@ function refusalOf(...planned: Parameters<typeof assertOrder>): Pick<MovePlan, "
     if (!(error instanceof SkyringError)) throw error;
     return { refusal: error.message };
   }
-}
-
-/** Sends a command to any node, which may estimate the plan of a dry run. */
-async function deliver(
-  options: NodeActionsOptions,
-  to: NodeId,
-  given: Order,
-): Promise<ControlReply> {
-  if (to === options.self) return await options.obey(given);
-  const isDryRun = given.kind !== "cancel" && given.dryRun;
-  return await send(options, to, isDryRun ? { ...given, mayEstimate: true } : given);
 }
 
 /** Gives an order to another member. @throws {SkyringError} conflict; as Control.ask() */

@@ -179,7 +179,6 @@ async function planFor(
     full,
     isUnset: policy.isUnset,
     isEmpty: !hasFiles && stored.files === 0 && stored.isComplete,
-    isFirst: !ports.hasErasure(),
   });
 }
 

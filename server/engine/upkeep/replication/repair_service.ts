@@ -215,7 +215,7 @@ export function createRepairService(options: RepairServiceOptions): RepairServic
     preloadReplicas: (cids) => references.preloadReplicas(cids),
     leaseContent: (content, signal) => leases.acquire(content, signal),
     askIfComplete: (peer, signal) => askIfComplete(upkeep, peer, signal),
-    remoteCopies: new RemoteCopies(upkeep),
+    remoteCopies: new RemoteCopies(upkeep.talk),
     filesWith: (cids, signal, scope) => findFiles(options, { cids, signal, ...scope }),
     presumeReplicas: createReplicaPresumer(references.rows, options.clock),
     usePages: (firstSlot) => references.rows.usePages(firstSlot),

@@ -85,10 +85,7 @@ Deno.test("decodeAdmission() reads first messages of a later version, so that it
   assert.ok(read?.t === "hello");
   assert.deepEqual(read.speaks, { protocol: 99, version: "9.0.0" });
   assert.equal(clashOf(ownSpeech, read.speaks)?.mustUpgrade, "this node");
-  assert.ok(
-    clashOf({ protocol: 1, version: "a" }, undefined) === undefined,
-    "who says nothing speaks the first",
-  );
+  assert.equal(clashOf(ownSpeech, undefined)?.mustUpgrade, "it");
   assert.equal(
     decodeAdmission(encode({ ...later, speaks: { protocol: 9, version: "a\n" } })),
     undefined,

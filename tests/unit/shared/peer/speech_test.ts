@@ -41,8 +41,7 @@ Deno.test("clashOf() lets programs meet until a pool needs what one of them lack
   }
 });
 
-Deno.test("otherVersion() names the release that must come between, only for 0.1.0", () => {
-  assert.match(otherVersion(ownSpeech, first), /upgrade it\. Upgrade to version 0\.4\.3 first/);
+Deno.test("otherVersion() explains the refusal of an outdated release", () => {
   assert.match(otherVersion(ownSpeech, knowing), /more than one release behind/);
   assert.match(otherVersion(ownSpeech, { ...ownSpeech, protocol: 7, newest: 7 }), /upgrade it$/);
 });

@@ -57,7 +57,7 @@ const requests: readonly ControlRequest[] = [
   { kind: "told", job },
   { kind: "time" },
   { kind: "look" },
-  { kind: "collect" },
+  { kind: "pollCollect", id: "0123456789abcdef" },
 ];
 
 const replies: readonly ControlReply[] = [

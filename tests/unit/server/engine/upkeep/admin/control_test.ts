@@ -84,7 +84,7 @@ Deno.test("Control.ask() is answered by the other node", async () => {
   assert.deepEqual(time, { kind: "time", at: 1_700_000_000_124 });
   const one = await control.ask(b, { kind: "jobs", id: job.id }, soon);
   assert.deepEqual(one, { kind: "jobs", jobs: [job] });
-  const collected = await control.ask(b, { kind: "collect" }, soon);
+  const collected = await control.ask(b, { kind: "pollCollect", id: job.id }, soon);
   assert.deepEqual(collected, { kind: "collected", blocks: 3, freedBytes: 30 });
 });
 

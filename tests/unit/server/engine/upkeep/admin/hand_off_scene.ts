@@ -53,7 +53,7 @@ export function portsOf({ pool, blocks, disks }: Scene, at = 0) {
   };
   return {
     ...base,
-    remoteCopies: new RemoteCopies({ ...base, talk, roster: () => ({ lineage: "", epoch: 1 }) }),
+    remoteCopies: new RemoteCopies(talk),
     filesWith: (cids) => ({ files: [...cids], filesLost: cids.size, complete: true }),
     replicasOf: (cid: Cid) => blocks.get(cid) ?? 0,
     presumeReplicas: (cids) => cids.map((cid) => blocks.get(cid) ?? 0),
@@ -119,8 +119,6 @@ class Disks {
   readonly reads: { node: string; cid: Cid; kind: string }[] = [];
   /** Whether a node ignores a request. */
   ignores = (_node, _request) => false;
-  /** Whether a node would vouch for an intact block. */
-  isOwner = true;
   readonly #rotten = new Set<string>();
 
   constructor(readonly pool: TestPool) {}
@@ -155,10 +153,6 @@ class Disks {
       }));
     if (kind === "verify") {
       return { kind: "verified", intact: await read(request.cids.slice(0, 99)) };
-    }
-    if (kind === "vouch") {
-      const intact = await read(request.blocks.map(({ cid }) => cid));
-      return { kind: "vouched", mine: intact.map((one) => one && this.isOwner) };
     }
     if (kind === "locate") {
       const order = node.store.listByPlace(undefined, Infinity).map(({ cid }) => cid);

@@ -13,7 +13,6 @@ import { largeScene, portsOf, sceneOf, without } from "./hand_off_scene.ts";
 
 const { signal } = new AbortController();
 const isVerifying = ({ note, blocks }) => note === "verifying last copies" && blocks.done > 300;
-const isOld = (_node, { kind }) => kind === "verify" || kind === "sweep";
 const twoNodes = { nodes: 2, replicas: Array(1_100).fill(2) };
 const singleCopies = { nodes: 3, replicas: Array(3_600).fill(1) };
 
@@ -25,21 +24,17 @@ function diskOrder(node) {
   return node.store.listByPlace(undefined, Infinity).map(({ cid }) => cid);
 }
 
-for (const holder of ["a current node", "0.9.0", "0.9.0 that is not yet an owner"]) {
-  Deno.test(`handOff() replaces a rotten last copy on ${holder}`, () =>
-    inVirtualTime(async (clock) => {
-      const scene = await sceneOf(clock, { nodes: 2, replicas: Array(40).fill(2) });
-      const { disks, blocks, pool } = scene;
-      if (holder.startsWith("0.9.0")) disks.ignores = isOld;
-      disks.isOwner = !holder.endsWith("owner");
-      const order = diskOrder(pool.node(1));
-      disks.rot(1, order[30]);
-      await leave(scene);
-      assert.ok(blocks.keys().every((cid) => disks.intactCopies(cid) === 1));
-      assert.deepEqual(disks.reads.map(({ cid }) => cid), order);
-      assert.equal(pool.node(1).served, disks.isOwner ? 0 : 39);
-    }));
-}
+Deno.test("handOff() replaces a rotten last copy", () =>
+  inVirtualTime(async (clock) => {
+    const scene = await sceneOf(clock, { nodes: 2, replicas: Array(40).fill(2) });
+    const { disks, blocks, pool } = scene;
+    const order = diskOrder(pool.node(1));
+    disks.rot(1, order[30]);
+    await leave(scene);
+    assert.ok(blocks.keys().every((cid) => disks.intactCopies(cid) === 1));
+    assert.deepEqual(disks.reads.map(({ cid }) => cid), order);
+    assert.equal(pool.node(1).served, 0);
+  }));
 
 Deno.test("handOff() has nothing read if two copies remain, or if the node stays", () =>
   inVirtualTime(async (clock) => {
@@ -53,7 +48,7 @@ Deno.test("handOff() has nothing read if two copies remain, or if the node stays
 
 Deno.test("handOff() does not end while the holder of a last copy does not read it", () =>
   inVirtualTime(async (clock) => {
-    for (const ignored of [["locate"], ["verify", "vouch"]]) {
+    for (const ignored of [["locate"], ["verify"]]) {
       const scene = await sceneOf(clock, { nodes: 2, replicas: [2] });
       scene.disks.ignores = (_node, { kind }) => ignored.includes(kind);
       const abort = new AbortController();
@@ -61,16 +56,6 @@ Deno.test("handOff() does not end while the holder of a last copy does not read 
       const done = leave(scene, { signal: abort.signal, force: true });
       await assert.rejects(done, { name: "AbortError" });
     }
-  }));
-
-Deno.test("handOff() does not end while 0.9.0 neither vouches for a copy nor returns it", () =>
-  inVirtualTime(async (clock) => {
-    const scene = await sceneOf(clock, { nodes: 2, replicas: [2] });
-    Object.assign(scene.disks, { ignores: isOld, isOwner: false });
-    scene.pool.ports(0).exchange.want = () => Promise.resolve({ ok: false, code: "busy" });
-    const abort = new AbortController();
-    void clock.sleep(40_000).then(() => abort.abort());
-    await assert.rejects(leave(scene, { signal: abort.signal }), { name: "AbortError" });
   }));
 
 Deno.test("handOff() reports a lost block that the leaver's own repair has quarantined", () =>
@@ -129,19 +114,16 @@ Deno.test("a sweep reports a lost block that the leaver's own repair has quarant
     await assert.rejects(handOffUntil(() => false), { code: "corrupt" });
   }));
 
-Deno.test("a node of 0.9.0, or one that has mostly other blocks, reads only the last copies", () =>
+Deno.test("a node that has mostly other blocks reads only the last copies", () =>
   inVirtualTime(async (clock) => {
-    for (const isOutdated of [true, false]) {
-      const { scene: { disks, pool }, held, handOffUntil } = await largeScene(clock, twoNodes);
-      if (isOutdated) disks.ignores = isOld;
-      for (let seed = 0; seed < (isOutdated ? 0 : 1_200); seed++) {
-        const bytes = testBytes(16, 5_000 + seed);
-        await pool.node(1).store.put(cidOfDigest(sha256(bytes), "raw"), bytes, "leaf");
-      }
-      await handOffUntil(() => false);
-      const reads = disks.reads.filter(({ kind }) => kind !== "sweep");
-      assert.deepEqual(reads.map(({ cid }) => cid), held);
+    const { scene: { disks, pool }, held, handOffUntil } = await largeScene(clock, twoNodes);
+    for (let seed = 0; seed < 1_200; seed++) {
+      const bytes = testBytes(16, 5_000 + seed);
+      await pool.node(1).store.put(cidOfDigest(sha256(bytes), "raw"), bytes, "leaf");
     }
+    await handOffUntil(() => false);
+    const reads = disks.reads.filter(({ kind }) => kind !== "sweep");
+    assert.deepEqual(reads.map(({ cid }) => cid), held);
   }));
 
 Deno.test("several holders read in disk order and resume, unless their results are stale", () =>

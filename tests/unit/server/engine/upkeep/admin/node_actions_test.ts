@@ -93,15 +93,3 @@ Deno.test("collect() joins a waiting job before such jobs fill all places", asyn
   for (const { snapshot } of all) snapshot.state = state;
   strictEqual((await collect()).id, "5");
 });
-
-Deno.test("a dry run lets another node estimate its plan", async () => {
-  const asked = [];
-  const ask = (_to, { mayEstimate }) => {
-    asked.push(mayEstimate);
-    return Promise.resolve({ kind: "plan", plan: {} });
-  };
-  const nodes = () => [{ id: ids[0], name: "desk", state: "alive" }];
-  const { stop } = createNodeActions({ nodes, jobs: { register() {} }, control: { ask } });
-  strictEqual((await stop("desk", { dryRun: true })).kind, "plan");
-  deepStrictEqual(asked, [true]);
-});

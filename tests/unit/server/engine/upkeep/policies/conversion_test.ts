@@ -419,13 +419,11 @@ Deno.test("every policy can have a job, and those beyond sixteen wait for their 
     assert.deepEqual(notes, Array(17).fill("The conversion is complete"));
   }));
 
-Deno.test("a plan tells of an empty folder and of the first policy, and unsets one without force", () =>
-  withPolicyPool(async ({ pool, put, order, hooks }) => {
+Deno.test("a plan tells of an empty folder, and unsets one without force", () =>
+  withPolicyPool(async ({ pool, put, order }) => {
     await put("in/a", { size: 9 });
-    const [empty, first] = (await order("nosuch", "2+2")).plan.notes;
+    const [empty] = (await order("nosuch", "2+2")).plan.notes;
     assert.match(empty ?? "", /^The folder nosuch\/ has no files yet/);
-    assert.match(first ?? "", /permanently enables the erasure feature/);
-    hooks.hasErasure = true;
     assert.deepEqual((await order("in", "2+2")).plan.notes, [
       "If two nodes are offline, some files cannot be saved. " +
       "Run `skyring voters 5` to prevent that",

@@ -44,7 +44,7 @@ function policyPoolOver(single: Ports, clock: { time: number }) {
   const jobs = new Map<string, { snapshot: JobSnapshot; readonly params: JobParams }>();
   const abort = new AbortController();
   /** The test gets the turn whenever a job waits. */
-  const hooks = { onWait: (): void => undefined, gone: "", hasErasure: false };
+  const hooks = { onWait: (): void => undefined, gone: "" };
   const quick = { now: () => clock.time, sleep: () => systemClock.sleep(0) };
   const { members } = files.ring.placement();
   const ports = {
@@ -62,7 +62,7 @@ function policyPoolOver(single: Ports, clock: { time: number }) {
     members: () => ({ all: 6, usable: members.filter(({ id }) => files.ring.isUsable(id)).length }),
     pool: () => ({ members, nameOf: String, freeBytes: Infinity, full: [] }),
     fresh: () => Promise.resolve(true),
-    hasErasure: () => hooks.hasErasure,
+    hasErasure: () => true,
     isGone: (node: string) => node === hooks.gone,
     cancel: () => abort.abort(new Error("cancelled")),
     job: (id: string) => {
