@@ -247,7 +247,7 @@ export class RemoteTree {
     const inner = (name: string | null) =>
       name?.startsWith(prefix) && name !== prefix ? name.slice(prefix.length) : null;
     for (const rename of renames) {
-      if (rename.id !== undefined && seen.has(rename.id)) continue;
+      if (seen.has(rename.id)) continue;
       const from = inner(rename.from);
       const to = inner(rename.to);
       const isCommitted = rename.movedAt !== null;
@@ -286,13 +286,13 @@ export class RemoteTree {
   }
 }
 
-/** Adds committed renames to a checkpoint. One without an ID makes the checkpoint unusable. */
+/** Adds committed renames to a checkpoint. */
 function withSeen(
   checkpoint: SyncState["checkpoint"],
   renames: ChangePage["renames"],
 ): SyncState["checkpoint"] {
   const ids = renames.filter(({ movedAt }) => movedAt !== null).map(({ id }) => id);
-  if (checkpoint === undefined || !ids.every((id) => id !== undefined)) return undefined;
+  if (checkpoint === undefined) return undefined;
   return { ...checkpoint, seen: [...new Set([...checkpoint.seen, ...ids])] };
 }
 

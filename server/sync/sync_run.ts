@@ -131,8 +131,7 @@ async function attemptPass(context: SyncContext, attempt: Attempt): Promise<RunR
   const pass: Pass = { ...session, ...shared, startedAt: context.now(), refused: new Map() };
   try {
     const result = await runRounds(pass);
-    // 0.8.0 ignores `vanished`. After a downgrade, the old ID keeps it from deleting those files.
-    if (!state.hasUncheckedListing && state.vanished.length === 0) state.bootId = bootId;
+    if (!state.hasUncheckedListing) state.bootId = bootId;
     commit();
     if (opened.unsaved === undefined) return result;
     const error = new Error(`cannot save the sync state: ${reasonOf(opened.unsaved)}`);

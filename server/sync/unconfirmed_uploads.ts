@@ -108,10 +108,7 @@ function pathsOf({ folder, state }: Recovery, step: InterruptedStep): Set<string
   return new Set(roots.flatMap((root) => names.map((name) => `${root}/${name}`)));
 }
 
-/**
- * Reads the pool's current time. If the folder is inaccessible, or the response has no time, it
- * returns this computer's time instead.
- */
+/** Reads the pool's current time, or this computer's if the folder is inaccessible. */
 async function readPoolTime({ context: { client }, folder }: Recovery): Promise<number> {
   const page = await client.files.changes(`${folder}/`).catch((error) => {
     if (!isRefusal(error) || isFailureOfPool(error)) throw error;
@@ -132,7 +129,7 @@ async function readPast(client: SyncContext["client"], name: string): Promise<Pa
 /** How long the trash lasts. For a caller who may not read the settings, it assumes the default. */
 async function trashPeriodMs(client: SyncContext["client"]): Promise<number> {
   const answer = await client.json("GET", "/api/settings").catch((error) => {
-    if (!hasCode(error, "forbidden", "not_found")) throw error;
+    if (!hasCode(error, "forbidden")) throw error;
   });
   const { items } = readShape(settingsAnswer, answer ?? { items: [] });
   const retention = items.find(({ name }) => name === "keep-versions")?.value ?? "";

@@ -19,7 +19,7 @@ const renames = v.array(v.object({
   from: folder,
   to: folder,
   movedAt: v.nullable(time),
-  id: v.optional(v.pipe(text, v.description("Identifies the rename on every node"))),
+  id: v.pipe(text, v.description("Identifies the rename on every node")),
 }));
 
 /** One page of changes. */
@@ -46,9 +46,7 @@ export const changesAnswer = answer(
     ),
     cursor: v.pipe(text, v.description("The cursor for the next request")),
     more: v.pipe(v.boolean(), v.description("Whether more changes are available now")),
-    time: v.optional(
-      v.pipe(time, v.description("The node's clock, in milliseconds since the epoch")),
-    ),
+    time: v.pipe(time, v.description("The node's clock, in milliseconds since the epoch")),
     isRenaming: v.optional(
       v.pipe(
         v.boolean(),

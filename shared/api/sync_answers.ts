@@ -10,9 +10,6 @@ import { syncRequestShape } from "../team/computers/sync_settings.ts";
  */
 export const syncAnswerShape = v.object({ question: text, choice: text, at: time });
 
-/** Shared folders to start and stop syncing. */
-export const selectionShape = v.object({ id: text, select: texts, deselect: texts });
-
 /** The response to a poll by `sync`: new instructions, and the folders that have changed. */
 export const syncUpdateAnswer = answer(
   "SyncUpdate",
@@ -22,7 +19,6 @@ export const syncUpdateAnswer = answer(
     instructions: v.pipe(
       v.optional(v.object({
         answers: v.array(syncAnswerShape),
-        selection: v.optional(selectionShape),
         requests: v.optional(v.array(syncRequestShape)),
         shares: v.pipe(texts, v.description("The shared folders that the computer can sync")),
       })),

@@ -170,7 +170,6 @@ const accounts: readonly Sample[] = [
   ["GET /ui/part/computer?name=$owner.b"],
   ["POST /ui/computer/answer", { name: "$owner.b", question: "1", choice: "delete" }],
   ["POST /ui/computer/settings", { name: "$owner.b", action: "pause" }],
-  ["POST /ui/computer/folders", { name: "$owner.b" }],
   ["POST /ui/devices/remove", { id: "none" }],
   ...["DELETE /api/users/$me/keys/$id", "POST /ui/account/revoke", "POST /ui/person/revoke"]
     .flatMap((

@@ -2,7 +2,6 @@
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { shareKey } from "../../shared/team/computers/shares.ts";
 import { contentsOf } from "../unit/server/sync/synced_folders.ts";
 import type { VerbBench } from "../unit/server/apps/cli/verb_bench.ts";
 import { type Office, withCommandLine, withOffice } from "./office.ts";
@@ -92,8 +91,8 @@ export function withComputer(use: (bench: ComputerBench) => Promise<void>): Prom
     await grant("team/offers", "write");
     const choose = async (folder: string, isSelected: boolean) => {
       const [name = ""] = await computersOf(browser);
-      const fields = { name, [isSelected ? "sync" : "was"]: shareKey(folder) };
-      assert.equal(await submit(browser, "computer/folders", fields), 303);
+      const fields = { name, action: isSelected ? "select" : "deselect", folder };
+      assert.equal(await submit(browser, "computer/settings", fields), 303);
     };
     const requests: string[] = [];
     const fetch = (request: Request) => {

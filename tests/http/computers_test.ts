@@ -11,7 +11,8 @@ const reportWith = (details: object) => ({
 
 Deno.test("only the owner's browser answers a question, and the answer counts once", () =>
   withComputer(async ({ dora, browser, office: { admin, bob, keyOf, order } }) => {
-    await dora("POST /api/syncs", reportWith({}));
+    const settings = { isPaused: false, rate: 0, applied: [] };
+    await dora("POST /api/syncs", reportWith({ settings }));
     const [name = ""] = await computersOf(browser);
     const page = `/ui/computer?name=${name}`;
     assert.match(await textOn(browser, "/ui/files?prefix=dora/"), /laptop is waiting for your/);
@@ -28,7 +29,6 @@ Deno.test("only the owner's browser answers a question, and the answer counts on
     assert.equal((await camera("POST /api/syncs", reportWith({ questions: [] }))).status, 403);
     for (const key of [dora, camera, bob, admin]) {
       assert.equal(await submit(key, "computer/settings", { name, action: "pause" }), 403);
-      assert.equal(await submit(key, "computer/folders", { name }), 403);
       assert.equal(await submit(key, "computer/answer", answer), 403);
     }
     assert.equal(await submit(browser, "computer/answer", { ...answer, question: "2" }), 409);

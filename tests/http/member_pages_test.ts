@@ -1,7 +1,6 @@
 // What a member's pages show: their files, what is shared with them, and what has changed.
 
 import assert from "node:assert/strict";
-import { activityRecords } from "../../server/engine/access/people/account_records.ts";
 import { withOffice } from "./office.ts";
 import { move, put } from "./past_steps.ts";
 import type { Ask } from "./team.ts";
@@ -164,7 +163,7 @@ Deno.test("on a phone, Connect a device starts with its app, and links to a web 
   }));
 
 Deno.test("Connect a device offers the program of this node, and lists who syncs", () =>
-  withOffice(async ({ anna, bob, stranger, endpoint, ports }) => {
+  withOffice(async ({ anna, bob, stranger, endpoint }) => {
     const [path = ""] = /\/api\/package\/\S+?tgz/.exec((await anna("GET /ui/devices")).text) ?? [];
     assert.equal((await stranger(`GET ${path.replace("package/", "package/0")}`)).status, 404);
     const tar = new Deno.Command("tar", { args: ["-tvzf", "-"], stdin: "piped", stdout: "piped" })
@@ -197,13 +196,8 @@ Deno.test("Connect a device offers the program of this node, and lists who syncs
     assert.doesNotMatch(await wordsOn(bob, "/ui/devices"), /desk/);
     await anna("POST /api/syncs", { body: { ...body, isWaiting: true } });
     assert.match(await wordsOn(anna, "/ui/devices"), /desk has stopped syncing some changes/);
-    await anna("POST /ui/devices/remove", { body: new URLSearchParams({ id: "ab" }) });
-    assert.doesNotMatch(await wordsOn(anna, "/ui/devices"), /desk/);
-    // Store a sync status report in the format of release 0.6.0, and check that it is displayed.
     const { id } = (await anna("GET /api/me")).json;
-    await ports.own.change(activityRecords, { id, edit: () => ({ syncs: [{ ...body, at: 1 }] }) });
-    assert.match(await wordsOn(anna, "/ui/devices"), /desk has stopped syncing syncs anna/);
-    await anna("POST /ui/devices/remove", { body: new URLSearchParams({ id: "ab" }) });
+    await anna("POST /ui/devices/remove", { body: new URLSearchParams({ name: `${id}.ab` }) });
     assert.doesNotMatch(await wordsOn(anna, "/ui/devices"), /desk/);
   }));
 

@@ -12,7 +12,6 @@ import {
   filesIn,
   submit,
   textOn,
-  waitingSync,
   withComputer,
 } from "./computer_bench.ts";
 
@@ -254,13 +253,6 @@ Deno.test("a pause and a rate limit outlast the process, and either side can res
     await run("sync", "--pause", root);
     await request(bench, { action: "resume" });
     await once();
-  }));
-
-Deno.test("the dashboard says that a 0.7.0 client cannot obey the settings", () =>
-  withComputer(async (bench) => {
-    await bench.browser("POST /api/syncs", { body: waitingSync });
-    assert.match(await pageOf(bench), /upgrade Skyring on this computer.*Save folders/);
-    assert.equal(await request(bench, { action: "pause" }), 409);
   }));
 
 Deno.test("folders can be chosen by their local paths, and are listed if the pool lacks them", () =>

@@ -49,8 +49,8 @@ export interface ChangePage {
     readonly from: string | null;
     readonly to: string | null;
     readonly movedAt: number | null;
-    /** Identifies the rename on every node. A node of 0.8.0 omits it. */
-    readonly id?: string | undefined;
+    /** Identifies the rename on every node. */
+    readonly id: string;
   }[];
   /** Valid once you have read all pages. `seen` has the IDs of renames that a replay may repeat. */
   readonly checkpoint?: { readonly token: string; readonly seen: readonly string[] } | undefined;
@@ -59,8 +59,8 @@ export interface ChangePage {
   readonly cursor: string;
   /** Whether more changes are available now. */
   readonly more: boolean;
-  /** The node's clock, in milliseconds since the epoch. A node of 0.8.0 omits it. */
-  readonly time?: number | undefined;
+  /** The node's clock, in milliseconds since the epoch. */
+  readonly time: number;
   /** Whether recent changes may be missing. A later page will have them. */
   readonly stale: boolean;
   /** True if the page is stale because the folder is being renamed, and lacks some files. */

@@ -45,25 +45,16 @@ export async function moveAtNode(
   connection: Connection,
   { from, to, replace = false, confirm, onProgress, unlessRenamed, ...call }: FolderMove,
 ): Promise<Moved> {
-  let files = 0;
-  const [carried, ended] = [new Set<string>(), new Set<string>()];
-  const { stayed, failed } = await runAtNode(connection, {
+  const { files, stayed, failed, carried = [], ended = [] } = await runAtNode(connection, {
     ...call,
     method: "POST",
     path: "/api/moves",
     headers: renameHeaders(unlessRenamed),
-    // Nodes of earlier releases refuse a field that they do not know.
-    json: { from, to, replace, confirm: confirm || undefined },
+    json: { from, to, replace, confirm },
     read: (value) => readShape(movedAnswer, value),
-    // Nodes of 0.5.0 report a part of the result in each answer.
-    onAnswer(answer) {
-      files += answer.files;
-      onProgress?.(answer.job?.done ?? files, answer.job);
-      for (const line of answer.carried ?? []) carried.add(line);
-      for (const line of answer.ended ?? []) ended.add(line);
-    },
+    onAnswer: ({ job, files }) => onProgress?.(job?.done ?? files, job),
   });
-  const attached = carried.size + ended.size > 0 && { carried: [...carried], ended: [...ended] };
+  const attached = carried.length + ended.length > 0 && { carried, ended };
   return { files, stayed, ...failed !== undefined && { failed }, ...attached };
 }
 

@@ -33,10 +33,10 @@ export async function runOrFollow(
   const id = query.get("job");
   return v.is(jobId, id)
     ? await operations.follow(caller, { id, waitMs })
-    : await operations.run(caller, operation, { waitMs, signal, mayBePoll: !query.has("wait") });
+    : await operations.run(caller, operation, { waitMs, signal });
 }
 
-/** The common fields of the answer. Clients add up `files`, so only the last answer has a count. */
+/** The common fields of the answer. Only the last answer counts `files`. */
 export function progressFields({ isDone, files, stayed, failed, job }: Outcome) {
   if (!isDone) return { files: 0, stayed: [], isDone, job };
   const listed = stayed.map(({ name, code, detail }) => ({ name, code, detail }));

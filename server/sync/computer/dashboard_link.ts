@@ -107,21 +107,17 @@ export class DashboardLink implements AsyncDisposable {
   /**
    * Fails if the user has deselected part of `folder` in the dashboard, and this computer has not
    * applied that yet. The user may already have deleted the local copy.
-   * @returns the latest selection of shares
    */
-  async checkBeforeDeleting(
-    folder: string,
-    signal: AbortSignal,
-  ): Promise<Instructions["selection"]> {
+  async checkBeforeDeleting(folder: string, signal: AbortSignal): Promise<void> {
     const { controls } = this.#options;
     const instructions = await this.#updates.fetch(signal).catch((error) => {
-      if (!hasCode(error, "forbidden", "not_found")) throw error;
-      return undefined; // This key or node has no access to the dashboard.
+      if (!hasCode(error, "forbidden")) throw error;
+      return undefined; // This key has no access to the dashboard.
     });
     const isPending = instructions?.requests?.some(({ id, choice }) =>
       choice?.folder.startsWith(`${folder}/`) && !controls.report.applied.includes(id)
     );
-    if (!isPending) return instructions?.selection;
+    if (!isPending) return;
     this.restartPoll();
     throw cannotSync(`${folder}/`, "the choice of folders has just changed");
   }
@@ -174,8 +170,7 @@ export class DashboardLink implements AsyncDisposable {
         this.#recordSelection(linked, deselected);
         linked.localOnly = localOnly;
       },
-      beforeDeleting: async (signal) =>
-        void await this.checkBeforeDeleting(linked.status.folder, signal),
+      beforeDeleting: (signal) => this.checkBeforeDeleting(linked.status.folder, signal),
     };
     const linked: LinkedFolder = {
       wakeup,

@@ -14,7 +14,6 @@ import { sha256Text, toHex } from "../../../shared/base/hash.ts";
 import {
   enclosingShare,
   localShareName,
-  type Selection,
   selectShares,
   shareKey,
 } from "../../../shared/team/computers/shares.ts";
@@ -71,7 +70,6 @@ const stateShape = v.object({
   /** Distinguishes machines that have the same `machine`. 0.8.0 did not record it. */
   host: v.optional(hostShape),
   container: v.string(),
-  selectionId: v.optional(v.string()),
   shares: v.array(shareShape),
 });
 
@@ -81,15 +79,14 @@ export type LocalShare = v.InferOutput<typeof shareShape>;
 export type ViewState = v.InferOutput<typeof stateShape>;
 
 /**
- * The folders shared with the user at time `now` (by the pool's clock), and any request from the
- * dashboard to change which of them this computer syncs.
+ * The folders shared with the user at time `now` (by the pool's clock), and any change to
+ * which of them this computer syncs.
  */
 export interface Offer {
   readonly shares: readonly string[];
   /** The shares in which the user may delete files. */
   readonly writable: readonly string[];
-  readonly selection?: Selection | undefined;
-  /** A further change of the selection, for the share with this shareKey(). */
+  /** A change of the selection, for the share with this shareKey(). */
   readonly chosen?: { readonly key: string } & Pick<LocalShare, "isSelected" | "only"> | undefined;
   readonly now: number;
   /**
@@ -176,13 +173,11 @@ export function arrangeShares(root: string, offer: Offer): ViewState {
     const name = findLocalName(share, { container, marked: marked.get(share.id) ?? [] });
     return updateShare(share, { container, name, offer }) ?? [];
   }).filter((share) => !share.isCovered || isEnclosed(share));
-  const change = offer.selection?.id === state.selectionId ? undefined : offer.selection;
   // Resume syncing a deselected share if the user creates an empty local folder with its name.
   const recreated = known.filter(({ name, folder }) =>
     name === undefined && isEmpty(join(container, localShareName(folder)))
   ).map(({ folder }) => shareKey(folder));
-  const select = [...change?.select ?? [], ...recreated];
-  const selection = { select, deselect: [...change?.deselect ?? []] };
+  const selection = { select: recreated, deselect: [] as string[] };
   if (offer.chosen) {
     selection[offer.chosen.isSelected ? "select" : "deselect"].push(offer.chosen.key);
   }
@@ -204,7 +199,6 @@ export function arrangeShares(root: string, offer: Offer): ViewState {
     share.wasSuspended = true;
   }
   state.shares = [...offered, ...revoked];
-  state.selectionId = offer.selection?.id ?? state.selectionId;
   // Save the share IDs before creating folders, so a crash leaves no folder with an unknown ID.
   saveView(root, state);
   for (const share of offered.filter(({ isSelected, name }) => isSelected && name === undefined)) {

@@ -47,7 +47,7 @@ const namelessQuestions: Readonly<Record<SyncQuestion["kind"], string>> = {
 
 /**
  * Returns the ID under which a single-folder sync appears in the dashboard's list of computers. It
- * is computed as in 0.6.0, so that the computer is not listed twice after an upgrade.
+ * must never change, or the computer would be listed twice after an upgrade.
  */
 export function syncIdOf(root: string): string {
   return toHex(sha256Text(`${hostname()}:${root}`)).slice(0, 16);

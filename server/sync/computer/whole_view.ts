@@ -193,8 +193,8 @@ function differsOnlyInAnswers(
   { latest, caller }: { readonly latest: Instructions; readonly caller: Caller },
 ): boolean {
   if (applied === undefined || applied.answers.length + latest.answers.length === 0) return false;
-  return JSON.stringify([applied.shares, applied.selection, previous]) ===
-    JSON.stringify([latest.shares, latest.selection, caller]);
+  return JSON.stringify([applied.shares, previous]) ===
+    JSON.stringify([latest.shares, caller]);
 }
 
 function planOf(view: View, { share, active, container }: {
@@ -233,15 +233,6 @@ function planOf(view: View, { share, active, container }: {
           readView(view.root).shares.some((one) => one.id === id && one.isSelected);
         if (!isPresent) view.wakeup.notify();
         return isPresent;
-      },
-      beforeDeleting: async (signal) => {
-        // Before deleting files in the pool, check that the user has not deselected this share in
-        // the dashboard. This computer may have missed that change while it was offline.
-        const selection = await view.link.checkBeforeDeleting(folder.slice(0, -1), signal);
-        if (!selection?.deselect.includes(shareKey(folder))) return;
-        if (selection.id === readView(view.root).selectionId) return;
-        view.link.restartPoll();
-        throw cannotSync(root, "it was deselected");
       },
       onUploaded: (mtime) => view.removals.recordEdit(id, mtime),
       tagDeletion: () => view.removals.recordDeletion(id),
@@ -305,10 +296,10 @@ async function findClash(
     "your shares; rename either folder";
 }
 
-function selectionOf(root: string, { shares, selectionId }: ViewState): Overview["shares"] {
+function selectionOf(root: string, { shares }: ViewState): Overview["shares"] {
   const deselected = shares.filter(({ isSelected }) => !isSelected)
     .slice(0, reportLimits.deselected).map(({ folder }) => shareKey(folder));
-  return { deselected, selectionId, replaces: syncIdOf(root) };
+  return { deselected, replaces: syncIdOf(root) };
 }
 
 function notesOn(

@@ -1,7 +1,6 @@
 // Decides which shared folders `sync --all` syncs, and what they are called on the computer.
 //
-// The computer stores the selection of folders itself, because it must also work with nodes that
-// cannot store a selection. The dashboard only asks the computer to add or remove folders.
+// The computer stores the selection itself. The dashboard only asks it to add or remove folders.
 
 import { sha256Text, toHex } from "../../base/hash.ts";
 import { type Caller, may } from "../../access/people/rights.ts";
@@ -13,9 +12,8 @@ export interface Share {
   readonly isSelected: boolean;
 }
 
-/** A dashboard request to start or stop syncing shared folders, each identified by shareKey(). */
-export interface Selection {
-  readonly id: string;
+/** Shared folders to start or stop syncing, each identified by shareKey(). */
+interface Selection {
   readonly select: readonly string[];
   readonly deselect: readonly string[];
 }
@@ -52,7 +50,7 @@ export function selectShares(
   offered: readonly string[],
   { known, selection }: {
     readonly known: readonly Share[];
-    readonly selection?: Omit<Selection, "id"> | undefined;
+    readonly selection?: Selection | undefined;
   },
 ): Share[] {
   const before = new Map(known.map(({ folder, isSelected }) => [folder, isSelected]));

@@ -66,7 +66,7 @@ const detailsShape = v.object({
   /** True if an ignore pattern excludes previously synced files. The notes name the pattern. */
   hasStoppedFiles: v.optional(v.boolean()),
   questions: list(questionShape, reportLimits.questions),
-  /** Absent if the computer, or the node that stored the report, runs 0.7.0. */
+  /** Absent in reports that were stored up to 0.7.0. */
   settings: v.optional(v.object({
     isPaused: v.boolean(),
     /** Bytes per second in each direction, or 0 for no limit. */
@@ -82,14 +82,12 @@ const detailsShape = v.object({
   shares: v.optional(v.object({
     /** The shareKey() of each shared folder that is not synced. */
     deselected: list(hexId, reportLimits.deselected),
-    /** The ID of the last folder selection from the dashboard that the computer has applied. */
-    selectionId: v.optional(hexId),
     /** The computer ID under which this local folder was reported before it used `sync --all`. */
     replaces: hexId,
   })),
 });
 
-/** The body of a report. Release 0.6.0 neither sends nor reads `details`. */
+/** The body of a report. Stored reports of 0.6.0 have no `details`. */
 export const syncReportShape = v.object({
   /** Identifies one local folder on one computer. */
   id: hexId,

@@ -39,8 +39,8 @@ export class Computer {
   intercept: ((event: string) => Response | undefined) | undefined;
   /** Makes the node reject the next cursor with which a pass reads the feed. */
   isCursorExpired = false;
-  /** Imitates nodes of 0.8.0, which replay no renames and report no operation IDs. */
-  hasOldNodes = false;
+  /** Imitates a pool that cannot list the renames since a checkpoint. */
+  lacksReplay = false;
   /** The questions that the user confirms. No simulated pool is rolled back. */
   agreesTo = /may be the last copies|(was interrupted|other readers).*Upload anyway\?/;
   /** Whether a running `sync --all`, which asks only in the dashboard, waits for an answer. */
@@ -182,9 +182,7 @@ export class Computer {
       ledger.trace(`${name} has an expired cursor`);
       url.searchParams.set("cursor", "expired");
     }
-    for (const key of this.hasOldNodes ? ["replay", "checkpoint", "version"] : []) {
-      url.searchParams.delete(key);
-    }
+    if (this.lacksReplay) url.searchParams.delete("replay");
     if (!ledger.allowsTransfers && init.body) {
       init = { ...init, body: await inspect(new Response(init.body)) };
     }
@@ -210,9 +208,6 @@ export class Computer {
     init.signal?.throwIfAborted();
     travel();
     if (!ledger.allowsTransfers) await inspect(response.clone());
-    if (this.hasOldNodes && url.searchParams.get("view") === "versions" && response.ok) {
-      return Response.json({ ...await response.json(), operations: undefined });
-    }
     return this.intercept?.(event) ?? response;
   }
 }

@@ -18,8 +18,7 @@ export async function playPurge(office: Office): Promise<void> {
     // A power failure must not undo an earlier rename, which would make a deleted file look new.
     computer.machine.disk.flushAll();
     for (let left = prng.int(5); left > 0; left--) act(ledger, computer.place, ["create", "edit"]);
-    // Nodes of 0.8.0 report no purges, so the manual promises nothing after a lost response.
-    if (computer.hasOldNodes || prng.chance(0.2)) await computer.sync("--once");
+    if (prng.chance(0.2)) await computer.sync("--once");
     else await loseResponses(computer);
   }
   const deleted: string[] = [];

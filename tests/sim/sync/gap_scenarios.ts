@@ -202,7 +202,7 @@ export const gapScenarios: Scenarios = {
     user.write("b/new", ledger.newText("secret"));
     await colleague(swap);
     computer.isCursorExpired = true;
-    computer.hasOldNodes = true;
+    computer.lacksReplay = true;
   },
   async "folder-replaced-over-a-year-ago"({ office, ledger, computer, user, colleague }) {
     const text = ledger.newText("secret");

@@ -95,8 +95,8 @@ export async function simulateSync(seed: number, options: Options = {}): Promise
 async function playPhases(office: Office, count = 2): Promise<void> {
   const { ledger, ledger: { world: { prng } }, computers, colleague } = office;
   if (prng.chance(0.2)) {
-    ledger.count("old nodes");
-    for (const computer of computers) computer.hasOldNodes = true;
+    ledger.count("no replay");
+    for (const computer of computers) computer.lacksReplay = true;
   }
   for (let phase = 0; phase < count; phase++) {
     const kind = ledger.isHarsh

@@ -1,13 +1,12 @@
 // One syncing computer: its state, questions, errors and conflicts, and its choice of folders.
 
 import type { Child } from "hono/jsx";
-import { enclosingShare, selectShares, shareKey } from "../../../shared/team/computers/shares.ts";
 import {
   computerState,
   type ReportedQuestion,
   type SyncDetails,
 } from "../../../shared/team/computers/sync_report.ts";
-import { Checkbox, Hidden } from "../base/fields.tsx";
+import { Hidden } from "../base/fields.tsx";
 import { Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Ago, Notice, Section, TextNotice } from "../base/picture.tsx";
@@ -22,8 +21,6 @@ interface StatusView {
 
 interface ComputerView extends StatusView, FormOutcome {
   readonly page: FolderPage;
-  /** The folders that are shared with the visitor. */
-  readonly shares: readonly { readonly folder: string; readonly isReadOnly: boolean }[];
 }
 
 /** The page that shows one syncing computer's status and folders. */
@@ -41,13 +38,6 @@ export function ComputerPage({ view, frame }: PageProps<ComputerView>) {
         <ComputerStatus {...view} />
       </Live>
       {isOwn && settings && <ComputerSettings {...view} settings={settings} />}
-      {isOwn && !settings && (
-        <TextNotice sign="looking">
-          To choose subfolders, free up space, pause or limit the rate here, upgrade Skyring on this
-          computer and on every node.
-        </TextNotice>
-      )}
-      {isOwn && !settings && report.details?.shares && <Folders {...view} />}
       <Section id="remove" title="Lost, infected or no longer in use?">
         <p>
           Removing a computer from the list does not disconnect it. If it is lost, also revoke its
@@ -65,7 +55,7 @@ export function ComputerPage({ view, frame }: PageProps<ComputerView>) {
 
 /** Shows a computer's sync status. This part of the computer's page refreshes automatically. */
 export function ComputerStatus({ computer, now }: StatusView) {
-  const { report, report: { details }, seenAt, selection, requests = [] } = computer;
+  const { report, report: { details }, seenAt, requests = [] } = computer;
   const state = computerState(computer, now);
   const isAway = state === "silent" || state === "offline" || state === "unauthorized";
   return (
@@ -79,7 +69,6 @@ export function ComputerStatus({ computer, now }: StatusView) {
                 Local folder: <code>{details.root}</code>.
               </>
             )} In the pool: {syncedFolderText(report)}. Last contact: <Ago at={seenAt} now={now} />.
-            {selection && " It has not applied the new choice of folders yet."}
             {requests.length > 0 && " It has not applied your latest changes yet."}
             {state === "paused" && " Choices of subfolders apply once you resume."}
           </>
@@ -94,12 +83,6 @@ export function ComputerStatus({ computer, now }: StatusView) {
       {["silent", "offline", "stalled"].includes(state) && (
         <TextNotice {...stateLooks[state]}>
           If the computer is on and online, run <code>skyring service status</code> on it.
-        </TextNotice>
-      )}
-      {details === undefined && (
-        <TextNotice sign="looking">
-          This computer runs an older release. To see errors and answer questions, run{" "}
-          <code>skyring sync --once</code> on it, with the same folders.
         </TextNotice>
       )}
       {details?.questions.map((question) => <Question computer={computer} question={question} />)}
@@ -198,52 +181,6 @@ function List({ title, items, total, children }: {
         {items.map((item) => <li>{item}</li>)}
         {total > items.length && <li>{whole(total - items.length)} not shown</li>}
       </ul>
-    </Section>
-  );
-}
-
-/** The choice of shares for a 0.7.0 client, which has no other settings. */
-function Folders({ computer: { id, report, selection }, shares }: ComputerView) {
-  const deselected = new Set(report.details?.shares?.deselected);
-  const folders = shares.map(({ folder }) => folder);
-  const known = folders.map((folder) => ({
-    folder,
-    isSelected: !deselected.has(shareKey(folder)),
-  }));
-  const current = selectShares(folders, { known, selection });
-  return (
-    <Section
-      id="folders"
-      title="Folders on this computer"
-      small="New shares are added automatically."
-    >
-      <form method="post" action="/ui/computer/folders" class="folder-choice">
-        <input type="hidden" name="name" value={id} />
-        <Checkbox checked disabled>My files</Checkbox>
-        {current.map(({ folder, isSelected }, index) => {
-          const outer = !isSelected && enclosingShare(current, folder);
-          return (
-            <Checkbox name="sync" value={shareKey(folder)} checked={isSelected}>
-              {isSelected && <input type="hidden" name="was" value={shareKey(folder)} />}
-              <span>
-                {folder.slice(0, -1)}{" "}
-                <span class="quiet">
-                  {outer
-                    ? `included in ${outer.slice(0, -1)}`
-                    : shares[index]?.isReadOnly && "read only"}
-                </span>
-              </span>
-            </Checkbox>
-          );
-        })}
-        <p>
-          Deselecting a folder deletes nothing. To free its space, delete the whole folder on the
-          computer.
-        </p>
-        <div class="acts">
-          <button type="submit" class="btn btn-main">Save folders</button>
-        </div>
-      </form>
     </Section>
   );
 }

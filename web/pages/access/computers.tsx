@@ -1,6 +1,5 @@
 // The list of syncing computers: a member's own, or everyone's for an admin.
 
-import type { Selection } from "../../../shared/team/computers/shares.ts";
 import {
   type ComputerState,
   computerState,
@@ -25,7 +24,6 @@ export interface ShownComputer {
   readonly keyLabel?: string | undefined;
   readonly hasInvalidKey?: boolean;
   readonly answers: readonly { readonly question: string; readonly choice: string }[];
-  readonly selection?: Selection | undefined;
   readonly requests?: readonly SyncRequest[] | undefined;
 }
 

@@ -1,7 +1,7 @@
 // The list of syncing computers, and the page on which a user controls one of them.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import { shareKey, sharesOf } from "../../../../shared/team/computers/shares.ts";
+import { sharesOf } from "../../../../shared/team/computers/shares.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
 import { ComputerPage, ComputerStatus } from "../../../../web/pages/access/computer.tsx";
 import { ComputersPart } from "../../../../web/pages/access/computers.tsx";
@@ -12,7 +12,6 @@ import {
   findComputer,
   listComputers,
   requestChange,
-  selectFolders,
 } from "../../../engine/team/computers/computer_list.ts";
 import { type App, openTo } from "../../app/routes.ts";
 import type { Services } from "../../app/services.ts";
@@ -55,11 +54,9 @@ export function routeComputerPages(app: App, ui: Ui): void {
     access: "member",
     done: { answered: "Your answer was saved.", selected: "Your choice was saved." },
     async render({ frame, outcome, fields }) {
-      const shares = sharesOf(caller)
-        .map((folder) => ({ folder, isReadOnly: !may(caller, "write", folder) }));
       const status = await read(fieldOf({ fields }, "name"));
       const page = await readFolderPage(services, { ...status, fields });
-      const view = { ...outcome, ...status, shares, page };
+      const view = { ...outcome, ...status, page };
       return ComputerPage({ frame, view });
     },
   });
@@ -73,19 +70,6 @@ export function routeComputerPages(app: App, ui: Ui): void {
     const [id, question] = [fieldOf(asked, "name"), fieldOf(asked, "question")];
     await answerQuestion(services, { id, question, choice: fieldOf(asked, "choice") });
     return `${computerHref(id)}&done=answered`;
-  });
-  browserForm("/ui/computer/folders", async (asked) => {
-    const id = fieldOf(asked, "name");
-    // Apply only the checkboxes that the user changed. A folder that was shared after the page
-    // loaded has no checkbox, and must not be deselected for that reason.
-    const [before, after] = [asked.fields.getAll("was"), asked.fields.getAll("sync")];
-    const keys = sharesOf(caller).map(shareKey);
-    await selectFolders(services, {
-      id,
-      select: keys.filter((key) => after.includes(key) && !before.includes(key)),
-      deselect: keys.filter((key) => before.includes(key) && !after.includes(key)),
-    });
-    return `${computerHref(id)}&done=selected`;
   });
   browserForm("/ui/computer/settings", async (asked) => {
     const [id, open] = [fieldOf(asked, "name"), asked.fields.get("open") ?? ""];

@@ -5,7 +5,7 @@ import type { SyncView } from "../../../../web/pages/access/sync_setup.tsx";
 import type { NewUserKey } from "../../../../web/pages/access/user_keys.tsx";
 import { sign } from "../../../engine/access/auth/signing.ts";
 import { listComputers, removeComputer } from "../../../engine/team/computers/computer_list.ts";
-import { ownerOf, recordIdOf } from "../../../engine/access/people/computer_records.ts";
+import { ownerOf } from "../../../engine/access/people/computer_records.ts";
 import { makeUserKey } from "../../../engine/access/people/user_keys.ts";
 import { visitedOrigin } from "../../app/gateway_word.ts";
 import type { App } from "../../app/routes.ts";
@@ -56,9 +56,7 @@ export function routeDevicesPage(app: App, ui: Ui): void {
     return await show(asked, await makeUserKey(services, { ...wish, isForDevice: true }));
   });
   form("/ui/devices/remove", async (asked) => {
-    // A form rendered by a 0.6.0 node has no `name`, so derive it from the computer's ID and user.
-    const id = fieldOf(asked, "name") || recordIdOf(services.caller, fieldOf(asked, "id"));
-    await removeComputer(services, id);
+    await removeComputer(services, fieldOf(asked, "name"));
     return "/ui/computers";
   });
 }

@@ -203,7 +203,6 @@ async function forget(command: Command): Promise<void> {
   }
   terminal.say(forgottenAccessWarning(node));
   if (lost.complete) return;
-  // A node of 0.7.0 stops its check after 30 seconds, and forgets the node regardless.
   const text = "The node did not check all files, so more may be affected";
   if (!command.args.flags.has("force")) throw new CliFailure(exitCodes.notEnough, text);
   terminal.warn(text);

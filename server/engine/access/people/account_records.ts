@@ -13,7 +13,6 @@ import {
 } from "../../../../shared/names/own_names.ts";
 import { makerShape, randomId } from "../auth/credentials.ts";
 import { keyGrantShape } from "../../../../shared/access/people/key_grants.ts";
-import { syncReportShape } from "../../../../shared/team/computers/sync_report.ts";
 import { accessLevels, roles } from "../../../../shared/access/people/rights.ts";
 import {
   idleMinutesRange,
@@ -236,8 +235,6 @@ export const keyUseRecords = {
 export const activityRecords = {
   folder: `${ownFolders.secret}user-activity/`,
   shape: v.object({
-    /** The user's sync status reports, as stored by 0.6.0. Later releases use computerRecords. */
-    syncs: v.optional(v.array(v.object({ ...syncReportShape.entries, at: v.number() }))),
     /** Hashes of the shared folders that the user has seen listed. */
     seenShares: v.optional(v.array(v.string())),
     /** The time of the last upload through a link that the user has seen listed. */

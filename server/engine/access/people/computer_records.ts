@@ -2,7 +2,7 @@
 // computer's problems and questions, and the user's instructions that it has not applied yet.
 
 import * as v from "valibot";
-import { selectionShape, syncAnswerShape } from "../../../../shared/api/sync_answers.ts";
+import { syncAnswerShape } from "../../../../shared/api/sync_answers.ts";
 import { syncReportShape } from "../../../../shared/team/computers/sync_report.ts";
 import { computerFolder } from "../../../../shared/names/own_names.ts";
 import type { Caller } from "../../../../shared/access/people/rights.ts";
@@ -15,7 +15,6 @@ const shape = v.object({
   seenAt: v.number(),
   keyId: v.optional(v.string()),
   answers: v.array(syncAnswerShape),
-  selection: v.optional(selectionShape),
   requests: v.optional(v.array(syncRequestShape)),
 });
 

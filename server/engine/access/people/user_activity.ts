@@ -38,15 +38,6 @@ async function changeActivity(
   await own.change(activityRecords, { id, edit: (old = {}) => ({ ...old, ...edit(old) }) });
 }
 
-/** Removes a sync report that a node of 0.6.0 has stored. @throws as OwnRecords.change() */
-export async function removeLegacySync(ports: RecordPorts, id: string): Promise<void> {
-  if (!(await readActivity(ports)).syncs?.some((one) => one.id === id)) return;
-  await changeActivity(
-    ports,
-    ({ syncs = [] }) => ({ syncs: syncs.filter((one) => one.id !== id) }),
-  );
-}
-
 /** The folders that others have shared with the caller. */
 export function sharedFolders(caller: Caller): string[] {
   const folders = caller.grants.map(({ folder }) => folder);

@@ -111,12 +111,10 @@ export class Operations {
   async run(
     caller: Caller,
     operation: Operation,
-    { waitMs = Infinity, onChecked, mayBePoll = false, signal }:
+    { waitMs = Infinity, onChecked, signal }:
       & Waiting
       & Pick<BulkRequest, "signal">
       & {
-        /** Clients of 0.5.0 poll by repeating their request, and learn of a failure that way. */
-        readonly mayBePoll?: boolean;
         readonly onChecked?: (() => Promise<void>) | undefined;
       } = {},
   ): Promise<Outcome> {
@@ -130,7 +128,7 @@ export class Operations {
     if (key !== undefined) void refresh.refresh();
     const earlier = key === undefined ? undefined : await this.#findEarlier(caller, key);
     if (earlier?.isEnded === false) return await this.follow(caller, { id: earlier.id, waitMs });
-    if (earlier !== undefined && (mayBePoll || earlier.error === undefined)) {
+    if (earlier !== undefined && earlier.error === undefined) {
       const outcome = await this.#outcomeOf(caller, { ...earlier, isRepeated: true });
       if (!outcome.isRenewed) return outcome;
     }

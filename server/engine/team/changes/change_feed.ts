@@ -289,7 +289,7 @@ function checkpointOf(
 function visiblePart(
   { items, renames, more, stale, isRenaming }: SourcePage,
   view: View,
-): Omit<ChangePage, "cursor"> {
+): Omit<ChangePage, "cursor" | "time"> {
   return {
     items: items.filter(({ name }) => may(view.caller, "list", name)),
     renames: visibleRenames(renames, view),

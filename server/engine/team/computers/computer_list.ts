@@ -2,20 +2,16 @@
 // only its owner can give it instructions.
 
 import { SkyringError } from "../../../../shared/base/errors.ts";
-import type { Selection } from "../../../../shared/team/computers/shares.ts";
 import type { Caller } from "../../../../shared/access/people/rights.ts";
-import { activityRecords } from "../../access/people/account_records.ts";
 import {
   computerRecords,
   ownerIn,
   ownerOf,
-  recordIdOf,
   type StoredComputer,
   storedComputer,
   tokenOwnerId,
 } from "../../access/people/computer_records.ts";
 import { withAudit } from "../../access/people/pending_commands.ts";
-import { readActivity, removeLegacySync } from "../../access/people/user_activity.ts";
 import type { ComputerPorts } from "./computer_requests.ts";
 import { randomBytes } from "../../../platform/work/random.ts";
 import { reportLimits } from "../../../../shared/team/computers/sync_report.ts";
@@ -47,16 +43,6 @@ export async function listComputers(ports: ComputerPorts, owner?: string): Promi
     const report = { ...value.report, details };
     return [id, { ...value, report, seenAt: Math.max(seenAt, value.seenAt) }];
   }));
-  // Also read the users' activity records, which is where 0.6.0 nodes store sync reports.
-  const activities = owner === undefined
-    ? await Array.fromAsync(own.all(activityRecords, { tolerate: true }))
-    : [{ id: owner, value: await readActivity({ own, caller: { id: owner } }) }];
-  for (const user of activities) {
-    for (const { at: seenAt, ...report } of user.value.syncs ?? []) {
-      const id = recordIdOf(user, report.id);
-      if (seenAt > (found.get(id)?.seenAt ?? 0)) found.set(id, { report, seenAt, answers: [] });
-    }
-  }
   const { users, keys } = await accounts.directory();
   const names = new Map([...users.values()].map(({ name, stored }) => [stored.id, name]));
   const listed = [...found].filter(([id]) =>
@@ -121,28 +107,6 @@ export async function answerQuestion(
   });
 }
 
-/**
- * Queues a request for a computer to start or stop syncing some folders. It is merged with earlier
- * requests that the computer has not applied yet. @throws {SkyringError} not_found
- */
-export async function selectFolders(
-  ports: ComputerPorts,
-  { id, select, deselect }: { readonly id: string } & Omit<Selection, "id">,
-): Promise<void> {
-  requireOwn(ports, id);
-  const [selectionId, changed] = [randomBytes(8).toString("hex"), [...select, ...deselect]];
-  const unchanged = (keys: readonly string[] = []) => keys.filter((key) => !changed.includes(key));
-  const edit = (old: StoredComputer): StoredComputer => ({
-    ...old,
-    selection: {
-      id: selectionId,
-      select: [...unchanged(old.selection?.select), ...select],
-      deselect: [...unchanged(old.selection?.deselect), ...deselect],
-    },
-  });
-  if (!await ports.own.changeIfThere(computerRecords, { id, edit })) throw notFound();
-}
-
 /** Queues a change of a computer's settings. @throws {SkyringError} conflict, not_found */
 export async function requestChange(
   ports: ComputerPorts,
@@ -153,7 +117,7 @@ export async function requestChange(
   const edit = (old: StoredComputer): StoredComputer => {
     const requests = withRequest(old.requests ?? [], request);
     const refusal = (why: string) => new SkyringError("conflict", `Cannot change this: ${why}`);
-    if (!old.report.details?.settings) throw refusal("the computer or its node needs an upgrade");
+    if (!old.report.details?.settings) throw refusal("the computer has not reported its settings");
     // Two places stay free, so that a paused computer can always be resumed.
     if (requests.filter(({ choice }) => choice).length > reportLimits.requests - 2) {
       throw refusal("the computer must first apply your earlier changes");
@@ -170,7 +134,6 @@ export async function removeComputer(ports: ComputerPorts, id: string): Promise<
   const owner = ownerIn(id);
   if (caller.role !== "admin" && !ownersFor(caller).includes(owner)) throw notFound();
   if (storedComputer(own, id)) await own.remove(computerRecords, id);
-  await removeLegacySync({ own, caller: { id: owner } }, id.slice(owner.length + 1));
 }
 
 /** The owner IDs whose computers a caller controls. For admins, they include the admin token's. */

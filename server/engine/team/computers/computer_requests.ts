@@ -22,7 +22,6 @@ import {
   type StoredComputer,
   storedComputer,
 } from "../../access/people/computer_records.ts";
-import { removeLegacySync } from "../../access/people/user_activity.ts";
 import type { Presence } from "./presence.ts";
 
 export interface ComputerPorts {
@@ -72,7 +71,6 @@ export async function receiveReport(ports: ComputerPorts, report: SyncReport): P
   if (stored && !isDue && contentOf(edit(stored)) === contentOf(stored)) return;
   await own.change(computerRecords, { id, edit, isLikelyNew: stored === undefined });
   for (const other of displaced) await own.remove(computerRecords, other.id);
-  if (!stored && !caller.isLimited) await removeLegacySync(ports, replaces ?? report.id);
 }
 
 /**
@@ -93,8 +91,8 @@ export async function pollUpdate(
   const isAllowed = await mayAccess(ports, storedComputer(own, id));
   const read = () => {
     const stored = isAllowed ? storedComputer(own, id) : undefined;
-    const { answers = [], selection, requests } = stored ?? {};
-    const instructions = { answers, selection, requests };
+    const { answers = [], requests } = stored ?? {};
+    const instructions = { answers, requests };
     const tag = toHex(sha256Text(JSON.stringify([instructions, caller]))).slice(0, 16);
     return { stored, instructions, tag };
   };
@@ -146,13 +144,13 @@ async function mayAccess(
 
 /**
  * Merges a sync report into a computer's stored record, omitting transient fields such as progress.
- * Drops the user's answers, selection and requests once the computer has applied them.
+ * Drops the user's answers and requests once the computer has applied them.
  */
 function withReport(
   old: StoredComputer | undefined,
   report: SyncReport,
-): Pick<StoredComputer, "report" | "answers" | "selection" | "requests"> {
-  if (report.details === undefined) return { report, answers: [], selection: undefined };
+): Pick<StoredComputer, "report" | "answers" | "requests"> {
+  if (report.details === undefined) return { report, answers: [] };
   const { progress: _, isStalled: _stalled, hasExited: _exited, isStarting, finished, ...details } =
     report.details;
   const earlier = isStarting ? old?.report.details?.questions ?? [] : [];
@@ -176,7 +174,6 @@ function withReport(
     },
     answers: old?.answers.filter(({ question }) => questions.some(({ id }) => id === question)) ??
       [],
-    selection: old?.selection?.id === details.shares?.selectionId ? undefined : old?.selection,
   };
 }
 
