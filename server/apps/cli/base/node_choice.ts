@@ -1,6 +1,7 @@
 // Chooses the nodes for a command: --node, else SKYRING_NODE, else those of `skyring login`, else
 // the gateway or first node running on this machine, else 127.0.0.1:8080. --node may also be the
-// data folder of such a node. A token from that folder goes only to its node.
+// data folder of such a node. A token from that folder goes only to its node, and overrides the
+// saved login only if --node names the folder.
 
 import { hasCode, SkyringError } from "../../../../shared/base/errors.ts";
 import { withoutSecrets } from "../../../../shared/base/visible.ts";
@@ -82,7 +83,8 @@ export async function chooseNode(options: {
   const tokens: Login["tokens"] = {};
   for (const [index, url] of urls.entries()) {
     const folder = holders[index]?.folder;
-    tokens[url] = given ?? (folder && await readSecret(folder, "token")) ?? login?.tokens[url];
+    const saved = named === undefined ? login?.tokens[url] : undefined;
+    tokens[url] = given ?? saved ?? (folder && await readSecret(folder, "token"));
   }
   if (asked !== undefined) return { urls, tokens };
   if (login !== undefined) return { urls, tokens, login, advice: loginAdvice };

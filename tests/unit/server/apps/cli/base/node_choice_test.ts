@@ -89,6 +89,14 @@ Deno.test("chooseNode() prefers what was asked for, then a gateway, then a node,
     "c is not of the login",
   );
   assert.deepEqual(await choose("7000", {}, login), asked);
+  const member = { urls: asked.urls, tokens: { "http://127.0.0.1:7000": "key" } };
+  assert.deepEqual(await tokens(undefined, {}, member), ["key"], "also on a node's own machine");
+  assert.deepEqual(await tokens("127.0.0.1:7000", {}, member), ["key"]);
+  assert.deepEqual(
+    await tokens("7000", {}, member),
+    ["token of 7000"],
+    "unless its folder is named",
+  );
   const starting = await hold("7002", null);
   await assert.rejects(choose("7002"), /the node in 7002 is still starting/);
   const warnings: string[] = [];
