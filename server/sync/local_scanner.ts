@@ -22,9 +22,11 @@ import { readStart } from "../platform/disk/text_file.ts";
 import { sha256, toHex } from "../../shared/base/hash.ts";
 import { ignoreBytesMax } from "../transfer/local/ignore_file.ts";
 import {
+  type Exclusion,
   ignoreFileName,
   type IgnoreRules,
   ignoreRulesOf,
+  misnamedIgnoreFiles,
   serverFolders,
   serverFoldersIn,
 } from "../transfer/local/ignore_rules.ts";
@@ -46,6 +48,7 @@ import {
   addIgnoreFile,
   type LeftOut,
   readChildren,
+  rejectIfMisnamed,
   twinsIn,
 } from "../transfer/local/local_tree.ts";
 import { readUnsent, type UnsentList, unsentListName } from "../transfer/local/unsent_list.ts";
@@ -82,8 +85,10 @@ interface Folder {
   readonly reach: Reach;
 }
 
+/** Names of files that list what must not be uploaded. */
+const listNames = [ignoreFileName, unsentListName, ...misnamedIgnoreFiles];
 /** Names of files that can exclude a folder's contents from sync. Every scan looks for them. */
-const controlNames = [ignoreFileName, unsentListName, stateName, containerMarker];
+const controlNames = [...listNames, stateName, containerMarker];
 /** The limit on rescans after a detected move, so that a scan ends even if files keep moving. */
 const secondLooksMax = 8;
 /** The limit on changed names kept in memory. Beyond it, a full scan is done instead. */
@@ -93,6 +98,8 @@ const noStamp = { size: 0, mtime: 0, ctime: 0, inode: 0 };
 /** The scanner of one synced folder, for the lifetime of a process. */
 export class LocalScanner {
   rules: IgnoreRules;
+  /** What no ignore file can include again. */
+  excludes: readonly Exclusion[] = [];
   unsent: UnsentList[] = [];
   /** The ignore files and file servers' folders that stay included because they are synced. */
   spared = new Set<string>();
@@ -120,10 +127,20 @@ export class LocalScanner {
   /** The root folder's identity at the last full scan; undefined if a full scan is needed. */
   #scanned: string | undefined;
 
-  constructor(context: SyncContext, root: string) {
+  constructor(context: SyncContext, root: string, excludes: readonly string[]) {
     this.#context = context;
     this.#root = root;
-    this.rules = ignoreRulesOf(context.options.excludes, { hasLitter: true });
+    this.setExcludes(excludes);
+    this.rules = ignoreRulesOf(this.excludes, { hasLitter: true });
+  }
+
+  /** Sets the --exclude patterns for the next scan. */
+  setExcludes(patterns: readonly string[]): void {
+    const skipped = this.#context.options.skippedFolders?.map((folder) => ({ folder })) ?? [];
+    const excludes = [...patterns, ...skipped];
+    if (JSON.stringify(excludes) === JSON.stringify(this.excludes)) return;
+    [this.excludes, this.#edited] = [excludes, undefined];
+    this.invalidate();
   }
 
   /** The names of all files that exclude other files from upload, such as ignore files. */
@@ -159,14 +176,15 @@ export class LocalScanner {
     if (files.every(({ path, hash }) => this.#controls.get(path)?.hash === hash)) return false;
     const key = JSON.stringify(files.filter(({ hash }) => hash !== undefined));
     if (this.#edited?.key !== key) {
-      const rules = ignoreRulesOf(this.#context.options.excludes, {
+      const rules = ignoreRulesOf(this.excludes, {
         hasLitter: true,
         synced: { has: (name) => this.spared.has(name) },
       });
       for (const parent of parents) addIgnoreFile(rules, parent);
       this.#edited = { key, rules };
     }
-    return this.#edited.rules.ignores(entry.inner);
+    const { rules } = this.#edited;
+    return rules.ignores(entry.inner) || rules.faultAbove(entry.inner) !== undefined;
   }
 
   /** Whether a list of withheld files on the disk names an entry, or one of its folders. */
@@ -212,7 +230,7 @@ export class LocalScanner {
     const { database } = state;
     const startedAt = this.#context.now();
     this.spared = sparedNames(state);
-    this.rules = ignoreRulesOf(this.#context.options.excludes, {
+    this.rules = ignoreRulesOf(this.excludes, {
       hasLitter: true,
       synced: this.spared,
     });
@@ -306,12 +324,13 @@ export class LocalScanner {
     { isFull }: Scan,
     { folder, above, name }: Readonly<Record<"folder" | "above" | "name", string>>,
   ): void {
-    if (name !== ignoreFileName && name !== unsentListName) return;
+    if (!listNames.includes(name)) return;
     const path = join(folder, name);
     if (!isFull) return this.#controls.has(path) ? undefined : this.invalidate();
     const hash = hashOfControl(path);
     if (name === ignoreFileName) addIgnoreFile(this.rules, { folder, above });
-    else this.unsent.push({ folder, above, names: readUnsent(folder) });
+    if (name === unsentListName) this.unsent.push({ folder, above, names: readUnsent(folder) });
+    rejectIfMisnamed(this.rules, { above, name });
     this.#controls.set(path, { name: above + name, hash });
   }
 

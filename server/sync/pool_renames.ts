@@ -264,7 +264,7 @@ function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
     ...rangeOf(from),
   )
     .map(([name, { isDirectory }]) => isDirectory ? `${name}/` : name);
-  const excluded = ignoreRulesOf(context.options.excludes, { hasLitter: false });
+  const excluded = ignoreRulesOf(scanner.excludes, { hasLitter: false });
   const losesExclusion = skipped
     .some((name) => excluded.ignores(name) && !excluded.ignores(renamed(name, rename)));
   if (source === undefined || isBlocked || losesExclusion) return false;
@@ -273,7 +273,7 @@ function renameOnDisk(pass: Pass, rename: FolderRename): boolean {
     // Patterns that name the old folder no longer match its ignored files. This search takes time,
     // so it must precede the check that the folders are still in place.
     if (skipped.length + away.length > 0) {
-      listIgnored(context.options.excludes, {
+      listIgnored(scanner.excludes, {
         root,
         folders: [from],
         away,

@@ -20,6 +20,8 @@ export interface SyncOptions {
   readonly hidesNames: boolean;
   /** Ignore patterns that no ignore file can override. */
   readonly excludes: readonly string[];
+  /** The subfolders that another engine of `sync --all` syncs, as relative paths. */
+  readonly skippedFolders?: readonly string[];
   /** The folders to select, deselect or free, in order. */
   readonly choices: readonly FolderChoice[];
   /** What to do with local changes that are held back after a restore. By default, sync asks. */

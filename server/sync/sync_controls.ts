@@ -91,7 +91,7 @@ export class SyncControls {
     return this.#pending.flatMap(({ choice }) => choice ?? []);
   }
 
-  /** The user's --exclude patterns, without those that `sync --all` adds for each engine. */
+  /** The user's --exclude patterns. */
   get excludes(): string[] {
     return [...this.#context.options.excludes];
   }

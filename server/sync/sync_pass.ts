@@ -89,7 +89,7 @@ export function createSession(
     host,
     questions: new Questions(host),
     store: new StateStore(root),
-    scanner: new LocalScanner(context, root),
+    scanner: new LocalScanner(context, root, host.controls?.excludes ?? context.options.excludes),
     space: host.space ?? new SpaceBudget(),
     batchSize: 1_500,
     isRestless: () => false,

@@ -48,7 +48,7 @@ import {
   suggestOwnFolder,
   type Survey,
 } from "./sync_survey.ts";
-import { bringsPatterns, holdUnsent } from "./sync_unsent.ts";
+import { bringsPatterns, holdUnsent, withoutUnfiltered } from "./sync_unsent.ts";
 import { remarksOnDeselected, withoutDeselected } from "./deselected_folders.ts";
 import { applyChoices, protectMissingFiles } from "./folder_choices.ts";
 import { withSpaceConsent } from "./space_question.ts";
@@ -282,7 +282,9 @@ async function runRound(
   const permitted = withoutForbidden(rounds, wanted);
   // After an undo, sync pauses uploads until the plan has no local changes. Removing them from the
   // plan here would end that pause, and let the files of ransomware through.
-  const plan = rounds.restores.isHolding ? permitted : withoutUnapproved(rounds, permitted);
+  const plan = rounds.restores.isHolding
+    ? permitted
+    : withoutUnfiltered(withoutUnapproved(rounds, permitted), survey);
   for (const name of plan.settled) noteSettled(name, { survey, common: state.common });
   const noteFlushError = flushErrorHandler(rounds);
   const save = () => storeSyncedVersions(rounds, stored).catch(noteFlushError);

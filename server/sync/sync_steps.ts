@@ -373,16 +373,16 @@ async function requireCommon({ context, survey, common }: Round, name: string): 
  * right before the change, because the user may save such a file during a download.
  */
 function withholdIgnored(round: Round, name: string): void {
-  const { context, root, survey: { away, rules } } = round;
+  const { scanner, root, survey: { away, rules } } = round;
   const folders = round.patternChanges.get(name);
   if (folders === undefined) return;
   const found = entryAt(placeOf(round, name));
-  listIgnored(context.options.excludes, {
+  listIgnored(scanner.excludes, {
     root,
     folders,
     away,
     earlierRules: rules,
-    synced: round.scanner.spared,
+    synced: scanner.spared,
   });
   // The caller may have checked the file already, and a large folder takes time to read.
   requireSameFolders(round, name);

@@ -3,7 +3,7 @@
 
 import { lastSegment } from "../../shared/base/name.ts";
 import { bare, foldersAbove, type Hold, type Step, topOf } from "../../shared/sync/sides.ts";
-import { unknownToPool } from "../../shared/sync/sync_plan.ts";
+import { type SyncPlan, unknownToPool } from "../../shared/sync/sync_plan.ts";
 import { someOf } from "../command/question.ts";
 import { ignoreFileName } from "../transfer/local/ignore_rules.ts";
 import { patternSources, shortenLists } from "../transfer/local/pattern_changes.ts";
@@ -52,6 +52,17 @@ export function bringsPatterns({ deed, name }: Step, { here }: Survey): boolean 
 /** Whether a download may use the disk's reserve, because uploads wait for its patterns. */
 export function isSmallIgnoreFile(name: string, size = 0): boolean {
   return lastSegment(name) === ignoreFileName && size <= smallBytesMax;
+}
+
+/** Turns the upload of each new file into a fault while a pattern above it is unusable. */
+export function withoutUnfiltered(plan: SyncPlan, { rules, there }: Survey): SyncPlan {
+  const faults = plan.steps.flatMap(({ deed, name }) => {
+    const why = deed === "push" && !there.has(name) ? rules.faultAbove(name) : undefined;
+    return why === undefined ? [] : [{ name, why }];
+  });
+  const names = new Set(faults.map(({ name }) => name));
+  const steps = plan.steps.filter(({ deed, name }) => deed !== "push" || !names.has(name));
+  return { ...plan, steps, faults: [...plan.faults, ...faults] };
 }
 
 /** Holds what must not be sent, and shortens the lists. `remarks` tell what stays here. */

@@ -64,7 +64,7 @@ export class SyncWatch implements WatchListener {
 
   /** Waits until the disk is watched or polled. The caller must then run a full pass. */
   async start(): Promise<void> {
-    const rules = ignoreRulesOf(this.#context.options.excludes, { hasLitter: true });
+    const rules = ignoreRulesOf(this.#synced.scanner?.excludes ?? [], { hasLitter: true });
     this.#watchDisk(() => findIgnoredFolders(this.#synced.root, rules));
     await untilAborted(this.#started.promise, this.#signal);
     [this.hasLostEvents, this.#change] = [false, new AbortController()];

@@ -68,7 +68,7 @@ export async function targetsOf(
 
 /** The ignore files on this disk count. Where there is none yet, the one that will come does. */
 async function rulesOf(command: Command, { files, folder, root }: Folder): Promise<IgnoreRules> {
-  const rules = ignoreRulesOf(excludesOf(command), { hasLitter: false });
+  const rules = ignoreRulesOf(excludesOf(command, root), { hasLitter: false });
   const byInner = new Map(files.map((file) => [file.name.slice(folder.length + 1), file]));
   const pathOf = pathFinder(root);
   const hasLocal = (above: string) => {

@@ -193,7 +193,7 @@ function planSync(words: readonly string[], sources: PlanSources): Part {
   const args = parseCliArguments(words, { sync: syncVerb });
   const { flags, operands: [dir = "", name] } = args;
   refuseOnceOnly(flags);
-  checkSyncArguments(args);
+  checkSyncArguments({ args, userFolder: sources.userFolder });
   const secrets = loginOf(flags, sources);
   if (flags.has("hide-names")) {
     const passphrase = sources.environment["SKYRING_PASSPHRASE"];

@@ -146,11 +146,10 @@ export class FolderEngines implements AsyncDisposable {
 
   #contextFor({ plan: { skipped, share }, stop }: Engine): SyncContext {
     const { options, emit, signal } = this.#context;
-    const patterns = skipped.map((name) => `/${name.replace(/[\\*?[\]]/g, "\\$&")}/`);
     return this.#ports.login.contextWith({
       options: {
         ...options,
-        excludes: [...options.excludes, ...patterns],
+        skippedFolders: skipped,
         resets: options.resets && !this.#hasStarted,
       },
       signal: AbortSignal.any([signal, stop.signal]),

@@ -1,20 +1,24 @@
-// Reads the patterns of a `.skyringignore`. Such a file reaches every computer, so no content is an
-// error: what cannot be used, or will not match what its writer meant, gets a warning.
+// Reads the patterns of a `.skyringignore`. A line with a common slip excludes both what it says and
+// what its writer meant. If that cannot be determined, the line is *unusable*: any file in its
+// folder may be the one to keep private, so no new file is uploaded from there.
 
 import { printable } from "../../../shared/base/visible.ts";
+import { slipIn } from "../../../shared/sync/pattern_slips.ts";
 import { decodeLines } from "../../platform/disk/text_file.ts";
 
 /** One line that is neither empty nor a comment. */
 export interface PatternLine {
   /** Where it is written, for messages. */
   readonly place: string;
-  /** One pattern; for a line in an unknown encoding, each that it may mean. */
+  /** The pattern as written, and each that it may mean. */
   readonly patterns: readonly string[];
-  /** Why it is not used, or will match nothing. */
-  readonly doubt: string | undefined;
+  /** A warning about how it is read. */
+  readonly doubt?: string | undefined;
+  /** Why it is unusable. */
+  readonly fault?: string | undefined;
 }
 
-/** What follows in a larger file is not used. */
+/** A larger file is unusable. */
 export const ignoreBytesMax = 16 * 2 ** 20;
 /** More patterns would slow down every round, since each is tried on each name. */
 const linesMax = 20_000;
@@ -31,31 +35,18 @@ const legacyEncodings = [
   "iso-8859-2", "macintosh", "ibm866", "koi8-r", "shift_jis", "gbk", "big5", "euc-kr",
 ];
 
-/** Habits from shells and other programs, which gitignore takes literally. */
-const mistakes: readonly (readonly [RegExp, string])[] = [
-  [/^\.\//, "write / instead of ./"],
-  [/^(?:~\/|[A-Za-z]:[\\/])|(?:^|\/)\.\.?(?:\/|$)/, "use a path relative to this folder"],
-  [/\/\//, "it has two slashes in a row"],
-  [/^(?:\\[^]|[^\\])*?\\(?:[\p{L}\p{N}._]|$)|^[^\\]*\w\\\*/u, "write / between folders"],
-  [/(?<!\\)\[[^\]]*$/, "a [ is not closed; write \\[ for a literal bracket"],
-  [/^\s|\t$/, "leading spaces and tabs count as part of the name"],
-  [/^(["']).*\1 *$/, "quotes count as part of the name"],
-  [/\s#\s/, "a comment needs a line of its own"],
-  [/(?<!\\)\{.*,.*\}/, "{ } is not supported; write one line per alternative"],
-  [/\uFFFD/, "this line has characters that were corrupted when the file was saved"],
-];
-
 /** The lines of an ignore file, which messages call `name`. @throws never */
 export function patternLinesOf(bytes: Uint8Array, name: string): PatternLine[] {
   const all = decodeLines(bytes.subarray(0, ignoreBytesMax));
   const lines: PatternLine[] = [];
   for (const [at, line] of all.entries()) {
     const isCut = bytes.length > ignoreBytesMax && at === all.length - 1;
-    if (!isCut && /^(?:#|\s*$)/.test(typeof line === "string" ? line : legacy(line))) continue;
+    if (!isCut && /^(?:\s*#[^\r]*|\s*)$/.test(typeof line === "string" ? line : legacy(line))) {
+      continue;
+    }
     const place = `${name}, line ${at + 1}`;
     if (isCut || lines.length === linesMax) {
-      const doubt = "the file is too long; the rest is ignored";
-      return [{ place, patterns: [], doubt }, ...lines];
+      return [{ place, patterns: [], fault: "the file is too long" }, ...lines];
     }
     lines.push(patternLineOf(line, place));
   }
@@ -64,25 +55,45 @@ export function patternLinesOf(bytes: Uint8Array, name: string): PatternLine[] {
 
 /** One line of an ignore file, or of --exclude. @throws never */
 export function patternLineOf(line: string | Uint8Array, place: string): PatternLine {
-  const unused = (why: string) => ({ place, patterns: [], doubt: `it is not used: ${why}` });
-  if (line.length > patternLengthMax) return unused("it is too long to match any name");
   const text = typeof line === "string" ? line : legacy(line);
-  if (text.includes("\0")) return unused("it is not text");
-  if (text.split(/(?:\*{2,}\/)+/).length - 1 > doubleStarsMax) {
-    return unused(`it has ** more than ${doubleStarsMax} times`);
+  const isNegated = text.startsWith("!");
+  // Without a `!` line, more files stay private, so its faults need only a warning.
+  const unusable = (why: string): PatternLine =>
+    isNegated
+      ? { place, patterns: [], doubt: noMatch(text, why) }
+      : { place, patterns: [], fault: why };
+  if (text.length > patternLengthMax) return unusable("it is too long to match any name");
+  if (text.includes("\0")) return unusable("it is not text");
+  const slip = slipIn(text.replace(/^!/, ""));
+  if (slip !== undefined && slip.meant === undefined) return unusable(slip.advice);
+  const written = typeof line === "string"
+    ? [line]
+    : legacyEncodings.map((encoding) => legacy(line, encoding));
+  const guessed = isNegated ? [] : written.flatMap((one) => slipIn(one)?.meant ?? []);
+  const all = [...written, ...guessed];
+  if (all.some((one) => one.split(/(?:\*{2,}\/)+/).length - 1 > doubleStarsMax)) {
+    return unusable(`it has ** more than ${doubleStarsMax} times`);
   }
+  // `Report [final].pdf` is a valid pattern, but does not match the file of that name.
+  const literal = isNegated ? [] : all.map((one) => one.replace(/(?<!\\)[[\]]/g, "\\$&"));
+  const patterns = [...new Set([...all, ...literal].map((one) => one.normalize("NFC")))];
   if (typeof line !== "string") {
-    const readings = legacyEncodings.map((encoding) => legacy(line, encoding).normalize("NFC"));
     const doubt = "it is not UTF-8, so its encoding was guessed; save the file as UTF-8";
-    return { place, patterns: [...new Set(readings)], doubt };
+    return { place, patterns, doubt };
   }
-  const [, advice] = mistakes.find(([mistake]) => mistake.test(line.replace(/^!/, ""))) ?? [];
-  return { place, patterns: [line.normalize("NFC")], doubt: advice && noMatch(line, advice) };
+  if (slip === undefined) return { place, patterns };
+  if (guessed.length === 0) return { place, patterns, doubt: noMatch(text, slip.advice) };
+  const doubt = `${shown(text)} is read as ${shown(guessed.join(", "))}: ${slip.advice}`;
+  return { place, patterns, doubt };
 }
 
 /** The warning for a pattern that does not do what it seems to. */
 export function noMatch(pattern: string, advice: string): string {
-  return `${printable(pattern.slice(0, shownLengthMax))} will not match: ${advice}`;
+  return `${shown(pattern)} will not match: ${advice}`;
+}
+
+function shown(text: string): string {
+  return printable(text.length > shownLengthMax ? `${text.slice(0, shownLengthMax)}…` : text);
 }
 
 function legacy(bytes: Uint8Array, encoding = "windows-1252"): string {

@@ -2,15 +2,24 @@
 // --exclude, with the rules of gitignore. A deeper file overrides one above it, and a file can take
 // back the default litter. Nothing takes back --exclude.
 
+import { isAbsolute, relative, resolve, sep } from "node:path";
 import ignore from "ignore";
 import { lastSegment } from "../../../shared/base/name.ts";
+import { printable } from "../../../shared/base/visible.ts";
 import { counted } from "../../../shared/base/words.ts";
-import { bare, foldersAbove } from "../../../shared/sync/sides.ts";
+import { bare, foldersAbove, parentFolder } from "../../../shared/sync/sides.ts";
+import { misuse } from "../../command/cli_failure.ts";
 import type { Command } from "../../command/command.ts";
 import { noMatch, type PatternLine, patternLineOf, patternLinesOf } from "./ignore_file.ts";
+import { infoAt } from "./local_entry.ts";
 
 /** The file with the patterns for its folder. It is sent like any other file. */
 export const ignoreFileName = ".skyringignore";
+/** What Notepad and TextEdit make of that name, while they hide the extension. */
+export const misnamedIgnoreFiles: readonly string[] = [
+  `${ignoreFileName}.txt`,
+  `${ignoreFileName}.rtf`,
+];
 
 /** The help for --exclude. */
 export const excludeHelp = {
@@ -40,6 +49,16 @@ export const serverFolders: readonly string[] = [
   "RECYCLER", "$Recycle.Bin",
 ];
 
+/** The folders among `litter` and `serverFolders` that contain deleted files. */
+// deno-fmt-ignore
+const recycleBins: readonly string[] = [
+  ".Trashes/", ".DocumentRevisions-V100/", "$RECYCLE.BIN/", ".Trash-*/", "\\#recycle/",
+  "\\#snapshot/", "@Recycle/", "@Recently-Snapshot/", "RECYCLER/", "$Recycle.Bin/",
+];
+
+/** A pattern of --exclude, or a subfolder that is skipped because it is synced separately. */
+export type Exclusion = string | { readonly folder: string };
+
 /** More warnings about one file would hide all other messages. */
 const warningsMax = 10;
 const cachedResultsMax = 10_000;
@@ -54,33 +73,71 @@ export interface IgnoreRules {
   lists(name: string): boolean;
   /** The file and line of the pattern that ignores a name, unless --exclude or a default does. */
   sourceOf(name: string): string | undefined;
-  /** About lines that are not used, or will match nothing. */
+  /** Records why the ignore file `name`, such as "a/.skyringignore", cannot be used at all. */
+  reject(name: string, why: string): void;
+  /** Why a name that the pool does not have yet must not be uploaded: a pattern is unusable. */
+  faultAbove(name: string): string | undefined;
+  /** About lines that are unusable, or are not read as they are written. */
   readonly warnings: string[];
 }
 
-/** The patterns of a command's --exclude flags. */
-export function excludesOf({ args: { flags } }: Pick<Command, "args">): string[] {
-  return flags.get("exclude")?.split("\n") ?? [];
+/**
+ * The patterns of a command's --exclude flags, for the local folder `root`.
+ * @throws {SkyringError} bad_setting if one is unusable
+ */
+export function excludesOf(command: Pick<Command, "args" | "userFolder">, root: string): string[] {
+  const patterns = patternsOfFlag(command, { flag: "exclude", root });
+  for (const pattern of patterns) {
+    const { fault } = excludeLineOf(pattern);
+    if (fault !== undefined) throw misuse(`Cannot use --exclude ${printable(pattern)}: ${fault}`);
+  }
+  return patterns;
+}
+
+/**
+ * The values of a repeatable flag. A shell completes paths from the current folder, so one that
+ * leads to an existing file inside `root` becomes a pattern relative to `root`.
+ */
+export function patternsOfFlag(
+  { args: { flags }, userFolder }: Pick<Command, "args" | "userFolder">,
+  { flag, root }: { readonly flag: string; readonly root: string },
+): string[] {
+  return (flags.get(flag)?.split("\n") ?? []).flatMap((typed) => {
+    const path = resolve(userFolder, typed);
+    const isPath = /[\\/]./.test(typed) && path.startsWith(root + sep) &&
+      path !== resolve(root, typed.replace(/^\//, ""));
+    if (!isPath || !exists(path.replace(/[^\\/]*[*?].*$/, ""))) return [typed];
+    const meant = `/${relative(root, path).replaceAll(sep, "/")}`;
+    return isAbsolute(typed) || typed.startsWith("..") ? [meant] : [typed, meant];
+  });
 }
 
 /**
  * Rules with these --exclude lines, and without any file yet. An ignore file among the `synced`
  * names cannot leave itself out. Else a line `*` would keep its own correction from arriving.
- * One of the `serverFolders` is not ignored by default if it is among those names.
+ * One of the `serverFolders` is not ignored by default if it is among those names. `skipsBins`
+ * makes the `recycleBins` default patterns.
  */
 export function ignoreRulesOf(
-  excludes: readonly string[],
-  { hasLitter, synced }: {
+  excludes: readonly Exclusion[],
+  { hasLitter, skipsBins, synced }: {
     readonly hasLitter: boolean;
+    readonly skipsBins?: boolean;
     readonly synced?: Pick<ReadonlySet<string>, "has"> | undefined;
   },
 ): IgnoreRules {
-  // Shells complete a name to `./build`, which gitignore does not understand.
-  const given = excludes
-    .map((line) => patternLineOf(line.replace(/^\.\//, "/"), "--exclude"));
+  const given = excludes.map(excludeLineOf);
   const excluded = matcherOf(given.flatMap(({ patterns }) => patterns));
-  const listed = matcherOf(hasLitter ? litter : []);
-  const warnings = warningsOf(given);
+  const listed = matcherOf(hasLitter ? litter : skipsBins ? recycleBins : []);
+  const warnings: string[] = [];
+  /** The first unusable line of each folder. */
+  const faults = new Map<string, PatternLine>();
+  const report = (folder: string, lines: readonly PatternLine[]): void => {
+    const unusable = lines.find(({ fault }) => fault !== undefined);
+    if (unusable !== undefined && !faults.has(folder)) faults.set(folder, unusable);
+    warnings.push(...warningsOf(lines));
+  };
+  report("", given);
   const isServerLitter = (name: string) =>
     hasLitter && serverFoldersIn(name).some((one) => !synced?.has(one) && !listed.includes(one));
   const lists = (given: string) => {
@@ -93,6 +150,14 @@ export function ignoreRulesOf(
   return {
     warnings,
     lists,
+    reject: (place, fault) => report(parentFolder(place), [{ place, patterns: [], fault }]),
+    faultAbove: (name) => {
+      // The ignore file itself must be sent, or its correction could not reach other computers.
+      const unusable = faults.size === 0 ? undefined : ["", ...foldersAbove(name)]
+        .filter((folder) => name !== folder + ignoreFileName)
+        .map((folder) => faults.get(folder)).find(Boolean);
+      return unusable && `not uploaded until ${unusable.place} is corrected: ${unusable.fault}`;
+    },
     sourceOf: (name) => excluded.ignores(name) ? undefined : listed.sourceOf(name),
     ignores: (name) => excluded.ignores(name.normalize("NFC")) || (lists(name) && !isSpared(name)),
     add: (folder, bytes) => {
@@ -102,12 +167,15 @@ export function ignoreRulesOf(
           patterns.map((line) => ({ pattern: below(folder, line), mark: place }))
         ),
       );
-      warnings.push(...warningsOf(lines.map((line) => {
-        const [pattern = ""] = line.patterns;
-        const [, parent] = /^!\/?([^*?[\\]+\/)./.exec(pattern) ?? [];
-        if (line.doubt !== undefined || !parent || !lists(folder + parent)) return line;
-        return { ...line, doubt: noMatch(pattern, `all of ${parent} is ignored`) };
-      })));
+      report(
+        folder,
+        lines.map((line) => {
+          const [pattern = ""] = line.patterns;
+          const [, parent] = /^!\/?([^*?[\\]+\/)./.exec(pattern) ?? [];
+          if (line.doubt !== undefined || !parent || !lists(folder + parent)) return line;
+          return { ...line, doubt: noMatch(pattern, `all of ${parent} is ignored`) };
+        }),
+      );
     },
   };
 }
@@ -118,10 +186,35 @@ export function litterMatcher(): (name: string) => boolean {
   return (name) => matcher.ignores(name) || serverFoldersIn(name).length > 0;
 }
 
+/** Makes a function that tells whether a folder, such as "a/#recycle/", contains deleted files. */
+export function recycleBinMatcher(): (name: string) => boolean {
+  return matcherOf(recycleBins).ignores;
+}
+
 /** The folders on a path, including the last one, that are among `serverFolders`. */
 export function serverFoldersIn(name: string): string[] {
   if (!serverFolders.some((one) => name.includes(one))) return [];
   return foldersAbove(`${name}.`).filter((one) => serverFolders.includes(lastSegment(bare(one))));
+}
+
+function excludeLineOf(exclude: Exclusion): PatternLine {
+  const place = "--exclude";
+  if (typeof exclude !== "string") return { place, patterns: [`/${escaped(exclude.folder)}/`] };
+  // Shells complete a name to `./build`, and a flag's value is never a comment.
+  const line = patternLineOf(exclude.replace(/^\.\//, "/").replace(/^#/, "\\#"), place);
+  return line.fault ? { ...line, place: `${place} ${printable(exclude)}` } : line;
+}
+
+function escaped(name: string): string {
+  return name.replaceAll(/[*?[\]\\]/g, "\\$&");
+}
+
+function exists(path: string): boolean {
+  try {
+    return infoAt(path) !== undefined;
+  } catch {
+    return false; // A pattern need not be a valid path.
+  }
 }
 
 function matcherOf(
@@ -146,7 +239,9 @@ function matcherOf(
 }
 
 function warningsOf(lines: readonly PatternLine[]): string[] {
-  const all = lines.flatMap(({ place, doubt }) => doubt ? [`${place}: ${doubt}`] : []);
+  const all = lines.flatMap(({ place, doubt, fault }) =>
+    fault ? [`${place} is unusable: ${fault}`] : doubt ? [`${place}: ${doubt}`] : []
+  );
   if (all.length <= warningsMax) return all;
   return [
     ...all.slice(0, warningsMax),
@@ -160,6 +255,5 @@ function below(folder: string, written: string): string {
   const [, not = "", pattern = ""] = /^(!?)(.*)$/s.exec(line) ?? [];
   if (folder === "" || line.startsWith("#") || /^[ /]*$/.test(pattern)) return line;
   const isAnchored = pattern.trimEnd().slice(0, -1).includes("/");
-  const literal = folder.replaceAll(/[*?[\]\\]/g, "\\$&");
-  return `${not}/${literal}${isAnchored ? pattern.replace(/^\//, "") : `**/${pattern}`}`;
+  return `${not}/${escaped(folder)}${isAnchored ? pattern.replace(/^\//, "") : `**/${pattern}`}`;
 }

@@ -8,7 +8,7 @@ import { bare } from "../../../shared/sync/sides.ts";
 import { readStart } from "../../platform/disk/text_file.ts";
 import { CliFailure, exitCodes } from "../../command/cli_failure.ts";
 import { ignoreBytesMax } from "./ignore_file.ts";
-import { ignoreFileName, type IgnoreRules } from "./ignore_rules.ts";
+import { ignoreFileName, type IgnoreRules, misnamedIgnoreFiles } from "./ignore_rules.ts";
 import { entryOf, infoAt, isAbsence, isSpecial, type LocalEntry, reasonOf } from "./local_entry.ts";
 import { isOwnName } from "./local_name.ts";
 import { readUnsent, type UnsentList, unsentListName } from "./unsent_list.ts";
@@ -58,6 +58,7 @@ export function readTree(
     const [folder, above] = [entry.path, entry.inner === "/" ? "" : entry.inner];
     const found = [...Deno.readDirSync(folder)];
     if (found.some(({ name }) => name === ignoreFileName)) addIgnoreFile(rules, { folder, above });
+    for (const { name } of found) rejectIfMisnamed(rules, { above, name });
     if (found.some(({ name }) => name === unsentListName)) {
       unsent.push({ folder, above, names: readUnsent(folder) });
     }
@@ -150,11 +151,20 @@ export function addIgnoreFile(
   if (info === undefined) return false;
   try {
     if (info.isFile || leadsToFile(path)) rules.add(above, readStart(path, ignoreBytesMax));
-    else rules.warnings.push(`${above}${ignoreFileName} is not used: it is not a file`);
+    else rules.reject(above + ignoreFileName, "it is not a file");
     return true;
   } catch (cause) {
     throw new CliFailure(exitCodes.failed, `Cannot read ${path}: ${reasonOf(cause)}`, { cause });
   }
+}
+
+/** Makes a folder's patterns unusable if an editor has saved them under another name. */
+export function rejectIfMisnamed(
+  rules: IgnoreRules,
+  { above, name }: { readonly above: string; readonly name: string },
+): void {
+  if (!misnamedIgnoreFiles.includes(name)) return;
+  rules.reject(above + name, `save it as plain text, with the name ${ignoreFileName}`);
 }
 
 function leadsToFile(path: string): boolean {

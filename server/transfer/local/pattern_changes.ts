@@ -4,7 +4,13 @@
 import { basename, dirname, join, resolve } from "node:path";
 import { bare, foldersAbove, isFolder, topOf } from "../../../shared/sync/sides.ts";
 import type { Command } from "../../command/command.ts";
-import { excludesOf, ignoreFileName, type IgnoreRules, ignoreRulesOf } from "./ignore_rules.ts";
+import {
+  excludesOf,
+  type Exclusion,
+  ignoreFileName,
+  type IgnoreRules,
+  ignoreRulesOf,
+} from "./ignore_rules.ts";
 import { changedMeanwhile, entryAt, infoAt, type LocalEntry, reasonOf } from "./local_entry.ts";
 import { type LeftOut, readTree } from "./local_tree.ts";
 import { readUnsent, type UnsentList, writeUnsent } from "./unsent_list.ts";
@@ -49,7 +55,7 @@ export function listIgnored(...given: Parameters<typeof listOnce>): void {
  * @returns the name and identity of each folder, or undefined if one was moved during the scan
  */
 function listOnce(
-  excludes: readonly string[],
+  excludes: readonly Exclusion[],
   { root, folders, away = [], earlierRules, synced }: {
     readonly root: string;
     readonly folders: readonly string[];
@@ -143,7 +149,7 @@ export function shortenLists(
  * those below `root` that may have an ignore file. @throws as listIgnored()
  */
 export function guardPatterns(
-  command: Pick<Command, "args" | "terminal">,
+  command: Pick<Command, "args" | "terminal" | "userFolder">,
   { root, folders, paths }: {
     readonly root: string;
     readonly folders: Iterable<string>;
@@ -154,10 +160,10 @@ export function guardPatterns(
     ["", ...folders].flatMap((folder) => patternSources(join(root, folder, ignoreFileName))),
   );
   if (!paths.some((path) => sources.has(basename(path))) || !infoAt(root)) return undefined;
-  listIgnored(excludesOf(command), { root, folders: [""] });
+  listIgnored(excludesOf(command, root), { root, folders: [""] });
   return {
     [Symbol.dispose]: () => {
-      const rules = ignoreRulesOf(excludesOf(command), { hasLitter: true });
+      const rules = ignoreRulesOf(excludesOf(command, root), { hasLitter: true });
       for (const line of shortenLists({ ...readTree(root, rules), rules })) {
         command.terminal.warn(line);
       }

@@ -24,6 +24,7 @@ import {
   excludesOf,
   ignoreRulesOf,
   litterMatcher,
+  recycleBinMatcher,
 } from "../../../transfer/local/ignore_rules.ts";
 import { entryOf, infoAt, reasonOf } from "../../../transfer/local/local_entry.ts";
 import { readTree } from "../../../transfer/local/local_tree.ts";
@@ -66,6 +67,7 @@ export const pushVerb: Verb = {
     "--encrypt": "encrypts with a passphrase before the upload",
     "--to KEYS": "encrypts to these age public keys instead of a passphrase",
     ...excludeHelp,
+    "--include-trash": "also uploads recycle bins and snapshots, such as #recycle/",
   },
   run: push,
 };
@@ -73,7 +75,7 @@ export const pushVerb: Verb = {
 async function push(command: Command): Promise<void> {
   const { args, terminal } = command;
   partBytesIn(args.flags); // a wrong value must not fail each file in turn
-  const { sources, skipped, refused, isGuess } = await collect(command);
+  const { sources, skipped, bins, refused, isGuess } = await collect(command);
   const encrypt = encryptionOf(command);
   const plan = await planPush(command, { sources, isGuess });
   const { tasks } = plan;
@@ -123,6 +125,11 @@ async function push(command: Command): Promise<void> {
     if (skipped.length > 0) {
       terminal.remark(`skipped special files and Skyring's internal files: ${someOf(skipped)}`);
     }
+    if (bins.length > 0) {
+      terminal.warn(
+        `skipped folders of deleted files: ${someOf(bins)}; to upload them, add --include-trash`,
+      );
+    }
   }
   if (grown.size > 0) {
     terminal.warn(
@@ -135,7 +142,7 @@ async function push(command: Command): Promise<void> {
   }
   terminal.give(
     args.flags.has("recursive") || sources.length > 1
-      ? { items: pushed, same: plan.same, kept: plan.kept, skipped: skipped.length }
+      ? { items: pushed, same: plan.same, kept: plan.kept, skipped: skipped.length + bins.length }
       : pushed[0] ?? { kept: plan.kept },
   );
   const count = tasks.length + refused.length;
@@ -184,7 +191,9 @@ function tell(command: Command, progress: Progress, file: FileInfo): void {
 interface Collected {
   readonly sources: readonly Source[];
   readonly skipped: readonly string[];
-  /** Files in folders that cannot be read, or that the pool cannot name. */
+  /** The recycle bins and snapshots that are skipped. */
+  readonly bins: readonly string[];
+  /** Files in folders that cannot be read, named in the pool, or checked against a pattern. */
   readonly refused: readonly FailedFile[];
   /** Whether the name is the second operand, which may be a local file that is missing. */
   readonly isGuess: boolean;
@@ -201,6 +210,7 @@ async function collect(command: Command): Promise<Collected> {
   }
   const sources: Source[] = [];
   const skipped: string[] = [];
+  const bins: string[] = [];
   const refused: FailedFile[] = [];
   for (const operand of given === undefined ? operands : [first]) {
     if (operand === "-") {
@@ -218,7 +228,14 @@ async function collect(command: Command): Promise<Collected> {
       if (!flags.has("recursive")) {
         throw misuse(`Cannot upload ${operand}: it is a folder; use -r`);
       }
+      // A shell turns `nas/*` into operands, which the user has not chosen one by one.
+      const isListed = given === undefined && operands.length > 1 && !flags.has("include-trash");
+      if (isListed && recycleBinMatcher()(`${name}/`)) {
+        bins.push(`${name}/`);
+        continue;
+      }
       const found = collectFolder(command, { path, name });
+      for (const each of found.bins) bins.push(each);
       for (const source of found.sources) sources.push(source);
       for (const each of found.skipped) skipped.push(each);
       for (const each of found.refused) refused.push(each);
@@ -230,14 +247,15 @@ async function collect(command: Command): Promise<Collected> {
     }
   }
   requireDistinct(sources);
-  return { sources, skipped, refused, isGuess: second !== undefined && first !== "-" };
+  return { sources, skipped, bins, refused, isGuess: second !== undefined && first !== "-" };
 }
 
 function collectFolder(
   command: Command,
   { path, name }: { readonly path: string; readonly name: string },
 ): Omit<Collected, "isGuess"> {
-  const rules = ignoreRulesOf(excludesOf(command), { hasLitter: false });
+  const skipsBins = !command.args.flags.has("include-trash");
+  const rules = ignoreRulesOf(excludesOf(command, path), { hasLitter: false, skipsBins });
   const { entries, left, unsent } = readTree(path, rules);
   for (const line of rules.warnings) command.terminal.warn(line);
   const withheld = new Set(unsent.flatMap(({ above, names }) => names.map((each) => above + each)));
@@ -272,10 +290,17 @@ function collectFolder(
       marked.add(whole);
     }
     const check = isFolder(whole) ? checkMark(whole) : checkName(whole);
-    if (check.ok) sources.push({ name: check.name, local });
-    else refuse(local, check.message);
+    const fault = rules.faultAbove(local.inner === "/" ? "" : local.inner);
+    if (!check.ok) refuse(local, check.message);
+    else if (fault !== undefined) refused.push({ name: local.path, error: new Error(fault) });
+    else sources.push({ name: check.name, local });
   }
-  return { sources, skipped, refused };
+  const isBin = recycleBinMatcher();
+  const bins = left
+    .filter(({ kind, isDirectory }) => kind === "ignored" && isDirectory && skipsBins)
+    .map(({ inner }) => `${inner}/`).filter(isBin)
+    .map((inner) => nameOf({ inner }));
+  return { sources, skipped, bins, refused };
 }
 
 /** Refuses two files with the same name in the pool, because the second would replace the first. */

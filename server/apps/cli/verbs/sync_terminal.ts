@@ -1,5 +1,6 @@
 // Connects the sync engine to the command line: it turns flags into options, and prints events.
 
+import { resolve } from "node:path";
 import { MiB } from "../../../../shared/base/limits.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import {
@@ -19,7 +20,7 @@ import { transferContextOf } from "../../../transfer/transfer_context.ts";
 
 /** Reads the flags. Choosing folders implies --once. @throws {SkyringError} bad_setting */
 export function syncOptionsOf(
-  args: Command["args"],
+  { args, userFolder }: Pick<Command, "args" | "userFolder">,
   choices: readonly FolderChoice[] = [],
 ): SyncOptions {
   const { flags, operands: [typedRoot = ""] } = args;
@@ -34,7 +35,7 @@ export function syncOptionsOf(
     isForced: flags.has("force"),
     resets: flags.has("reset"),
     hidesNames: flags.has("hide-names"),
-    excludes: excludesOf({ args }),
+    excludes: excludesOf({ args, userFolder }, resolve(userFolder, typedRoot)),
     choices,
     afterUndo,
     rate: rate === undefined ? undefined : parseSyncRate(rate),

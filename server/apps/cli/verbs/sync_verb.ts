@@ -62,9 +62,9 @@ export const syncVerb: Verb = {
 };
 
 /** Validates the arguments before anything is synced. @throws {SkyringError} bad_setting */
-export function checkSyncArguments(args: Command["args"]): void {
-  const { operands, flags } = args;
-  syncOptionsOf(args);
+export function checkSyncArguments(command: Pick<Command, "args" | "userFolder">): void {
+  const { operands, flags } = command.args;
+  syncOptionsOf(command);
   const alone = standaloneFlags.find((flag) => flags.has(flag));
   const other = [...syncControlFlags, "once", "reset", "limit-rate"]
     .find((flag) => flag !== alone && flags.has(flag));
@@ -79,7 +79,7 @@ export function checkSyncArguments(args: Command["args"]): void {
 
 async function sync(command: Command): Promise<ExitCode | void> {
   const { args, args: { operands: [dir = ""], flags }, userFolder, terminal } = command;
-  checkSyncArguments(command.args);
+  checkSyncArguments(command);
   const root = resolve(userFolder, dir);
   const place = { root, userFolder, folder: args.operands[1] ?? basename(root) };
   const listed = flags.get("folders");
@@ -104,7 +104,7 @@ async function sync(command: Command): Promise<ExitCode | void> {
       folder: poolNameOf(one, place),
     }))
   );
-  const context = syncContextOf(command, syncOptionsOf(args, choices));
+  const context = syncContextOf(command, syncOptionsOf(command, choices));
   const controls = new SyncControls(context, root);
   const hasChoices = controls.choices.length > 0;
   if (flags.has("limit-rate") && !flags.has("once") && !hasChoices && hasState(root)) {

@@ -132,7 +132,7 @@ Deno.test("no ignore file stops sync, and its correction reaches all computers",
     };
     Deno.writeFileSync(join(one, ".skyringignore"), Uint8Array.of(0x4b, 0xfc, 10, 1, 2, 0, 0, 255));
     await arrives("beside bytes that are no text");
-    assert.match(bench.warnings.join(), /.skyringignore, line 2: it is not used/);
+    assert.match(bench.warnings.join(), /.skyringignore, line 2 is unusable/);
     for (const target of ["app", ".skyringignore", "x".repeat(300)]) {
       change(one, ".skyringignore", undefined);
       Deno.symlinkSync(target, join(one, ".skyringignore"));
@@ -144,6 +144,29 @@ Deno.test("no ignore file stops sync, and its correction reaches all computers",
     await syncBoth(bench);
     assertKept(bench);
     await arrives("after a pattern for everything");
+  }));
+
+Deno.test("sync uploads no new file below an unusable pattern, until it is corrected", () =>
+  withSecrets(inApp, async (bench) => {
+    const { one, two } = bench;
+    change(one, "app/.skyringignore", `${patterns}../app/key\n`);
+    await syncBoth(bench);
+    for (const name of ["app/key", "app/sub/new", "app/main", "other"]) change(two, name, "new");
+    const told = await failureOf(bench, "sync", "--once", "two", "shared");
+    assert.match(told, /app\/key: not uploaded until app\/.skyringignore, line 3 is corrected/);
+    await bench.run("sync", "--once", "one", "shared");
+    const arrived = () =>
+      Object.entries(textsOf(one)).flatMap(([name, text]) => text === "new" ? name : []);
+    assert.deepEqual(arrived(), ["app/main", "other"]);
+    change(one, "app/.skyringignore", `${patterns}./key\n`);
+    await syncBoth(bench);
+    assert.deepEqual(arrived(), ["app/main", "app/sub/new", "other"]);
+    change(two, "notes/.skyringignore.txt", "key");
+    change(two, "notes/key", "new");
+    assert.match(await failureOf(bench, "sync", "--once", "two", "shared"), /notes\/key: not up/);
+    Deno.renameSync(join(two, "notes/.skyringignore.txt"), join(two, "notes/.skyringignore"));
+    await syncBoth(bench);
+    assert.deepEqual(storedNames(bench).filter((name) => name.endsWith("key")), []);
   }));
 
 const arrivals = [

@@ -16,7 +16,7 @@ async function startWatch() {
   for (const name of [".skyringignore", "app/build/x/f", "app/src/x/f"]) {
     change(root, name, "build/");
   }
-  const context = { options: { excludes: [] }, signal: new AbortController().signal, emit() {} };
+  const context = { signal: new AbortController().signal, emit() {} };
   const scanner = {
     ignoredFolders: new Set([join(root, "app/build")]),
     report: ([name]: string[]) => reported.add(name),

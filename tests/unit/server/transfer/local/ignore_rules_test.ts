@@ -1,4 +1,4 @@
-// Patterns for `push -r` and `pull -r`. Each expected value is what `git check-ignore` says.
+// Patterns for `push -r` and `pull -r`. A pattern without a slip means what `git check-ignore` says.
 
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
@@ -7,7 +7,7 @@ import {
   type IgnoreRules,
   ignoreRulesOf,
 } from "../../../../../server/transfer/local/ignore_rules.ts";
-import { change, storedNames, textsOf } from "../../sync/synced_folders.ts";
+import { change, failureOf, storedNames, textsOf } from "../../sync/synced_folders.ts";
 import { withVerbs } from "../../apps/cli/verb_bench.ts";
 
 Deno.test("the file of a deeper folder counts for that folder, and overrides those above", () => {
@@ -32,22 +32,66 @@ function rulesOf(content: string | Uint8Array): IgnoreRules {
   return rules;
 }
 
-Deno.test("a pattern that will match nothing gets a warning with its line, and no other does", () => {
-  const wrong = [
-    ...["./build", "!./keep", "../up", "x//y", "src\\gen", "build\\", "out\\*", "C:\\x", "~/x"],
-    ...["[abc", "  build", "build\t", '"build"', "build # output", "*.{o,a}", "!top/keep"],
-  ];
-  for (const line of wrong) {
-    const { warnings } = rulesOf(`top/\n\n${line}\n`);
-    assert.match(
-      warnings.join("|"),
-      /^a\/.skyringignore, line 3: [^|]* will not match: [^|]*$/,
-      line,
-    );
+/** Lines as people type them, and the names that they mean. */
+const slips: Readonly<Record<string, readonly string[]>> = {
+  "./key": ["key"],
+  ".\\key": ["key"],
+  "x//y/./z": ["x/y/z"],
+  "src\\gen\\my key": ["src/gen/my key"],
+  "build\\": ["build/x"],
+  "out\\*": ["out/x"],
+  "C:\\Users\\anna\\a\\tax\\2026": ["tax/2026"],
+  "~/a/key": ["key"],
+  "/home/anna/a/tax/": ["tax/x"],
+  "[abc": ["[abc"],
+  "  key": ["key", "  key"],
+  "key\t": ["key"],
+  "key\u00a0": ["key"],
+  "\u202akey": ["key"],
+  "one\rtwo": ["one", "two"],
+  '"my key"': ["my key", '"my key"'],
+  "“my key”": ["my key"],
+  "'#key'": ["#key"],
+  "key # never upload": ["key", "key # never upload"],
+  "key\t#private": ["key"],
+  "key // private": ["key"],
+  "- key": ["key"],
+  "*.pem, *.key": ["x.pem", "x.key"],
+  "*.pem *.key": ["x.pem", "x.key"],
+  '"one", "two",': ["one", "two"],
+  "key;": ["key"],
+  "*.{o,a}": ["x.o", "x.a"],
+  '  ".\\tax\\*.{pdf,ods}"  # mine': ["tax/x.pdf", "tax/x.ods"],
+};
+
+Deno.test("a pattern with a slip excludes what was meant and nothing else, with a warning", () => {
+  for (const [line, names] of Object.entries(slips)) {
+    const rules = rulesOf(`top/\n\n${line}\n`);
+    const meant = names.map((name) => `a/${name}`);
+    assert.deepEqual([...meant, "a/other", "a/sub/x", "key"].filter(rules.ignores), meant, line);
+    assert.match(rules.warnings.join("\n"), /^a\/.skyringignore, line 3: .* is read as .*$/, line);
+    assert.equal(rules.faultAbove("a/other"), undefined, line);
   }
+  const names = ["a/Report [final].pdf", "a/Report f.pdf", "a/Report.pdf"];
+  assert.deepEqual(names.map(rulesOf("Report [final].pdf").ignores), [true, true, false]);
+});
+
+Deno.test("a slip never includes a file again", () => {
+  for (
+    const line of ["!./key", '!"key"', "!key # public", "  !key", '"!key"', "!{key,x}", "!../key"]
+  ) {
+    const rules = rulesOf(`key\n${line}\n`);
+    assert.deepEqual([rules.ignores("a/key"), rules.faultAbove("a/x")], [true, undefined], line);
+    assert.match(rules.warnings.join(), /line 2: .* will not match/, line);
+  }
+  assert.match(rulesOf("top/\n!top/keep").warnings.join(), /all of top\/ is ignored/);
+});
+
+Deno.test("a correct pattern gets no warning", () => {
   const right = [
     ...["\\#x", "\\!x", "x\\ ", "\\[x", "x\\\\y", "*.[oa]", "**/x/**", ".*", "..x", "~*", "C# x"],
     ...["# ./x", " ", "Icon[\r]", "top/*", "!top/keep", "!/other/keep/", "x "],
+    ...["  # note", "Track #1.mp3", "Smith, John.pdf", "/home/", "/media/raw/", "-x", "a - b"],
   ];
   assert.deepEqual(rulesOf(right.join("\n")).warnings, []);
 });
@@ -60,14 +104,26 @@ Deno.test("patterns count in old encodings, and beside lines that cannot be used
     assert.match(rules.warnings.join(), /line 1: it is not UTF-8/);
   }
   const deep = `a/${"x/".repeat(40)}z`;
-  for (const line of ["x".repeat(5 * 2 ** 20), "ab\0\0c", `${"**/x/".repeat(14)}y`]) {
+  for (
+    const line of [
+      "x".repeat(5 * 2 ** 20),
+      "ab\0\0c",
+      `${"**/x/".repeat(14)}y`,
+      "../up",
+      "K\ufffdche",
+      "{a,b}".repeat(20),
+      "{\\rtf1\\ansi",
+    ]
+  ) {
     const rules = rulesOf(`${line}\n.env\n`);
     assert.deepEqual(["a/.env", deep].map(rules.ignores), [true, false]);
-    assert.match(rules.warnings.join(), /line 1: it is not used/);
+    assert.match(rules.warnings.join(), /line 1 is unusable/);
+    assert.match(rules.faultAbove(deep) ?? "", /until a\/.skyringignore, line 1 is corrected/);
+    assert.deepEqual(["b/x", "a/.skyringignore"].map(rules.faultAbove), [undefined, undefined]);
   }
   assert.equal(rulesOf(`${"?*".repeat(511)}y`).ignores(`a/${"x".repeat(255)}`), false);
   const { warnings } = rulesOf("./x\n".repeat(30_000));
-  assert.match(warnings[0] ?? "", /line 20001: the file is too long/);
+  assert.match(warnings[0] ?? "", /line 20001 is unusable: the file is too long/);
   assert.equal(warnings.length, 11);
 });
 
@@ -102,5 +158,58 @@ Deno.test("push -r and pull -r leave out what patterns match, and no litter", as
     change(folder, "back/.skyringignore", "");
     await run("pull", "-r", "--skip-existing", "dir", "back");
     assert.equal(textsOf(join(folder, "back"))["sub/e.log"], "text");
+  });
+});
+
+Deno.test("upload -r sends nothing from a folder whose patterns are unusable", async () => {
+  await withVerbs(async (bench) => {
+    const files = {
+      "a": "",
+      "slip/.skyringignore": "./key",
+      "slip/key": "",
+      "broken/.skyringignore": "../key",
+      "broken/sub/key": "",
+      "notepad/.skyringignore.txt": "key",
+      "notepad/key": "",
+    };
+    for (const [name, text] of Object.entries(files)) change(bench.folder, `dir/${name}`, text);
+    const told = await failureOf(bench, "upload", "-r", "dir");
+    assert.match(told, /sub\/key: not uploaded until broken\/.skyringignore, line 1 is corrected/);
+    assert.match(told, /notepad\/key: .* with the name .skyringignore/);
+    const stored = ["dir/a", "dir/broken/.skyringignore", "dir/slip/.skyringignore"];
+    assert.deepEqual(storedNames(bench), stored);
+    await assert.rejects(
+      bench.run("upload", "-r", "--exclude=../x", "dir"),
+      /Cannot use --exclude/,
+    );
+  });
+});
+
+Deno.test("--exclude takes a path as the shell completes it, and a name with #", async () => {
+  await withVerbs(async (bench) => {
+    for (const name of ["a", "b", "c", "#d", "e/f.log", "sub/b"]) {
+      change(bench.folder, `dir/${name}`, "");
+    }
+    const typed = ["dir/b", join(bench.folder, "dir/c"), "#d", "./dir/e/*.log"];
+    await bench.run("upload", "-r", "dir", ...typed.map((one) => `--exclude=${one}`));
+    assert.deepEqual(storedNames(bench), ["dir/a", "dir/sub/b"]);
+  });
+});
+
+Deno.test("upload -r skips recycle bins and snapshots, unless they are asked for", async () => {
+  await withVerbs(async (bench) => {
+    const { folder, run } = bench;
+    const names = ["#recycle/a", "@eaDir/b", "sub/#snapshot/c", "sub/$RECYCLE.BIN/d", "sub/e"];
+    for (const name of names) change(folder, `nas/${name}`, "text");
+    const { complaints } = await run("upload", "-r", "nas");
+    assert.match(
+      complaints,
+      /deleted files: nas\/#recycle\/, nas\/sub\/#snapshot\/.*--include-trash/,
+    );
+    assert.deepEqual(storedNames(bench), ["nas/@eaDir/b", "nas/sub/e"]);
+    await run("upload", "-r", "nas/#recycle", "nas/sub");
+    assert.deepEqual(storedNames(bench), ["nas/@eaDir/b", "nas/sub/e", "sub/e"]);
+    await run("upload", "-r", "--include-trash", "nas");
+    assert.deepEqual(storedNames(bench), [...names.map((name) => `nas/${name}`), "sub/e"]);
   });
 });
