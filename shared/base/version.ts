@@ -30,6 +30,9 @@ export const poolSettingsFeature = "pool-settings";
 /** The feature of a roster that carries a new pool secret (`skyring revoke`). */
 export const revocationFeature = "revocation";
 
+/** The feature of placement rule 2, which keeps a block's three copies from sharing a zone. */
+export const secondZoneFeature = "second-zone";
+
 /**
  * Abilities that a node without them would damage or ignore, such as rights that it does not check.
  * A pool switches one on when a user first needs it (server/engine/cluster/membership/features.ts).
@@ -52,6 +55,7 @@ export const knownFeatures: readonly string[] = [
   poolSettingsFeature,
   revocationFeature,
   "zero-quota",
+  secondZoneFeature,
 ];
 
 /** Compares major and minor numbers. False if either text is not a version. */

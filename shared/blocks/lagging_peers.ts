@@ -1,6 +1,7 @@
 // Decides how long a write that already has enough copies waits for one more peer. A peer that
 // usually keeps up is worth waiting for, because repair costs more than a direct copy. A peer that
-// is distant or consistently slow is not, or it would set the pace of every write.
+// is distant or consistently slow is not, or it would set the pace of every write. The exception is
+// a second machine on the LAN, without which one failure would lose the block.
 
 import type { NodeId } from "../base/ids.ts";
 
@@ -19,8 +20,8 @@ const noiseMs = 15;
  */
 const score = { lagging: 4, max: 6, recovery: 2 } as const;
 /**
- * For this long after a slow peer has timed out, writes that have enough copies do not wait for it.
- * This applies even if the peer would store the block's only copy in a second zone.
+ * For this long after a peer has timed out with a block's only copy in a second zone, writes that
+ * have enough copies do not wait for it, unless it recovers.
  */
 const missedMs = 30_000;
 
@@ -50,6 +51,8 @@ export interface PendingResponse {
   readonly quorumRoundTripMs: number;
   /** Whether this is the block's first copy in a second zone, which justifies a longer wait. */
   readonly addsZone: boolean;
+  /** Whether the peer is on this LAN, and its connection makes progress. */
+  readonly isNearAndActive?: boolean;
   /**
    * Whether the peer is a substitute for a node that should store the block. If this write to a
    * substitute fails, repair does not repeat it.
@@ -65,11 +68,13 @@ export class LaggingPeers {
   /** How long to wait for `peer` after the quorum. */
   graceMs(peer: NodeId, pending: PendingResponse): number {
     const { now, quorumMs, roundTripMs, quorumRoundTripMs, addsZone, isStandIn } = pending;
-    const isDistant = roundTripMs > 2 * quorumRoundTripMs + noiseMs;
-    if (isDistant && !(addsZone && isStandIn)) return 0;
     const isLagging = (this.#scores.get(peer)?.value ?? 0) >= score.lagging;
     const hasMissed = Math.abs(now - (this.#missedAt.get(peer) ?? -Infinity)) < missedMs;
     if (isLagging && (hasMissed || !addsZone)) return 0;
+    // Queues on a LAN can make the round trip as long as that to a distant peer.
+    if (addsZone && pending.isNearAndActive) return graceMsMax;
+    const isDistant = roundTripMs > 2 * quorumRoundTripMs + noiseMs;
+    if (isDistant && !(addsZone && isStandIn)) return 0;
     const queuedMs = toleratedQueueMs(pending.uploadMs, quorumRoundTripMs);
     return Math.min(graceMsMax, Math.max(graceMsMin, quorumMs, queuedMs));
   }
@@ -91,9 +96,9 @@ export class LaggingPeers {
   }
 
   /** Marks a peer as slow because a write timed out while waiting for its confirmation. */
-  missed(peer: NodeId, now: number): void {
+  missed(peer: NodeId, { now, addsZone }: Pick<PendingResponse, "now" | "addsZone">): void {
     this.#scores.set(peer, { value: score.lagging, at: now });
-    this.#missedAt.set(peer, now);
+    if (addsZone) this.#missedAt.set(peer, now);
   }
 }
 

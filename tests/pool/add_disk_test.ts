@@ -41,7 +41,7 @@ simulatedTest("the pool warns of two copies on one machine, and offers a safe si
   assert.doesNotMatch(await run("resize n3 3GB") + await run("health"), /of all blocks have two/);
 });
 
-simulatedTest("a resize warns if it puts every copy on one of two machines", async () => {
+simulatedTest("no resize puts every copy on one of two machines", async () => {
   await using pool = await LocalPool.start({ nodes: 3 });
   const run = async (line: string) =>
     (await runVerb(line.split(" "), {
@@ -53,12 +53,11 @@ simulatedTest("a resize warns if it puts every copy on one of two machines", asy
   assert.doesNotMatch(await run("resize n0 11GB"), /one machine|every copy/);
   await pool.add(["--zone=kitchen", "--capacity=20GB"]);
   await pool.settled();
-  assert.doesNotMatch(await run("resize n3 18GB"), /every copy/);
-  assert.match(await run("resize n3 5GB"), /of all blocks have every copy.*enlarge n3 to/s);
+  assert.doesNotMatch(await run("resize n3 5GB"), /every copy/);
+  const share = async () =>
+    (await pool.node(0).json("/api/nodes")).items.find(({ name }) => name === "n3").share;
+  await until("a copy of every block on n3", async () => await share() === 1 / 3);
   assert.match(await run("resize n3 900TB"), /the disk has space for only [\d.]+ \w+\s*$/);
-  await pool.node(3).stop();
-  await until("n3 as stopped", async () => /^n3 +stopped/m.test(await run("nodes")));
-  assert.match(await run("resize n0 12GB"), /of all blocks have every copy/);
 });
 
 Deno.test("--disk-capacity reads paths with commas, and refuses what it cannot read", () => {

@@ -280,6 +280,11 @@ export const samples = {
   "stored value": { live: value, tombstone: { ...head, deleted: true } },
   "roster": {
     plain: roster,
+    "with a second zone": {
+      ...roster,
+      placement: 2,
+      features: [{ name: "second-zone", since: 3 }],
+    },
     revoked: { ...roster, revocation: { ...revocation, since: 3 } },
     forced: { ...roster, into: place.lineage, parent: place, older: [place] },
     coded: {
@@ -351,6 +356,10 @@ export const samples = {
       copies: { ...copies, narrow: { blocks: 7, nodes: 8 } },
     },
     "with a zone backlog": { ...profile, copies: { ...copies, zoneBacklog: 9 } },
+    "with blocks in one zone": {
+      ...profile,
+      copies: { ...copies, confined: { blocks: 9, lastLeaves: 2, files: 3 } },
+    },
     "about the disk": { ...profile, report: diskReport },
     "about the database": { ...profile, report: { slowDatabase: true } },
     "about the index": { ...profile, report: { indexFailed: true } },

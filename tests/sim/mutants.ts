@@ -65,6 +65,20 @@ const patches = {
     from: "{ features: roster.features }),\n    ...(roster.voters === undefined",
     to: "{ features: roster.features }),\n    ...(true",
   }],
+  // R12: every roster gets the newest rule.
+  "rule-without-feature": [{ file: "roster_change.ts", from: " ? 2 : 1;", to: " ? 2 : 2;" }],
+  // R12, F3
+  "force-forgets-rule": [{
+    file: "roster_change.ts",
+    from: "placement: roster.placement,",
+    to: "placement: 1,",
+  }],
+  // R12, R9: a node joins under a roster from before the feature.
+  "old-node-joins-late": [{
+    file: "roster_change.ts",
+    from: "return features.every(({ since }) => since <= at);",
+    to: "return true;",
+  }],
   // R11
   "voters-ignore-zones": [{
     file: "../ring/voters.ts",

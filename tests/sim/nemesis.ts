@@ -10,6 +10,7 @@ import { calmNetwork } from "./sim_network.ts";
 import { operateOnce } from "./operator.ts";
 import { askForErasure } from "./points.ts";
 import { sweepRegisters } from "./sweeps.ts";
+import { followRule } from "./upgrade.ts";
 import { askForVoters, zoneOf } from "./voters.ts";
 import { addNode, crash, upNodes, type World } from "./world.ts";
 
@@ -74,6 +75,7 @@ export function startNemesis(world: World, until: number): void {
   every(profile.expelEveryMs, expelOne);
   every(profile.rivalEveryMs, rivalsAtOnce);
   every(profile.operatorEveryMs, operateOnce);
+  every(profile.upgradeEveryMs, upgradeOne);
   every(profile.erasureEveryMs, () => askForErasure(world, world.prng.pick(running(world))));
   every(profile.votersEveryMs, () => askForVoters(world, world.prng.pick(running(world))));
 }
@@ -85,6 +87,7 @@ export function calm(world: World): void {
   world.network.apart = () => false;
   for (const node of world.nodes.values()) {
     node.clockOffMs = 0;
+    node.isOld = false;
     node.disk.isFull = false;
     node.delayMs = node.fsyncMs = 0;
     if (node.isPaused) resumeNode(node);
@@ -113,6 +116,7 @@ function care(world: World, node: SimNode): void {
   }
   if (member && roster !== undefined) expelDead(world, { node, ids: roster.members });
   if (member) offerRecords(world, node);
+  if (member && roster && world.profile.upgradeEveryMs > 0) followRule(world, node, roster);
   if (prng.chance(0.5)) report(world, node);
   if (world.catalogs === undefined) {
     feed(world, node, { kind: "copied", epoch: roster?.epoch ?? 0 });
@@ -180,6 +184,14 @@ function crashOne(world: World): void {
   world.queue.put(world.queue.now + world.prng.between(10, world.profile.downMs), () => {
     if (node.state === "down" && node.incarnation === incarnation) launch(world, node);
   });
+}
+
+function upgradeOne(world: World): void {
+  const node = world.prng.pick(running(world).filter(({ isOld }) => isOld));
+  if (node === undefined) return;
+  crash(world, node);
+  node.isOld = false;
+  launch(world, node);
 }
 
 function splitOnce(world: World): void {

@@ -49,6 +49,8 @@ export interface Profile {
   readonly votersEveryMs: number;
   /** The chance that it asks for five. The first request comes before the faults begin. */
   readonly fiveVoters: number;
+  /** A node restarts on the release that has placement rule 2. With it, nodes start without. */
+  readonly upgradeEveryMs: number;
   /** How often the operator looks for lost disks. */
   readonly operatorEveryMs: number;
   /** Chance that a member wrongly believes another one dead, each time it looks. */
@@ -105,6 +107,7 @@ const base: Profile = {
   erasureEveryMs: 0,
   votersEveryMs: 0,
   fiveVoters: 0,
+  upgradeEveryMs: 0,
   operatorEveryMs: 0,
   mistakes: 0.02,
   syncMs: 3,
@@ -412,11 +415,26 @@ function withVoters(profile: Profile, { suffix, fiveVoters }: VotersKind): Profi
 
 type VotersKind = Pick<Profile, "fiveVoters"> & { readonly suffix: string };
 
+/** The faults of these profiles also hit a pool while it is upgraded, and changes its rule. */
+const upgraded = ["crashes", "splits", "churn", "disks", "storm"];
+
+function withUpgrade(profile: Profile): Profile {
+  const nodesMax = Math.max(6, profile.nodesMax);
+  return {
+    ...profile,
+    name: `${profile.name}-upgrade`,
+    nodesMin: 4,
+    nodesMax,
+    upgradeEveryMs: 500,
+  };
+}
+
 /** All profiles: each with three voters, with five, and with changes between the two. */
 export const profiles: readonly Profile[] = [
   ...withThree,
   ...withThree.map((one) => withVoters(one, { suffix: "five", fiveVoters: 1 })),
   ...withThree.map((one) => withVoters(one, { suffix: "changes", fiveVoters: 0.6 })),
+  ...withThree.filter(({ name }) => upgraded.includes(name)).map(withUpgrade),
 ];
 
 /** The profile with this name. @throws never */

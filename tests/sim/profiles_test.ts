@@ -29,16 +29,18 @@ Deno.test("the profile slow-tombs removes tombstones", () => {
 });
 
 for (const profile of profiles) {
-  const runs = profile.votersEveryMs === 0 ? runsUsual : runsWithVoters;
+  const runs = profile.votersEveryMs + profile.upgradeEveryMs === 0 ? runsUsual : runsWithVoters;
   Deno.test(`${runs} runs of ${profile.name} are linearizable and live`, () => {
-    let [operations, withFive] = [0, 0];
+    let [operations, withFive, switched] = [0, 0, 0];
     for (let seed = 1; seed <= runs; seed++) {
       const report = run({ seed, profile });
       check(report, `--profile ${profile.name}`);
       operations += report.counts.operations;
       withFive += report.counts.withFiveVoters;
+      switched += report.counts.withSecondZone;
     }
     if (profile.fiveVoters === 1) assert.ok(withFive > 0, "no roster had five voters");
+    if (profile.upgradeEveryMs > 0) assert.ok(switched > 0, "the rule never changed amid faults");
     assert.ok(operations > runs * 20, `only ${operations} operations: the runs test nothing`);
   });
 }

@@ -16,6 +16,7 @@ import type { SimNode } from "./sim_node.ts";
 import { checkSettlements, startSettlement } from "./settlements.ts";
 import { operationMsMax } from "./sim_settings.ts";
 import { type Counts, createWorld, upNodes, type World } from "./world.ts";
+import { hasConfinedSlot } from "./upgrade.ts";
 import { checkVerdict } from "./verdict.ts";
 import { askForVoters } from "./voters.ts";
 
@@ -143,6 +144,8 @@ function missingOf(world: World): string | null {
       return `${node.id} has ${status.arriving} slots arriving: ${JSON.stringify(status.waiting)}`;
     }
     const { council, members } = status.roster;
+    const isUpgraded = world.profile.upgradeEveryMs > 0 && !node.isOld;
+    if (isUpgraded && hasConfinedSlot(world, status.roster)) return "one zone has three voters";
     const seats = Math.min(councilMax, members.length - (1 - members.length % 2));
     // A council that is spread over zones may be smaller.
     const isOneZone = members.every(({ zone }) => zone === members[0]?.zone);

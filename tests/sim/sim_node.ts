@@ -58,6 +58,8 @@ export interface SimNode {
   fsyncMs: number;
   fsyncs: number;
   isPaused: boolean;
+  /** Whether it runs a release that knows only placement rule 1. */
+  isOld: boolean;
   /** When it stopped answering; Infinity while it answers. */
   silentSince: number;
   /** How it begins at every start. */
@@ -90,6 +92,7 @@ export function createSimNode(id: NodeId): SimNode {
     fsyncMs: 0,
     fsyncs: 0,
     isPaused: false,
+    isOld: false,
     silentSince: 0,
     founds: "never",
     leaving: false,

@@ -32,6 +32,9 @@ function choose(roster: Roster, slot: Slot): readonly NodeId[] {
     .map((id) => ({ id, weight: weightOf(`${id}/${slot}`) }))
     .sort((a, b) => b.weight - a.weight || (a.id < b.id ? -1 : 1))
     .map(({ id }) => id);
+  const zoneOf = (id?: NodeId) => roster.members.find((member) => member.id === id)?.zone;
+  const outside = ranked.findIndex((id) => zoneOf(id) !== zoneOf(ranked[0]));
+  if (roster.placement === 2 && outside > 2) ranked.splice(2, 0, ...ranked.splice(outside, 1));
   if (roster.voters === undefined) return ranked.slice(0, 3);
   return voterChooser(roster.members, voterCount(roster))(ranked);
 }

@@ -16,13 +16,16 @@ type World = NodeWorld & {
 
 /** The zones of the nodes in the order of their first start: one machine has many disks. */
 const zones = "abacbdaeab";
+/** The same for an upgrade: one machine has most disks. */
+const unevenZones = "aaabaaabaac";
 
 const requests = new WeakMap<World, { count: number; at: number }[]>();
 
 /** Where a node stands. Without changes of voters, zones would only slow the other profiles. */
 export function zoneOf(world: World, node: SimNode): string {
-  if (world.profile.votersEveryMs === 0) return "z";
-  return zones.charAt([...world.nodes.keys()].indexOf(node.id) % zones.length);
+  const { votersEveryMs, upgradeEveryMs } = world.profile;
+  const order = upgradeEveryMs > 0 ? unevenZones : votersEveryMs > 0 ? zones : "z";
+  return order.charAt([...world.nodes.keys()].indexOf(node.id) % order.length);
 }
 
 /** A member asks for the feature, and without waiting for it, for a number of voters. */

@@ -20,10 +20,11 @@ import { createEventQueue } from "./event_queue.ts";
 import { type History, historyOf, type Settlement, versionText } from "./history.ts";
 import { pointFaults, withCrowdedHash } from "./points.ts";
 import type { Profile } from "./profiles.ts";
-import { createSimNetwork, type SimNetwork } from "./sim_network.ts";
+import { calmNetwork, createSimNetwork, type SimNetwork } from "./sim_network.ts";
 import { crashNode, createSimNode, feed, type NodeWorld, type SimNode } from "./sim_node.ts";
 import { codecFault } from "./sim_codec.ts";
 import { createSimPlacement } from "./sim_placement.ts";
+import { refuses, ruleFaults } from "./upgrade.ts";
 import { voterFaults } from "./voters.ts";
 import { simSettings } from "./sim_settings.ts";
 
@@ -42,6 +43,8 @@ export interface Counts {
   /** Rosters whose members have points. */
   withPoints: number;
   withFiveVoters: number;
+  /** Rosters with placement rule 2 that were decided before the faults ended. */
+  withSecondZone: number;
   crashes: number;
   splits: number;
   pauses: number;
@@ -154,6 +157,7 @@ export function createWorld(options: WorldOptions): World {
       rosters: 0,
       withPoints: 0,
       withFiveVoters: 0,
+      withSecondZone: 0,
       crashes: 0,
       splits: 0,
       pauses: 0,
@@ -186,6 +190,8 @@ export function addNode(world: World): SimNode {
   const { profile: { slowness }, prng } = world;
   if (slowness && prng.chance(0.4)) node.delayMs = prng.between(0, slowness.delayMsMax);
   if (slowness && prng.chance(0.4)) node.fsyncMs = prng.between(0, slowness.fsyncMsMax);
+  // Old nodes keep joining during the upgrade, and race with the request for the new rule.
+  if (world.profile.upgradeEveryMs > 0) node.isOld = world.counts.rosters < 2 || prng.chance(0.5);
   world.nodes.set(node.id, node);
   return node;
 }
@@ -280,6 +286,10 @@ function checkRoster(world: World, roster: Roster): void {
     checkEnd(world, roster);
     for (const fault of pointFaults(roster, world.decided)) complain(world, fault);
     for (const fault of voterFaults(world, roster)) complain(world, fault);
+    for (const fault of ruleFaults(world, roster)) complain(world, fault);
+    if (roster.placement === 2 && world.network.faults !== calmNetwork) {
+      world.counts.withSecondZone += 1;
+    }
     if (world.placement.decidersOf(roster, asSlot(0)).length === 5) {
       world.counts.withFiveVoters += 1;
     }
@@ -378,6 +388,7 @@ function send(world: World, node: SimNode, output: ConsensusOutput & { kind: "se
   const deliver = () => {
     const target = world.nodes.get(to);
     if (target === undefined || target.state !== "up" || world.network.isCut(from, to)) return;
+    if (refuses(node, target) || refuses(target, node)) return;
     world.counts.messages += 1;
     const arrive = () => feed(world, target, { kind: "message", from, message });
     if (target.isPaused) target.held.push(arrive);

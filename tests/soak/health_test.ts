@@ -164,8 +164,7 @@ Deno.test("one node, two nodes, unequal zones: the report says what one failure 
       summary: /nothing can be saved if n0 goes offline/,
     });
     await Promise.all([pool.add().start(), pool.add().start()]);
-    const summary = /^\d\d % of all blocks have every copy in zone here/;
-    await agreed(node, { codes: ["single_zone"], summary });
+    await agreed(node, { codes: ["zone_needed"], summary: /are on one machine or in one zone/ });
     assert.equal((await cli(node, "health", "--accept")).code, 0);
     await keepsPromise(pool.nodes, { files, copies: 3 });
   });

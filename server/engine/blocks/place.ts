@@ -11,7 +11,7 @@ import { slotOfCid } from "../../../shared/cluster/ring/slot.ts";
 export interface RingView {
   readonly self: NodeId;
   /** The placement under the present roster. Each call may return another object. */
-  placement(): Pick<Placement, "members" | "ownersOf" | "isOwner" | "walk">;
+  placement(): Pick<Placement, "rule" | "members" | "ownersOf" | "isOwner" | "walk">;
   /** Whether this node can reach a member now. This node itself is always usable. */
   isUsable(id: NodeId): boolean;
   /** Whether a member cannot be reached now, but is neither stopped nor declared dead. */
@@ -41,13 +41,18 @@ export function* secondZoneTargets(
   ring: RingView,
   { cid, holders }: { readonly cid: Cid; readonly holders: readonly NodeId[] },
 ): Generator<NodeId> {
-  const placed = ring.placement();
-  const owners = placed.ownersOf(slotOfCid(cid), holders.length);
+  const owners = ring.placement().ownersOf(slotOfCid(cid), holders.length);
   if (holders.every((id) => owners.includes(id))) return;
-  const zoneOf = new Map(placed.members.map(({ id, zone }) => [id, zone]));
-  const isNear = (id: NodeId) => zoneOf.get(id) === zoneOf.get(holders[0] ?? id);
-  if (!holders.every(isNear) || owners.every(isNear)) return;
-  yield* targetsOf(ring, cid).filter((id) => !isNear(id));
+  const isOutside = outsideOnlyZone(ring, holders);
+  if (owners.some(isOutside)) yield* targetsOf(ring, cid).filter(isOutside);
+}
+
+/** Returns a test of whether `nodes` are all in one zone, and a member is in another. */
+export function outsideOnlyZone(ring: RingView, nodes: readonly NodeId[]): (id: NodeId) => boolean {
+  const { members } = ring.placement();
+  const zones = new Set(members.filter(({ id }) => nodes.includes(id)).map(({ zone }) => zone));
+  return (other) =>
+    zones.size === 1 && members.some(({ id, zone }) => id === other && !zones.has(zone));
 }
 
 /** Members that are offline, or may lack blocks that they own. Without any, no copy is missing. */
@@ -64,7 +69,8 @@ export function usableRemotes(ring: RingView): NodeId[] {
 
 /**
  * Whether this node should keep a block for an owner that is full and may lack it, or that is
- * missed. Each such owner gets one stand-in: the nearest other member with free space.
+ * missed. Each such owner gets one stand-in: the nearest other member with free space. If the other
+ * owners share a zone, the nearest such member outside it is a stand-in too.
  */
 export function standsIn(ring: RingView, cid: Cid, replicas: number): boolean {
   return standsInSlot(ring, slotOfCid(cid), holdersWanted(cid, replicas));
@@ -76,19 +82,21 @@ export function standsInSlot(ring: RingView, slot: Slot, width: number): boolean
   const missed = ring.missedMembers?.() ?? nobody;
   if (full.size + missed.size === 0) return false;
   const owners = ring.placement().ownersOf(slot, width);
-  let short = owners.filter((id) => missed.has(id) || (full.has(id) && ring.isUsable(id))).length;
+  const isShort = (id: NodeId): boolean => missed.has(id) || (full.has(id) && ring.isUsable(id));
+  const short = owners.filter(isShort).length;
   if (short === 0 || owners.includes(ring.self)) return false;
-  for (const id of ring.placement().walk(slot)) {
-    if (owners.includes(id) || full.has(id) || !ring.isUsable(id)) continue;
-    if (id === ring.self) return true;
-    if (--short === 0) return false;
-  }
-  return false;
+  const candidates = () =>
+    Iterator.from(ring.placement().walk(slot))
+      .filter((id) => !owners.includes(id) && !full.has(id) && ring.isUsable(id));
+  if (candidates().take(short).some((id) => id === ring.self)) return true;
+  const isOutside = outsideOnlyZone(ring, owners.filter((id) => !isShort(id)));
+  return isOutside(ring.self) && candidates().find(isOutside) === ring.self;
 }
 
 /**
- * Whether full owners lack the block and too few stand-ins hold it, or whether it has only one copy
- * (k shards) while an owner is missed. The other copies of a missed owner may come back with it.
+ * Whether full owners lack the block and too few stand-ins hold it, or this node would give it a
+ * second zone in their place; or whether it has only one copy (k shards) while an owner is missed.
+ * The other copies of a missed owner may come back with it.
  */
 export function needsStandIn(
   ring: RingView,
@@ -104,7 +112,9 @@ export function needsStandIn(
   const missed = ring.missedMembers?.() ?? nobody;
   if (copiesWorth(cid, holders.length) <= 1 && owners.some((id) => missed.has(id))) return true;
   const lacking = owners.filter((id) => full.has(id) && ring.isUsable(id) && !holders.includes(id));
-  return holders.filter((id) => !owners.includes(id)).length < lacking.length;
+  if (holders.filter((id) => !owners.includes(id)).length < lacking.length) return true;
+  const isOutside = outsideOnlyZone(ring, holders);
+  return owners.length > 1 && isOutside(ring.self) && lacking.some(isOutside);
 }
 
 /** A member's point. Undefined in a pool without shards, and for a node outside the roster. */

@@ -32,7 +32,7 @@ import { reportProgress } from "../../platform/work/work_progress.ts";
 import { CopyLedger } from "./copies.ts";
 import { type CopyCount, heldBy, type Holders, type HoldersPorts, weakest } from "./holders.ts";
 import { smallBytesMax } from "./line_queue.ts";
-import { pointOf, secondZoneTargets, targetsOf, usableRemotes } from "./place.ts";
+import { outsideOnlyZone, pointOf, secondZoneTargets, targetsOf, usableRemotes } from "./place.ts";
 import { PresentCopies } from "./present_copies.ts";
 import { PushLanes } from "./push_lanes.ts";
 import { fetchBlock } from "./pull.ts";
@@ -272,7 +272,7 @@ export class SentCopies {
         this.#checkQuorum(attempt);
       };
       const isStandIn = !this.#isOwner(peer, block.cid);
-      const addsZone = () => this.#addsZone(peer, row);
+      const addsZone = () => outsideOnlyZone(ring, this.#ledger.holdersOf(row))(peer);
       const outcome = await this.#lanes.send({
         peer,
         round,
@@ -301,14 +301,6 @@ export class SentCopies {
 
   #isDeferredOwner(peer: NodeId, cid: Cid): boolean {
     return this.#stragglers.deferred.has(peer) && this.#isOwner(peer, cid);
-  }
-
-  #addsZone(peer: NodeId, row: number): boolean {
-    const { members } = this.#ports.ring.placement();
-    const zones = new Set(
-      members.filter(({ id }) => this.#ledger.has(row, id)).map(({ zone }) => zone),
-    );
-    return zones.size === 1 && members.some(({ id, zone }) => id === peer && !zones.has(zone));
   }
 
   #isOwner(peer: NodeId, cid: Cid): boolean {
@@ -411,7 +403,8 @@ export class SentCopies {
 
   /** Changes whenever blocks may get other owners. */
   #membersKey(): string {
-    return JSON.stringify(this.#ports.ring.placement().members);
+    const { rule, members } = this.#ports.ring.placement();
+    return JSON.stringify([rule, members]);
   }
 
   #weakest(): CopyCount {

@@ -158,25 +158,27 @@ export class Stragglers {
 
   #check(wait: Wait): void {
     const { peer, round: { quorum, startedAt }, isReplaceable, busySince } = wait.request;
-    const now = this.#ports.clock.now();
+    const { exchange, clock } = this.#ports;
+    const now = clock.now();
+    if (wait.request.isInTime?.()) wait.excusedAt = now;
+    const quietMs = exchange.stalledMs?.(peer) ?? now - (wait.excusedAt ?? wait.startedAt);
+    const stalledMs = Math.min(now - this.#resumedAt, Math.max(quietMs, now - (busySince ?? now)));
+    const addsZone = quorum !== undefined && wait.request.addsZone?.() === true;
     const graceMs = quorum === undefined ? Infinity : this.#lagging.graceMs(peer, {
       now,
-      addsZone: wait.request.addsZone?.() ?? false,
+      addsZone,
+      isNearAndActive: stalledMs < pushBehindMs && exchange.minRoundTripMs?.(peer) === 0,
       isStandIn: wait.request.isStandIn ?? false,
       quorumMs: quorum.at - startedAt,
       uploadMs: now - this.#startedAt,
       roundTripMs: this.#distanceMs(peer),
       quorumRoundTripMs: quorum.roundTripMs,
     });
-    if (wait.request.isInTime?.()) wait.excusedAt = now;
     const waitsSince = Math.max(wait.excusedAt ?? wait.startedAt, this.#resumedAt);
     const isOver = now - Math.max(quorum?.at ?? now, waitsSince) >= graceMs;
-    const quietMs = this.#ports.exchange.stalledMs?.(peer) ??
-      now - (wait.excusedAt ?? wait.startedAt);
-    const stalledMs = Math.min(now - this.#resumedAt, Math.max(quietMs, now - (busySince ?? now)));
     const isStalled = stalledMs >= (isOver ? deferredStallMs : this.#stallMs) && isReplaceable();
     if (!isStalled && !isOver) return;
-    if (isOver && graceMs > 0) this.#lagging.missed(peer, now);
+    if (isOver && graceMs > 0) this.#lagging.missed(peer, { now, addsZone });
     if (!isStalled) this.deferred.add(peer);
     this.#waits.delete(wait);
     wait.abandon(isStalled ? "stalled" : "deferred");

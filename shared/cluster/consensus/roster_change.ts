@@ -8,8 +8,7 @@ import { featuresMax } from "../../base/feature_name.ts";
 import { sha256Text, toHex } from "../../base/hash.ts";
 import { asLineage, type Lineage, type NodeId } from "../../base/ids.ts";
 import { councilMax, forcesKept, rosterMembersMax } from "../../base/limits.ts";
-import { revocationFeature, votersFeature } from "../../base/version.ts";
-import { placementVersion } from "../ring/placement.ts";
+import { revocationFeature, secondZoneFeature, votersFeature } from "../../base/version.ts";
 import { hasPoints, withPoints } from "../ring/points.ts";
 import {
   type Feature,
@@ -62,7 +61,7 @@ export function foundingRoster(
   return {
     lineage: lineageOf({ founder, foundedAt, salt }),
     epoch: 1,
-    placement: placementVersion,
+    placement: 1,
     members: [{ id: founder, since: 1, ...entry }],
     council: [founder],
     lost: [],
@@ -92,7 +91,7 @@ export function forcedRoster(
   const forced: Roster = {
     lineage: lineageOf({ founder, foundedAt, salt, parent }),
     epoch: roster.epoch + 1,
-    placement: placementVersion,
+    placement: roster.placement,
     members,
     council: councilOf(members.filter(({ id }) => force.alive.has(id)), force.alive),
     lost: [...new Set([...roster.lost, ...force.lost])],
@@ -182,9 +181,12 @@ export function nextRoster(
   // New members have no seat yet: if two left at once, the council would lose its majority.
   const seated = members.filter(({ id }) => roster.council.includes(id) || followers.has(id));
   const council = councilOf(seated.length === 0 ? members : seated, alive);
-  if (applied === 0 && !isBetterCouncil(council, roster)) return undefined;
   const { lost, features, voters, revocation } = draft;
-  const next = { ...roster, epoch, placement: placementVersion, members, council, lost };
+  // R12. A proposer that was just downgraded may have enabled the feature, and kept the rule.
+  const placement = features.some(({ name }) => name === secondZoneFeature) ? 2 : 1;
+  const isChanged = applied > 0 || placement !== roster.placement;
+  if (!isChanged && !isBetterCouncil(council, roster)) return undefined;
+  const next: Roster = { ...roster, epoch, placement, members, council, lost };
   return {
     ...next,
     ...features.length > 0 && { features },

@@ -8,7 +8,6 @@ import { featureName, featuresMax } from "../../base/feature_name.ts";
 import { controlMessageBytesMax, councilMax, rosterMembersMax } from "../../base/limits.ts";
 import { forcesKept, rosterLostMax, rostersPerMessageMax } from "../../base/limits.ts";
 import type { ConsensusMessage } from "./consensus_port.ts";
-import { placementVersion } from "../ring/placement.ts";
 import { hasPoints, pointCount } from "../ring/points.ts";
 import type { Roster } from "../ring/roster.ts";
 import type { CouncilBallot, CouncilState, RosterBody } from "./roster_message.ts";
@@ -54,7 +53,7 @@ const rosterObject = v.pipe(
     lineage: lineageText,
     epoch: v.pipe(whole, v.minValue(1)),
     // Old rosters name no rule, since there was only one.
-    placement: v.optional(v.pipe(whole, v.minValue(1), v.maxValue(placementVersion)), 1),
+    placement: v.optional(v.picklist([1, 2]), 1),
     members: v.pipe(v.array(member), v.minLength(1), v.maxLength(rosterMembersMax)),
     council: v.pipe(v.array(nodeIdText), v.minLength(1), v.maxLength(councilMax)),
     lost: lostNodes,

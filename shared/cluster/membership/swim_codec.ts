@@ -184,6 +184,7 @@ const profileShape = v.object({
     ticks: v.pipe(v.string(), v.regex(/^(?:[0-9a-f]{256})?$/)),
     narrow: v.exactOptional(v.object({ blocks: count, nodes: count })),
     foreign: v.exactOptional(count),
+    confined: v.exactOptional(v.object({ blocks: count, lastLeaves: count, files: count })),
     zoneBacklog: v.exactOptional(count),
   })),
 });

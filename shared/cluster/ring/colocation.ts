@@ -7,6 +7,7 @@
 import { MiB, ownersMax, placementSlack, slotCount } from "../../base/limits.ts";
 import { asNodeId } from "../../base/ids.ts";
 import { RecentMap } from "../../base/recent_map.ts";
+import { newestRule } from "./placement.ts";
 import { createSpread, deepen, fairCopies } from "./spread.ts";
 import { createTokenTable } from "./token_table.ts";
 
@@ -137,7 +138,7 @@ function measure(nodes: readonly SizedNode[], replicas: number): Colocation {
   const table = createTokenTable(
     nodes.map(({ id, zone, capacity }) => ({ id: asNodeId(id), zone, capacity, since: 0 })),
   );
-  const spread = createSpread(table);
+  const spread = createSpread(table, newestRule);
   deepen(spread, replicas);
   const copiesMax = zoneCopiesMax(nodes, replicas);
   const copiesInZone = new Uint8Array(table.zones.length);

@@ -30,6 +30,11 @@ export function zonesSpanned(spread: Spread, slot: Slot): number {
   return zones;
 }
 
+/** The zone that has all copies of a slot so far; undefined if several have some. @throws never */
+export function zoneOfAll(spread: Spread, slot: Slot): number | undefined {
+  return zonesSpanned(spread, slot) === 1 ? zoneOfCopy(spread, slot * ownersMax) : undefined;
+}
+
 /**
  * The nearest member with room that does not have the slot yet, in a zone that the slot uses least.
  * @returns its index, or undefined when no member has room

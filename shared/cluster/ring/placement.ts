@@ -10,14 +10,15 @@ import { asSlot, type NodeId, type Slot } from "../../base/ids.ts";
 import { decidersUsual, ownersMax, replicasMax, slotCount } from "../../base/limits.ts";
 import { RecentMap } from "../../base/recent_map.ts";
 import type { Member, Roster, VoterCount } from "./roster.ts";
-import type { Spread } from "./dealing.ts";
-import { createSpread, deepen } from "./spread.ts";
+import type { PlacementRule, Spread } from "./dealing.ts";
+import { createSpread, deepen, separatedCopies } from "./spread.ts";
 import { createTokenTable } from "./token_table.ts";
 import { tokenCount } from "./token.ts";
 import { voterChooser, voterCount } from "./voters.ts";
 
 /** Owners under one roster. Callers must not change the arrays, since they are shared. */
 export interface Placement {
+  readonly rule: PlacementRule;
   /** All members, in order of id. */
   readonly members: readonly Member[];
   /**
@@ -38,29 +39,34 @@ export interface Placement {
   tokenCountOf(id: NodeId): number;
 }
 
-/**
- * Number of the placement rule for new rosters. If you change who owns what, keep the old rule
- * under its number beside the new one: deciders of earlier rosters must still be found.
- */
-export const placementVersion = 1;
+/** The rule to which a pool switches as soon as it needs to (CONSENSUS.md R12). */
+export const newestRule = 2;
 
-/** Members and the rule that places them. Without a rule, the present one counts. */
-type Placed = Pick<Roster, "members" | "voters"> & Partial<Pick<Roster, "placement">>;
+/** Members and the rule that places them. A planned pool names no rule, and gets the newest. */
+export type Placed = Pick<Roster, "members" | "voters"> & Partial<Pick<Roster, "placement">>;
 
-const placements = new WeakMap<readonly Member[], Placement>();
+const placements = new WeakMap<readonly Member[], Partial<Record<PlacementRule, Placement>>>();
 const soleDeciders = new WeakMap<readonly Member[], readonly NodeId[]>();
 /** A roster that changes only its council, features or points has the owners of the one before. */
 const recentSpreads = new RecentMap<string, Spread>(4);
 let slots: readonly Slot[] | undefined;
 
 /** Placement under a roster, made once for each members list. @throws {AssertionError} on none */
-export function placement({ members, placement: rule = placementVersion }: Placed): Placement {
-  assert(rule === placementVersion, "the roster's placement rule is known");
-  const known = placements.get(members);
-  if (known !== undefined) return known;
-  const made = createPlacement(members);
-  placements.set(members, made);
-  return made;
+export function placement({ members, placement: rule = newestRule }: Placed): Placement {
+  let known = placements.get(members);
+  if (known === undefined) placements.set(members, known = {});
+  return known[rule] ??= createPlacement(members, rule);
+}
+
+/** Whether a roster has an earlier rule, which some capacities would make unsafe. */
+export function needsNewestRule({ members, placement: rule = newestRule }: Placed): boolean {
+  return rule !== newestRule && mayRulesDiffer(members);
+}
+
+/** The rules differ only if one of several zones has enough members for all three copies. */
+function mayRulesDiffer(members: readonly Member[]): boolean {
+  const zones = Map.groupBy(members, ({ zone }) => zone);
+  return zones.size > 1 && zones.values().some(({ length }) => length >= separatedCopies);
 }
 
 /**
@@ -89,10 +95,16 @@ function byStanding(one: Member, other: Member): number {
   return one.id < other.id ? -1 : 1;
 }
 
-function createPlacement(members: readonly Member[]): Placement {
-  const key = JSON.stringify(members.map(({ id, zone, capacity }) => [id, zone, capacity]));
-  const spread = recentSpreads.get(key) ?? createSpread(createTokenTable(members));
+function spreadOf(members: readonly Member[], rule: PlacementRule): Spread {
+  const sizes = members.map(({ id, zone, capacity }) => [id, zone, capacity]);
+  const key = JSON.stringify([mayRulesDiffer(members) && rule, sizes]);
+  const spread = recentSpreads.get(key) ?? createSpread(createTokenTable(members), rule);
   recentSpreads.set(key, spread);
+  return spread;
+}
+
+function createPlacement(members: readonly Member[], rule: PlacementRule): Placement {
+  const spread = spreadOf(members, rule);
   const { table } = spread;
   const indexOf = new Map(table.members.map((member, index) => [member.id, index]));
   const shares = new Map<number, ReadonlyMap<NodeId, number>>();
@@ -111,6 +123,7 @@ function createPlacement(members: readonly Member[]): Placement {
     walkIds(spread, { slot, owners: Math.min(walkOwners, table.members.length) });
   const voters: Partial<Record<VoterCount, (slot: Slot) => readonly NodeId[]>> = {};
   return {
+    rule,
     members: members.toSorted((one, other) => one.id < other.id ? -1 : 1),
     ownersOf,
     isOwner: (id, { slot, replicas }) => {

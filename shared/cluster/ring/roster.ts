@@ -3,6 +3,7 @@
 
 import { sha256Text, toHex } from "../../base/hash.ts";
 import type { Lineage, NodeId } from "../../base/ids.ts";
+import type { PlacementRule } from "./dealing.ts";
 
 /** One admitted node. A member that comes back gets a new `since`. */
 export interface Member {
@@ -26,8 +27,8 @@ export interface Roster {
   readonly lineage: Lineage;
   /** 1 for the founding roster. */
   readonly epoch: number;
-  /** Number of the placement rule of this roster: see placement.ts. */
-  readonly placement: number;
+  /** It follows from the features (CONSENSUS.md R12). */
+  readonly placement: PlacementRule;
   readonly members: readonly Member[];
   /** The members that decide the next roster: 1, 3, 5 or 7. */
   readonly council: readonly NodeId[];

@@ -7,20 +7,29 @@
 // fewest zones choose first, then in bit-reversed order: so the few copies of a small zone spread
 // evenly.
 //
+// Under rule 2, a slot whose third copy would complete a set in one zone is set aside. The other
+// zones then share these slots by capacity, beyond their fair shares. If there is no such slot, both
+// rules give the same owners.
+//
 // The owners of R copies are the first R owners of R + 1 copies. A join or leave moves little.
 // Source: Mirrokni, Thorup, Zadimoghaddam, Consistent Hashing with Bounded Loads, SODA 2018; zones
 // first: Dynamo, SOSP 2007, 6.2, and Ceph's failure domains.
 
+import { assert } from "../../base/assert.ts";
 import { ownersMax, placementSlack, slotCount } from "../../base/limits.ts";
 import { asSlot, type Slot } from "../../base/ids.ts";
-import type { Round, Spread } from "./dealing.ts";
-import { nearestMember, nearestWithRoom, zonesSpanned } from "./nearest.ts";
+import type { PlacementRule, Round, Spread } from "./dealing.ts";
+import { nearestMember, nearestWithRoom, zoneOfAll, zonesSpanned } from "./nearest.ts";
 import type { TokenTable } from "./token_table.ts";
 
+/** Rule 2 keeps so many copies from sharing a zone. */
+export const separatedCopies = 3;
+
 /** An empty spread over a table. @throws never */
-export function createSpread(table: TokenTable): Spread {
+export function createSpread(table: TokenTable, rule: PlacementRule): Spread {
   return {
     table,
+    rule,
     chosen: new Uint8Array(slotCount * ownersMax),
     owners: [],
     loads: new Uint32Array(table.members.length),
@@ -61,19 +70,58 @@ export function fairCopies(capacities: readonly number[], copies: number): Float
 }
 
 function dealRound(spread: Spread): void {
-  const { table, chosen, loads, depth } = spread;
-  const round = createRound(spread);
+  const { table, depth, rule } = spread;
+  const fair = fairCopies(table.members.map((member) => member.capacity), depth + 1);
+  const round = createRound(spread, fair.map((copies) => roomFor(copies * slotCount)));
+  const separates = rule >= 2 && depth === separatedCopies - 1 && table.zones.length > 1;
+  const confined: Slot[] = [];
   for (const slot of dealingOrder(spread)) {
     const member = nearestWithRoom(round, slot) ?? nearestMember(spread, slot);
-    chosen[slot * ownersMax + depth] = member;
-    loads[member] = (loads[member] as number) + 1;
-    if (loads[member] === round.rooms[member]) {
-      const zone = table.zoneOf[member] as number;
-      round.open[zone] = (round.open[zone] as number) - 1;
-      if (round.open[zone] === 0) round.zonesOpen -= 1;
-    }
+    if (separates && zoneOfAll(spread, slot) === table.zoneOf[member]) confined.push(slot);
+    else give(round, { slot, member });
+  }
+  for (const [zone, slots] of Map.groupBy(confined, (slot) => zoneOfAll(spread, slot))) {
+    dealOutside(spread, { zone, slots });
   }
   spread.depth = depth + 1;
+}
+
+/** Deals the next copy of `slots`, which only `zone` has so far, to the other zones. */
+function dealOutside(
+  spread: Spread,
+  { zone, slots }: { readonly zone: number | undefined; readonly slots: readonly Slot[] },
+): void {
+  const { table, loads } = spread;
+  const outside = [...table.members.keys()].filter((member) => table.zoneOf[member] !== zone);
+  const copies = outside.reduce((sum, member) => sum + (loads[member] as number), slots.length);
+  const shares = fairCopies(outside.map((member) => table.members[member]?.capacity ?? 0), 1);
+  const rooms = new Float64Array(table.members.length);
+  outside.forEach((member, at) => rooms[member] = roomFor(copies * (shares[at] as number)));
+  const round = createRound(spread, rooms);
+  for (const slot of slots) {
+    const member = nearestWithRoom(round, slot);
+    assert(member !== undefined, "the other zones have room for every confined slot");
+    give(round, { slot, member });
+  }
+}
+
+function give(
+  round: Round,
+  { slot, member }: { readonly slot: Slot; readonly member: number },
+): void {
+  const { table, chosen, loads, depth } = round.spread;
+  chosen[slot * ownersMax + depth] = member;
+  loads[member] = (loads[member] as number) + 1;
+  if (loads[member] === round.rooms[member]) {
+    const zone = table.zoneOf[member] as number;
+    round.open[zone] = (round.open[zone] as number) - 1;
+    if (round.open[zone] === 0) round.zonesOpen -= 1;
+  }
+}
+
+/** The most copies that a member may have, if its fair share is `copies`. */
+function roomFor(copies: number): number {
+  return Math.min(slotCount, Math.ceil(copies * (1 + placementSlack)));
 }
 
 /** Each slot lacks exactly one member, whose index is what the others leave of the sum of all. */
@@ -88,12 +136,8 @@ function dealLastRound(spread: Spread): void {
   spread.depth = depth + 1;
 }
 
-function createRound(spread: Spread): Round {
-  const { table, loads, depth } = spread;
-  const fair = fairCopies(table.members.map((member) => member.capacity), depth + 1);
-  const rooms = fair.map((copies) =>
-    Math.min(slotCount, Math.ceil(copies * slotCount * (1 + placementSlack)))
-  );
+function createRound(spread: Spread, rooms: Float64Array): Round {
+  const { table, loads } = spread;
   const open = new Uint16Array(table.zones.length);
   for (const [member, zone] of table.zoneOf.entries()) {
     if ((loads[member] as number) < (rooms[member] as number)) {

@@ -53,11 +53,7 @@ export function colocationWarning(
       "fewer machines or zones than copies.";
     return hasFewZones ? { share: 1, message, action: addMachine } : undefined;
   }
-  const copies = !hasFewZones
-    ? "two or more copies"
-    : tooMany === Math.min(replicas, nodes.length)
-    ? "every copy"
-    : `${tooMany} or more copies`;
+  const copies = `${hasFewZones ? tooMany : "two"} or more copies`;
   const shrink = smaller && holdsData(smaller, nodes) ? smaller : undefined;
   const own = [shrink, grow].find((one) => one?.nodes.length === 1 && one.nodes[0] === changed);
   return {

@@ -3,8 +3,7 @@
 import { agreeing } from "../../base/plurals.ts";
 import { capital, counted, percent, sinceText, whole } from "../../base/words.ts";
 import { zoneWithMajority } from "../../cluster/consensus/council_zones.ts";
-import { colocationOf } from "../../cluster/ring/colocation.ts";
-import { colocationWarning } from "../admin/colocation_warning.ts";
+import { separatedCopies } from "../../cluster/ring/spread.ts";
 import { nodesOfForm } from "../policies/form.ts";
 import type { MemberFacts } from "./facts.ts";
 import { shareOf } from "./layout.ts";
@@ -131,7 +130,12 @@ export function designProblems(pool: Survey): Problem[] {
   const lost = singleZone(pool);
   // The loss of files says enough about a zone.
   const isTold = ({ nodes }: Problem) => lost.some((one) => one.nodes[0]?.id === nodes[0]?.id);
-  return [...fewCopies(pool), ...lost, ...neededZones(pool).filter((one) => !isTold(one))];
+  return [
+    ...fewCopies(pool),
+    ...lost,
+    ...confined(pool),
+    ...neededZones(pool).filter((one) => !isTold(one)),
+  ];
 }
 
 /** The end of the advice for a problem of design. */
@@ -183,26 +187,30 @@ function singleZone(pool: Survey): Problem[] {
           ? "All nodes are on one machine or in one zone: if it fails, all files are lost."
           : `${capital(percent(shareOf(groups)))} of all blocks have every copy in ${place}: ` +
             "if it fails, the affected files are lost.",
-        action: isAll
-          ? `Start a node on another machine. ${orAccept}`
-          : `${capacityAdvice(pool, { nodes, place })} ${orAccept}`,
+        action: `${
+          isAll
+            ? "Start a node on another machine."
+            : replicas < separatedCopies
+            ? "Keep three copies, or add space on other machines."
+            : "Copies move to another machine once all nodes are upgraded and online."
+        } ${orAccept}`,
       });
     },
   );
 }
 
-/** Explains why a zone's `nodes` have every copy of some blocks, and which capacities end that. */
-function capacityAdvice(
-  { members, replicas }: Survey,
-  { nodes, place }: { readonly nodes: readonly MemberFacts[]; readonly place: string },
-): string {
-  const total = (some: readonly MemberFacts[]): number =>
-    some.reduce((sum, { capacity }) => sum + capacity, 0);
-  const share = percent(total(nodes) / total(members));
-  const pool = { nodes: members, replicas };
-  const remedy = colocationWarning(colocationOf(members, { replicas }), pool)?.action;
-  return `Blocks are placed by capacity, and ${place} has ${share} of it. ` +
-    (remedy ?? "Add space on other machines.");
+/** Blocks that have all their copies only through stand-ins in one zone. */
+function confined({ copies, members }: Survey): Problem[] {
+  const full = members.filter(isFull);
+  if (copies?.confined === undefined || full.length === 0) return [];
+  const { files } = copies.confined;
+  return [problem("single_zone", {
+    nodes: full,
+    message: `At least ${counted(files, "file")} would be lost with one machine or zone, because ` +
+      `${namesOf(full)} ${verbFor(full, ["has", "have"])} no space for a copy.`,
+    action: `Enlarge ${namesOf(full, "or")}, start a node on another machine, or delete files. ` +
+      orAccept,
+  })];
 }
 
 /** Zones that have most of the council, or most deciders of some names. */

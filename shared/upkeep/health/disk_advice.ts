@@ -13,7 +13,7 @@ export const emptyPoolCode = "new_empty_pool";
 
 const foldersNamedMax = 3;
 
-/** Reports blocks with too many copies in one zone, unless `single_zone` says the same. */
+/** Reports blocks with too many copies in one zone, but not those with every copy there. */
 export function colocationAdvice({ members, replicas, layout }: PoolFacts): Advice[] {
   const zoneOf = new Map(members.map(({ id, zone }) => [id, zone]));
   const zoneCount = new Set(zoneOf.values()).size;

@@ -4,8 +4,7 @@
 
 import { asSlot, type Slot } from "../../base/ids.ts";
 import { decidersUsual } from "../../base/limits.ts";
-import { allSlots, decidersOf, placement } from "../../cluster/ring/placement.ts";
-import type { Roster } from "../../cluster/ring/roster.ts";
+import { allSlots, decidersOf, type Placed, placement } from "../../cluster/ring/placement.ts";
 
 /** Nodes that have some slots in common, and the part of all slots that these are. */
 export interface Group {
@@ -24,7 +23,7 @@ export interface Layout {
 }
 
 /** The layout of a roster whose files have `replicas` copies. */
-export function layoutOf(roster: Pick<Roster, "members" | "voters">, replicas: number): Layout {
+export function layoutOf(roster: Placed, replicas: number): Layout {
   if (roster.members.length === 0) {
     return { soleDecider: undefined, owners: [], deciders: [], loads: new Map() };
   }

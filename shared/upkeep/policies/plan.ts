@@ -5,7 +5,7 @@
 import { formatSize } from "../../base/units.ts";
 import { counted, listed } from "../../base/words.ts";
 import { needPossible } from "../replication/push_rule.ts";
-import { allSlots, placement } from "../../cluster/ring/placement.ts";
+import { allSlots, type Placement, placement } from "../../cluster/ring/placement.ts";
 import type { Member } from "../../cluster/ring/roster.ts";
 import { type Form, formWords, isForm, isThinner, nodesOfForm } from "./form.ts";
 import { whyFull } from "./room.ts";
@@ -66,7 +66,7 @@ const gainMin = 1.3;
 /** Wider codes gain little more, and each repair reads k shards. */
 const suggestedNeeds = [2, 3, 4];
 
-const zoneLosses = new WeakMap<readonly Member[], Map<string, Outlook["zones"]>>();
+const zoneLosses = new WeakMap<Placement, Map<string, Outlook["zones"]>>();
 
 /** What a pool with at least one member holds and bears in a form. */
 export function outlookOf(pool: PlannedPool, form: Form): Outlook {
@@ -77,7 +77,7 @@ export function outlookOf(pool: PlannedPool, form: Form): Outlook {
   const isCoded = needPossible(form, members.length) > 1;
   const holders = isCoded ? width : Math.min(form.replicas, members.length);
   const cost = isCoded ? holders / need : holders;
-  const shares = placement({ members }).shares(holders);
+  const shares = placement(pool).shares(holders);
   const rooms = members.map(({ id, capacity }) => capacity / (shares.get(id) ?? 0) / cost);
   const room = Math.min(...rooms.filter((one) => !Number.isNaN(one)));
   const capacity = members.reduce((sum, member) => sum + member.capacity, 0);
@@ -90,23 +90,24 @@ export function outlookOf(pool: PlannedPool, form: Form): Outlook {
     room: Math.floor(room),
     limitedBy: isLimited ? nameOf(first.id) : null,
     nodesMayFail: Math.max(0, width - need),
-    zones: zonesOf(members, form),
+    zones: zonesOf(pool, form),
     writing: writingOf(pool),
   };
 }
 
 /** For each zone, the part of all slots that keep fewer than k holders without it. */
-export function zonesOf(members: readonly Member[], form: Form): Outlook["zones"] {
-  const known = zoneLosses.get(members) ?? new Map<string, Outlook["zones"]>();
-  zoneLosses.set(members, known);
+function zonesOf(pool: Voting, form: Form): Outlook["zones"] {
+  const placed = placement(pool);
+  const known = zoneLosses.get(placed) ?? new Map<string, Outlook["zones"]>();
+  zoneLosses.set(placed, known);
   const key = formWords(form);
-  const zones = known.get(key) ?? countZones(members, form);
+  const zones = known.get(key) ?? countZones(placed, form);
   known.set(key, zones);
   return zones;
 }
 
-function countZones(members: readonly Member[], form: Form): Outlook["zones"] {
-  const [placed, slots] = [placement({ members }), allSlots()];
+function countZones(placed: Placement, form: Form): Outlook["zones"] {
+  const [{ members }, slots] = [placed, allSlots()];
   const width = Math.min(nodesOfForm(form), members.length);
   const spare = width - form.need;
   const byZone = [...Map.groupBy(members, ({ zone }) => zone)];

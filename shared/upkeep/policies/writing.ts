@@ -4,12 +4,12 @@
 import type { NodeId, Slot } from "../../base/ids.ts";
 import { listed } from "../../base/words.ts";
 import { majority } from "../../cluster/consensus/roster_change.ts";
-import { allSlots, decidersOf } from "../../cluster/ring/placement.ts";
+import { allSlots, decidersOf, type Placed } from "../../cluster/ring/placement.ts";
 import type { Roster, VoterCount } from "../../cluster/ring/roster.ts";
 import { voterCount, whyNotFive } from "../../cluster/ring/voters.ts";
 
 /** The parts of a roster that decide who votes. Without a council, only names are judged. */
-export type Voting = Pick<Roster, "members" | "voters"> & Partial<Pick<Roster, "council">>;
+export type Voting = Placed & Partial<Pick<Roster, "council">>;
 
 /** What may fail without a write being refused. */
 export interface Writing {
@@ -136,9 +136,9 @@ export function votersPlanOf(roster: Voting, count: VoterCount): VotersPlan {
 export function zonesFreedByVoters(roster: Voting): readonly string[] {
   if (roster.voters !== undefined || roster.members.length < 3) return [];
   // The council is left out, since it spreads over the zones by itself.
-  const { members } = roster;
-  const { zonesMayFail } = writingOf(withVoters({ members }, 3));
-  return writingOf({ members }).zonesNeeded.filter((zone) => zonesMayFail.includes(zone));
+  const { council: _, ...names } = roster;
+  const { zonesMayFail } = writingOf(withVoters(names, 3));
+  return writingOf(names).zonesNeeded.filter((zone) => zonesMayFail.includes(zone));
 }
 
 /** How other voters would help a pool whose files can be read while so many nodes are off. */

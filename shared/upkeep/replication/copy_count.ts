@@ -21,6 +21,18 @@ export interface NarrowCount {
   readonly nodes: number;
 }
 
+/**
+ * Blocks that have every copy in one zone, because their owners in other zones are full. The blocks
+ * of a large file are counted by several members, so there are two lower bounds for the files.
+ */
+export interface ConfinedCount {
+  readonly blocks: number;
+  /** Leaves that end a file. No two members count the same one. */
+  readonly lastLeaves: number;
+  /** The different files of these blocks. Of several members' counts, only the largest is sure. */
+  readonly files: number;
+}
+
 /** The count of one member. */
 export interface CopyCount {
   readonly basis: string;
@@ -31,15 +43,17 @@ export interface CopyCount {
   readonly narrow?: NarrowCount;
   /** Leaves among those without a copy that have k shards with the ones at foreign points. */
   readonly foreign?: number;
+  readonly confined?: ConfinedCount;
   /**
    * Bytes that would not yet survive the loss of a zone. The field is omitted if all blocks have
-   * enough copies, or if a node is offline. Releases up to 0.6.0 never send it.
+   * enough copies and it is 0, or if a node is offline.
    */
   readonly zoneBacklog?: number;
 }
 
 /** The counts of all members together. */
-export interface PoolCopies extends Pick<CopyCount, "blocks" | "short" | "narrow" | "foreign"> {
+export interface PoolCopies
+  extends Pick<CopyCount, "blocks" | "short" | "narrow" | "foreign" | "confined"> {
   /** The state of each tick of the ring, 0 to 3 as above. */
   readonly ticks: Uint8Array;
   /**
@@ -148,17 +162,26 @@ export function poolCopies(
   const ticks = new Uint8Array(ringTicks).fill(enoughCopies);
   let [short, foreign] = [0, 0];
   let narrow: NarrowCount | undefined;
+  let confined: ConfinedCount | undefined;
   for (const count of counts) {
     if (count?.basis !== basis) return undefined;
     for (const row of [0, 1, 2, 3] as const) blocks[row] += count.blocks[row];
     short += count.short;
     foreign += count.foreign ?? 0;
     if (count.narrow !== undefined) narrow = narrowSum(narrow, count.narrow);
+    if (count.confined !== undefined) confined = confinedSum(confined, count.confined);
     for (let tick = 0; tick < ringTicks && count.ticks !== ""; tick++) {
       ticks[tick] = Math.min(ticks[tick] ?? 0, tickIn(count.ticks, tick));
     }
   }
-  const pool = { blocks, short, ticks, ...narrow && { narrow }, ...foreign > 0 && { foreign } };
+  const pool = {
+    blocks,
+    short,
+    ticks,
+    ...narrow && { narrow },
+    ...foreign > 0 && { foreign },
+    ...confined && { confined },
+  };
   if (counts.some((count) => count?.short && count.zoneBacklog === undefined)) return pool;
   return {
     ...pool,
@@ -189,6 +212,12 @@ export function tickStates(
 
 function narrowSum(sum: NarrowCount | undefined, { blocks, nodes }: NarrowCount): NarrowCount {
   return { blocks: (sum?.blocks ?? 0) + blocks, nodes: Math.max(sum?.nodes ?? 0, nodes) };
+}
+
+function confinedSum(sum: ConfinedCount | undefined, count: ConfinedCount): ConfinedCount {
+  const lastLeaves = (sum?.lastLeaves ?? 0) + count.lastLeaves;
+  const files = Math.max(sum?.files ?? 0, count.files, lastLeaves);
+  return { blocks: (sum?.blocks ?? 0) + count.blocks, lastLeaves, files };
 }
 
 function packed(ticks: Uint8Array): Uint8Array {

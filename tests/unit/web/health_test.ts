@@ -203,20 +203,24 @@ Deno.test("one machine is a step in a loopback pool, and the headline in any oth
   assert.equal(headlineOf(onLoopback(view({ of, count: short(1) }))).word, "Copies missing");
 });
 
-Deno.test("a second machine that is too small for a copy of every block gets one remedy", () => {
+Deno.test("a full second machine gets one remedy, with the number of files that it lacks", () => {
   const [first, second] = ["vm", "attic"].map((zone) => ({ zone, capacity: 10 * 2 ** 30 }));
-  const facts = poolOf("a b c d", { of: { a: first, b: first, c: first, d: second } });
-  const pool = viewOf({ facts, outage: null });
+  const of = { a: first, b: first, c: first, d: { ...second, report: { diskFull: true } } };
+  const count = { blocks: [0, 0, 0, 10], confined: { blocks: 9, lastLeaves: 2, files: 3 } };
+  const pool = viewOf({ facts: poolOf("a b c d", { of, count }), outage: null });
   assert.deepEqual(pool.health.advice ?? [], []);
   const steps = String(NextSteps({ view: pool, headline: { others: pool.health.problems } }));
   const [step = ""] = /data-problem="single_zone".*?<\/li>/s.exec(steps) ?? [];
-  assert.match(step, /zone vm has 75 % of it\. To avoid this, limit a to .* enlarge d to/);
+  assert.match(step, /At least 3 files would be lost .* because d has no space/);
   assert.match(step, /href="\/ui\/nodes">Review capacities/);
+});
 
+Deno.test("the overview offers no more space on a machine that has two copies of some blocks", () => {
+  const of = { a: { zone: "vm" }, b: { zone: "vm" }, c: { zone: "vm" } };
+  const pool = viewOf({ facts: poolOf("a b c d e", { of }), outage: null });
   const spareSpace = pool.nodes.map(({ id, name }) => ({ id, name, possibleBytes: 7e10 }));
   const offer = String(NextSteps({ view: pool, headline: { others: [] }, spareSpace }));
-  assert.match(offer, /<b>d could store/);
-  assert.doesNotMatch(offer, /unused space too/);
+  assert.match(offer, /<b>d could store.* 1 other node has unused space/s);
 });
 
 Deno.test("headlineOf() keeps one sentence while a new node fetches its copies", () => {

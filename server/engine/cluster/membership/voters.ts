@@ -4,7 +4,7 @@
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { NodeId } from "../../../../shared/base/ids.ts";
 import { operationDeadlineMs } from "../../../../shared/base/limits.ts";
-import { votersFeature } from "../../../../shared/base/version.ts";
+import { secondZoneFeature, votersFeature } from "../../../../shared/base/version.ts";
 import { isGone } from "../../../../shared/cluster/membership/status.ts";
 import {
   type VotersPlan,
@@ -14,6 +14,7 @@ import {
   writingOf,
   zonesFreedByVoters,
 } from "../../../../shared/upkeep/policies/writing.ts";
+import { needsNewestRule } from "../../../../shared/cluster/ring/placement.ts";
 import type { Roster, VoterCount } from "../../../../shared/cluster/ring/roster.ts";
 import { whyNotFive } from "../../../../shared/cluster/ring/voters.ts";
 import type { Clock } from "../../../platform/work/clock.ts";
@@ -81,13 +82,16 @@ export function createVoters(ports: VoterPorts): Voters & { follow(): void } {
       return plan;
     },
 
-    // A pool that grows onto three machines should bear the loss of each without an order. An
-    // upgrade or a restart changes nothing.
+    // Both changes replace voters, so they wait until no member is offline.
     follow() {
       const roster = consensus.roster();
-      if (roster === undefined || roster.voters !== undefined) return;
-      const ids = idsOf(roster);
-      if (ids.every((id) => earlierMembers.has(id)) || ids.some(isOffline)) return;
+      if (roster === undefined || idsOf(roster).some(isOffline)) return;
+      if (needsNewestRule(roster)) features.ask(secondZoneFeature);
+      // A pool that grows onto three machines should survive the loss of each without a command.
+      // An upgrade or a restart does not set the voters.
+      if (roster.voters !== undefined || idsOf(roster).every((id) => earlierMembers.has(id))) {
+        return;
+      }
       if (zonesFreedByVoters(roster).length === 0 || !features.ask(votersFeature)) return;
       consensus.propose({ kind: "voters", count: 3, at: roster.epoch });
     },

@@ -27,6 +27,7 @@ import {
 } from "../../../../shared/cluster/membership/node_report.ts";
 import { formText, nodesOfForm, parseForm } from "../../../../shared/upkeep/policies/form.ts";
 import type { PolicyTable } from "../../../../shared/upkeep/policies/policy.ts";
+import { newestRule } from "../../../../shared/cluster/ring/placement.ts";
 import { hasPoints } from "../../../../shared/cluster/ring/points.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import type {
@@ -177,7 +178,8 @@ export class HealthWatch implements PoolHealth {
         node.id !== id ? [node] : capacity > 0 ? [{ ...node, capacity }] : []
       );
     const roster = this.#ports.netmap.roster();
-    const next = roster && { ...roster, members: resized(roster.members) };
+    const next: Roster | undefined = roster &&
+      { ...roster, placement: newestRule, members: resized(roster.members) };
     const { replicas } = facts;
     const placed = { layout: this.#layoutOf(next, replicas), codes: this.#codesOf(next) };
     // The change outlasts an outage, so members that are off count with their last figures.

@@ -19,15 +19,15 @@ import {
   CopyTally,
 } from "../../../../shared/upkeep/replication/copy_count.ts";
 import { type Form, widthOf } from "../../../../shared/upkeep/replication/shard_rule.ts";
-import { placement } from "../../../../shared/cluster/ring/placement.ts";
 import { placeTicks } from "../../../../shared/cluster/ring/ring_ticks.ts";
 import type { Roster } from "../../../../shared/cluster/ring/roster.ts";
 import { inRingOrder } from "../../../../shared/cluster/ring/token.ts";
-import { heldBy, type HoldersPorts, type HoldersQuery, zonesToLose } from "../../blocks/holders.ts";
+import { heldBy, type HoldersPorts, type HoldersQuery } from "../../blocks/holders.ts";
 import type { SlotTally, Use } from "./references/reference_rows.ts";
 import type { References } from "./references/references.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { StepReport, WorkerOptions } from "../../../platform/work/workers.ts";
+import { ZoneTally } from "./zone_tally.ts";
 import type { RepairTalk } from "./repair_talk.ts";
 import type { RepairReply } from "../../../../shared/upkeep/replication/repair_message.ts";
 
@@ -166,7 +166,8 @@ export class CopyCounter {
   #isDue(): boolean {
     if (this.#count?.basis !== this.#basis()) return true;
     const facts = this.#facts();
-    if (this.#count.short > 0) return this.#isDueWhileShort(facts);
+    const { short, confined, zoneBacklog } = this.#count;
+    if (short > 0 || confined || zoneBacklog) return this.#isDueWhileShort(facts);
     const isMoving = facts !== this.#last;
     this.#last = facts;
     if (isMoving && this.#options.clock.now() - this.#countedAt < movingMs) return false;
@@ -208,7 +209,15 @@ export class CopyCounter {
   /** What changes whenever this node's own blocks change, or another member loses or gets some. */
   #facts(): string {
     const { store, references: { missing, commits } } = this.#options;
-    return [store.use().blocks, missing, commits, ...this.#whole()].join(" ");
+    return [store.use().blocks, missing, commits, ...this.#whole(), "full", ...this.#full()].join(
+      " ",
+    );
+  }
+
+  /** The members that take no more blocks, including this node. */
+  #full(): Set<NodeId> {
+    const { ring, store } = this.#options;
+    return new Set([...ring.fullMembers?.() ?? [], ...store.use().full ? [ring.self] : []]);
   }
 
   /** Members that answer and lack nothing. */
@@ -266,7 +275,7 @@ export class CopyCounter {
   async #countAll(basis: string, signal: AbortSignal): Promise<CopyCount | undefined> {
     const { ring, clock, roster } = this.#options;
     const members = roster()?.members ?? [];
-    const placed = placement({ members });
+    const placed = ring.placement();
     const ticks = placeTicks(
       inRingOrder(members).map(({ id }) => id),
       (slot) => placed.ownersOf(slot as Slot, 1)[0],
@@ -295,7 +304,7 @@ export class CopyCounter {
         tally.addHeld(form, { tick, holders, blocks, members: members.length });
       }
     }
-    let zoneBacklog = 0;
+    const zones = new ZoneTally(members, this.#full());
     for await (const page of this.#pages(listed, counted)) {
       signal.throwIfAborted();
       // A member that has just started says a moment later that it lacks nothing.
@@ -306,7 +315,7 @@ export class CopyCounter {
       const others = ({ owners }: Counted) =>
         members.map(({ id }) => id).filter((id) => !owners.includes(id));
       if (!await this.#ask(few, others, { signal })) return undefined;
-      zoneBacklog += singleZoneBytes(few, members);
+      for (const block of few) zones.add(block);
       tally.noteForeign(await this.#foreignIn(page, signal));
       for (const block of page) {
         const tick = ticks.tickOf[block.slot] ?? 0;
@@ -317,10 +326,12 @@ export class CopyCounter {
       await clock.sleep(0, signal);
     }
     if (!ring.isUsable(ring.self)) return undefined;
-    const count = tally.result(basis);
+    const { confined, backlogBytes: zoneBacklog } = zones;
+    const count = { ...tally.result(basis), ...confined && { confined } };
     // `zoneBacklog` is the number of bytes that still need a copy in a second zone. Report it only
     // if all members responded, since an offline member may already have such copies.
-    return count.short > 0 && answering === members.length ? { ...count, zoneBacklog } : count;
+    const hasBacklog = count.short + zoneBacklog > 0 && answering === members.length;
+    return hasBacklog ? { ...count, zoneBacklog } : count;
   }
 
   /**
@@ -420,18 +431,6 @@ export class CopyCounter {
     });
     return isWhole;
   }
-}
-
-/**
- * Counts the bytes that would be lost if a single zone failed now. Blocks that would still depend
- * on a single zone after replication has finished are not counted.
- */
-function singleZoneBytes(blocks: readonly Counted[], members: Roster["members"]): number {
-  const zoneOf = new Map(members.map(({ id, zone }) => [id, zone]));
-  return blocks.reduce((sum, { holders, owners, need, use }) => {
-    const zonesOf = (ids: readonly NodeId[]) => zonesToLose(ids.map((id) => zoneOf.get(id)), need);
-    return zonesOf(holders) === 1 && zonesOf(owners) > 1 ? sum + use.bytes * need : sum;
-  }, 0);
 }
 
 function waiting(until: string): StepReport {

@@ -15,6 +15,8 @@ import { createTestPool, inVirtualTime, pieces, testBytes } from "./test_pool.ts
 interface Path {
   responseMs?: number;
   readonly roundTripMs?: number;
+  /** The round trip without queues; 0 on a LAN. By default it is `roundTripMs`. */
+  readonly minRoundTripMs?: number;
   /** Whether the simulated peer gives no progress information: stalledMs() returns undefined. */
   readonly isSilent?: boolean;
 }
@@ -30,6 +32,7 @@ function poolWith(clock: Clock, paths: readonly Path[], zones = paths.length + 1
     put: (peer, ...rest) => delay(peer).then(() => direct.put(peer, ...rest)),
     have: (peer, ...rest) => delay(peer).then(() => direct.have(peer, ...rest)),
     roundTripMs: (peer) => pathOf(peer).roundTripMs,
+    minRoundTripMs: (peer) => pathOf(peer).minRoundTripMs ?? pathOf(peer).roundTripMs ?? 0,
     stalledMs: (peer) => pathOf(peer).isSilent ? undefined : 0,
   };
   const ports = { ...pool.ports(0), exchange, lagging: new LaggingPeers() };
@@ -107,6 +110,25 @@ Deno.test("a write waits for a slow disk nearby that holds its only copy in a se
   inVirtualTime(async (clock) => {
     const { write } = poolWith(clock, [{ responseMs: 200 }, {}], 2);
     for (let count = 0; count < 10; count++) assert.equal((await write(100)).zones, 2);
+  }));
+
+Deno.test("an upload waits for a second machine on a congested LAN, but not for a distant one", () =>
+  inVirtualTime(async (clock) => {
+    const slow = { responseMs: 4_000, roundTripMs: 200 };
+    const near = poolWith(clock, [{ ...slow, minRoundTripMs: 0 }, {}], 2);
+    for (let count = 0; count < 10; count++) {
+      assert.equal(near.pool.holdersOf((await near.write(100)).root).length, 3);
+    }
+    const { zones, ms } = await poolWith(clock, [slow, {}], 2).write(100);
+    assert.ok(zones === 1 && ms < 500, `${zones} zones after ${ms} ms`);
+  }));
+
+Deno.test("a frozen second machine delays one upload briefly, and fails none", () =>
+  inVirtualTime(async (clock) => {
+    const { write } = poolWith(clock, [{ responseMs: 1e6, isSilent: true }, {}], 2);
+    const [first, second] = [await write(100), await write(100)];
+    assert.ok(first.least === 2 && first.ms < 3_000, `${first.ms} ms`);
+    assert.ok(second.least === 2 && second.ms < 500, `${second.ms} ms`);
   }));
 
 Deno.test("a rename sends nothing again when one holder's disk pauses", () =>

@@ -15,10 +15,10 @@ function nodesOf(machines: string, used = 0) {
   );
 }
 
-function trueShare(members, zones = 3) {
+function trueShare(members) {
   const { ownersOf } = placement({ members });
   const zonesOf = (slot) => new Set(ownersOf(slot, 3).map((id) => id[0]));
-  return allSlots().filter((slot) => zonesOf(slot).size < zones).length / allSlots().length;
+  return allSlots().filter((slot) => zonesOf(slot).size < 3).length / allSlots().length;
 }
 
 function warningOf(nodes, changed?: string) {
@@ -36,22 +36,12 @@ Deno.test("colocationOf() gives the true share, and capacities that bring it to 
   }
 });
 
-Deno.test("colocationOf() finds capacities that give every block a copy on both of two machines", () => {
-  for (const machines of ["10+10+10 10", "10+10+10+10 10", "40+40+40 10+10"]) {
-    const nodes = nodesOf(machines);
-    const { share, shrink, grow } = colocationOf(nodes, { replicas: 3 });
-    assert.equal(share, trueShare(nodes, 2), machines);
-    assert.ok(share > 0 && shrink && grow, machines);
-    for (const remedy of [shrink, grow]) assert.equal(trueShare(withRemedy(nodes, remedy), 2), 0);
-  }
-});
-
 Deno.test("colocationWarning() offers only what can work", () => {
   assert.equal(warningOf(nodesOf("10+10 20 20")), undefined);
   assert.equal(warningOf(nodesOf("900 10 10")), undefined);
   assert.match(warningOf(nodesOf("10+10 10")).action, /start a node on another machine/);
   assert.match(warningOf(nodesOf("10+10")).action, /start a node on another machine/);
-  assert.match(warningOf(nodesOf("10+10+10 10"), "b0").message, /would have every copy in one/);
+  assert.match(warningOf(nodesOf("10+10+10 10"), "b0").message, /would have two or more copies/);
   assert.equal(warningOf(nodesOf("11+11 11 11"), "a1").safeBytes, 3e9);
   const full = warningOf(nodesOf("11+11 11 11", 9e9), "a1");
   assert.equal(full.safeBytes, undefined);

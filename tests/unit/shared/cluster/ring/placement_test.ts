@@ -6,7 +6,12 @@ import { asNodeId, asSlot, type NodeId, type Slot } from "../../../../../shared/
 import { GiB, placementSlack, slotCount } from "../../../../../shared/base/limits.ts";
 import { createPrng } from "../../../../../shared/base/prng.ts";
 import { balanceOf } from "../../../../../shared/cluster/ring/balance.ts";
-import { allSlots, decidersOf, placement } from "../../../../../shared/cluster/ring/placement.ts";
+import {
+  allSlots,
+  decidersOf,
+  needsNewestRule,
+  placement,
+} from "../../../../../shared/cluster/ring/placement.ts";
 import type { Member } from "../../../../../shared/cluster/ring/roster.ts";
 import { fairCopies } from "../../../../../shared/cluster/ring/spread.ts";
 import { sampleOf } from "../../../../repetitions.ts";
@@ -33,8 +38,19 @@ function membersOf(shape: Shape): Member[] {
   }));
 }
 
-function ownersOfAll(members: readonly Member[]): (readonly NodeId[])[] {
-  const placed = placement({ members });
+/** "10+60 10" is one machine with disks of 10 and 60 GiB, and another with one of 10 GiB. */
+function machinesOf(text: string, seed: number): Member[] {
+  const disks = text.split(" ").flatMap((sizes, machine) =>
+    sizes.split("+").map((size) => ({ zone: `machine ${machine}`, capacity: Number(size) * GiB }))
+  );
+  return membersOf({ count: disks.length, seed }).map((member, at) => ({
+    ...member,
+    ...disks[at],
+  }));
+}
+
+function ownersOfAll(members: readonly Member[], rule: 1 | 2 = 2): (readonly NodeId[])[] {
+  const placed = placement({ members, placement: rule });
   return allSlots().map((slot) => placed.ownersOf(slot, replicas));
 }
 
@@ -121,6 +137,45 @@ Deno.test("placement() never puts all copies in one zone when another holds its 
   }
 });
 
+Deno.test("rule 2 gives every slot a second zone, and moves one copy of each slot that had none", () => {
+  const uneven = ["10+10+10 10", "10+10+10+10 10", "4096+4096+4096 10", "90+90+90+90 9+9 1"];
+  for (const [seed, text] of uneven.entries()) {
+    const members = machinesOf(text, seed);
+    const zoneOf = new Map(members.map(({ id, zone }) => [id, zone]));
+    const confined = (all: (readonly NodeId[])[]) =>
+      all.filter((owners) => new Set(owners.map((id) => zoneOf.get(id))).size === 1).length;
+    const [before, after] = [ownersOfAll(members, 1), ownersOfAll(members, 2)];
+    ok(confined(before) > 0, text);
+    strictEqual(confined(after), 0, text);
+    ok(after.every((owners) => new Set(owners).size === replicas), text);
+    ok(copiesMoved(before, after) <= 1.25 * confined(before), text);
+    strictEqual(needsNewestRule({ members, placement: 1 }), true, text);
+    strictEqual(needsNewestRule({ members, placement: 2 }), false, text);
+  }
+});
+
+Deno.test("rule 2 moves nothing in a pool that rule 1 served well", () => {
+  const even = ["9+9+9+9", "9+9 9+9", "9+9+9 9+9+9", "9+9 9 9", "9+9+9 20", "9+9+9 9 9 9"];
+  for (const [seed, text] of even.entries()) {
+    const members = machinesOf(text, seed);
+    deepStrictEqual(ownersOfAll(members, 2), ownersOfAll(members, 1), text);
+  }
+  strictEqual(needsNewestRule({ members: machinesOf("9+9 9+9 9", 1), placement: 1 }), false);
+});
+
+Deno.test("rule 2 shares the third copies among the other machines by capacity", () => {
+  const members = machinesOf("4096+4096+4096+4096 1000 10", 1);
+  const shares = placement({ members }).shares(replicas);
+  const [large = 0, small = 0] = members.slice(4).map(({ id }) => shares.get(id));
+  ok(large / small > 85 && large / small < 115, `${large} and ${small}`);
+});
+
+Deno.test("placement() by rule 2 gives the owners that it must always give", () => {
+  const placed = placement({ members: machinesOf("90+80+70+60 9+5 3", 1), placement: 2 });
+  const text = allSlots().map((slot) => [...placed.walk(slot)]).join(";");
+  strictEqual(createHash("sha256").update(text).digest("hex"), golden.secondRuleDigest);
+});
+
 Deno.test("placement() moves at most 1.25 times the minimum when one node joins or leaves", () => {
   let worst = 0;
   for (const seed of fewSeeds) {
@@ -158,7 +213,7 @@ Deno.test("placement() by rule 1 gives the owners that it must always give", () 
     capacity: (index + 1) * 2 * GiB,
     zone: `zone ${index % 3}`,
   }));
-  const text = ownersOfAll(members).map((owners) => owners.map((id) => id.slice(-1)).join(""));
+  const text = ownersOfAll(members, 1).map((owners) => owners.map((id) => id.slice(-1)).join(""));
   deepStrictEqual(text.filter((_, slot) => slot % 2_731 === 0), golden.some);
   strictEqual(createHash("sha256").update(text.join(",")).digest("hex"), golden.digest);
 });
@@ -172,7 +227,7 @@ Deno.test("twelve owners begin with the nine of version 0.3.0, and only points c
   }));
   const digestOf = (owners: (slot: Slot) => readonly NodeId[]) =>
     createHash("sha256").update(allSlots().map(owners).join(";")).digest("hex");
-  const placed = placement({ members });
+  const placed = placement({ members, placement: 1 });
   strictEqual(
     digestOf((slot) => placed.ownersOf(slot, 12).slice(0, 9)),
     "3a0dd22a593c4a6e4aaffac6837714597c01c2c5a0561d5748bdd15525decd2b",
@@ -181,7 +236,10 @@ Deno.test("twelve owners begin with the nine of version 0.3.0, and only points c
     digestOf((slot) => [...placed.walk(slot)]),
     "249a51e3f18ec94cad4c4d89cc83e16900a13ce23e8c4bbd232b6b8832aee1f2",
   );
-  const coded = placement({ members: members.map((member, point) => ({ ...member, point })) });
+  const coded = placement({
+    members: members.map((member, point) => ({ ...member, point })),
+    placement: 1,
+  });
   strictEqual(
     digestOf((slot) => [...new Set(coded.walk(slot))].slice(0, 12)),
     digestOf((slot) => placed.ownersOf(slot, 12)),
@@ -233,6 +291,7 @@ Deno.test("placement() of the largest roster holds 2 million tokens and is balan
 const golden = {
   some: ["045", "546", "345", "654", "516", "126"],
   digest: "f09c2298f6ccf439954891f2fcb883c5f4dfd31f62e0db7a3178cf8533f35adf",
+  secondRuleDigest: "d2d6204551a6db2c567a127f234815cdd138581869e930585aa39c74c6cb5f3a",
 };
 
 Deno.test("placement() shares owners between equal rosters, but not their members", () => {

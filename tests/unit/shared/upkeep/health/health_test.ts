@@ -9,6 +9,7 @@ import {
   presentAcceptance,
 } from "../../../../../shared/upkeep/health/acceptance.ts";
 import type { MemberFacts, PoolFacts } from "../../../../../shared/upkeep/health/facts.ts";
+import { layoutOf } from "../../../../../shared/upkeep/health/layout.ts";
 import { healthOf } from "../../../../../shared/upkeep/health/health.ts";
 import type { BackupReport } from "../../../../../shared/backup/backup_report.ts";
 import { problemCodes, problemKinds } from "../../../../../shared/upkeep/health/problem.ts";
@@ -345,8 +346,16 @@ Deno.test("every code has a row in the table above, and in the manual", async ()
 
 Deno.test("healthOf() says which part of the blocks one zone would lose", () => {
   const large = { zone: "cellar", capacity: 3_000 * MiB };
-  const { problems } = healthOf(poolOf("a b c d", { of: { a: large, b: large, c: large } }));
+  const of = { a: large, b: large, c: large };
+  const pool = poolOf("a b c d", { of });
+  assert.equal(codesOf(pool), "zone_needed");
+  const [two] = healthOf(poolOf("a b c d", { of, replicas: 2 })).problems;
+  assert.match(`${two?.message} ${two?.action}`, /every copy in zone cellar.* Keep three copies/);
+
+  const layout = layoutOf({ members: pool.members, placement: 1 }, 3);
+  const { problems } = healthOf({ ...pool, layout });
   assert.equal(problems.length, 1);
+  assert.match(problems[0]?.action ?? "", /once all nodes are upgraded and online/);
   assert.match(problems[0]?.message ?? "", /^\d\d % of all blocks have every copy in zone cellar/);
   assert.deepEqual(problems[0]?.nodes.map(({ name }) => name), ["a", "b", "c"]);
 });

@@ -21,7 +21,7 @@ export function named(name: string) {
 export type Changes = Partial<PoolFacts> & {
   readonly of?: Readonly<Record<string, Partial<MemberFacts>>>;
   readonly count?:
-    | Pick<CopyCount, "zoneBacklog" | "blocks" | "short" | "narrow" | "foreign">
+    | Pick<CopyCount, "zoneBacklog" | "blocks" | "short" | "narrow" | "foreign" | "confined">
     | null;
 };
 
