@@ -3,6 +3,7 @@
 import type { BucketChange } from "../api/bucket_answers.ts";
 import { counted } from "../base/words.ts";
 import { formatSize } from "../base/units.ts";
+import { dayMs } from "../files/buckets/lifecycle.ts";
 
 /** The settings that delete data. A missing or null one sets no limit. */
 export type BucketLimits = Pick<
@@ -12,11 +13,15 @@ export type BucketLimits = Pick<
 
 /**
  * One sentence for each new or lower limit that can delete data. `spareBytes` is an upper bound for
- * the size of the bucket's earlier versions and trash.
+ * the size of the bucket's earlier versions and trash, and `retentionMs` is the pool's retention.
  */
 export function describeLosses(
   change: BucketLimits,
-  { before, spareBytes }: { readonly before: BucketLimits; readonly spareBytes: number },
+  { before, spareBytes, retentionMs }: {
+    readonly before: BucketLimits;
+    readonly spareBytes: number;
+    readonly retentionMs: number;
+  },
 ): string[] {
   const isLowered = (limit: keyof BucketLimits) =>
     (change[limit] ?? Infinity) < (before[limit] ?? Infinity);
@@ -33,7 +38,7 @@ export function describeLosses(
       `Kept versions will be deleted ${days("expireVersionDays")} after they were replaced`,
     );
   }
-  if (isLowered("trashDays")) {
+  if (isLowered("trashDays") && (change.trashDays ?? 0) * dayMs < retentionMs) {
     losses.push(
       `Earlier versions and the trash, now up to ${formatSize(spareBytes)}, will be ` +
         `permanently deleted after ${days("trashDays")}`,

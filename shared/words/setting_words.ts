@@ -29,7 +29,8 @@ export const trashLimitWords = `Deleted files stay in the trash for at most ${
 /** What each setting controls. */
 export const settingHelp: Readonly<Record<string, string>> = {
   "keep-versions": `How long overwritten and deleted files are kept. ${trashLimitWords}`,
-  "versions-share": "The most space that earlier versions and the trash may use",
+  "versions-share": "If set, earlier versions and the trash are purged early when they exceed " +
+    "this share, or when the pool is nearly full",
   replicas: "Copies of new files that have no storage policy",
   grace: "Time until a failed node is removed and its copies are recreated",
   away: "Time until a cleanly stopped node is removed",

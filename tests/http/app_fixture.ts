@@ -381,7 +381,7 @@ const absentServices: Pick<
   fileCount: () => 0,
   recordCount: () => 0,
   poolSettings: {
-    get: () => 3,
+    get: (flag) => flag === "keep-versions" ? 30 * 86_400_000 : 3,
     list: () =>
       Promise.resolve([{ name: "away", value: "7d", source: "node" as const, differing: [] }]),
     change: () => Promise.resolve(),

@@ -121,6 +121,9 @@ Deno.test("forms ask before a limit deletes data, but scripts need no confirmati
     }
     const raised = { name: "team", quota: "600B", expireDays: "10", trashDays: "" };
     assert.equal((await submit("/ui/buckets", raised)).status, 303);
+    // A limit above the pool's retention deletes nothing sooner, and is not the time that applies.
+    assert.equal((await submit("/ui/buckets", { name: "team", trashDays: "40" })).status, 303);
+    assert.match((await admin("GET /ui/buckets?name=team")).text, /trash 30 days \(the pool/);
     assert.equal((await post(office, "/ui/buckets", { trashDays: "1", quota: "1" })).status, 303);
   }));
 

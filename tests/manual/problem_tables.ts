@@ -117,7 +117,7 @@ const workerTasks: Readonly<Record<string, string>> = {
   "token": "distributes the admin token",
   "tombstones": "checks that the records of deleted names expire",
   "trim": "drops surplus copies",
-  "versions": "purges excess earlier versions",
+  "versions": "frees space in a full pool, and applies `versions-share`",
 };
 
 /** The code, severity and meaning of each problem, the worst first. */

@@ -230,7 +230,7 @@ simulatedTest(
     const loss = /from 30 days to 6 minutes.* 2 earlier versions and 1 file in the trash \(10 B\)/;
     assert.match(await run(node, "settings set keep-versions 6m", loss), /for months, write 6mo/);
     await run(node, "settings set keep-versions 1d", /None are that old yet/);
-    await run(node, "settings set versions-share 0", /from 50% to 0%.*about 15 B, and about 0 B/);
+    await run(node, "settings set versions-share 0", /from off to 0%.*about 15 B, and about 0 B/);
     await run(node, "settings set versions-share 12.5%", /a whole number/);
     const long = "1".repeat(3_000);
     for (const path of ["settings/storage", "node/settings"]) {

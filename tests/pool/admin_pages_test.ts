@@ -62,11 +62,11 @@ async function untouchedForms(pool: LocalPool): Promise<void> {
   const [storage, own] = ["/ui/settings/storage", "/ui/node/settings"];
   const shown = (forms: URLSearchParams[]) =>
     forms.map((form) => `${form.get("value")} ${form.get("unit") ?? ""}`.trim());
-  const defaults = ["30 days", "50%", "3", "days", "7 days"];
+  const defaults = ["30 days", "off", "3", "days", "7 days"];
   assert.deepEqual(shown(await formsAt("/ui/settings", storage)), defaults);
   assert.deepEqual(
     shown(await formsAt(own, own)).sort(),
-    [...defaults, "1 days", "", "info"].sort(),
+    [...defaults.with(1, ""), "1 days", "", "info"].sort(),
   );
 
   await admin("PUT /api/repair/limit", { body: { bytesPerSecond: 1_234_567 } });

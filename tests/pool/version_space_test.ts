@@ -64,6 +64,21 @@ for (const [nodes, form] of [[1, ""], [2, ""], [3, "?need=2&replicas=2"]] as con
   });
 }
 
+simulatedTest("a full pool keeps its trash until someone empties it", async () => {
+  await using pool = await LocalPool.start({ nodes: 1, flags: ["--capacity=8MiB"] });
+  const node = pool.node(0);
+  await store(node, "notes", bytesOf(1, 2 * MiB + MiB / 2));
+  await trash(node, "video", bytesOf(2, 5 * MiB));
+  await waitFor(17 * minuteMs);
+  assert.deepEqual(await trashedNames(node), ["video"]);
+  const refusal = await node.fetch("/api/files/more", { method: "PUT", body: bytesOf(3, MiB) });
+  assert.equal(refusal.status, 507);
+  assert.match(await refusal.text(), /trash holds 5.24 MB, which `skyring trash --empty` frees/);
+  await node.json("/api/trash", { method: "DELETE" });
+  await waitFor(5 * minuteMs);
+  await store(node, "more", bytesOf(3, MiB));
+});
+
 simulatedTest("versions that share most of their blocks do not displace the trash", async () => {
   await using pool = await LocalPool.start({ nodes: 1, flags: ["--capacity=32MiB"] });
   const node = pool.node(0);

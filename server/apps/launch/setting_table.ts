@@ -372,14 +372,14 @@ export const settingTable = {
     "allow-despite-lock",
     "allow invitations and forced operations even if a bucket has object lock",
   ),
-  versionsShare: setting<number>("versions-share", "PERCENT", {
+  versionsShare: optional<number>("versions-share", "PERCENT", {
     allowed: "0 to 100 percent, as a whole number",
-    help: "maximum share of pool space for earlier versions and trash (default 50)",
+    help: "purges earlier versions and trash early if they exceed this share of the pool, or if " +
+      "it is nearly full (default off)",
     read: (text) => {
       const percent = readWhole(text.replace(/\s*%$/, ""), { min: 0, max: 100 });
       return percent === undefined ? undefined : percent / 100;
     },
-    fallback: 0.5,
   }),
   repairRate: optional<number>("repair-rate", "SIZE", {
     allowed: "a rate such as 10MB/s or 100Mbit/s, at least 64KiB/s",

@@ -18,6 +18,7 @@ import { pathPlaces } from "../../platform/program/program.ts";
 import { settingTable } from "../launch/setting_table.ts";
 import { settingsIn } from "../launch/settings_file.ts";
 import {
+  automatic,
   candidatesOf,
   formatSetting,
   poolFlags,
@@ -154,8 +155,8 @@ export class SavedSettings {
       const saved = { ...this.#saved, [flag]: value || undefined };
       const next = this.#configWith({ ...this.#active, [flag]: saved[flag] });
       if (!isConfirmed && (flag === "keep-versions" || flag === "versions-share")) {
-        const from = this.config()[configKeys[flag]];
-        const to = next[configKeys[flag]];
+        const from = this.config()[configKeys[flag]] ?? automatic;
+        const to = next[configKeys[flag]] ?? automatic;
         if (to < from) throw await loweringRefused(ports, { flag, from, to, needsRestart: true });
       }
       await this.#write(saved);

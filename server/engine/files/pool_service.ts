@@ -1,7 +1,7 @@
 // Implements the pool on top of the engines. A push stores blocks and then decides the name. A pull
 // reads the name through a quorum and then streams blocks.
 
-import { hasCode, SkyringError } from "../../../shared/base/errors.ts";
+import { hasCode, isRefusal, SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { formatSize } from "../../../shared/base/units.ts";
 import { heldWords } from "../../../shared/jobs/undo/hold.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
@@ -32,6 +32,7 @@ import { TrashMoves } from "./trash_moves.ts";
 import { createFileHeaders, createVersionChanges } from "./version_changes.ts";
 import { createVersionLists } from "./version_lists.ts";
 import type { HoldRules, PoolPorts } from "./pool_ports.ts";
+import { noSpace } from "../../../shared/files/space_usage.ts";
 
 /** Creates the pool on top of its engines. */
 export function createPool(given: PoolPorts): Pool {
@@ -66,6 +67,9 @@ export function createPool(given: PoolPorts): Pool {
     ...createPastFiles(ports, trashMoves),
     ...createTrashViews(ports, trashMoves),
   };
+  const refuse = async (error: unknown): Promise<never> => {
+    throw await withSpaceAdvice(error, { ...pastFiles, holds: ports.holds });
+  };
   const lists = createFileLists(ports, copyCounts);
   const writes = createFileWrites(ports, { open, peek: lists.peek });
 
@@ -81,19 +85,23 @@ export function createPool(given: PoolPorts): Pool {
         ports.timings.push.add(performance.now() - startedAt);
         return result;
       } catch (error) {
-        throw await withTrashSize(error, { ...pastFiles, holds: ports.holds });
+        return await refuse(error);
       }
     },
 
     async storeBlocks(blocks, { replicas = ports.replicas(), need, contentLength, signal }) {
       await ports.assertReadable();
       ports.assertWritable();
-      ports.assertRoom(contentLength);
-      if (need !== undefined && need > 1) {
-        await prepare(ports, checkedForm({ need, replicas }), { need, signal });
+      try {
+        ports.assertRoom(contentLength);
+        if (need !== undefined && need > 1) {
+          await prepare(ports, checkedForm({ need, replicas }), { need, signal });
+        }
+        const work = () => storeBlocks(ports, blocks, { replicas, need, signal });
+        await ports.activity.imports.store(() => ports.activity.countPush(work));
+      } catch (error) {
+        await refuse(error);
       }
-      const work = () => storeBlocks(ports, blocks, { replicas, need, signal });
-      await ports.activity.imports.store(() => ports.activity.countPush(work));
     },
 
     open,
@@ -152,20 +160,25 @@ export function createPool(given: PoolPorts): Pool {
   };
 }
 
-/** Adds to the refusal of a full pool what would make room: the end of a hold, or of the trash. */
-async function withTrashSize(
+/** Adds to a full pool's refusal how to free space: release a hold, or purge trash and versions. */
+async function withSpaceAdvice(
   error: unknown,
-  pool: Pick<Pool, "trashSize"> & { readonly holds: Pick<HoldRules, "isAny"> },
+  pool: Pick<Pool, "space"> & { readonly holds: Pick<HoldRules, "isAny"> },
 ): Promise<unknown> {
   if (!hasCode(error, "full") || "quota" in error.data) return error;
   if (pool.holds.isAny()) {
     const data = { ...error.data, held: true };
     return new SkyringError("full", `${error.message}; ${heldWords}`, { data, cause: error });
   }
-  const { bytes } = await pool.trashSize("");
-  if (bytes === 0) return error;
-  const message = `${error.message}; the trash holds ${formatSize(bytes)}`;
-  const data = { ...error.data, trashBytes: bytes };
+  const { trash, versions } = (await undefinedIf(isRefusal, pool.space("")))?.bytes ?? noSpace;
+  if (trash + versions === 0) return error;
+  const message = [
+    error.message,
+    trash > 0 && `the trash holds ${formatSize(trash)}, which \`skyring trash --empty\` frees`,
+    versions > 0 &&
+    `earlier versions use ${formatSize(versions)}, which you can purge on the Space page`,
+  ].filter(Boolean).join("; ");
+  const data = { ...error.data, trashBytes: trash, versionBytes: versions };
   return new SkyringError("full", message, { data, cause: error });
 }
 

@@ -1,6 +1,7 @@
-// Limits the space of earlier versions and deleted files. When they take more than their share, or
-// when the pool gets full, one member gives up the oldest of the top folders that have the most. It
-// changes the records, so all nodes agree.
+// Frees space in a full pool, by collecting unused blocks. If an admin has set `versions-share`, it
+// also purges earlier versions and deleted files when they exceed that share, or when the pool is
+// nearly full: one member purges the oldest of the top-level folders that have the most. It changes
+// the records, so all nodes agree.
 //
 // Invariant: it gives up no more than needed. The space of a version comes back only some minutes
 // later (settlement.ts), and until then the pool looks as full as before. So after each change,
@@ -38,6 +39,7 @@ import type { VersionRetention } from "../../../shared/files/version_retention.t
 import type { EarlyPurge } from "../../../shared/upkeep/health/early_purge.ts";
 import { dailyTaskOverdueMs } from "../../../shared/base/task_ledger.ts";
 import type { TrustedTime } from "../../../shared/base/trusted_time.ts";
+import { automatic } from "../../../shared/upkeep/admin/pool_settings.ts";
 
 export interface VersionLimitOptions {
   readonly catalog: Pick<Catalog, "page" | "whenCached" | "cleared" | "onChange">;
@@ -54,7 +56,7 @@ export interface VersionLimitOptions {
   readonly reportPurge: (purge: EarlyPurge) => Promise<void>;
   /** Whether files lie in the pool in two forms for now. */
   readonly isConverting: () => boolean;
-  /** The share of the pool's capacity, from 0 to 1. */
+  /** The share of the pool's capacity, from 0 to 1; `automatic` if nothing may be purged early. */
   readonly share: () => number;
   /** Removes unused blocks on all nodes. Rejects when a member does not answer. */
   readonly collect: (signal: AbortSignal) => Promise<unknown>;
@@ -129,6 +131,14 @@ export function createVersionLimit(options: VersionLimitOptions): WorkerOptions 
     return { more: false, progress: "waiting until unused blocks are deleted" };
   }
 
+  /** A pool can stay full for weeks, so it collects often only while versions have just ended. */
+  async function keepAll(signal: AbortSignal, isFull: boolean): Promise<StepReport> {
+    const isDue = released.total > 0 || Math.abs(clock.now() - lastCollection.endedAt) >= scanMs;
+    if (isFull && isDue) await collectUnused(signal);
+    waitsSince = undefined;
+    return completed("nothing is purged early, because versions-share is off");
+  }
+
   function discardBound(error: unknown): never {
     bytesMax = Infinity;
     throw error;
@@ -162,6 +172,7 @@ export function createVersionLimit(options: VersionLimitOptions): WorkerOptions 
     if (nodeCount > scannedNodeCount && bytesMax > 0) bytesMax = Infinity;
     const now = space();
     const isFull = isFullAt(now);
+    if (share() === automatic) return await keepAll(signal, isFull);
     if (waitsSince === undefined || options.isConverting()) waitsSince = clock.now();
     // Versions that a quota, a user or a newer version has ended fill the pool until a collection.
     const used = now.used - released.total;

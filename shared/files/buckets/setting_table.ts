@@ -23,6 +23,7 @@ import {
 } from "./setting_inputs.ts";
 import { tagsShape } from "./tags.ts";
 import { type DefaultRetention, lengthOf, versioningFields } from "./versioning.ts";
+import { spellDuration } from "../../base/duration_words.ts";
 
 /** No bucket can keep deleted files for longer, because their records expire. */
 const trashDaysMax = tombstoneAgeMs / dayMs;
@@ -231,14 +232,21 @@ export const settingTable = [
   declareSetting({
     /** The trash keeps files of this bucket for so many days at most. */
     stored: { trashDays: v.optional(v.number()) },
-    shown: { trashDays: v.nullable(count) },
+    shown: {
+      trashDays: v.nullable(count),
+      retentionMs: v.optional(
+        v.pipe(v.number(), v.description("The pool's retention, which `trashDays` cannot extend")),
+      ),
+    },
     accepted: { trashDays: v.nullish(days) },
   }, {
     rename: {
       trashDays: { id: "trash", describe: (days) => `the trash keeps files for ${daysText(days)}` },
     },
     view: ({ trashDays = null }) => ({ trashDays }),
-    rows: ({ trashDays }) => ({ trash: trashDays !== null && trashText(trashDays) }),
+    rows: ({ trashDays, retentionMs }) => ({
+      trash: trashDays !== null && trashText(trashDays, retentionMs),
+    }),
     options: {
       trashDays: {
         store: (days) => ({ trashDays: days ?? undefined }),
@@ -247,7 +255,7 @@ export const settingTable = [
           help: "shortens the retention of deleted files and earlier versions",
           read: readDays,
         },
-        form: daysField("trashDays", `Days in the trash (at most ${trashDaysMax})`),
+        form: daysField("trashDays", "Days in the trash (at most the pool's retention)"),
       },
     },
   }),
@@ -371,7 +379,11 @@ function retentionText(retention: DefaultRetention): string {
   return `${retention.mode.toLowerCase()} for ${daysText(lengthOf(retention) / dayMs)}`;
 }
 
-function trashText(days: number): string {
+function trashText(days: number, retentionMs = Infinity): string {
+  if (days * dayMs > retentionMs) {
+    return `${spellDuration(retentionMs)} (the pool's retention is shorter than the bucket's ` +
+      `${daysText(days)})`;
+  }
   const limit = days > trashDaysMax ? ` (deleted files stay at most ${trashDaysMax} days)` : "";
   return daysText(days) + limit;
 }

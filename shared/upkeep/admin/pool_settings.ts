@@ -15,7 +15,10 @@ import { readablePart, type UnreadableRecord } from "../../names/unreadable_reco
 export const poolFlags = ["keep-versions", "versions-share", "replicas", "grace", "away"] as const;
 export type PoolFlag = typeof poolFlags[number];
 
-/** Stands for the default of `grace`, which depends on the pool's zones. */
+/**
+ * Stands for a default that is not a number: `grace` depends on the pool's zones, and without
+ * `versions-share` nothing is purged for space.
+ */
 export const automatic = Number.MAX_SAFE_INTEGER;
 
 /** Changing these could make a pool drop copies of versions that have an object lock. */
@@ -33,11 +36,17 @@ export function isSleepGrace(flag: PoolFlag, value: number | undefined): boolean
   return flag === "grace" && days >= sleepGraceDays.min && days <= sleepGraceDays.max;
 }
 
+/** The words with which `automatic` is displayed. */
+export const unsetWords: Readonly<Record<string, string>> = {
+  grace: "automatic",
+  "versions-share": "off",
+};
+
 const purged = "earlier versions and files in the trash are permanently deleted";
 /** What lowering a setting costs, for those that need a confirmation. */
 export const lossOf: Readonly<Partial<Record<PoolFlag, string>>> = {
   "keep-versions": `${purged} once they are older than the new limit, even during a later hold`,
-  "versions-share": `${purged} until they fit in the new limit`,
+  "versions-share": `${purged} if they exceed the new limit, or if the pool is nearly full`,
   replicas: "new files get fewer copies, and survive fewer failures",
 };
 
@@ -56,7 +65,7 @@ const decadeMs = 3_650 * 86_400_000;
 /** Replace unreadable entries. They are high enough to delete no version, and to remove no node. */
 const safeValues = {
   "keep-versions": { value: decadeMs },
-  "versions-share": { value: 1 },
+  "versions-share": { value: automatic },
   grace: { value: decadeMs },
   away: { value: decadeMs },
 };
@@ -118,13 +127,14 @@ export function candidatesOf(
 /** Formats a value in the syntax of its flag. */
 export function formatSetting(flag: PoolFlag, value: number): string {
   if (flag === "replicas") return String(value);
+  if (value === automatic) return unsetWords[flag] ?? "automatic";
   if (flag === "versions-share") return `${Math.round(value * 100)}%`;
-  return value === automatic ? "automatic" : formatDuration(value).replaceAll(" ", "");
+  return formatDuration(value).replaceAll(" ", "");
 }
 
 /** Whether a typed value is the word with which the setting's default is displayed. */
 export function meansUnset(flag: string, text: string): boolean {
-  return flag === "grace" && text.trim().toLowerCase() === "automatic";
+  return text.trim().toLowerCase() === unsetWords[flag];
 }
 
 function hasValidReplicas({ replicas: { value = 1 } = {} }: SettingValues): boolean {

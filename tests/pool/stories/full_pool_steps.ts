@@ -44,14 +44,6 @@ export const fullPoolSteps: Step[] = Object.entries(purposes).map(([purpose, nam
 /** Makes each node count its capacity as used, which is much faster than uploading that much. */
 async function whileFull<Result>(stage: Stage, work: () => Promise<Result>): Promise<Result> {
   const { totals } = BufferedIndex.prototype;
-  // Pause version purging, which a full pool would start at a time that the model cannot predict.
-  const setPurging = (verb: string) =>
-    Promise.all(
-      stage.pool.running.map((node) =>
-        node.json(`/api/workers/versions/${verb}`, { method: "POST" })
-      ),
-    );
-  await setPurging("pause");
   stage.script.push("# Fill every node to its capacity for this step.");
   BufferedIndex.prototype.totals = function (this: BufferedIndex) {
     return { ...totals.call(this), leafBytes: capacityBytes };
@@ -75,6 +67,5 @@ async function whileFull<Result>(stage: Stage, work: () => Promise<Result>): Pro
           node.look().nodes.every(({ used }) => used < capacityBytes / 2)
         ),
     );
-    await setPurging("resume");
   }
 }

@@ -182,7 +182,7 @@ const changeSetting: Step = {
       ...admin,
       says: `sets ${change} without confirming a loss`,
       names: [],
-      outcome: allOf(admin.outcome, value !== "6m"),
+      outcome: allOf(admin.outcome, value === "30d12h"),
       logs: { action: "pool.setting", subject: flag, detail: () => value },
       perform: (visitor) =>
         admin.way === "cli"

@@ -9,13 +9,14 @@ import {
 } from "../../../shared/words/setting_words.ts";
 import { InputField, SelectField, Shown, TextField } from "../base/fields.tsx";
 import { ConfirmChange } from "../base/outcome.tsx";
+import { unsetWords } from "../../../shared/upkeep/admin/pool_settings.ts";
 
 /** A submitted value that awaits confirmation, and what it would delete. */
 export type UnconfirmedSetting = Readonly<Record<"flag" | "value" | "warning", string>>;
 
 /** What an empty field means, for the settings whose default is not a number. */
 const placeholders: Readonly<Record<string, string>> = {
-  grace: "automatic",
+  ...unsetWords,
   "repair-rate": "no limit",
 };
 

@@ -14,13 +14,14 @@ interface LimitChange {
 
 /** Call it before the form changes anything. @throws {SkyringError} conflict, with a warning */
 export async function reviewLimits(
-  { buckets }: Services,
+  { buckets, poolSettings }: Services,
   { fields, bucket, before, change }: LimitChange,
 ): Promise<void> {
   if (!fields.has(reviewField)) return;
   const needsSize = typeof (change.quota ?? change.trashDays) === "number";
   const spareBytes = needsSize ? await buckets.spareBytesOf(bucket) : 0;
-  const losses = describeLosses(change, { before, spareBytes });
+  const retentionMs = poolSettings.get("keep-versions");
+  const losses = describeLosses(change, { before, spareBytes, retentionMs });
   if (losses.length === 0) return;
   throw confirmationNeeded(`change the limits of ${bucket}/`, losses.join(". "));
 }

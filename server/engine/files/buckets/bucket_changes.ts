@@ -13,11 +13,14 @@ import { allBuckets, type BucketPorts, hasTopFolder, makeBucket } from "./bucket
 import { changeSettings, type SettingsEdit } from "./settings.ts";
 import type { Buckets } from "./bucket_rules.ts";
 
+type ViewPorts = BucketPorts & {
+  readonly poolSettings: { get(flag: "keep-versions"): number };
+};
 type Ports = BucketPorts & { readonly buckets: Buckets; readonly now: () => number };
 
 /** All buckets with their settings. @throws {SkyringError} no_quorum */
 export async function bucketViews(
-  ports: BucketPorts,
+  ports: ViewPorts,
   signal: AbortSignal,
 ): Promise<(BucketView & { readonly createdAt: number })[]> {
   const buckets = await allBuckets(ports, signal);
@@ -29,7 +32,7 @@ export async function bucketViews(
 
 /** One bucket with its settings and its bytes. @throws {SkyringError} not_found */
 export async function bucketView(
-  ports: Ports,
+  ports: Ports & ViewPorts,
   bucket: string,
 ): Promise<BucketView & { readonly used: number }> {
   if (!await hasTopFolder(ports, { bucket })) throw absent(bucket);
@@ -88,10 +91,11 @@ function changedBy(
   return changed;
 }
 
-async function viewOf({ own }: BucketPorts, name: string): Promise<BucketView> {
+async function viewOf({ own, poolSettings }: ViewPorts, name: string): Promise<BucketView> {
   const { value = {}, isUnreadable } = await own.peek(bucketRecords, name, { tolerate: true }) ??
     {};
-  const head = { name, ...isUnreadable && { isUnreadable } };
+  const retentionMs = poolSettings.get("keep-versions");
+  const head = { name, retentionMs, ...isUnreadable && { isUnreadable } };
   return Object.assign(head, ...settingTable.map(({ view }) => view(value, name)));
 }
 

@@ -20,9 +20,11 @@ Deno.test("push() names the size of the trash when a file finds no space", () =>
     await pool.push(pieces(new Uint8Array(3_000_000)), { name: "a" });
     await pool.remove("a");
     await assert.rejects(refused("full"), {
-      message: "No space; the trash holds 3.00 MB",
+      message: "No space; the trash holds 3.00 MB, which `skyring trash --empty` frees",
       code: "full",
-      data: { ...data, trashBytes: 3_000_000 },
+      data: { ...data, trashBytes: 3_000_000, versionBytes: 0 },
     });
+    for (const size of [2_000, 1]) await pool.push(pieces(new Uint8Array(size)), { name: "c" });
+    await assert.rejects(refused("full"), /frees; earlier versions use 2.00 kB, which you can/);
     await assert.rejects(refused("busy"), { message: "No space", code: "busy", data });
   }));

@@ -263,6 +263,7 @@ Deno.test("a nearly full pool rests between slow collections, until space is urg
   let now = 0;
   let collectingMinutes = 0;
   const { step } = createVersionLimit({
+    share: () => 0.5,
     ...defaults,
     space: () => space,
     isConverting: () => true,
