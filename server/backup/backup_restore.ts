@@ -259,7 +259,7 @@ async function post(
     isRepeatable: true,
     quietMs: restoreQuietMs,
   });
-  const { items, needMax = 1 } = readShape(restoredAnswer, answer);
+  const { items, needMax } = readShape(restoredAnswer, answer);
   run.needMax = needMax;
   return records.filter(({ key }, index) => {
     const { outcome = "failed", reason = "the node gave no reason", state } = items[index] ?? {};

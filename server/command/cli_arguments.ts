@@ -12,7 +12,7 @@ export interface VerbUsage {
   readonly help: string;
   /** More sentences, for the help of this verb alone. */
   readonly details?: string;
-  /** Its names in earlier releases, which keep working. */
+  /** Its other names. */
   readonly aliases?: readonly string[];
   /** Command lines without the name of the program. */
   readonly examples: readonly string[];

@@ -80,10 +80,7 @@ export async function readShareAccess(pass: Pass): Promise<string[] | undefined>
   const { host, state: { hidesNames, rootAccess } } = pass;
   const isRecent = Math.abs(Date.now() - (rootAccess?.readAt ?? 0)) < accessAgeMsMax;
   if (host.namedAt === undefined || hidesNames || isRecent) return undefined;
-  // Recording access that cannot be compared would conceal every replacement.
-  const hidden = unknownAccess(`${pass.folder}/`);
-  return (await readAccess(pass, ""))
-    .filter((one) => one !== hidden || rootAccess?.entries.includes(hidden));
+  return await readAccess(pass, "");
 }
 
 /** Stops all uploads if the whole pool folder is unrecognizable, and its access has grown. */
@@ -147,21 +144,12 @@ export async function holdForNewReaders(pass: Pass, names: readonly string[]): P
 /** Lists the permissions, keys and links that open a folder or its subfolders. */
 async function readAccess({ context, folder }: Pass, name: string): Promise<string[]> {
   const whole = `${folder}/${name}`;
-  const { attached = [], hasHidden, hiddenAccess } =
-    await ifKnown(context.client.folders.info(whole)) ?? {};
+  const { attached = [], hiddenAccess } = await ifKnown(context.client.folders.info(whole)) ?? {};
   // A home folder keeps its identity even if it is emptied.
   if (attached.some((one) => one.kind === "own-folder" && one.folder === whole)) return [];
   const access = attached.filter((one) => opensFolder(one) && one.folder.startsWith(whole))
     .map((one) => `${one.kind} ${one.id} ${one.folder}`);
-  return hasHidden ? [...access, hiddenAccess ?? unknownAccess(whole)] : access;
-}
-
-/**
- * Stands for hidden access that has no digest. Saved states may contain it, and a pass may fail
- * over to a node of 0.8.0 after it has checked the version.
- */
-function unknownAccess(folder: string): string {
-  return `hidden ${folder}`;
+  return hiddenAccess === undefined ? access : [...access, hiddenAccess];
 }
 
 /** Adds the entries that a list lacks. @returns whether there were any */

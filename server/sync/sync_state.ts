@@ -91,7 +91,7 @@ export const settingsShape = v.object({
   freed: list(v.string()),
   /** The ID of the host's last `onlyFolder` request that `deselected` reflects. */
   selectionId: text,
-  /** The --exclude patterns of the last pass. 0.7.0 drops this field. */
+  /** The --exclude patterns of the last pass. Absent in a state of 0.7.0. */
   excludes: v.optional(v.array(v.string())),
   /** Whether folders were selected, and sync has yet to check that they fit on the disk. */
   needsSpaceCheck: flag,
@@ -169,7 +169,7 @@ export const settingsShape = v.object({
    * `ids` has some of a folder's files, and `seenAt` is the pool's time of its last known change.
    */
   folderSamples: list(v.object({ name: v.string(), ids: list(v.string()), seenAt: v.number() })),
-  /** Whether all deselected folders were sampled. Sync of 0.8.0 erases this and the samples. */
+  /** Whether all deselected folders were sampled. A state of 0.8.0 has no samples. */
   hasSamples: flag,
   /** The shares and links of the whole pool folder, as of `readAt` by this computer's clock. */
   rootAccess: v.optional(v.object({ entries: list(v.string()), readAt: v.number() })),
@@ -179,10 +179,7 @@ export const settingsShape = v.object({
   renames: list(renameShape),
   /** The renames that this computer has requested since it last read the feed. */
   requested: list(v.object({ from: v.string(), to: v.string() })),
-  /**
-   * Whether the saved plan (interrupted_steps.ts) is current. 0.7.0 drops this field, which
-   * invalidates the plan.
-   */
+  /** Whether the saved plan (interrupted_steps.ts) is current. */
   hasPlan: flag,
 });
 

@@ -23,10 +23,9 @@ export const restoredAnswer = answer(
         state: v.optional(v.picklist(["equal", "changed", "deleted"])),
       }),
     ),
-    /** The largest k of a code that the pool can store now. Earlier releases store only copies. */
-    needMax: v.optional(count),
-    /** Earlier releases ignore `replace`. */
-    canReplace: v.optional(v.boolean()),
+    /** The largest k of a code that the pool can store now. */
+    needMax: count,
+    canReplace: v.pipe(v.boolean(), v.description("Always true")),
   }),
 );
 

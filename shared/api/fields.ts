@@ -13,11 +13,6 @@ export type AnswerShape = v.GenericSchema & { readonly title: string };
 /** A value that has this shape. */
 export type Shaped<Shape extends v.GenericSchema> = DeepReadonly<v.InferOutput<Shape>>;
 
-/** The same with every field, also those that are optional because earlier releases omit them. */
-export type Complete<Shape extends v.GenericSchema> = {
-  [Key in keyof Shaped<Shape>]-?: Exclude<Shaped<Shape>[Key], undefined>;
-};
-
 type DeepReadonly<T> = T extends object ? { readonly [Key in keyof T]: DeepReadonly<T[Key]> } : T;
 
 /** Any string. */

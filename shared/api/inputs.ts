@@ -23,7 +23,7 @@ export const timeInput = v.pipe(time, v.maxValue(timeMax));
 export const cappedSize = v.pipe(bytes, v.toMaxValue(countMax));
 /** A time such as an expiry. A later one than `timeMax` is read as that. */
 export const cappedTime = v.pipe(time, v.toMaxValue(timeMax));
-/** The same for a field that accepted fractions in an earlier release. They are dropped. */
+/** The same for a field that accepts fractions, and drops them. */
 export const fractionalTime = v.pipe(
   v.number(),
   v.minValue(0),

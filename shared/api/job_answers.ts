@@ -1,7 +1,7 @@
 // The answers about orders to nodes, and about the jobs that carry them out.
 
 import * as v from "valibot";
-import { answer, bytes, type Complete, count, listOf, text, texts, time } from "./fields.ts";
+import { answer, bytes, count, listOf, type Shaped, text, texts, time } from "./fields.ts";
 
 const done = v.object({ done: count, total: count });
 
@@ -82,13 +82,13 @@ const lossesShape = v.object({
   files: texts,
   filesLost: count,
   /** Further files that are whole only if the `silent` members have their blocks. */
-  filesUnknown: v.optional(count),
+  filesUnknown: count,
   /** The names of the nodes that did not respond. */
-  silent: v.optional(texts),
+  silent: texts,
   /** Names that may lose an earlier version or their copy in the trash, which expire anyway. */
-  historiesLost: v.optional(count),
+  historiesLost: count,
   /** The first names that `historiesLost` counts. */
-  histories: v.optional(texts),
+  histories: texts,
   /**
    * How many slots lose the majority of their registers. Names there are then read from catalogs.
    * Changes that only the dead nodes knew are lost (CONSENSUS.md H5).
@@ -102,7 +102,7 @@ const lossesShape = v.object({
 });
 
 /** What may be lost. The counts of blocks are exact when `complete` is true. */
-export type Losses = Complete<typeof lossesShape>;
+export type Losses = Shaped<typeof lossesShape>;
 
 /** What it meant, or would mean, to forget a node. */
 export const forgottenAnswer = answer(
@@ -135,10 +135,10 @@ export const healReportShape = v.object({
   /** Wanted blocks that no answering node has. They are lost for good when no node was dead. */
   blocksLost: count,
   /** Files, keys and sets with lost blocks, and the first names. Earlier versions do not count. */
-  filesLost: v.optional(count),
-  files: v.optional(texts),
+  filesLost: count,
+  files: texts,
   /** False when more blocks or files may be lost than are counted here. */
-  complete: v.optional(v.boolean()),
+  complete: v.boolean(),
   /** Since when every answering node has ended a check of all its blocks; null if one never has. */
-  lastCheckAt: v.nullish(time),
+  lastCheckAt: v.nullable(time),
 });

@@ -99,8 +99,9 @@ export const statusAnswer = answer(
     oldestVersion: v.exactOptional(
       v.pipe(text, v.description("The oldest version among the running nodes of the pool")),
     ),
-    catalogDigest: v.exactOptional(
-      v.pipe(text, v.description("Equal on nodes whose catalogs have the same entries")),
+    catalogDigest: v.pipe(
+      text,
+      v.description("Equal on nodes whose catalogs have the same entries"),
     ),
     writable: v.boolean(),
     undecided: v.object({ share: v.number(), waitsFor: texts }),
@@ -109,7 +110,7 @@ export const statusAnswer = answer(
       lineage: text,
       members: count,
       council: texts,
-      features: v.exactOptional(texts),
+      features: texts,
     }),
     rates: v.object({ bytesIn: v.number(), bytesOut: v.number() }),
     workers: v.array(workerAnswer),

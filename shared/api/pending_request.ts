@@ -2,7 +2,7 @@
 //
 // The client labels its request with a random ID. It then sends GET /health with that ID in the
 // pending header. The response has the same header if the node is still working on the request, for
-// example because the upload waits for a slow uplink. Older nodes ignore both headers.
+// example because the upload waits for a slow uplink.
 
 /** Carries the ID that a client gives to its request. */
 export const requestIdHeader = "skyring-request";

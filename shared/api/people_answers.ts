@@ -301,7 +301,7 @@ export const visitorQuestionShape = v.object({
       device: v.optional(text),
       /** A description of their browser, for the list of their logins. */
       browser: v.optional(text),
-      /** The client's full IP address. A gateway of 0.6.0 does not send it. */
+      /** The client's full IP address. */
       address: v.optional(text),
       /** The token from the first step of a two-step login, sent instead of name and password. */
       challenge: v.optional(text),

@@ -1,7 +1,7 @@
 // How a client learns the addresses of its pool, and checks one before it sends its key there.
 //
 // The client adds the tag of its address list to an ordinary request. If the list is outdated, the
-// response carries the current one, so learning costs no round trip. Older nodes ignore the tag.
+// response carries the current one, so learning costs no round trip.
 //
 // Each list comes with a random ID and a secret that any node can derive from that ID. To check an
 // address, the client sends the ID and a nonce to /health, and the node signs the nonce and its own

@@ -75,7 +75,7 @@ export const undoPlanAnswer = answer(
             undone: group,
             kept: group,
             untouched: v.pipe(
-              v.optional(group),
+              group,
               v.description("The files in `kept` that the restore does not change"),
             ),
           }),

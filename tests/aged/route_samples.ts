@@ -60,7 +60,6 @@ const files: readonly Sample[] = [
   ["POST /ui/file/copy", { ...file("c"), to: "$dir/d" }],
   ["POST /ui/file/rename", { ...file("d"), to: "$dir/e" }],
   ["POST /ui/file/delete", file("e")],
-  ["POST /ui/file/undelete", { ...file("e"), replicas: 1 }],
   ["POST /ui/files/text", { folder: "$dir/", name: "note.txt" }],
   put("t.txt"),
   ["POST /ui/edit", { ...file("t.txt"), text: "edited" }],

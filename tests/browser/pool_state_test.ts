@@ -28,8 +28,8 @@ Deno.test({
           until(word, async () => await page.title() === `${word} · Network access · Skyring`);
         await page.goto("http://127.0.0.1/");
         await shows("Healed");
-        poll = { status: 404, body: "Not found" };
-        await shows("State unknown");
+        poll = { status: 502, body: "Bad gateway" };
+        await shows("No connection");
       })
     ),
 });

@@ -55,7 +55,7 @@ Deno.test("each URL of a merged page shows all its sections, to admins only", ()
     const merged = [
       [["buckets", "access"], /id="buckets".*do not see <a[^>]*>Holiday 2026<.*id="keys"/s],
       [["jobs", "recent"], /id="jobs".*id="incidents".*id="recent".*a\.jpg/s],
-      [["peers", "workers"], /id="peers".*id="workers"/s],
+      [["peers"], /id="peers".*id="workers"/s],
     ] as const;
     for (const [paths, sections] of merged) {
       for (const path of paths) assert.match((await admin(`GET /ui/${path}`)).text, sections, path);

@@ -116,10 +116,8 @@ Deno.test("a new folder with the old name shows nothing of the renamed one, even
     });
     assert.deepEqual((await anna("GET /api/files/bob/draft/a?view=versions")).json.items, []);
     const body = new URLSearchParams({ name: "bob/draft/gone", cid, replicas: "1" });
-    for (const verb of ["undelete", "restore"]) {
-      const { status, text } = await anna(`POST /ui/file/${verb}`, { body });
-      assert.deepEqual([status, text.includes(cid)], [404, true], "the content is unknown to her");
-    }
+    const { status, text } = await anna("POST /ui/file/restore", { body });
+    assert.deepEqual([status, text.includes(cid)], [404, true], "the content is unknown to her");
     await move(anna, "bob/draft/a", "anna/a");
     assert.deepEqual((await anna("GET /api/files/anna/a?view=versions")).json.items, []);
     await restore(anna, { folder: "bob/draft", at });

@@ -199,10 +199,12 @@ Deno.test("Undo of a move does not purge a held file, even for an admin", () =>
     const { admin, order } = office;
     await wipe(office);
     await look(admin, "team");
-    await order("PUT /api/files/team/report", "moved here by mistake");
-    const { text } = await form(admin, "/ui/files/revert", { pick: "team/report", to: "carl/a" });
+    await order("PUT /api/files/carl/10.txt", "moved by mistake");
+    const fields = { folder: "carl/", pick: "carl/10.txt", into: "team/" };
+    const moved = await form(admin, "/ui/files/move", fields);
+    const { text } = await submit(admin, moved.text, "/ui/files/undo");
     assert.match(text, /1 file was moved back\./);
-    assert.equal((await order("GET /api/trash?prefix=team/report")).items.length, 1);
+    assert.equal((await order("GET /api/trash?prefix=team/10.txt")).items.length, 1);
   }));
 
 Deno.test("a busy folder's timeline says that it is partial, and links to the rest", () =>

@@ -41,7 +41,7 @@ export async function copyAtNode(
   job = await pollJob(connection, {
     ...call,
     job,
-    path: `/api/copy/${job.id}`,
+    path: `/api/jobs/${job.id}`,
     read: (value) => readShape(jobShape, value),
     onAnswer: ({ id, blocks }) => onProgress?.({ id, ...blocks }),
   });

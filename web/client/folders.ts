@@ -42,7 +42,7 @@ export interface FolderInfo {
   readonly paused?: readonly FolderAttachment[] | undefined;
   /** Whether more is attached, which only admins see. */
   readonly hasHidden: boolean;
-  /** A digest of the access that the caller may not see. A node of 0.8.0 omits it. */
+  /** A digest of the access that the caller may not see, if there is any. */
   readonly hiddenAccess?: string | undefined;
   /** Its two names during a rename. `files.move()` resumes an interrupted one. */
   readonly unfinishedRename?: {

@@ -77,11 +77,11 @@ export interface PastVersions {
   readonly cid: string | null;
   readonly writtenAt: number | null;
   readonly items: readonly PastVersion[];
-  /** The CID that each write with an `operation` has stored. A node of 0.8.0 records none. */
+  /** The CID that each write with an `operation` has stored. */
   readonly operations?: Readonly<Record<string, string>> | undefined;
-  /** When the name last had an upload of yours that is now purged. A node of 0.8.0 omits it. */
+  /** When the name last had an upload of yours that is now purged. */
   readonly purgedUntil?: number | undefined;
-  /** Each `operation` of yours whose file has moved to another name. A node of 0.8.0 omits it. */
+  /** Each `operation` of yours whose file has moved to another name. */
   readonly movedOperations?: readonly string[] | undefined;
 }
 

@@ -12,7 +12,7 @@ import type { CallOptions, Connection } from "./connection.ts";
 
 const listShape = fieldsOf(policyListAnswer, ["items"]);
 const planShape = allFieldsOf(policyPlanShape);
-const jobShape = fieldsOf(startedJobAnswer, ["job"]);
+const jobShape = fieldsOf(startedJobAnswer, ["id"]);
 
 /** The policy of a folder. The code k+m has `need` k and `replicas` m+1; copies have `need` 1. */
 export interface PolicyInfo extends Form {
@@ -87,6 +87,6 @@ export class Policies {
       ? await this.#connection.askJson("DELETE", path, call)
       : await this.#connection.askJson("PUT", path, { ...call, json: form });
     const { plan } = readShape(planShape, value);
-    return { plan, job: dryRun ? null : readShape(jobShape, value).job };
+    return { plan, job: dryRun ? null : readShape(jobShape, value).id };
   }
 }

@@ -70,8 +70,8 @@ export interface PlanAuthor {
   readonly keyIds: readonly string[];
   readonly undone: PlannedFiles;
   readonly kept: PlannedFiles;
-  /** The files in `kept` that the restore does not change. Older nodes omit it. */
-  readonly untouched?: PlannedFiles | undefined;
+  /** The files in `kept` that the restore does not change. */
+  readonly untouched: PlannedFiles;
 }
 
 /** What a restore would do. Replaced, deleted and renamed files come back. */
@@ -236,7 +236,7 @@ export class Undo {
     job = await pollJob(this.#connection, {
       ...call,
       job,
-      path: `/api/undo/${job.id}`,
+      path: `/api/jobs/${job.id}`,
       read,
       onAnswer: ({ blocks }) => onProgress?.(blocks),
     });

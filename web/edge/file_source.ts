@@ -109,7 +109,7 @@ async function* readSpan(
 }
 
 /**
- * Asks every reachable node before it gives up, because one may be stale or run an older release.
+ * Asks every reachable node before it gives up, because one may be stale.
  * Returns undefined if none responds.
  */
 async function requestVersion(

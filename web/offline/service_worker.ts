@@ -6,7 +6,7 @@ import { isFolderPage } from "../../shared/access/people/session_rules.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
 import { OfflineStore } from "../tab/offline_store.ts";
 import { filePath, fileResponse } from "./file_response.ts";
-import { checkSession, fetchCaller } from "./session.ts";
+import { fetchCaller } from "./session.ts";
 
 /** Defined by server/api/dashboard/files/offline_worker.ts. */
 declare const offlinePage: { readonly html: string; readonly headers: Record<string, string> };
@@ -53,8 +53,6 @@ async function pageResponse(event: WorkerEvent): Promise<Response> {
   const shouldWait = new URL(event.request.url).search === "?wait";
   let response = await (shouldWait ? loading : Promise.race([loading, waitFor(slowMs)]));
   response ??= await Promise.race([loading, fetchCaller().then((caller) => caller && loading)]);
-  // The login form of a 0.7.0 node does not remove the files itself.
-  if (response?.status === 401) event.waitUntil(checkSession(store).catch(() => undefined));
   if (response && (shouldWait || response.status < 500 || await fetchCaller())) return response;
   return new Response(offlinePage.html, { headers: offlinePage.headers });
 }

@@ -25,8 +25,7 @@
       } else if (response.status === 401 || response.status === 403) {
         showUnknown("");
       } else if (++failures >= failuresMax) {
-        // A gateway can choose a node of an older release, which lacks this route.
-        showUnknown(response.status === 404 ? "State unknown" : "No connection");
+        showUnknown("No connection");
       }
     } catch {
       if (++failures >= failuresMax) showUnknown("No connection");

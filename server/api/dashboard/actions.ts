@@ -44,7 +44,7 @@ export function routeActions(app: App, ui: Ui): void {
     const name = (await readForm(req.raw)).get("worker") ?? "";
     const known = workers.setPaused(name, req.param("verb") === "pause");
     if (!known) throw new SkyringError("not_found", "Cannot find that worker");
-    return seeOther("/ui/workers#workers");
+    return seeOther("/ui/peers#workers");
   });
 }
 

@@ -1,9 +1,7 @@
-// /api/copy: copies a file or a folder, and reports the progress of a folder's copy job.
+// /api/copy: copies a file, or starts the job that copies a folder.
 
 import * as v from "valibot";
 import { copyAnswer } from "../../../shared/api/copy_answers.ts";
-import { jobAnswer } from "../../../shared/api/job_answers.ts";
-import { SkyringError } from "../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../shared/base/name.ts";
 import { transferFile } from "../../engine/jobs/bulk/file_transfer.ts";
 import { assertCopyable } from "../../engine/jobs/folders/folder_copies.ts";
@@ -41,16 +39,6 @@ export function routeCopy(app: App, services: Services): void {
       assertCopyable(caller, pair);
       await transferFile(pool, { ...pair, kind: "copy", replaces: replace, signal: raw.signal });
       return jsonResponse({ job: null });
-    },
-  });
-  route(app, "GET /api/copy/:id", {
-    summary: "The status of a folder copy job",
-    access: "member",
-    gives: jobAnswer,
-    handle: async ({ req }) => {
-      const job = await services.nodeActions.job(req.param("id"));
-      if (job.kind !== "copy") throw new SkyringError("not_found", "Cannot find that job");
-      return jsonResponse(job);
     },
   });
 }

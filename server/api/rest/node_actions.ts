@@ -46,7 +46,6 @@ export function routeNodeActions(app: App, { nodeActions: actions }: Services): 
       handle: async ({ req }) => answerOf(await actions[verb](nodeOf(req.url), optionsOf(req.url))),
     });
   }
-  // An older node would ignore a query parameter of leave, and keep the data without saying so.
   route(app, "POST /api/nodes/:id/erase", {
     summary: "Like leave, but the node then deletes its data and credentials, and cannot rejoin",
     query: orderQuery,
@@ -148,12 +147,14 @@ export function routeJobs(app: App, services: Services): void {
       });
     },
   });
-  route(app, "GET /api/jobs/:id", {
-    summary: "One job",
-    access: "member",
-    gives: jobAnswer,
-    handle: async ({ req }) => jsonResponse(await actions.job(req.param("id"))),
-  });
+  for (const name of ["jobs", "copy"] as const) {
+    route(app, `GET /api/${name}/:id`, {
+      summary: name === "jobs" ? "One job" : "Another name for /api/jobs/{id}",
+      access: "member",
+      gives: jobAnswer,
+      handle: async ({ req }) => jsonResponse(await actions.job(req.param("id"))),
+    });
+  }
   route(app, "DELETE /api/jobs/:id", {
     summary: "Cancels a job",
     access: "member",

@@ -19,7 +19,7 @@ import { chunksOf } from "../http/plain_request.ts";
 import { contentLength, queryInteger, readJson, typeOf } from "../http/requests.ts";
 import { type JsonResponse, jsonResponse } from "../http/responses.ts";
 
-/** One member as hex. Unknown fields are ignored, because earlier clients may send some. */
+/** One member as hex. Unknown fields are ignored. */
 export const memberBody = v.object({ content: v.string(), setCount: v.number() });
 /** Many members. Without an index, each follows the one before. */
 export const batchBody = v.array(v.object({

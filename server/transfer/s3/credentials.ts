@@ -27,7 +27,6 @@ const statementEnd =
   /(;|&&)($|\$env:|(export|setx?)$|\w*(key|id|token|region|url|endpoint)=)|,+($|\w+[=:])|^#$/i;
 const dotNetAssignment = /^\[[\w.]+\]::SetEnvironmentVariable\(\s*["'](\w+)["']\s*,/i;
 const providerPrefix = /^(s3|b2|r2|scw|minio(?!root))/;
-const anyAssignment = /([\w ]+?)"?\s*[=:][ \t]*(["'][^"'\n]*|[^\s"',{]+)/g;
 const labelAndValue = /^["']?([\w -]+?)["']?[\s,;|]+("[^"]*"|'[^']*'|[^\s,;]+)(\s+\/m|[\s,;]*)$/i;
 
 /**
@@ -56,11 +55,9 @@ export function credentialsIn(
   }
   const [secret] = secrets;
   const isAmbiguous = new Set(secrets).size > 1 || new Set(ids).size > 1;
-  const embedded = embeddedKey(plain, lines);
   if (secret !== undefined && !isAmbiguous) {
-    return { id: ids[0] ?? embedded?.id, secret, token: valuesOf("token")[0] };
+    return { id: ids[0], secret, token: valuesOf("token")[0] };
   }
-  if (embedded !== undefined) return embedded;
   if (isAmbiguous) throw refuse("it contains several keys; keep only the one for this store");
   const active = lines.join("\n");
   if (namesSecret.test(`${active}\n`)) {
@@ -71,26 +68,6 @@ export function credentialsIn(
   throw refuse(
     "found no secret key. Give the secret alone, or a line such as aws_secret_access_key = SECRET",
   );
-}
-
-/**
- * Finds an S3 access key in arbitrary text, such as source code or an env file, as 0.6.0 did. It
- * scans the text with and without its comments, and returns undefined if the results differ.
- */
-function embeddedKey(text: string, activeLines: readonly string[]): Credentials | undefined {
-  const scan = (part: string): Credentials | undefined => {
-    const matches = [...part.matchAll(anyAssignment)];
-    const valuesOf = (kind: Kind): string[] =>
-      matches.filter(([, name = ""]) =>
-        !/\b(s3|b2|r2|scw|minio)/i.test(name) && kindOf(name.replace(/^export /i, "")) === kind
-      )
-        .map(([, , value = ""]) => value.replace(/^["']/, "").replaceAll("\\/", "/").trim());
-    const [secret, other] = valuesOf("secret");
-    if (!secret || other !== undefined) return undefined;
-    return { id: valuesOf("id")[0], secret, token: valuesOf("token")[0] };
-  };
-  const key = scan(activeLines.join("\n").replace(/\s(#|;|\/\/).*/g, ""));
-  return JSON.stringify(key) === JSON.stringify(scan(text)) ? key : undefined;
 }
 
 function linesOf(text: string): string[] {

@@ -22,7 +22,7 @@ export interface NodeFacts {
   readonly zone: string;
   readonly phase: PhaseNow;
   readonly version: string;
-  /** The features that its program knows. Version 0.1.0 knows none, and does not tell. */
+  /** The features that its program knows. Absent until the node has been heard from. */
   readonly features?: readonly string[];
   /** HTTP base URL and address of the line protocol. */
   readonly http: string | null;
@@ -79,11 +79,11 @@ export interface StatusSnapshot extends NodeSnapshot {
     readonly lineage: string;
     readonly members: number;
     readonly council: readonly string[];
-    /** The features that the pool has enabled. Nodes of 0.5.0 omit this. */
-    readonly features?: readonly string[];
+    /** The features that the pool has enabled. */
+    readonly features: readonly string[];
   };
-  /** Equal on nodes whose catalogs have the same entries. Nodes of 0.9.0 omit this. */
-  readonly catalogDigest?: string;
+  /** Equal on nodes whose catalogs have the same entries. */
+  readonly catalogDigest: string;
   /** Whether a council majority and the deciders can be reached. */
   readonly writable: boolean;
   /**

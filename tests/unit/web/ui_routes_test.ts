@@ -37,7 +37,6 @@ const pages = [
   "/ui/backup",
   "/ui/wanted",
   "/ui/peers",
-  "/ui/workers",
   "/ui/jobs",
   "/ui/settings",
   "/ui/maintenance",
@@ -140,7 +139,7 @@ Deno.test("every page has the strict policy, and pages in the navigation exist",
       for (const [, href = ""] of nav.matchAll(/href="([^"]+)"/g)) linked.add(href);
     }
   }
-  const unlisted = ["/ui/recent", "/ui/access", "/ui/workers", "/ui/tab"];
+  const unlisted = ["/ui/recent", "/ui/access", "/ui/tab"];
   assert.deepEqual([...linked, ...unlisted].sort(), [...pages].sort());
   for (const path of pages) {
     const answer = await ask(path);

@@ -70,7 +70,7 @@ Deno.test("the file's page lists what was replaced, and brings it back", async (
   assert.equal(await (await fixture.ask("/api/files/plan.txt")).text(), "first");
 });
 
-Deno.test("a selection is never sent to a route by which 0.5.0 changes the whole trash", async () => {
+Deno.test("purging a selection leaves the rest of the trash", async () => {
   const fixture = createFixture();
   for (const name of ["a.txt", "b.txt"]) {
     await put(fixture, name);
@@ -83,15 +83,4 @@ Deno.test("a selection is never sent to a route by which 0.5.0 changes the whole
   assert.deepEqual(paths, [restore, purge, restore, restore]);
   const purged = await (await post(fixture, purge, { pick: "a.txt" })).text();
   assert.match(purged, /Deleted 1 file.*1 deleted file can be restored/s);
-});
-
-Deno.test("the trash form of 0.5.0 restores a file, but only under a free name", async () => {
-  const fixture = createFixture();
-  const fields = { name: "a.txt", cid: await put(fixture, "a.txt", "first"), replicas: "3" };
-  await fixture.ask("/api/files/a.txt", { method: "DELETE" });
-  assert.equal((await post(fixture, "/ui/file/undelete", fields)).status, 303);
-  assert.equal(await (await fixture.ask("/api/files/a.txt")).text(), "first");
-  await fixture.ask("/api/files/a.txt", { method: "PUT", body: "second" });
-  assert.equal((await post(fixture, "/ui/file/undelete", fields)).status, 412);
-  assert.equal(await (await fixture.ask("/api/files/a.txt")).text(), "second");
 });

@@ -98,7 +98,7 @@ export function AuthorGroups(
             />
           )}
           <Group
-            files={author.untouched ?? author.kept}
+            files={author.untouched}
             says={`changed by ${keptAuthorWords(author, plan, devices)}; will be kept`}
           />
         </>

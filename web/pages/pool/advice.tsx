@@ -13,7 +13,7 @@ const places: readonly (readonly [command: RegExp, name: string, href: string])[
   [/^forget (?!--)([\w.-]+)$/, "Forget $1", "/ui/node?order=forget&node=$1"],
   [/^forget\b/, "Stop or remove", "/ui/nodes"],
   [/^trash --empty\b/, "Empty the trash", "/ui/trash"],
-  [/^workers\b/, "Workers", "/ui/workers#workers"],
+  [/^workers\b/, "Workers", "/ui/peers#workers"],
   [/^health$/, "Maintenance", "/ui/maintenance"],
   [/^backup --forget\b/, "Forget", "/ui/backup"],
   [/^(restore|holds --accept)\b/, "Undo or accept", "/"],

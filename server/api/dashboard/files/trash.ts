@@ -76,8 +76,7 @@ export function routeTrashPages(app: App, ui: Ui): void {
   openTo(app, "member").post("/ui/trash-selection/:verb{restore|delete}", ({ req }) => {
     return change(req.raw, { isRestore: req.param("verb") === "restore", isSelection: true });
   });
-  routeRestoreForm(app, ui, "restore");
-  routeRestoreForm(app, ui, "undelete");
+  routeRestoreForm(app, ui);
 }
 
 async function trashView(services: Services, url: string): Promise<TrashView> {
@@ -125,10 +124,10 @@ function takenWords(taken: number): string {
   } already in use.`;
 }
 
-/** Restores a version of a file. "undelete", which pages of 0.5.0 use, never replaces a file. */
-function routeRestoreForm(app: App, ui: Ui, verb: "restore" | "undelete"): void {
+/** Restores a version of a file. */
+function routeRestoreForm(app: App, ui: Ui): void {
   const { pool } = ui.services;
-  openTo(app, "member").post(`/ui/file/${verb}`, async ({ req }) => {
+  openTo(app, "member").post("/ui/file/restore", async ({ req }) => {
     const fields = await readForm(req.raw);
     const name = nameIn(fields, "name");
     const text = fields.get("replicas") ?? "";
@@ -139,11 +138,7 @@ function routeRestoreForm(app: App, ui: Ui, verb: "restore" | "undelete"): void 
     } catch (error) {
       return askToConfirm(ui, { error, request: req.raw, fields, back: fileHref(name) });
     }
-    await pool.restore(name, { cid }, {
-      replicas,
-      signal: req.raw.signal,
-      ...verb === "undelete" && { condition: { kind: "absent" } },
-    });
+    await pool.restore(name, { cid }, { replicas, signal: req.raw.signal });
     return seeOther(fileHref(name));
   });
 }

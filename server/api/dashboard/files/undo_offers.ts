@@ -13,8 +13,7 @@ export function undoForm(
   { operation, since, deleted = [], moved, merged = [] }: UndoOffer,
   { folder, files = 0 }: { readonly folder: string; readonly files?: number },
 ): string {
-  // Send the start time as `since` for a deletion, but as `begun` for a move. As in the forms of
-  // 0.6.0, the presence of `since` marks the undo of a deletion.
+  // The name of this field tells the undo of a deletion from that of a move.
   const time = { [moved === undefined ? "since" : "begun"]: String(since) };
   return String(
     new URLSearchParams([
@@ -47,24 +46,9 @@ export function revertingOperation(fields: URLSearchParams, caller: Caller): Ope
     const by = authorOf(caller) ?? "";
     return { kind: "restore", prefix, picks, operation, since, by, isConfirmed };
   }
-  if (targets.length !== picks.length) {
+  if (targets.length !== picks.length || operation === undefined) {
     throw new SkyringError("bad_request", "Cannot undo: the form is incomplete");
   }
   const moved = picks.map((to, index) => ({ from: targets[index] ?? "", to }));
-  if (operation !== undefined) {
-    return {
-      kind: "revert",
-      moved,
-      merged: fields.getAll("merged"),
-      operation,
-      since,
-      isConfirmed,
-    };
-  }
-  // A form rendered by a 0.6.0 node has no operation ID, so just move the files back.
-  return {
-    kind: "move",
-    pairs: moved.map(({ from, to }) => ({ from: to, to: from })),
-    onTaken: "refuse",
-  };
+  return { kind: "revert", moved, merged: fields.getAll("merged"), operation, since, isConfirmed };
 }

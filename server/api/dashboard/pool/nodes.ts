@@ -62,9 +62,7 @@ export function routeNodePages(app: App, ui: Ui): void {
     now: services.now(),
     workers: services.workers.snapshot(),
   });
-  for (const path of ["peers", "workers"]) {
-    routeLive(app, ui, { path, read, Page: PeersAndWorkersPage, Part: PeersAndWorkersPart });
-  }
+  routeLive(app, ui, { path: "peers", read, Page: PeersAndWorkersPage, Part: PeersAndWorkersPart });
 }
 
 /** By id first: a name may be another node's id. */

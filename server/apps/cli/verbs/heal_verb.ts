@@ -65,7 +65,7 @@ async function heal(command: Command): Promise<ExitCode> {
 
 async function readAll(command: Command): ReturnType<typeof awaitJob> {
   const answer = await command.client.json("POST", "/api/heal/read");
-  const ended = await awaitJob(command, readShape(fieldsOf(startedJobAnswer, ["job"]), answer).job);
+  const ended = await awaitJob(command, readShape(fieldsOf(startedJobAnswer, ["id"]), answer).id);
   if (ended.job.state !== "cancelled") return ended;
   throw new CliFailure(exitCodes.failed, "Cannot read all blocks: the job was cancelled");
 }
@@ -91,19 +91,19 @@ async function repair({ client, terminal, now }: Command): Promise<Report> {
 /** What a healing without --read does not know. */
 function unreadRows({ lastCheckAt }: Report): string[][] {
   const ago = (at: number) => `finished ${formatDuration(Math.max(1_000, Date.now() - at))} ago`;
-  const last = lastCheckAt === null ? "none yet on some nodes" : lastCheckAt && ago(lastCheckAt);
+  const last = lastCheckAt === null ? "none yet on some nodes" : ago(lastCheckAt);
   return [
     ["not checked", "whether stored blocks are damaged; `skyring heal --read` reads them"],
-    ["last full check", last || "not known"],
+    ["last full check", last],
   ];
 }
 
 function lostRows(report: Report): string[][] {
-  const { blocksLost, nodesDead, filesLost, files = [], complete = true } = report;
+  const { blocksLost, nodesDead, filesLost, files, complete } = report;
   const atLeast = complete ? "" : "at least ";
   const title = nodesDead > 0 ? "blocks with no online copy" : "blocks lost permanently";
   const blocks = [title, `${atLeast}${blocksLost}`];
-  if (blocksLost === 0 || filesLost === undefined) return [blocks];
+  if (blocksLost === 0) return [blocks];
   const more = filesLost - files.length;
   const onlyPast = filesLost === 0 && complete
     ? "; the blocks belong only to earlier versions and deleted files"

@@ -77,7 +77,7 @@ export const collectVerb: Verb = {
 async function collect(command: Command): Promise<void> {
   const query = command.args.flags.has("force") ? "?force=1" : "";
   const answer = await command.client.json("POST", `/api/collect${query}`);
-  return await followJob(command, readShape(fieldsOf(startedJobAnswer, ["job"]), answer).job);
+  return await followJob(command, readShape(fieldsOf(startedJobAnswer, ["id"]), answer).id);
 }
 
 /** Shows a job until its end. @returns 0 when it succeeded @throws {CliFailure} */

@@ -82,7 +82,7 @@ async function status(command: Command): Promise<void> {
       `${counted(node.roster.members, "node")}, ${node.roster.council.length} voting` +
       (node.writable ? "" : "; read-only"),
     ],
-    ...(features === undefined ? [] : [["features", features.join(", ") || "none enabled"]]),
+    ["features", features.join(", ") || "none enabled"],
     ...(node.jobs ?? []).map(({ what, note }) => ["job", `${what}: ${note}`]),
     ...healthRows(health),
   ];

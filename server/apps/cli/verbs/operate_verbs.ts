@@ -173,7 +173,7 @@ async function forget(command: Command): Promise<void> {
   });
   const { done, forced, mayBeLost: lost } = readShape(forgottenSchema, answer);
   const node = command.args.operands[0] ?? "";
-  const needsForce = forced || !lost.complete || lost.blocksLost + (lost.filesUnknown ?? 0) > 0;
+  const needsForce = forced || !lost.complete || lost.blocksLost + lost.filesUnknown > 0;
   if (done) terminal.say(`${node} is forgotten${forced ? " by force" : ""}`);
   else terminal.say(`${node} would be forgotten${needsForce ? ", but only with --force" : ""}`);
   const checked = `${lost.blocksChecked}${lost.complete ? "" : " and more"}`;
@@ -183,14 +183,14 @@ async function forget(command: Command): Promise<void> {
     ...lost.files.map((name) => ["", name]),
     ...lost.filesUnknown
       ? [[
-        `files with blocks that only ${listed(lost.silent ?? [], "or")} may have`,
+        `files with blocks that only ${listed(lost.silent, "or")} may have`,
         String(lost.filesUnknown),
       ]]
       : [],
     ...lost.historiesLost
       ? [["files that may lose earlier versions or trash", String(lost.historiesLost)]]
       : [],
-    ...(lost.histories ?? []).map((name) => ["", name]),
+    ...lost.histories.map((name) => ["", name]),
     ["ring slots that may lose recent metadata changes", `${lost.slotsUndecided} of ${lost.slots}`],
   ], answer);
   if (lost.waitsFor.length > 0) {

@@ -204,7 +204,7 @@ function planRows(plan: RestorePlan, trashNewer: boolean): string[][] {
   const ofAuthor = (author: PlanAuthor, place: number) => [
     ...rows("undone", author.undone, `changed by ${authorWords(author)}`)
       .slice(0, place === 0 ? 1 : undefined),
-    ...rows("kept", author.untouched ?? author.kept, `changed by ${keptAuthorWords(author, plan)}`)
+    ...rows("kept", author.untouched, `changed by ${keptAuthorWords(author, plan)}`)
       .slice(0, 1),
   ];
   return [

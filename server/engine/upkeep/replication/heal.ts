@@ -4,7 +4,7 @@
 // Nodes that do not answer are reported dead. Other nodes replace their blocks only after the
 // roster expels them (--grace), so a healing right after a death does not include that.
 
-import type { Complete, Shaped } from "../../../../shared/api/fields.ts";
+import type { Shaped } from "../../../../shared/api/fields.ts";
 import type { healProgressShape, healReportShape } from "../../../../shared/api/job_answers.ts";
 import type { Cid, NodeId } from "../../../../shared/base/ids.ts";
 import { lostCidsMax, silenceMsMax } from "../../../../shared/base/limits.ts";
@@ -44,7 +44,7 @@ export interface HealOptions {
 /** One line of output: progress lines first, then one report. */
 export type HealLine = Shaped<typeof healProgressShape> | HealReport;
 
-export type HealReport = Complete<typeof healReportShape>;
+export type HealReport = Shaped<typeof healReportShape>;
 
 /** The search for the files of lost blocks sends no lines, and a silent HTTP request ends. */
 const searchMsMax = 20_000;

@@ -66,23 +66,14 @@ Deno.test("credentialsIn() reads the files that providers and their tools write"
   for (const [text, why] of refused) assert.throws(() => credentialsIn(text), why, text);
 });
 
-Deno.test("credentialsIn() reads the files that 0.6.0 accepted", () => {
+Deno.test("credentialsIn() reads variables, and refuses a file with several keys", () => {
   const [id, secret] = ["AKIA1", "pass;word#1"];
   const variables = `AWS_ACCESS_KEY_ID=${id}\nAWS_SECRET_ACCESS_KEY=${secret}\n`;
-  const files = [
-    variables,
-    variables.replace("\n", ";"),
-    `MINIO_ROOT_USER=root\nMINIO_ROOT_PASSWORD=other\n${variables}`,
-    `${variables}ID=7`,
-    `S3_ACCESS_KEY=other\nS3_SECRET_KEY=other\n${variables}`,
-    `new S3({ accessKeyId: "${id}", secretAccessKey: "${secret}" })`,
-    `new S3({ accessKeyId: "${id}",\n  secretAccessKey: "${secret}" })`,
-    `:s3,access_key_id=${id},secret_access_key=${secret}`,
-    `Access Key:  ${id}  Secret Key:  ${secret}`,
-  ];
-  for (const text of files) {
+  for (const text of [variables, variables.replace("\n", ";")]) {
     assert.deepEqual(credentialsIn(text), { id, secret, token: undefined }, text);
   }
+  const twoKeys = `MINIO_ROOT_USER=root\nMINIO_ROOT_PASSWORD=other\n${variables}`;
+  assert.throws(() => credentialsIn(twoKeys), /several/);
   assert.throws(() => credentialsIn(`access_key = ${id} # secret_key = old`), /Cannot use/);
   assert.throws(() => credentialsIn(`access_key = A\n#secret_key = a\n${variables}`), /several/);
 });
