@@ -64,6 +64,16 @@ simulatedTest("health counts the files that a full second machine lacks", async 
   }, { detail });
   assert.match(warning, /would be lost with one machine or zone, because n3 has no space/);
 
+  // A full node cannot confirm that it has caught up, so the others must count again.
+  const stage = async () =>
+    /Waiting|Repairing|Cannot heal/.exec(
+      await (await pool.node(0).fetch("/ui/part/overview")).text(),
+    )?.[0];
+  await small.stop();
+  await until("an outage", async () => await stage() === "Waiting", { detail });
+  await small.start();
+  await until("its end", async () => await stage() === undefined, { detail });
+
   // It owns only a part of the slots, so it must also stand in for the full node.
   const third = await pool.add(["--zone=third", "--capacity=3MiB"]);
   await pool.settled();

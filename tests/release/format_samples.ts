@@ -358,7 +358,7 @@ export const samples = {
     "with a zone backlog": { ...profile, copies: { ...copies, zoneBacklog: 9 } },
     "with blocks in one zone": {
       ...profile,
-      copies: { ...copies, confined: { blocks: 9, lastLeaves: 2, files: 3 } },
+      copies: { ...copies, confined: { blocks: 9, lastLeaves: 2, files: 3 }, full: "0123456789ab" },
     },
     "about the disk": { ...profile, report: diskReport },
     "about the database": { ...profile, report: { slowDatabase: true } },

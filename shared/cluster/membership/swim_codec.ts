@@ -185,6 +185,7 @@ const profileShape = v.object({
     narrow: v.exactOptional(v.object({ blocks: count, nodes: count })),
     foreign: v.exactOptional(count),
     confined: v.exactOptional(v.object({ blocks: count, lastLeaves: count, files: count })),
+    full: v.exactOptional(v.pipe(v.string(), v.maxLength(12))),
     zoneBacklog: v.exactOptional(count),
   })),
 });

@@ -9,7 +9,9 @@
 // It reads only the members' profiles, so its cost does not depend on the number of blocks.
 
 import { swimPeriodMs, swimSuspicionMinMs } from "../../base/limits.ts";
+import { isOlderRelease } from "../../base/version.ts";
 import { isGone } from "../../cluster/membership/status.ts";
+import { fullMark } from "../replication/copy_count.ts";
 import { isEpochAccepted } from "./acceptance.ts";
 import { isScanning, unreadableBlocks } from "./copy_problems.ts";
 import type { ExpelledNode, MemberFacts, PoolFacts } from "./facts.ts";
@@ -185,11 +187,22 @@ function isCounted({ copies, members, killedBy }: Pool): boolean {
 /** Whether every block has all the copies that the current members can hold. */
 function isComplete(pool: Pool): boolean {
   // After a short absence, counts from before it are valid again. They miss what was uploaded
-  // meanwhile, so each member must confirm its blocks. Stand-ins hold those of a full member.
+  // meanwhile, so each member must confirm its blocks. A full member cannot, and only a new count
+  // shows whether stand-ins hold them.
   const isCaughtUp = (node: MemberFacts): boolean =>
-    pool.lacksNothing(node.id) || isFull(node) || node.phase.phase === "leaving";
+    pool.lacksNothing(node.id) || node.phase.phase === "leaving" ||
+    isFull(node) && hasCountedFullMembers(pool);
   return pool.offline.length === 0 && isCounted(pool) && pool.copies?.short === 0 &&
     pool.wanted === 0 && pool.members.every(isCaughtUp);
+}
+
+/** Whether every count began after the full members were back, and had reported being full. */
+function hasCountedFullMembers({ members }: Pool): boolean {
+  const full = members.filter(({ phase }) => phase.phase === "full").map(({ id }) => id);
+  return members.every(({ id, copies, version }) =>
+    isOlderRelease(version, { than: "0.11.0" }) ||
+    copies?.full === fullMark(full.filter((other) => other !== id))
+  );
 }
 
 /** Removed nodes that still matter, even if this node was not running when they failed. */

@@ -45,6 +45,11 @@ export interface CopyCount {
   readonly foreign?: number;
   readonly confined?: ConfinedCount;
   /**
+   * The fullMark() of the other members that were full when the count began. It is omitted if no
+   * member was full, or if one has been offline since: the count then misses later uploads.
+   */
+  readonly full?: string;
+  /**
    * Bytes that would not yet survive the loss of a zone. The field is omitted if all blocks have
    * enough copies and it is 0, or if a node is offline.
    */
@@ -82,6 +87,11 @@ export function copyBasis(
   },
 ): string {
   return toHex(sha256Text([lineage, epoch, ...gone.toSorted()].join(" "))).slice(0, 12);
+}
+
+/** A short name for a set of full members. */
+export function fullMark(ids: Iterable<string>): string {
+  return toHex(sha256Text([...ids].sort().join(" "))).slice(0, 12);
 }
 
 /** Adds up blocks one by one. No method throws. */

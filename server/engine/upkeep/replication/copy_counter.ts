@@ -17,6 +17,7 @@ import {
   copyBasis,
   type CopyCount,
   CopyTally,
+  fullMark,
 } from "../../../../shared/upkeep/replication/copy_count.ts";
 import { type Form, widthOf } from "../../../../shared/upkeep/replication/shard_rule.ts";
 import { placeTicks } from "../../../../shared/cluster/ring/ring_ticks.ts";
@@ -134,6 +135,10 @@ export class CopyCounter {
   async #step(signal: AbortSignal): Promise<StepReport> {
     const { clock, known, roster, stateOf } = this.#options;
     const members = roster()?.members ?? [];
+    if (this.#count?.full !== undefined && !this.#isEveryoneOnline()) {
+      const { full: _, ...count } = this.#count;
+      [this.#count, this.#seen] = [count, ""];
+    }
     if (members.length === 0 || !known()) return waiting("all files are scanned");
     // A silent member soon answers, or is declared dead. Until then nobody knows what it holds.
     if (members.some(({ id }) => stateOf(id) === "suspect")) {
@@ -141,10 +146,11 @@ export class CopyCounter {
     }
     if (!this.#isDue()) return { more: false, progress: this.#progress() };
     const [basis, seen, startedAt] = [this.#basis(), this.#facts(), clock.now()];
-    const repairing = this.#repairing();
+    const [repairing, full] = [this.#repairing(), this.#fullField()];
     this.#finding = [];
     this.#widest.counting = 0;
-    const count = await (this.#isCalm() ? this.#countCalm(basis) : this.#countAll(basis, signal));
+    const tally = await (this.#isCalm() ? this.#countCalm(basis) : this.#countAll(basis, signal));
+    const count = tally && { ...tally, ...full };
     this.#owedMs = this.#owed() + clock.now() - startedAt;
     this.#countedAt = clock.now();
     this.#previous = { repairing, tookMs: this.#countedAt - startedAt };
@@ -218,6 +224,19 @@ export class CopyCounter {
   #full(): Set<NodeId> {
     const { ring, store } = this.#options;
     return new Set([...ring.fullMembers?.() ?? [], ...store.use().full ? [ring.self] : []]);
+  }
+
+  /** The field `full` of a count that begins now. */
+  #fullField(): Pick<CopyCount, "full"> {
+    const full = this.#full();
+    if (full.size === 0 || !this.#isEveryoneOnline()) return {};
+    full.delete(this.#options.ring.self);
+    return { full: fullMark(full) };
+  }
+
+  #isEveryoneOnline(): boolean {
+    const { roster, stateOf } = this.#options;
+    return (roster()?.members ?? []).every(({ id }) => stateOf(id) === "alive");
   }
 
   /** Members that answer and lack nothing. */

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { isGone } from "../../../../../shared/cluster/membership/status.ts";
 import type { MemberFacts } from "../../../../../shared/upkeep/health/facts.ts";
 import { healedMs, restartMs, stalledMs } from "../../../../../shared/upkeep/health/outage.ts";
+import { fullMark } from "../../../../../shared/upkeep/replication/copy_count.ts";
 import { fc } from "../../../../property.ts";
 import { dead, fetching, OutageFollower, removed, short } from "./outage_follower.ts";
 import { named, now, poolOf } from "./sample_pool.ts";
@@ -272,4 +273,16 @@ Deno.test("describeOutage() does not advise starting a revoked node", () => {
   pool.see("a b c d", { of: { d: dead } });
   const roster = { ...poolOf("a b c").roster, lost: [named("d").id] };
   assert.match(pool.see("a b c", { roster, of: { c: dead } }), /Start c again, or add 1 node\.$/);
+});
+
+Deno.test("followOutage() waits for a new count when a full node returns", () => {
+  const pool = new OutageFollower("a b c d");
+  pool.see("a b c d", { of: { d: dead }, count: null });
+  const of = { d: phase("full") };
+  assert.match(pool.see("a b c d", { of }), /^Repairing/, "the count is from before its absence");
+  const members = poolOf("a b c d", { of }).members.map((one) => {
+    const full = fullMark(one.name === "d" ? [] : [named("d").id]);
+    return { ...one, copies: { ...one.copies, full } };
+  });
+  assert.match(pool.see("a b c d", { members }), /^Healed/);
 });
