@@ -178,6 +178,11 @@ export async function readSkewMs({ client }: BackupPorts): Promise<number> {
   return status === undefined ? 0 : skewIn(status);
 }
 
+/** Identifies the pool. @throws as the client */
+export async function readLineage({ client }: BackupPorts): Promise<string> {
+  return readShape(lineageShape, await client.json("GET", "/api/status")).roster.lineage;
+}
+
 function skewIn({ headers }: Pick<Response, "headers">): number {
   return Date.parse(headers.get("date") ?? "") - Date.now() || 0;
 }
@@ -231,11 +236,11 @@ async function toTarget(job: Job): Promise<Written> {
 }
 
 async function toEncrypted(job: Job, encrypted: Required<Target>["encrypted"]): Promise<Written> {
-  const { output, target, signal, createsKey, minAge, latestTime: now } = job;
+  const { output, target, signal, createsKey, minAge, lineage, latestTime: now } = job;
   const keep = parseKeepRule(job.keep ?? "");
   const [repeatedRun] = job.addedRuns;
   const { cacheFolder, stopping } = target;
-  const options = { isForPrune: false, createsKey, now, cacheFolder, stopping };
+  const options = { isForPrune: false, createsKey, now, lineage, cacheFolder, stopping };
   await using locked = await lockBackup(job, { ...encrypted, ...options });
   const { backup, lock } = locked;
   await backup.loadIndex(job.checkedShare > 0 ? "check" : "write");

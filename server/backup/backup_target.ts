@@ -2,6 +2,7 @@
 // folder or a bucket, and otherwise a folder without encryption.
 
 import { resolve } from "node:path";
+import { poolMarkOf } from "../../shared/api/pool_mark.ts";
 import { messageOf } from "../../shared/base/errors.ts";
 import { unquoted } from "../../shared/base/pasted.ts";
 import type { Backup } from "../engine/upkeep/rescue/backup_port.ts";
@@ -119,18 +120,34 @@ export async function readBackup(
 }
 
 /**
+ * Like `backup.find()`, but refuses a bucket of the pool `lineage`, which would be lost with it.
+ * @throws {CliFailure} and as PackBackup.find()
+ */
+export function findOutsidePool(
+  backup: PackBackup,
+  { lineage, now }: { readonly lineage: string | undefined; readonly now?: number },
+): Promise<boolean> {
+  return backup.find(now).finally(() => {
+    if (lineage === undefined || backup.store.poolMark !== poolMarkOf(lineage)) return;
+    throw misuse(`Cannot back up to ${backup.name}: it is part of this pool. Choose another store`);
+  });
+}
+
+/**
  * Locks an encrypted backup, and for a run makes one in an empty place. `createsKey` writes
  * its key then. @throws {SkyringError} bad_setting, cannot_decrypt, locked, and as the store
  */
 export async function lockBackup(
   { output }: BackupPorts,
-  { key: source, store: storeOf, isForPrune, createsKey = false, now, ...cache }:
+  { key: source, store: storeOf, isForPrune, createsKey = false, now, lineage, ...cache }:
     & Required<Target>["encrypted"]
     & CacheOptions
     & {
       isForPrune: boolean;
       createsKey?: boolean | undefined;
       now: number;
+      /** The pool that a run backs up. */
+      lineage?: string;
     },
 ): Promise<LockedBackup> {
   const keyPath = typeof source === "string" ? source : undefined;
@@ -145,7 +162,7 @@ export async function lockBackup(
   const backup = new PackBackup(store, key, cache);
   await using undo = new AsyncDisposableStack();
   undo.use(backup);
-  if (!await backup.find(now)) {
+  if (!await findOutsidePool(backup, { lineage, now })) {
     if (isForPrune) throw misuse(`Cannot use ${store.name}: it contains no backup`);
     if (createsKey && !isUnusedKey) {
       throw misuse(`Cannot write a new key: ${keyPath} exists. To use it, leave out --new-key`);

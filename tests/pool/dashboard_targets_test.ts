@@ -20,12 +20,14 @@ Deno.test({
 async function badTargets({ post, pool, url }: Scene): Promise<void> {
   await Deno.mkdir(join(pool.folder, "usb-other"));
   await Deno.symlink(join(pool.folder, "usb-other"), join(pool.folder, "usb/link"));
+  const { run } = operate(pool);
+  const [alias, credentials] = [url.replace("127.0.0.1", "localhost"), await run("access backup")];
   const cases: [Fields, RegExp][] = [
     [{ target: "../usb-other" }, /only use folders inside/],
     [{ target: "link/pool" }, /only use folders inside/],
     [{ node: pool.node(0).running.id }, /without --backup-folder/],
     [{ kind: "s3", target: join(pool.folder, "usb-other") }, /write https:/],
-    [{ kind: "s3", target: `${url}/bucket` }, /part of this pool/],
+    [{ kind: "s3", target: `${alias}/bucket`, credentials }, /part of this pool/],
     [{ keep: "3" }, /keep.* is not valid/],
     [{ rate: "fast" }, /such as 2MB/],
   ];
@@ -33,6 +35,10 @@ async function badTargets({ post, pool, url }: Scene): Promise<void> {
     assert.match(await post("backup/new", { kind: "disk", target: "pool", ...fields }), why);
   }
   assert.deepEqual([...Deno.readDirSync(join(pool.folder, "usb-other"))], []);
+  await Deno.writeTextFile(join(pool.folder, "login"), credentials);
+  const line = `backup --new-key --key-file own-key --secret-file login ${alias}/bucket`;
+  assert.match(await run(line, 2), /part of this pool/);
+  assert.doesNotMatch(await run("ls"), /bucket/);
 }
 
 /**

@@ -3,6 +3,7 @@
 // gives a right: cookies and tokens count for nothing here.
 
 import { isSame } from "../../engine/access/auth/signing.ts";
+import { poolMarkHeader, poolMarkOf } from "../../../shared/api/pool_mark.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import { RecentMap } from "../../../shared/base/recent_map.ts";
 import type { BucketSettings } from "../../../shared/files/buckets/bucket_settings.ts";
@@ -29,6 +30,8 @@ import { answerSite } from "./website.ts";
 export interface S3FaceOptions
   extends SignerPorts, Omit<S3Ports, "held" | "guardedFor" | "noteUse"> {
   readonly wanted?: WantedBuckets;
+  /** The pool's lineage, once the node has a roster. */
+  readonly lineage?: () => string | undefined;
 }
 
 type FacePorts = S3FaceOptions & S3Ports & { readonly signingKeys: SigningKeys };
@@ -49,11 +52,13 @@ export function createS3Face(options: S3FaceOptions): S3Handler {
     const requestId = crypto.randomUUID();
     const resource = request.target.split("?", 1)[0] ?? "";
     let settings: BucketSettings = {};
+    let lineage: string | undefined;
     let response: Response;
     try {
       // If that fails, other buckets still work, and the loop that tries again reports the error.
       if (ports.wanted?.left()) await ports.wanted.create().catch(() => undefined);
       const place = await placeOf(request, ports);
+      if (place.key === "") lineage = ports.lineage?.();
       if (isBucketName(place.bucket)) settings = await knownSettings(ports.own, place.bucket);
       response = request.method === "OPTIONS"
         ? preflight(request, settings)
@@ -66,6 +71,7 @@ export function createS3Face(options: S3FaceOptions): S3Handler {
     const authorization = headerOf(request, "authorization");
     if (isSigned(request.target, authorization)) {
       restrictS3Caching(response.headers, { isPresigned: authorization === undefined });
+      if (lineage !== undefined) response.headers.set(poolMarkHeader, poolMarkOf(lineage));
     }
     return response;
   };

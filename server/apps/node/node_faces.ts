@@ -287,6 +287,7 @@ export function makeS3Face(
     threads: new SumThreads(),
     rootKey: config.rootKey,
     wanted: engines.wantedBuckets,
+    lineage: () => network.netmap.roster()?.lineage,
     isInStep: () => engines.sync.canAuthenticate,
     hasMajority: () => hearsCouncil(network.netmap),
     pool: engines.pool,

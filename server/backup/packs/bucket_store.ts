@@ -74,6 +74,10 @@ export class BucketStore implements ObjectStore {
     this.#place = place;
   }
 
+  get poolMark(): string | undefined {
+    return this.#s3.poolMark;
+  }
+
   async *list(prefix: string): AsyncGenerator<readonly StoredObject[]> {
     const { bucket, prefix: top } = this.#place;
     const kind = await this.#versions() === "listed" ? { versions: "" } : { "list-type": "2" };

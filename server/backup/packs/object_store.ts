@@ -57,6 +57,8 @@ export interface BlindSpots {
 export interface ObjectStore {
   /** Its path or URL. */
   readonly name: string;
+  /** The poolMarkOf() of the Skyring pool that has the bucket. It is known after a listing. */
+  readonly poolMark?: string | undefined;
   /** The objects whose names begin with this text, a page at a time. */
   list(prefix: string): AsyncIterable<readonly StoredObject[]>;
   /**

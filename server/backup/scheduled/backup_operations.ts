@@ -9,10 +9,17 @@ import { counted } from "../../../shared/base/words.ts";
 import { SkyringClient } from "../../../web/client/skyring_client.ts";
 import type { Backup } from "../../engine/upkeep/rescue/backup_port.ts";
 import { Semaphore } from "../../platform/work/semaphore.ts";
-import { backUp, failureAt } from "../backup_job.ts";
+import { backUp, failureAt, readLineage } from "../backup_job.ts";
 import { reportedName } from "../backup_reporter.ts";
 import { restoreBackup } from "../backup_restore.ts";
-import { placeOf, readBackup, storeAt, type Target, withCacheFallback } from "../backup_target.ts";
+import {
+  findOutsidePool,
+  placeOf,
+  readBackup,
+  storeAt,
+  type Target,
+  withCacheFallback,
+} from "../backup_target.ts";
 import { type ExitCode, misuse } from "../../command/cli_failure.ts";
 import type { BackupPorts, BackupProgress } from "../backup_ports.ts";
 import { BackupKey } from "../packs/backup_key.ts";
@@ -83,10 +90,11 @@ export class BackupOperations {
       source: "the credentials text",
     });
     const key = form.key === "" ? new BackupKey() : BackupKey.parse(form.key);
+    const lineage = place.inBucket && await readLineage(this.#ports([]));
     const signal = AbortSignal.timeout(testMsMax);
     using backup = new PackBackup(storeAt(place, { login, signal, pace: undefined }), key);
     try {
-      const exists = await backup.find();
+      const exists = await findOutsidePool(backup, { lineage });
       if (!exists) await backup.store.prepare();
       const notes = form.isDisk
         ? await probeFolder(backup, form.dataFolder)

@@ -45,10 +45,6 @@ export class BackupSetup {
 
   async test(form: CallInput<"backup.test">): Promise<CallOutput<"backup.test">> {
     const { everyMs, keep, rate } = checked(form);
-    const origin = URL.parse(form.target)?.origin;
-    if (this.#backups.ports.nodes().some(({ http }) => http === origin)) {
-      throw new SkyringError("bad_setting", `Cannot back up to ${origin}: it is part of this pool`);
-    }
     const [tested, id] = [await this.#probe(form), randomSecret()];
     await this.#requireUnused(tested);
     this.#drafts.set(id, { ...tested, everyMs, keep, rate });

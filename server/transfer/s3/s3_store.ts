@@ -9,6 +9,7 @@ import {
   request as plainRequest,
 } from "node:http";
 import { request as tlsRequest } from "node:https";
+import { poolMarkHeader } from "../../../shared/api/pool_mark.ts";
 import { backoffMs } from "../../../shared/base/backoff.ts";
 import { messageOf, SkyringError } from "../../../shared/base/errors.ts";
 import { waitFor } from "../../../shared/peer/wait.ts";
@@ -83,11 +84,17 @@ export class S3Store {
   readonly #agents = new Map<string, Agent | undefined>();
   #hasAnswered = false;
   #hasGenerations = false;
+  #poolMark: string | undefined;
 
   constructor(login: S3Login, signal: AbortSignal, environment: Environment = Deno.env.get) {
     this.#environment = environment;
     this.#login = login;
     this.#signal = signal;
+  }
+
+  /** The mark of the Skyring pool that has answered a request for a bucket, even with an error. */
+  get poolMark(): string | undefined {
+    return this.#poolMark;
   }
 
   /** The text of a successful answer. */
@@ -200,6 +207,7 @@ export class S3Store {
       const site = this.#sites.get(ask.bucket) ?? this.#sites.get(undefined) ?? this.#login;
       const answer = await this.#send(ask, site);
       this.#hasAnswered = true;
+      this.#poolMark = answer.headers[poolMarkHeader]?.toString() ?? this.#poolMark;
       const status = answer.statusCode ?? 0;
       if (status < 300) return answer;
       const error = parseXml(await this.#textOf(answer));
