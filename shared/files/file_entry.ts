@@ -62,9 +62,8 @@ interface DecodedBody extends Omit<FileEntry, "current" | "gone" | "changedAt"> 
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * With more fields, a CBOR map has a longer header. SQL queries and earlier releases would then
- * miss the flag of kept versions, which they expect at a fixed offset. So further fields go into a
- * nested map, beginning with those that 0.7.0 can best do without.
+ * With more fields, a CBOR map has a longer header. SQL queries would then miss the flag of kept
+ * versions, which they expect at a fixed offset. So further fields go into a nested map.
  */
 const fieldsMax = 23;
 const overflowOrder = ["rr", "co", "sa", "f", "d", "y", "x", "z", "q", "lu"];
@@ -124,8 +123,7 @@ function decodeBody(body: Uint8Array): DecodedBody {
 /**
  * Decodes a file's earlier versions. Two properties are stored outside `list`, at matching indexes:
  * `initials` has the first letter of each version's `fate` (replaced, deleted or moved), and
- * `expiries` has the expiry of its share links. Storing them inside a version would need null
- * padding, which nodes of 0.6.0 reject.
+ * `expiries` has the expiry of its share links. The format allows no null padding inside a version.
  */
 function decodeVersions(
   list: readonly unknown[],

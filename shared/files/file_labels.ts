@@ -11,14 +11,11 @@ export const moveHeader = "skyring-move";
 export const movedHeader = "skyring-moved-to";
 /** In the same tombstone: the earlier versions that went along (renames.ts). */
 export const movedVersionsHeader = "skyring-moved-versions";
-/**
- * The header that records when a version's file was deleted or moved away. The time is stored as a
- * header so that nodes of 0.6.0 preserve and use it too.
- */
+/** The header that records when a version's file was deleted or moved away. */
 export const endHeader = "skyring-trace";
 /**
  * The header that records when a rename moved a version to its current file name. Only release
- * 0.6.0 writes this header.
+ * 0.6.0 wrote this header.
  */
 export const arrivalHeader = "skyring-arrived";
 /** On the empty file that a drive creates before it sends the content. */

@@ -98,8 +98,8 @@ export interface FileRecord extends FileContent, FileLabels, VersionLock {
     readonly targetId: string;
   } | undefined;
   /**
-   * Who stored the content, if `by` has only renamed it; "" for a token. It is only displayed, so
-   * nodes of 0.5.0 may drop it. Read it with contentAuthorOf().
+   * Who stored the content, if `by` has only renamed it; "" for a token. It is only displayed.
+   * Read it with contentAuthorOf().
    */
   readonly author?: string | undefined;
   /** The content's original write time, set when a folder rename moves the file. Display only. */
@@ -112,10 +112,7 @@ export interface FileRecord extends FileContent, FileLabels, VersionLock {
   readonly writtenAt?: number | undefined;
 }
 
-/**
- * Stores a version's scope. Nodes of 0.7.0 drop new fields, but keep this header on an earlier
- * version, and remove it when they restore or move that version.
- */
+/** The header that stores a version's scope. */
 const scopeHeader = "skyring-move";
 
 const mtime = v.pipe(v.number(), v.integer(), v.minValue(-timeMax), v.maxValue(timeMax));

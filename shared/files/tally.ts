@@ -29,8 +29,6 @@ export interface Tally {
   isStopped: boolean;
   /** Whether the rest of the current folder is left as it is. */
   skipsFolder: boolean;
-  /** Always 0 in new jobs. A node of 0.7.0 that takes over a move counts its progress here. */
-  readonly linked: number;
   /** The files that stay in the trash because a hold keeps them. */
   held: number;
   /** The number of files skipped because the caller does not own their folder. */
@@ -56,7 +54,7 @@ const singleFileCodes: readonly ErrorCode[] = [
 
 /** The tally of an operation that has not changed anything. */
 export function newTally(begunAt: number): Tally {
-  const counts = { files: 0, bytes: 0, failed: 0, failedBefore: 0, linked: 0, held: 0 };
+  const counts = { files: 0, bytes: 0, failed: 0, failedBefore: 0, held: 0 };
   return { begunAt, ...counts, failures: [], isStopped: false, skipsFolder: false };
 }
 

@@ -3,7 +3,7 @@
 // lists the states of its name, and the rest of the history says where it has a hole.
 //
 // A state keeps no blocks. It names a content, which this record or that of a new name may keep.
-// Nodes of 0.4.3 drop the list when they change a record. Its versions then tell what they can.
+// A record that 0.4.3 changed last has no list, so its history is inferred from its versions.
 
 import { isText, isWhole } from "../base/cbor.ts";
 import { asCid, type Cid } from "../base/ids.ts";
@@ -14,9 +14,9 @@ import { timeMax } from "../base/times.ts";
 /** Who began a state, and how. */
 export interface Cause {
   readonly by?: string | undefined;
-  /** The ID of the key or browser session that made the change. Nodes of 0.5.0 drop this field. */
+  /** The ID of the key or browser session that made the change. Absent in records of 0.5.0. */
   readonly keyId?: string | undefined;
-  /** The ID of the command or job that made the change. Nodes of 0.6.0 drop it. */
+  /** The ID of the command or job that made the change. Absent in records of 0.6.0. */
   readonly operation?: string | undefined;
   /** The other name of a rename or copy: where the file came from, or where it went. */
   readonly other?: string | undefined;
@@ -71,7 +71,7 @@ export function placeAt(timeline: readonly NameState[], at: number): number {
 }
 
 /**
- * Encodes a file's history as the record fields `p` and `z`. Nodes of 0.6.0 reject more than
+ * Encodes a file's history as the record fields `p` and `z`. The format allows at most
  * `statesMax` entries in `p`. So in a longer history, the oldest entries are stored in `z`, and `p`
  * ends with a placeholder that marks their period as unknown.
  */
@@ -85,7 +85,7 @@ export function wireOfTimeline(
 }
 
 function wireOfState(state: NameState): readonly unknown[] {
-  // `keptAt` is stored as the other name, which nodes of 0.5.0 follow too.
+  // `keptAt` is stored as the other name, and marked as a copy.
   const { from, content, mtime, mode, by, keptAt, other = keptAt, isRoutine, keyId } = state;
   const flags = (state.isCopy || keptAt ? copyFlag : 0) | (isRoutine ? routineFlag : 0);
   const fields = [from, content, mtime, mode, by, other, flags || undefined, keyId, state.fileId];

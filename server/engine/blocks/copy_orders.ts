@@ -1,5 +1,5 @@
 // Both ends of the channel "copy", on which a node that receives an upload tells an owner to fetch
-// a block from another owner. A node of an earlier release lacks the channel, so its orders fail.
+// a block from another owner.
 //
 // Invariant: a node confirms only its own copy, after the same steps as for a put. The exchange has
 // checked the hash, and the store has checked its space, started the lease and synced the block.

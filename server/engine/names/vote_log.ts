@@ -4,8 +4,7 @@
 // (catalog_recovery.ts).
 //
 // SQLite triggers append to the log in each vote's transaction, so logging needs no extra fsync.
-// The triggers are temporary, because an older release that opens this database would never trim
-// the log.
+// The triggers are temporary, so the log grows only while this module trims it.
 //
 // Invariant: the log lists every register that is newer than its catalog entry, unless an older
 // release, which does not log its votes, has used the database since claimVoteLog().

@@ -1,6 +1,6 @@
 // Marks a database with the features that its pool uses, so that a program without one of them
-// refuses the data folder. A mark is a row among the versions of the tables, because version 0.1.0
-// refuses every row there that it does not know. It prints the row's name, so the name is a hint.
+// refuses the data folder. A mark is a row among the versions of the tables, because every release
+// refuses a row there that it does not know, and prints its name. So the name is a hint.
 // Marks are never removed: the data that a feature wrote stays.
 
 import type { Statement } from "./database_messages.ts";

@@ -55,7 +55,7 @@ const shape = v.object({
   accepted: v.optional(v.array(v.object({ by: author, at: v.number() }))),
   /** The IDs of recent reports of suspicious files from `sync`, so that repeats raise no alarm. */
   reports: v.optional(v.array(v.string())),
-  /** Ordered by `since`. `until` identifies each, since nodes of 0.5.0 drop unknown fields. */
+  /** Ordered by `since`. `until` identifies each. */
   changes: v.array(v.object({
     since: v.number(),
     lastAt: v.number(),

@@ -18,7 +18,7 @@ export interface UnfinishedRename {
   readonly from: string;
   readonly to: string;
   readonly begunAt: number;
-  /** The job that ran it last. Nodes of release 0.5.0 use none. */
+  /** The job that ran it last. Absent in a record of 0.5.0. */
   readonly job?: string | undefined;
 }
 

@@ -1,6 +1,6 @@
 // Ties a tab's ticket to the session or admin token that requested it, so that both end together.
 // seeders.ts does the same for users and their keys; its records cannot describe the admin token,
-// because nodes of 0.9.0 require a user in each.
+// because their stored format requires a user.
 //
 // Tabs and edge nodes must be able to connect while the pool rejects writes, since they may hold
 // the last copy of a block. A login that cannot be stored stays in memory until it can.

@@ -6,7 +6,7 @@
 //   text, because a JavaScript number cannot hold every place
 //   blocks.kind: 0 a leaf, 1 an inner block, from 2 on a shard at the point kind - 2. So shards
 //   need no other schema, and a folder without them opens in a release that knows none
-//   leaf_sums, segment_ends, doomed_lists: 0.8.0 ignores them, but runs their triggers
+//   leaf_sums, segment_ends, doomed_lists: kept by triggers, so even a write by 0.8.0 updated them
 //
 // Invariants: triggers update the totals in the same transaction as the rows, so they are exact
 // after any crash. Every record before `indexed.place` has been entered. So a removed block never

@@ -83,7 +83,7 @@ export function rosterStatements(write: RosterWrite): Statement[] {
   }
 }
 
-/** An earlier program would take a roster with features for damage, so it must not get that far. */
+/** A program that lacks one of a roster's features must refuse the data folder. */
 function marksOf(roster: Roster | undefined): Statement[] {
   return (roster?.features ?? []).map(({ name }) => markFeature(name));
 }

@@ -1,5 +1,5 @@
-// The IDs of file jobs and operations. A finished job has no record, and nodes of 0.6.0 reject new
-// fields in its status. So the ID itself identifies the user and the key that started the job.
+// The IDs of file jobs and operations. A finished job has no record, so the ID itself identifies
+// the user and the key that started the job.
 
 import type { JobSnapshot } from "../../../../shared/upkeep/admin/job.ts";
 import { sha256Text, toHex } from "../../../../shared/base/hash.ts";
@@ -26,8 +26,8 @@ export function isStartedWithKey({ id }: JobSnapshot, caller: Caller): boolean {
 
 /**
  * Removes all file names from a job's status, unless the caller is an admin or the job ID shows
- * that the caller started it. Progress stays visible: job IDs from 0.6.0 nodes identify no user,
- * and whoever started such a job must still be able to poll it.
+ * that the caller started it. Progress stays visible: the ID of a job that 0.6.0 stored identifies
+ * no user, and whoever started it must still be able to poll it.
  */
 export function redactJob(job: JobSnapshot, caller: Caller): JobSnapshot {
   const expected = jobIdFor(caller, job.id.slice(0, randomDigits));

@@ -266,7 +266,7 @@ function folderPasses(moving: Moving): Pass[] {
       if (!tally.skipsFolder) await rename?.commit();
     }, { commits: true }),
     pass(async () => await rename?.releaseAccess(), mustFinish),
-    // Checkpoints store the index of a pass, and nodes of 0.7.0 had two more passes here.
+    // Checkpoints store the index of a pass, and their format reserves two indexes here.
     ...Array<Pass>(2).fill(step(() => Promise.resolve(), { isCleanup: true })),
     pass((page) => moveLateFiles(moving, page), mustFinish),
     pass(

@@ -48,21 +48,21 @@ const shape = v.object({
   to: v.string(),
   targetHeld: v.picklist(targetContents),
   /**
-   * Equals `begunAt` if the new name's trash had only traces. It is a time, because an older node
-   * can carry the field over from an earlier rename.
+   * Equals `begunAt` if the new name's trash had only traces. It is a time, because in an old
+   * record the field can be left over from an earlier rename.
    */
   onlyTracesAt: v.optional(v.number()),
   begunAt: v.number(),
   /**
    * Who renamed the folder. It is valid only if `author.begunAt` equals the record's `begunAt`,
-   * because a 0.6.0 node can carry the field over from an earlier rename.
+   * because in a record of 0.6.0 the field can be left over from an earlier rename.
    */
   author: v.optional(v.object({ name: v.string(), begunAt: v.number() })),
   /** The id of the job that runs it, or that ran it last. */
   job: v.optional(v.string()),
   /** Since when the new name counts, in ms since the epoch. Absent while files still get it. */
   movedAt: v.optional(v.number()),
-  /** Equals `movedAt` once all traces have scopes. A node of 0.7.0 changes only `movedAt`. */
+  /** Equals `movedAt` once all traces have scopes. A rename by 0.7.0 changed only `movedAt`. */
   scopedAt: v.optional(v.number()),
   /** Short hashes of the attachments that it has copied, until all files have their new names. */
   copied: v.optional(v.array(v.string())),

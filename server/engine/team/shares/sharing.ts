@@ -1,6 +1,6 @@
 // Gives a user or a group a right on one folder, for members too. A share is a right like those
-// that admins give, and lies in the record of its holder. So it ends with that holder, moves with
-// its folder, and works at nodes of earlier releases. whyNotShare() says who may change which.
+// that admins give, and lies in the record of its holder. So it ends with that holder, and moves
+// with its folder. whyNotShare() says who may change which.
 
 import type { RightOrder, Sharing, UserChange } from "../../../../shared/api/people_answers.ts";
 import { utf8Of } from "../../../../shared/base/bytes.ts";

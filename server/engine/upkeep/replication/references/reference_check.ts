@@ -42,10 +42,10 @@ export const checkPositionSchema = v.variant("phase", [
     hasSums: v.optional(v.boolean()),
   }),
   v.object({ phase: v.picklist(["checksums", "ranges", "slots"]), from: v.number() }),
-  // Only 0.8.0 used `after`, a place on the disk. The schema of 0.9.0 still requires it.
+  // `after` is unused. Without it, 0.10.0 would rebuild its whole table after a downgrade.
   v.object({
     phase: v.literal("held"),
-    after: v.nullable(v.string()),
+    after: v.nullish(v.string()),
     afterCid: v.optional(cidSchema),
   }),
 ]);
