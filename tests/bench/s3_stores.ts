@@ -7,13 +7,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { freeBasePort, freePort, gatewayPortOf } from "../e2e/free_port.ts";
 import { fetchWithToken, testToken } from "../http/token_fetch.ts";
-import {
-  fifthRelease,
-  lastRelease,
-  programOf,
-  type Release,
-  succeed,
-} from "../release/releases.ts";
+import { lastRelease, programOf, type Release, releases, succeed } from "../release/releases.ts";
 import { formGarage } from "./garage_cluster.ts";
 import { checkout } from "./node_fleet.ts";
 import { cpuSecondsOf, familyOf, peakBytesOf } from "./process_meter.ts";
@@ -53,7 +47,7 @@ type Ports = Promise<
 const starters = {
   "Skyring": (site: Site) => startSkyring(site, { nodes: 3 }),
   "last release": (site: Site) => startRelease(site, lastRelease),
-  "release before": (site: Site) => startRelease(site, fifthRelease),
+  "release before": (site: Site) => startRelease(site, releases[releases.length - 2]),
   "Skyring, six nodes": (site: Site) => startSkyring(site, { nodes: 6, code: [4, "bench/coded"] }),
   "Skyring 2+2": (site: Site) => startSkyring(site, { nodes: 4, code: [2, "bench"] }),
   "MinIO": (site: Site) => startMinio(site, { hasTls: false }),

@@ -1,9 +1,11 @@
 // A gateway as a child process with the rights of its task, before nodes of a pool.
 
 import assert from "node:assert/strict";
+import { join } from "node:path";
 import { testToken } from "../http/token_fetch.ts";
 import { builtArguments } from "./built_command.ts";
 import { freePort } from "./free_port.ts";
+import type { Program } from "./node_child.ts";
 import type { NodePool } from "./node_pool.ts";
 import { until } from "./until.ts";
 
@@ -15,12 +17,22 @@ export interface GatewayChild {
   output(): string;
 }
 
-/** Runs `use` with a gateway before the pool's first node alone: the others it finds itself. */
+/** Runs `use` with a gateway of this checkout. */
 export async function withGateway(
   pool: NodePool,
   use: (gateway: GatewayChild) => Promise<void>,
   flags: readonly string[] = [],
 ): Promise<void> {
+  await using gateway = await startGateway(pool, { flags });
+  await use(gateway);
+}
+
+/** Starts a gateway before the pool's first node alone: the others it finds itself. */
+export async function startGateway(
+  pool: NodePool,
+  { flags = [], release }: { readonly flags?: readonly string[]; readonly release?: Program },
+): Promise<GatewayChild & AsyncDisposable> {
+  const entry = "server/apps/gateway/main.ts";
   const [port, linePort] = [freePort(), freePort()];
   const permissions = [
     ...["--allow-net", "--allow-env=SKYRING_*", "--ignore-env"],
@@ -28,7 +40,9 @@ export async function withGateway(
   ];
   const child = new Deno.Command(Deno.execPath(), {
     args: [
-      ...builtArguments("server/apps/gateway/main.ts", permissions),
+      ...release === undefined
+        ? builtArguments(entry, permissions)
+        : ["run", "--quiet", "--no-check", ...permissions, join(release.checkout, entry)],
       ...[`--port=${port}`, `--line-port=${linePort}`],
       ...[`--nodes=${pool.node(0).url}`, `--token=${testToken}`, ...flags],
     ],
@@ -43,19 +57,19 @@ export async function withGateway(
     for await (const part of stream.pipeThrough(new TextDecoderStream())) text += part;
   });
   const url = `http://127.0.0.1:${port}`;
-  try {
-    await until("the gateway's nodes", async () => {
-      const response = await fetch(`${url}/ready`);
-      await response.body?.cancel();
-      return response.status === 200;
-    }, { detail: () => text });
-    await use({ url, linePort, pid: child.pid, output: () => text });
-  } finally {
+  await using cleanup = new AsyncDisposableStack();
+  cleanup.defer(async () => {
     child.kill("SIGTERM");
     const { code } = await child.status;
     await Promise.all(reading);
     assert.equal(code, 0, text);
-  }
+  });
+  await until("the gateway's nodes", async () => {
+    const response = await fetch(`${url}/ready`);
+    await response.body?.cancel();
+    return response.status === 200;
+  }, { detail: () => text });
+  return Object.assign(cleanup.move(), { url, linePort, pid: child.pid, output: () => text });
 }
 
 /** Peak resident memory of a process, in bytes. */

@@ -1,5 +1,5 @@
-// This release, the previous one and 0.8.0 extend and prune one backup in turn. Their prunes leave
-// this one's cache stale, and those of 0.8.0 also the merged indexes, which it does not know.
+// This release and the previous one extend and prune one backup in turn, as a scheduled backup does
+// during an upgrade. The prunes of the previous release leave this one's cache stale.
 
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
@@ -7,25 +7,24 @@ import { join } from "node:path";
 import { destroy, filesIn, operate } from "../pool/backup_fixture.ts";
 import { inProcess, LocalPool } from "../pool/local_pool.ts";
 import { textsOf } from "../unit/server/sync/synced_folders.ts";
-import { cliOf, lastRelease, programOf, type Release, sixthRelease } from "./releases.ts";
+import { cliOf, lastRelease, programOf } from "./releases.ts";
 import { needing } from "../gate/needs.ts";
 
 Deno.test({
   ...inProcess,
-  ...needing(["git"], "three releases extend and prune a backup in turn, and all restore it"),
+  ...needing(["git"], "two releases extend and prune a backup in turn, and both restore it"),
   async fn() {
     await using pool = await LocalPool.start({ nodes: 1 });
     const { folder } = pool;
     const ours = operate(pool);
     const current = (line: string, at = pool) =>
       operate(at, folder).run(`${line} --key-file=key vault`);
-    const earlier = (release: Release) => async (line: string, at = pool) => {
-      const user = { url: at.node(0).url, folder, home: join(folder, release.version) };
-      const cli = cliOf(await programOf(release), user);
+    const previous = async (line: string, at = pool) => {
+      const user = { url: at.node(0).url, folder, home: join(folder, lastRelease.version) };
+      const cli = cliOf(await programOf(lastRelease), user);
       return await cli(...line.split(" "), "--key-file=key", "vault");
     };
-    const [sixth, previous] = [earlier(sixthRelease), earlier(lastRelease)];
-    const turns = [sixth, current, sixth, previous, current];
+    const turns = [previous, current, previous, current];
     const texts = Array.from(
       { length: 16 + turns.length },
       () => randomBytes(150_000).toString("hex"),
@@ -50,7 +49,7 @@ Deno.test({
     await current("rescue --to=cached");
     assert.deepEqual(textsOf(join(folder, "cached")), expected);
     await Deno.remove(join(folder, "backup-cache"), { recursive: true });
-    for (const release of [sixth, previous, current]) {
+    for (const release of [previous, current]) {
       await using fresh = await LocalPool.start({ nodes: 1 });
       await release("backup --restore", fresh);
       for (const [name, text] of Object.entries(expected)) {

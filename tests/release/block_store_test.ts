@@ -1,5 +1,5 @@
-// The block stores of this release and an earlier one take turns on one folder. Each must keep the
-// other's tables correct. 0.8.0 knows neither segment lists nor the current format of checksums.
+// This release's block store opens the folder of 0.8.0, which has neither segment lists nor the
+// current format of checksums. With the last release it takes turns, as around a downgrade.
 
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
@@ -40,7 +40,7 @@ async function during(
 
 for (const release of [sixthRelease, lastRelease]) {
   Deno.test({
-    ...needing(["git"], `blocks and checksums survive turns with ${release.version}`),
+    ...needing(["git"], `blocks and checksums of ${release.version} survive`),
     fn: () => inFolder((folder) => takeTurns(release, folder)),
   });
 }
@@ -52,7 +52,8 @@ async function takeTurns(earlier: Release, folder: string): Promise<void> {
   const lists = `${folder}/blocks/lists`;
   await Deno.mkdir(lists, { recursive: true });
   let held: TestBlock[] = [];
-  for (const [turn, release] of [older, newer, older, newer].entries()) {
+  const turns = earlier === lastRelease ? [older, newer, older, newer] : [older, newer];
+  for (const [turn, release] of turns.entries()) {
     await during(release, async (store) => {
       assert.deepEqual([store.missingAtStart, store.use().blocks], [0, held.length]);
       for (const { cid, bytes } of held) {

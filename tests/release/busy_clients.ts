@@ -20,7 +20,7 @@ const samples = ["web/static", "docs"].flatMap((folder) =>
 );
 
 /** Returns a real file, or a part of Deno's executable that fills several blocks. */
-function contentOf(seed: number): Uint8Array<ArrayBuffer> {
+export function contentOf(seed: number): Uint8Array<ArrayBuffer> {
   // The suffix makes each upload store a new block.
   const suffix = bytesOf(seed, 16);
   if (seed % 16 !== 0) return concat([Deno.readFileSync(samples[seed % samples.length]), suffix]);

@@ -1,5 +1,5 @@
-// What programs of a release ask of the present nodes: its command line, its client library,
-// and whatever was generated from its OpenAPI document.
+// What programs of a release ask of the present nodes: its client library, and whatever
+// was generated from its OpenAPI document.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -7,7 +7,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import type { Program } from "../e2e/node_child.ts";
 import type { NodePool } from "../e2e/node_pool.ts";
 import { testToken } from "../http/token_fetch.ts";
-import { type Cli, programOf, type Release, releases, runBatch, succeed } from "./releases.ts";
+import { type Cli, programOf, type Release, succeed } from "./releases.ts";
 
 /** Moves a folder with the current command line through a node of an earlier release. */
 export async function moveAtEarlierNode(cli: Cli, folder: string): Promise<void> {
@@ -25,70 +25,14 @@ export async function moveAtEarlierNode(cli: Cli, folder: string): Promise<void>
   );
 }
 
-/** Runs a release's commands that talk to a node, and checks what each prints. */
-export async function useCommandLine(release: Release, pool: NodePool): Promise<void> {
-  const own = ownName("cli", release);
-  const folder = join(pool.folder, own);
-  await Deno.mkdir(join(folder, own), { recursive: true });
-  await Deno.writeTextFile(join(folder, own, "a.txt"), "first");
-  await Deno.writeTextFile(join(folder, "b.txt"), "second");
-  const steps: readonly (readonly [string, string?])[] = [
-    [`push -r ${own}`],
-    [`push --as ${own}/a.txt b.txt`],
-    [`versions ${own}/a.txt`, "baf"],
-    [`restore ${own}/a.txt`],
-    [`cp ${own}/a.txt ${own}/c.txt`],
-    [`mv ${own}/c.txt ${own}/d.txt`],
-    [`copies ${own}/d.txt 2`],
-    [`stat ${own}/d.txt`, "baf"],
-    [`pull ${own}/d.txt -`, "^first$"],
-    [`share ${own}/d.txt`, "/s/"],
-    [`export ${own}`],
-    [`import ${own}.car ${own}-imported`],
-    [`sync --once ${own}`],
-    [`rm -r ${own}-imported`],
-    ["trash", `${own}-imported/d\\.txt`],
-    [`ls ${own}/`, `${own}/a\\.txt\n.*${own}/d\\.txt`],
-    ["heal"],
-    [`kv set ${own} on`],
-    [`kv get ${own}`, "^on"],
-    [`set put ${own} b.txt b.txt`],
-    [`access ${own}-photos`, "AWS_"],
-    ["access --list", `${own}-photos`],
-    ["status", "3 nodes"],
-    ["nodes", "n2 +alive"],
-    ["ring --walk", "n2"],
-    [`lookup ${own}/a.txt`, "n2"],
-    ["stop --dry-run n1"],
-    ["collect"],
-    ["workers", "scrub"],
-    ["dashboard", "\\?token="],
-    // Last, since all nodes then compute a ring. On a busy machine, lists are stale meanwhile.
-    [`resize n1 ${5 + releases.indexOf(release)}GiB`],
-    ["jobs", "resize|n1"],
-  ];
-  const user = { url: pool.node(0).url, folder };
-  const outputs = await runBatch(release, user, steps.map(([line]) => line));
-  for (const [index, [line, expected = ""]] of steps.entries()) {
-    assert.match(outputs[index], new RegExp(expected), `${line}: ${outputs[index]}`);
-  }
-  assert.equal(await Deno.readTextFile(join(folder, own, "d.txt")), "first");
-  await pool.settled({ withRepair: true });
-}
-
 /** Runs every method of a release's client library. */
 export async function useClientLibrary(release: Release, pool: NodePool): Promise<void> {
   const { checkout } = await programOf(release);
   const library = pathToFileURL(join(checkout, "web/client/skyring_client.ts")).href;
   const program = fileURLToPath(new URL("client_user.ts", import.meta.url));
   const run = ["run", "--quiet", "--no-check", "-A", "--config=deno.json", program];
-  const args = [library, pool.node(0).url, testToken, ownName("lib", release)];
+  const args = [library, pool.node(0).url, testToken, "lib"];
   await succeed(Deno.execPath(), [...run, ...args], { cwd: checkout });
-}
-
-/** The clients of several releases share a pool, so each uses its own names. */
-function ownName(client: string, { version }: Release): string {
-  return `${client}-${version.replaceAll(".", "-")}`;
 }
 
 /** Words for people, and numbers that every release changes. */

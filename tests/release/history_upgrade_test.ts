@@ -1,5 +1,5 @@
-// Tests that an upgrade or downgrade does not change what each user sees in the trash, in version
-// lists, and in listings as of an earlier time.
+// Tests that an upgrade does not change what each user sees in the trash, in version lists,
+// and in listings as of an earlier time.
 
 import assert from "node:assert/strict";
 import { NodePool } from "../e2e/node_pool.ts";
@@ -22,7 +22,7 @@ Deno.test({
       const node = pool.node(0);
       const people = await addPeople(node.url);
       const times = [await renameDuringHold(people)];
-      for (const [round, program] of [presentProgram, earlier, presentProgram].entries()) {
+      for (const [round, program] of [earlier, presentProgram].entries()) {
         times.push(...await reuseNames(people, round));
         const before = await viewsOf(people, times);
         assert.deepEqual(before["carl /api/trash"], [], "a new folder has no trash");

@@ -6,7 +6,6 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
-import { useClientLibrary, useCommandLine } from "./earlier_programs.ts";
 import {
   firstFormat,
   firstRelease,
@@ -21,6 +20,7 @@ import { get } from "./requests.ts";
 import {
   assertNoHarm,
   checkAll,
+  isSince,
   type Kinds,
   type Place,
   placeOf,
@@ -34,8 +34,6 @@ export interface LiveUpgrade {
   /** How many nodes store the data. A single one gets a peer if a refusal must be checked. */
   readonly nodes: number;
   readonly kinds: Kinds;
-  /** The releases whose clients use the upgraded pool. They need three nodes. */
-  readonly clients?: readonly Release[];
 }
 
 /** Everything that three nodes and a user's local folders can store. */
@@ -44,7 +42,7 @@ export const allKinds: Kinds = { ...syncKinds, ...poolKinds };
 /** Runs the scenario, with a step for each check. */
 export async function storeAndUpgrade(
   test: Deno.TestContext,
-  { release, nodes, kinds, clients = [] }: LiveUpgrade,
+  { release, nodes, kinds }: LiveUpgrade,
 ): Promise<void> {
   const { version } = release;
   const program = await programOf(release);
@@ -70,12 +68,6 @@ export async function storeAndUpgrade(
     await pool.settled();
     await checkAll(test, place, { kinds, version, saved });
     await test.step("no harm", () => assertNoHarm(place));
-
-    for (const client of clients) {
-      await test.step(`the command line of ${client.version}`, () => useCommandLine(client, pool));
-      await test.step(`the client library of ${client.version}`, () =>
-        useClientLibrary(client, pool));
-    }
   });
 }
 
@@ -100,13 +92,14 @@ async function meetOldNodes(pool: NodePool, release: Release): Promise<void> {
   await node.stop();
   node.program = presentProgram;
   await node.start();
-  const advice = release === firstRelease ? /0\.4\.3 first/ : /more than one release behind/;
+  const advice = /more than one release behind/;
   await until(
     "the advice in the health report",
     async () => advice.test(await (await node.request("/api/health")).text()),
   );
   assert.match(node.output(), advice);
-  if (release === firstRelease) return;
+  // Earlier nodes do not read which release a peer admits.
+  if (!isSince(release.version, "0.7.0")) return;
   await until(
     "an old node to ask for its upgrade",
     () => /upgrade this node/.test(pool.node(0).output()),

@@ -21,7 +21,7 @@ Deno.test({
         assert.ok(response.ok, await response.text());
       };
       await send("/api/workers/scrubber/pause", { method: "POST" });
-      // The old node does not own all of the files with one copy before the roster changes.
+      // The files with one copy get a new owner, which verifies them before the roster changes.
       const texts = Array.from({ length: 12 }, (_, at) => `file ${at} `.padEnd(5_000, "text "));
       for (const [at, body] of texts.entries()) {
         await send(`/api/files/${at}?replicas=${at === 0 ? 2 : 1}`, { method: "PUT", body });

@@ -23,7 +23,7 @@ for (const release of releases.filter((one) => one !== lastRelease)) {
   const scenario = repetitions<LiveUpgrade>({
     // Releases up to 0.6.0 fail a listing if a peer is slow, so the second node joins later.
     gate: { release, nodes: 1, kinds: syncKinds },
-    exhaustive: { release, nodes: 3, kinds: allKinds, clients: [release] },
+    exhaustive: { release, nodes: 3, kinds: allKinds },
   });
   Deno.test({
     ...needing(["git"], `nodes of ${release.version} are refused until all of them are upgraded`),

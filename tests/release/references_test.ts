@@ -1,5 +1,5 @@
-// This release and 0.8.0, the last one with the larger format, take turns on one table of block
-// references: before its migration, in the middle of it, and afterwards.
+// This release migrates a table of block references in the larger format of 0.8.0. That release may
+// have added to the table after an interrupted migration.
 
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
@@ -31,7 +31,7 @@ async function open({ checkout }, folder: string) {
 }
 
 Deno.test({
-  ...needing(["git"], "block references survive an upgrade, a downgrade and an upgrade"),
+  ...needing(["git"], "the block references of 0.8.0 survive their migration"),
   fn: () =>
     inFolder(async (folder) => {
       const older = await programOf(sixthRelease);
@@ -50,13 +50,8 @@ Deno.test({
         await table.add(1); // the migration has already passed this root
         [1, 2, 3].forEach(table.assertHas);
       }
-      {
-        await using table = await open(presentProgram, folder);
-        while (!table.rows.isMigrated) assert.ok(await table.rows.migrate());
-        [1, 2, 3].forEach(table.assertHas);
-      }
-      await using table = await open(older, folder);
-      assert.throws(() => table.assertHas(1), { code: "unavailable" });
-      assert.ok(await table.rows.open(), "a downgrade after the migration rebuilds the table");
+      await using table = await open(presentProgram, folder);
+      while (!table.rows.isMigrated) assert.ok(await table.rows.migrate());
+      [1, 2, 3].forEach(table.assertHas);
     }),
 });

@@ -4,7 +4,6 @@
 import assert from "node:assert/strict";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { builtArguments } from "../e2e/built_command.ts";
 import { checkout, type Program } from "../e2e/node_child.ts";
 import { testToken } from "../http/token_fetch.ts";
@@ -23,7 +22,7 @@ export const firstFormat: Release = {
   cli: "server/cli/main.ts",
 };
 
-/** Its data opens, and its clients work. Its nodes are no longer admitted. */
+/** The first release. It has no features. */
 export const firstRelease: Release = {
   commit: "96627cd5ed1011cc79fb1058ab2dec08ada6fd11",
   version: "0.1.0",
@@ -138,14 +137,6 @@ export function cliOf(
 /** The command line of this checkout, from its built package. */
 export function currentCli(user: User): Cli {
   return denoCli(builtArguments("server/skyring_main.ts"), { home: user.folder, ...user });
-}
-
-/** Runs commands of a release in one process. All must succeed. @returns what each printed */
-export async function runBatch(release: Release, user: User, lines: string[]): Promise<string[]> {
-  const root = (await programOf(release)).checkout;
-  const batch = fileURLToPath(new URL("command_batch.ts", import.meta.url));
-  const run = ["run", "--quiet", "--no-check", "-A", `--config=${join(root, "deno.json")}`, batch];
-  return (await denoCli(run, user)(join(root, release.cli), ...lines)).split("\0");
 }
 
 function denoCli(run: readonly string[], { url, folder, home, timeoutMs }: User): Cli {

@@ -1,44 +1,25 @@
-// This release and an earlier one take turns syncing one folder. The node is of the previous
-// release, which is the oldest that the current command line accepts.
+// This release and the previous one take turns syncing one folder. The node is of the
+// previous release, which is the oldest that the current command line accepts.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { NodePool } from "../e2e/node_pool.ts";
 import { needing } from "../gate/needs.ts";
 import { change, textsOf } from "../unit/server/sync/synced_folders.ts";
-import { syncTwoFolders } from "./earlier_transfers.ts";
-import {
-  type Cli,
-  cliOf,
-  currentCli,
-  lastRelease,
-  programOf,
-  type Release,
-  sixthRelease,
-} from "./releases.ts";
-import { placeOf } from "./stored/kind.ts";
+import { type Cli, cliOf, currentCli, lastRelease, programOf } from "./releases.ts";
 
-for (const release of [sixthRelease, lastRelease]) {
-  Deno.test({
-    ...needing(["git"], `sync takes turns with ${release.version} on a node of the last release`),
-    fn: () => takeTurns(release),
-  });
-}
-
-// upgrade_test.ts does this with the last release.
 Deno.test({
-  ...needing(["git"], `${sixthRelease.version} syncs two folders through a current node`),
-  fn: () =>
-    NodePool.with({ nodes: 1 }, async (pool) => syncTwoFolders(await placeOf(pool, sixthRelease))),
+  ...needing(["git"], "sync takes turns with the last release, on a node of that release"),
+  fn: takeTurns,
 });
 
-async function takeTurns(release: Release): Promise<void> {
+async function takeTurns(): Promise<void> {
   const program = await programOf(lastRelease);
   await NodePool.with({ nodes: 1, program }, async (pool) => {
     const node = pool.node(0);
     const user = { url: node.url, folder: join(pool.folder, "home") };
     const root = join(user.folder, "team");
-    const [earlier, current] = [cliOf(await programOf(release), user), currentCli(user)];
+    const [earlier, current] = [cliOf(program, user), currentCli(user)];
     const sync = (cli: Cli, ...flags: string[]) => cli("sync", "--once", "team", ...flags);
     for (const name of ["edited", "deleted", "old/a", "video/a"]) change(root, name, name);
     await sync(earlier);

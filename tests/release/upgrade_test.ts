@@ -1,32 +1,25 @@
-// The life of one pool from the last release on: an upgrade under load, a downgrade before its end,
-// programs of that release against the new nodes, and the first use of a feature.
+// The life of one pool from the last release on: an upgrade under load, beside a gateway and a
+// running `sync` of that release; a downgrade before its end; and the first use of a feature.
 
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { version } from "../../shared/base/version.ts";
 import { waitFor } from "../../shared/peer/wait.ts";
+import { startGateway } from "../e2e/gateway_child.ts";
 import { checkout, type NodeChild, type Program } from "../e2e/node_child.ts";
 import { NodePool } from "../e2e/node_pool.ts";
 import { until } from "../e2e/until.ts";
 import { needing } from "../gate/needs.ts";
 import { BusyClients } from "./busy_clients.ts";
-import {
-  flagsOf,
-  missingIn,
-  moveAtEarlierNode,
-  useClientLibrary,
-  useCommandLine,
-} from "./earlier_programs.ts";
+import { BusySync } from "./busy_sync.ts";
+import { flagsOf, missingIn, moveAtEarlierNode, useClientLibrary } from "./earlier_programs.ts";
 import { backUpAndRestore, syncTwoFolders } from "./earlier_transfers.ts";
-import { cliOf, currentCli, lastRelease, presentProgram, programOf, releases } from "./releases.ts";
+import { cliOf, currentCli, lastRelease, presentProgram, programOf } from "./releases.ts";
 import { ask } from "./requests.ts";
 import { assertNoHarm } from "./stored/kind.ts";
 
-/** The last release described a user's quota of 0 as valid, but could not read it once stored. */
-const correctedSchemas = ["users/post", "users/{name}/patch"].map((route) =>
-  `/paths//api/${route}/requestBody/content/application/json/schema/properties/quota/anyOf: ` +
-  '{"type":"integer","minimum":0,"description":"Bytes"}'
-);
+/** The routes, fields and flags that this release removes. The changelog explains each. */
+const breaks: readonly string[] = [];
 
 const withFeature: Program = { checkout, entry: "tests/release/feature_node.ts" };
 const otherProtocol: Program = { checkout, entry: "tests/e2e/other_version_node.ts" };
@@ -45,18 +38,24 @@ Deno.test({
       await Deno.mkdir(user.folder);
       const cli = currentCli(user);
       const document = await pool.node(0).json("/api/openapi.json");
-      const clients = new BusyClients(pool.nodes);
-      await using _stopping = { [Symbol.asyncDispose]: () => clients.stop() };
+      await using load = new AsyncDisposableStack();
+      const { url } = load.use(await startGateway(pool, { release: old }));
+      const sync = load.use(new BusySync(old, { url, folder: user.folder }));
+      const clients = load.adopt(new BusyClients(pool.nodes), (busy) => busy.stop());
+      const goOn = async () => {
+        await clients.goOn();
+        await sync.goOn();
+      };
       const restart = async (node: NodeChild, program: Program) => {
         await clients.spare(node);
         await restartAs(node, program);
         await pool.settled({ membersOnly: true });
         clients.use(node);
-        await clients.goOn();
+        await goOn();
       };
 
       await step("node by node, while clients write and read", async () => {
-        await clients.goOn();
+        await goOn();
         assert.match(await cli("nodes"), new RegExp(`n2 +alive .* ${lastRelease.version}\\n`));
         await restart(pool.node(0), withFeature);
         assert.match(await cli("nodes"), new RegExp(`n0 .* ${version}\\n`));
@@ -84,22 +83,21 @@ Deno.test({
       await step("no request failed, and nothing is lost", async () => {
         assert.deepEqual(clients.failures, []);
         await clients.assertAllAt(pool.node(2));
+        await sync.assertAllAt(pool.node(2));
+        await load.disposeAsync();
         await assertNoHarm({ ...user, pool, cli });
       });
 
       const earlier = { ...user, pool, cli: cliOf(old, { ...user, home: user.folder }) };
       await step("the earlier backup, prune and restore", () => backUpAndRestore(earlier));
       await step("the earlier sync", () => syncTwoFolders(earlier));
-      await step("the earlier command line", () => useCommandLine(lastRelease, pool));
-      await step("`invite` of every release", () => inviteWithEach(user));
       await step("the earlier client library", () => useClientLibrary(lastRelease, pool));
       await step("every route, field and flag is still there", async () => {
         const missing = missingIn(await pool.node(0).json("/api/openapi.json"), document);
-        assert.deepEqual(missing, correctedSchemas);
         const before = await flagsOf(old);
         const now = await flagsOf(presentProgram);
         assert.ok(before.length > 80, `${before.length} verbs and flags`);
-        assert.deepEqual(before.filter((flag) => !now.includes(flag)), []);
+        assert.deepEqual([...missing, ...before.filter((flag) => !now.includes(flag))], breaks);
       });
 
       await step("a refused member is shown as that", () => showsRefused(pool, cli));
@@ -107,13 +105,6 @@ Deno.test({
     });
   },
 });
-
-/** The pool of last_release_test.ts uses object lock, which makes this command fail. */
-async function inviteWithEach(user: { url: string; folder: string }): Promise<void> {
-  for (const release of releases) {
-    assert.match(await cliOf(await programOf(release), user)("invite"), /sky1/);
-  }
-}
 
 async function restartAs(node: NodeChild, program: Program): Promise<void> {
   if (node.running) await node.stop();

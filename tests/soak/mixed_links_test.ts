@@ -31,8 +31,8 @@ Deno.test("old and new nodes open and end the links of each other", async () => 
     }
     const links: { url: string }[] = [];
     for (const node of [old, fresh]) {
-      for (const what of [{ name: "d/a" }, { names: ["d/a", "d/b"] }]) {
-        links.push(await send(node, "POST /api/shares", what));
+      for (const what of [{ names: ["d/a"] }, { names: ["d/a", "d/b"] }]) {
+        links.push(await send(node, "POST /api/links", what));
       }
     }
     const all = (node: NodeChild) => Promise.all(links.map(({ url }) => read(node, url)));

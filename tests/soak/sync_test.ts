@@ -11,13 +11,7 @@ import { startRival } from "../bench/rival_process.ts";
 import { openLine } from "../e2e/cut_line.ts";
 import { until } from "../e2e/until.ts";
 import { testToken } from "../http/token_fetch.ts";
-import {
-  cliOf,
-  fourthRelease,
-  lastRelease,
-  presentProgram,
-  programOf,
-} from "../release/releases.ts";
+import { lastRelease, presentProgram, programOf } from "../release/releases.ts";
 import { simulateSync } from "../sim/sync/run.ts";
 import { change, contentsOf } from "../unit/server/sync/synced_folders.ts";
 
@@ -82,31 +76,6 @@ for (const node of ["this release", "the last release"]) {
     assert.equal(wanted.difference(new Set(files.values())).size, 0, "edits were lost");
   });
 }
-
-Deno.test("sync continues from the JSON state of 0.6.0, and survives a downgrade", async () => {
-  await using cleanup = new AsyncDisposableStack();
-  const folder = await Deno.makeTempDir({ prefix: "skyring-sync-" });
-  cleanup.defer(() => Deno.remove(folder, { recursive: true }));
-  const fleet = createFleet({ folder, program: presentProgram });
-  cleanup.defer(fleet.stop);
-  const { url } = await fleet.add();
-  await fleet.untilReady(1);
-  const old = cliOf(await programOf(fourthRelease), { url, folder });
-  const current = cliOf(presentProgram, { url, folder });
-  for (const [name, ...flags] of [["plain"], ["hidden", "--hide-names"]] as const) {
-    const [root, sync] = [join(folder, name), ["sync", "--once", ...flags, name]];
-    for (const file of ["a/1", "b/2", "gone", "kept"]) change(root, file, file);
-    Deno.symlinkSync("kept", join(root, "link"));
-    await old(...sync);
-    change(root, "gone", undefined);
-    Deno.renameSync(join(root, "a"), join(root, "c"));
-    const files = filesOf(root);
-    const said = await current(...sync);
-    assert.match(said, /moved gone to the pool's trash/);
-    assert.doesNotMatch(said + await old(...sync) + await current(...sync), /loaded|kept both/);
-    assert.deepEqual(filesOf(root), files);
-  }
-});
 
 function filesOf(root: string): Map<string, string> {
   return new Map([...contentsOf(root)].filter(([name]) => !name.includes(".skyring-")));

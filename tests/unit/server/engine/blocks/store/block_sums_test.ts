@@ -27,7 +27,7 @@ import { inFolder } from "../../../../../temp_folder.ts";
 
 const size = 3 * pieceBytes + 17;
 const { cid, bytes } = testBlock(1, size);
-const { additions: _, ...lastReleaseTables } = blockMigrations;
+const { additions: _, ...tablesWithoutSums } = blockMigrations;
 
 async function during(
   folder: string,
@@ -114,7 +114,7 @@ Deno.test("sums stay right when a release without them removes and moves blocks"
       before = findSummed(database, cid)?.place;
       for (const other of others) await store.remove(other.cid);
       while (await store.compact((each) => store.get(each)) !== undefined);
-    }, lastReleaseTables);
+    }, tablesWithoutSums);
     await during(folder, async (store, database) => {
       assert.notEqual(findSummed(database, cid)?.place, before);
       assert.deepEqual(await store.getSummed({ cid }), bytes);
