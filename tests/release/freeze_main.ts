@@ -6,7 +6,7 @@ import { existsSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { NodePool } from "../e2e/node_pool.ts";
 import { type FrozenPool, frozenPoolsOf, pathsOf, writeFrozen } from "./frozen_pools.ts";
-import { firstFormat, programOf, type Release, releases, secretFlag } from "./releases.ts";
+import { firstFormat, programOf, type Release, releases } from "./releases.ts";
 import { placeOf, storeAll } from "./stored/kind.ts";
 
 const [version] = Deno.args;
@@ -22,7 +22,7 @@ for (const pool of missing) {
 
 async function freeze(frozen: FrozenPool, release: Release): Promise<void> {
   const program = await programOf(release);
-  await NodePool.with({ nodes: 3, program, flags: [secretFlag] }, async (pool) => {
+  await NodePool.with({ nodes: 3, program, flags: frozen.flags }, async (pool) => {
     const saved = await storeAll(await placeOf(pool, release), frozen.kinds, release.version);
     const running = pool.nodes.filter((node) => node.running);
     for (const code of await Promise.all(running.map((node) => node.stop()))) assert.equal(code, 0);

@@ -10,8 +10,10 @@ import { fileURLToPath } from "node:url";
 import { brotliCompressSync, brotliDecompressSync, constants } from "node:zlib";
 import { testToken } from "../http/token_fetch.ts";
 import { readFolder, type SavedFolder } from "../sim/world/saved_folder.ts";
+import { secretFlag } from "./releases.ts";
 import { harmfulValueKinds } from "./stored/harmful_values.ts";
 import { type Kinds, kindsOf, type Saved } from "./stored/kind.ts";
+import { noSecretKinds } from "./stored/late_secret.ts";
 import { lostMachineKinds, renewedToken } from "./stored/lost_machine.ts";
 import { poolKinds } from "./stored/pool_kinds.ts";
 
@@ -24,6 +26,8 @@ export interface FrozenPool {
   readonly token: string;
   /** How many of its three nodes are still members then. */
   readonly members: number;
+  /** The flags of every node, when it stores the data and when it opens them. */
+  readonly flags: readonly string[];
 }
 
 /** The content of a frozen pool's JSON file. */
@@ -35,15 +39,17 @@ export interface Manifest {
   readonly saved: Saved;
 }
 
+const defaults = { token: testToken, members: 3, flags: [secretFlag] };
 const scenarios = [
-  { name: "pool", kinds: poolKinds, token: testToken, members: 3 },
+  { name: "pool", kinds: poolKinds },
   { name: "lost-machine", kinds: lostMachineKinds, token: renewedToken, members: 2 },
-  { name: "harmful-values", kinds: harmfulValueKinds, token: testToken, members: 3 },
+  { name: "harmful-values", kinds: harmfulValueKinds },
+  { name: "no-secret", kinds: noSecretKinds, flags: [] },
 ];
 
 /** The pools that a release must have. */
 export function frozenPoolsOf(version: string): FrozenPool[] {
-  return scenarios.map((scenario) => ({ ...scenario, version }))
+  return scenarios.map((scenario) => ({ ...defaults, ...scenario, version }))
     .filter(({ kinds }) => kindsOf(kinds, version).length > 0);
 }
 

@@ -12,7 +12,7 @@ import { Overrides } from "../sim/world/overrides.ts";
 import { type SavedFolder, writeFolder } from "../sim/world/saved_folder.ts";
 import { simulatedTest } from "../sim/world/simulate.ts";
 import { type FrozenPool, frozenPoolsOf, readFrozen } from "./frozen_pools.ts";
-import { firstFormat, passphrase, releases, secretFlag } from "./releases.ts";
+import { firstFormat, passphrase, releases } from "./releases.ts";
 import { assertNoHarm, checkAll, isSince, type Place } from "./stored/kind.ts";
 
 /** The first release that records in `last-run.json` how it stopped. */
@@ -27,7 +27,7 @@ for (const { version, commit } of [firstFormat, ...releases]) {
         assert.equal(manifest.commit, commit);
         world.epochMs = manifest.frozenAt + 60_000;
         world.usesRealScrypt = true;
-        const flags = [`--group=${group}`, "--capacity=4GiB", "--zone=here", secretFlag];
+        const flags = [`--group=${group}`, "--capacity=4GiB", "--zone=here", ...frozen.flags];
         await using pool = new LocalPool(await Deno.makeTempDir(), flags);
         for (const [name, folder] of folders) {
           writeFolder(join(pool.folder, name), folder as SavedFolder);
