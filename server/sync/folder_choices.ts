@@ -11,35 +11,11 @@ import {
 import { freeFolder } from "./free_space.ts";
 import { rangeOf } from "./state_database.ts";
 import type { Pass } from "./sync_pass.ts";
-import { cannotSync } from "./sync_root.ts";
-import { type Binding, mismatchOf, type SyncState } from "./sync_state.ts";
+import type { SyncState } from "./sync_state.ts";
 import type { Survey } from "./sync_survey.ts";
 
 /** Ends a pass whose state was moved from memory back to disk. The caller starts another. */
 export class StateReopened extends Error {}
-
-/**
- * A command that chooses folders also runs a pass. Without the arguments of the user's service,
- * that pass would upload excluded files, or reveal hidden names. @throws {CliFailure}
- */
-export function requireUsualArguments(
-  { context, root, host, state }: Pick<Pass, "context" | "root" | "host" | "state">,
-  binding: Binding,
-): void {
-  const action = context.options.choices[0]?.action;
-  if (action === undefined || state.pool === "") return;
-  const refusal = (why: string) =>
-    cannotSync(root, `${why}; add --${action} to your usual sync command`);
-  const mismatch = mismatchOf(state, binding);
-  if (mismatch !== undefined) throw refusal(mismatch);
-  if (state.excludes === undefined) {
-    const advice = "first restart its service, or run your usual sync command";
-    throw cannotSync(root, `an older release synced it last; ${advice}`);
-  }
-  const omitted = state.excludes.filter((one) => !host.controls?.excludes.includes(one));
-  if (omitted.length === 0) return;
-  throw refusal(`it was synced with ${omitted.map((one) => `--exclude "${one}"`).join(" ")}`);
-}
 
 /**
  * Protects the files that are missing from deselected folders. It includes the folders whose

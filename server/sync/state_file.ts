@@ -18,7 +18,6 @@ import {
   settingsKey,
   settingsShape,
   stateName,
-  type SyncedAccount,
 } from "./sync_state.ts";
 
 /**
@@ -209,17 +208,16 @@ export class StateStore {
 }
 
 /**
- * Reads which pool and user a folder was last synced with. The folder must be locked.
- * @returns undefined if it was never synced, or its state is damaged
+ * Reads a folder's state, without its file lists. The folder must be locked.
+ * @returns undefined if it has none, or that is damaged
  */
-export function readSyncedAccount(root: string): SyncedAccount | undefined {
+export function readSettings(root: string): v.InferOutput<typeof settingsShape> | undefined {
   try {
     const { path, text } = findSource(root);
-    if (text) return v.parse(v.pick(settingsShape, ["pool"]), JSON.parse(text));
+    if (text) return v.parse(settingsShape, parseJsonSyncState(text).settings);
     if (path === undefined) return undefined;
     using database = new StateDatabase(path);
-    const { pool, user } = loadState(database);
-    return pool === "" ? undefined : { pool, user };
+    return v.parse(settingsShape, loadState(database));
   } catch (error) {
     if (isDamage(error)) return undefined;
     throw error;

@@ -18,8 +18,12 @@ export interface SyncOptions {
   readonly resets: boolean;
   /** Whether the client encrypts names. */
   readonly hidesNames: boolean;
-  /** Ignore patterns that no ignore file can override. */
+  /** Patterns to add to the folder's saved exclusions, which no ignore file can override. */
   readonly excludes: readonly string[];
+  /** Patterns to remove from them. */
+  readonly unexcludes: readonly string[];
+  /** The other exclusions at startup. Each pass reads them again. */
+  readonly savedExcludes: readonly string[];
   /** The subfolders that another engine of `sync --all` syncs, as relative paths. */
   readonly skippedFolders?: readonly string[];
   /** The folders to select, deselect or free, in order. */
@@ -31,10 +35,8 @@ export interface SyncOptions {
   readonly partBytes?: number | undefined;
   /** The local folder as the user has typed it, for the commands that messages suggest. */
   readonly typedRoot: string;
-  /** Whether the user named the pool folder, instead of leaving it to the local folder's name. */
-  readonly hasExplicitFolder: boolean;
-  /** Which parts of the login were specified, instead of being read from the saved login. */
-  readonly explicitLogin: { readonly token: boolean; readonly node: boolean };
+  /** Whether the token was specified, instead of being read from the saved login. */
+  readonly hasExplicitToken: boolean;
 }
 
 /** A file or folder was changed, or a choice was applied. */

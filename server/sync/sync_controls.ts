@@ -91,11 +91,6 @@ export class SyncControls {
     return this.#pending.flatMap(({ choice }) => choice ?? []);
   }
 
-  /** The user's --exclude patterns. */
-  get excludes(): string[] {
-    return [...this.#context.options.excludes];
-  }
-
   /** Whether a continuous sync must not start a pass. */
   get isSuspended(): boolean {
     return this.#settings.isPaused || this.#settings.yieldedAt > 0;

@@ -17,7 +17,7 @@ export const readOnlyReason =
 
 /** A confirmation that sync needs from the user. The affected changes wait for the answer. */
 export interface SyncQuestion {
-  readonly kind: "deletion" | "restore" | "rename" | "rollback" | "space" | "upload";
+  readonly kind: "deletion" | "pool" | "restore" | "rename" | "rollback" | "space" | "upload";
   /** The question's ID: a hash of the affected paths, so an answer never applies to other files. */
   readonly id: string;
   readonly text: string;
@@ -50,6 +50,12 @@ export interface SyncStatus {
   readonly postponed?: number;
   /** Why the whole pass failed. */
   readonly error?: unknown;
+}
+
+/** What the shares of `sync --all` inherit from the home folder. */
+export interface HomeBinding {
+  readonly pool: string;
+  readonly excludes?: readonly string[] | undefined;
 }
 
 /** Optional services that the calling program provides to the engine. */
@@ -90,6 +96,10 @@ export interface SyncHost {
   onUploaded?(mtime: number): void;
   /** Returns the ID of the logged-in user, which is saved with the folder's state. */
   userId?(): Promise<string>;
+  /** Receives the folder's pool and exclusions at the start of each pass. */
+  onBound?(binding: HomeBinding): void;
+  /** Only for a share: returns what onBound() has last reported for the home folder. */
+  homeBinding?(): HomeBinding | undefined;
   /** Makes the first pass download missing files instead of deleting them in the pool. */
   readonly restoresMissing?: boolean;
   /**

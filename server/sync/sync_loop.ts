@@ -6,6 +6,7 @@ import { type ExitCode, exitCodes, retryMessageOf } from "../command/cli_failure
 import { failureLine, isFailureOfPool, reportFailures } from "../command/command.ts";
 import type { LocalEntry } from "../transfer/local/local_entry.ts";
 import { OutwardLink } from "../transfer/local/local_files.ts";
+import { PoolUnconfirmed } from "./state_binding.ts";
 import { retryWhatFits } from "./step_runner.ts";
 import type { SyncHost, SyncStatus } from "./sync_host.ts";
 import { createSession, type SyncedFolder, type SyncSession } from "./sync_pass.ts";
@@ -90,7 +91,8 @@ async function runPass(context: SyncContext, session: SyncSession): Promise<RunR
     });
     return result;
   } catch (error) {
-    if (!limited.signal.aborted) await report({ phase: "error", error });
+    const asked = error instanceof PoolUnconfirmed && { questions: session.questions.open };
+    if (!limited.signal.aborted) await report({ phase: "error", error, ...asked });
     throw error;
   }
 }

@@ -56,6 +56,8 @@ export interface SyncSession extends SyncedFolder {
   status: SyncStatus;
   /** Whether the next pass discards the saved sync state, as --reset requests. */
   resets: boolean;
+  /** Whether a pass of this process has saved the state. */
+  hasCommitted: boolean;
   /** Whether the next pass downloads missing files instead of deleting them in the pool. */
   restoresMissing: boolean;
   /** The identity of the local root folder in the last pass, used to detect its replacement. */
@@ -89,7 +91,10 @@ export function createSession(
     host,
     questions: new Questions(host),
     store: new StateStore(root),
-    scanner: new LocalScanner(context, root, host.controls?.excludes ?? context.options.excludes),
+    scanner: new LocalScanner(context, root, [
+      ...context.options.savedExcludes,
+      ...context.options.excludes,
+    ]),
     space: host.space ?? new SpaceBudget(),
     batchSize: 1_500,
     isRestless: () => false,
@@ -99,6 +104,7 @@ export function createSession(
     tally: new SyncTally(),
     status: { phase: "scanning", folder, failed: [], conflicts: [], questions: [], remarks: [] },
     resets: context.options.resets,
+    hasCommitted: false,
     restoresMissing: host.restoresMissing === true,
   };
 }

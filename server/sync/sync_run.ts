@@ -1,15 +1,12 @@
-// Begins and ends one sync pass: it checks and locks the local folder, opens its state, and makes
-// sure that the state belongs to this pool folder. sync_rounds.ts does the work in between.
+// Begins and ends one sync pass: it checks and locks the local folder, and opens and commits
+// its state. sync_rounds.ts does the work in between.
 
-import { join } from "node:path";
-import { infoAt, reasonOf } from "../transfer/local/local_entry.ts";
+import { reasonOf } from "../transfer/local/local_entry.ts";
 import { RemoteTree } from "./remote_tree.ts";
-import { detectRestore } from "./restored_folder.ts";
 import { StateFailure } from "./state_database.ts";
-import type { OpenState } from "./state_file.ts";
 import type { Pass, SyncSession } from "./sync_pass.ts";
 import { statusOf } from "./sync_proofs.ts";
-import { RootRenamed, wasRenamedTo } from "./sync_renames.ts";
+import { RootRenamed } from "./sync_renames.ts";
 import {
   cannotSync,
   isSwapped,
@@ -22,19 +19,10 @@ import {
   seeRoot,
 } from "./sync_root.ts";
 import { type RunResult, runRounds } from "./sync_rounds.ts";
-import {
-  commitState,
-  identityOf,
-  isSameFolder,
-  loadState,
-  mismatchOf,
-  resetState,
-  type SyncState,
-  viewName,
-} from "./sync_state.ts";
-import { requireUsualArguments, StateReopened } from "./folder_choices.ts";
-import { addMissingSamples } from "./folder_samples.ts";
-import { upgradeFreedFlags } from "./deselected_folders.ts";
+import { commitState, loadState } from "./sync_state.ts";
+import { StateReopened } from "./folder_choices.ts";
+import { copyBinding } from "./saved_binding.ts";
+import { bindState } from "./state_binding.ts";
 import type { SyncContext } from "./sync_context.ts";
 
 /** The context for retrying a sync pass after a pool folder rename or a state database failure. */
@@ -118,9 +106,12 @@ async function attemptPass(context: SyncContext, attempt: Attempt): Promise<RunR
       state.deselected.filter((name) => !state.database.remote.hasWithin(name)),
     );
   publishSelection();
+  let isCopied = false;
   const commit = () => {
     requireSameRoot(root, seen);
     commitState(state);
+    if (!isCopied) copyBinding(root, state);
+    isCopied = session.hasCommitted = true;
     publishSelection();
     changes = session.scanner.changes;
     session.resets = session.restoresMissing = false;
@@ -142,65 +133,4 @@ async function attemptPass(context: SyncContext, attempt: Attempt): Promise<RunR
     if (error instanceof StateFailure) requireSameRoot(root, seen);
     throw error;
   }
-}
-
-/**
- * Loads the sync state, or starts a new one if it is damaged or is for another pool or folder. Sets
- * `session.folder`.
- */
-async function bindState(
-  context: SyncContext,
-  { session, renamedTo, opened, pool }: Attempt & { opened: OpenState; pool: string },
-): Promise<SyncState> {
-  const { root, givenFolder } = session;
-  let state = loadState(opened.database);
-  addMissingSamples(state);
-  const followed = state.formerName === givenFolder ? state.folder : undefined;
-  const folder = session.folder = renamedTo ?? followed ?? givenFolder;
-  const formerName = folder === givenFolder ? undefined : givenFolder;
-  const binding = { pool, folder, hidesNames: context.options.hidesNames, formerName };
-  if (!session.resets && await wasRenamedTo(context, { state, binding })) {
-    Object.assign(state, { folder, isUnbound: true, cursor: undefined, checkpoint: undefined });
-  }
-  if (!session.resets) {
-    requireUsualArguments({ ...session, context, state }, binding);
-    refuseForgottenAll(context, { root, folder, synced: state.folder });
-  }
-  const mismatch = opened.damage ?? mismatchOf(state, binding);
-  const { restores, suspects, mounts, deselected, folderSamples } = state;
-  const kept = { restores, suspects, deselected, folderSamples };
-  // Even with --reset, keep the record of folder restores and the list of suspected ransomware
-  // files. Both prevent sync from uploading damaged files.
-  if (session.resets) state = resetState(state, mismatch ? {} : kept);
-  else if (mismatch !== undefined) {
-    context.emit({
-      kind: "warning",
-      text: `${root} will be merged with ${folder}/, and nothing will be deleted: ${mismatch}`,
-    });
-    state = resetState(state, { mounts });
-  }
-  const user = session.host.userId ? await session.host.userId() : state.user;
-  const identity = identityOf(root);
-  state.needsSpaceCheck ||= state.pool === "" || session.restoresMissing;
-  state.isCopy ||= session.restoresMissing || !isSameFolder(state.root ?? identity, identity);
-  detectRestore(root, state);
-  upgradeFreedFlags(state);
-  // A state in memory is later saved as a new file, which must not look like a restore.
-  if (opened.unsaved !== undefined) state.stateFile = undefined;
-  state.isUnproven ||= opened.isUnproven === true;
-  const excludes = session.host.controls?.excludes;
-  return Object.assign(state, binding, { root: identity, user, excludes });
-}
-
-/**
- * Refuses `sync ~/Skyring` for a folder of `sync --all`. It would copy the user's home folder to a
- * new pool folder, Skyring/. `synced` is the pool folder of the saved state. @throws {CliFailure}
- */
-function refuseForgottenAll(
-  { options }: SyncContext,
-  { root, folder, synced }: { root: string; folder: string; synced: string | undefined },
-): void {
-  if (options.isWholeView || options.hasExplicitFolder || synced === folder) return;
-  if (synced === undefined || infoAt(join(root, viewName)) === undefined) return;
-  throw cannotSync(root, `it was synced with ${synced}/; add --all, or specify a pool folder`);
 }

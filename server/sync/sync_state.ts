@@ -11,14 +11,13 @@ import type { StateDatabase } from "./state_database.ts";
 /** Which folder of which pool a state is about. */
 export interface Binding {
   readonly pool: string;
+  /** The user's ID, or "" for the admin token. */
+  readonly user: string | undefined;
   readonly folder: string;
   readonly hidesNames: boolean;
   /** The name on the command line, if `sync` has followed a rename of that folder. */
   readonly formerName?: string | undefined;
 }
-
-/** The pool and user that a folder is synced with. */
-export type SyncedAccount = Pick<SyncState, "pool" | "user">;
 
 /**
  * A local folder's inode number and creation time, which survive a rename but not a copy. Each is 0
@@ -91,7 +90,7 @@ export const settingsShape = v.object({
   freed: list(v.string()),
   /** The ID of the host's last `onlyFolder` request that `deselected` reflects. */
   selectionId: text,
-  /** The --exclude patterns of the last pass. Absent in a state of 0.7.0. */
+  /** The saved --exclude patterns. Absent in a state of 0.7.0. */
   excludes: v.optional(v.array(v.string())),
   /** Whether folders were selected, and sync has yet to check that they fit on the disk. */
   needsSpaceCheck: flag,

@@ -86,7 +86,7 @@ async function usePrograms(t: Deno.TestContext, team: Team): Promise<void> {
     await skyring(anna, "sync", "--once", source, "shared/project");
     await skyring(anna, "upload", join(source, "big"), "anna/private");
     assert.doesNotMatch(await skyring(anna, "ls"), /bob|cem/);
-    await assert.rejects(skyring(anna, "sync", "--once", source, "bob"), /no access there/);
+    await assert.rejects(skyring(anna, "sync", "--once", `${source}-2`, "bob"), /no access there/);
   });
   await t.step("bob uses the drive, and anna gets his changes", async () => {
     assert.equal(await rclone(bob, "lsf", ":webdav:"), "bob/\nshared/\n");

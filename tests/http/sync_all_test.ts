@@ -64,9 +64,12 @@ Deno.test("sync --all adopts a synced home folder, and keeps shares out of it", 
     const all = ["sync", "--all", "--once", root];
     assert.match(await failureOf(bench, ...all), /dora\/Work\/ in the pool.*loose.txt is not/s);
     await assert.rejects(run(...all, "dora"), /only the local folder/);
-    await withCommandLine(office, (admin) => assert.rejects(admin.run(...all), /a user's key/));
+    await withCommandLine(
+      office,
+      (admin) => assert.rejects(admin.run(...all.with(-1, "new")), /a user's key/),
+    );
     const asBob = { ...office, person: office.bob };
-    await withCommandLine(asBob, (bob) => assert.rejects(bob.run(...all), /another account/));
+    await withCommandLine(asBob, (bob) => assert.rejects(bob.run(...all), /another pool or user/));
   }));
 
 Deno.test("a forgotten --all does not copy the home folder to another pool folder", () =>
@@ -77,15 +80,12 @@ Deno.test("a forgotten --all does not copy the home folder to another pool folde
     await office.order("PUT /api/files/Skyring/x", "x");
     await grant("Skyring", "write");
     const before = await poolFiles(bench);
-    assert.match(await failureOf(bench, "sync", "--once", root), /synced with dora\/; add --all/);
-    assert.deepEqual(await poolFiles(bench), before);
-
-    // Naming the pool folder switches to it, and later runs need not repeat the name.
-    await run("sync", "--once", root, "Skyring");
-    change(root, "later.txt", "later");
+    for (const name of ["later.txt", "Shared with me/offers (team)/c.txt"]) {
+      change(root, name, name);
+    }
     await run("sync", "--once", root);
-    const moved = (await poolFiles(bench)).filter((name) => name.startsWith("Skyring/"));
-    assert.deepEqual(moved, ["Skyring/later.txt", "Skyring/mine.txt", "Skyring/x"]);
+    const expected = [...before, "dora/later.txt", "team/offers/c.txt"].sort();
+    assert.deepEqual((await poolFiles(bench)).sort(), expected);
   }));
 
 Deno.test("deselecting or deleting a share deletes nothing in the pool", () =>

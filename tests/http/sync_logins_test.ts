@@ -11,7 +11,7 @@ import { type Office, withCommandLine, withOffice } from "./office.ts";
 
 const folder = "team/offers";
 const revokedKey = "a-key-that-no-longer-works";
-const refusal = /another pool or user|cannot be verified/;
+const refusal = /another pool or user|another ID|cannot be verified/;
 
 /** Anna's computer. Her folder is synced, except for the new file `unsent`. */
 async function laptopIn(office: Office) {
@@ -76,12 +76,12 @@ Deno.test("a sync that starts with a revoked key accepts only its own user's new
     await laptop.untilUploaded();
   }));
 
-Deno.test("a sync of one folder uses the login that it starts with, as 0.6.0 did", () =>
+Deno.test("a sync of one folder refuses to start with another user's saved login", () =>
   withOffice(async (office) => {
     await using laptop = await laptopIn(office);
     await laptop.logIn(office.bob.key.secret);
     laptop.start();
-    await laptop.untilUploaded();
+    await laptop.assertRefused();
   }));
 
 Deno.test("sync --all refuses to start with another user's saved login", () =>
@@ -93,17 +93,15 @@ Deno.test("sync --all refuses to start with another user's saved login", () =>
     assert.deepEqual((await office.names()).filter((name) => name.endsWith("/unsent")), []);
   }));
 
-Deno.test("a folder is merged into another pool only after a restart", () =>
+Deno.test("a folder is merged into another pool only with --reset", () =>
   withOffice(async (office) => {
     await using laptop = await laptopIn(office);
     laptop.downgradeState({ pool: "fedcba9876543210" });
-    await laptop.logIn(revokedKey);
-    const stop = laptop.start();
-    await laptop.untilRetrying();
     await laptop.logIn(office.anna.key.secret);
+    const stop = laptop.start();
     await laptop.assertRefused();
     await stop();
-    laptop.start();
+    laptop.start("--reset");
     await laptop.untilUploaded();
   }));
 

@@ -128,14 +128,13 @@ Deno.test("a rename that needs a confirmation waits for it, and the rest is sync
     const expected = [...await names(), "team/elsewhere"].sort();
     const sync = ["sync", "--once", "--force", here, "team"];
     assert.match(await failureOf(bench, ...sync), /renamed from team\/offers\/.*refused.*admin/);
-    await withCommandLine(scene, async (admin) => {
-      const told = await failureOf(admin, ...sync);
-      assert.match(told, /confirmation: .*office.*mv --yes team\/offers\/ team\/2026\//);
-      assert.deepEqual((await names()).sort(), expected);
-      assert.equal(await statusFor(anna, "team/offers/a.txt"), 200);
-      admin.answers.push("y");
-      assert.match((await admin.run(...sync)).complaints, /revoked: .*office/);
-    });
+    await order("PATCH /api/users/bob", { role: "admin" });
+    const told = await failureOf(bench, ...sync);
+    assert.match(told, /confirmation: .*office.*mv --yes team\/offers\/ team\/2026\//);
+    assert.deepEqual((await names()).sort(), expected);
+    assert.equal(await statusFor(anna, "team/offers/a.txt"), 200);
+    bench.answers.push("y");
+    assert.match((await bench.run(...sync)).complaints, /revoked: .*office/);
     assert.equal(await statusFor(anna, "team/offers/new"), 403);
     await assertInSync(scene);
   }));
@@ -270,7 +269,7 @@ Deno.test("a folder can replace the folder that contains it, and move back into 
   }));
 
 Deno.test("a folder that is moved during a scan keeps its share", () =>
-  withSyncedTeam(async ({ here, mv, sync, attached, app }) => {
+  withSyncedTeam(async ({ here, mv, sync, attached, order }) => {
     for (const name of ["archive", "middle"]) change(here, `${name}/a`, name);
     await sync();
     const [real, moves] = [Deno.readDirSync, [["offers", "archive/offers"] as const]];
@@ -278,10 +277,8 @@ Deno.test("a folder that is moved during a scan keeps its share", () =>
       if (path === join(here, "middle")) mv(...moves.splice(0));
       return real(path);
     };
-    await withCommandLine(
-      { app },
-      (admin) => withDeno({ readDirSync }, () => admin.run("sync", "--once", here, "team")),
-    );
+    await order("PATCH /api/users/bob", { role: "admin" });
+    await withDeno({ readDirSync }, () => sync());
     assert.deepEqual(await attached("team/archive/"), [`team/archive/offers/ ${share}`]);
   }));
 

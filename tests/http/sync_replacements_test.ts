@@ -185,7 +185,7 @@ Deno.test("uploads to a replaced share resume once no file of the old one is lef
     const all = ["sync", "--all", "--once", root];
     assert.match(await failureOf(bench, ...all), /other readers/);
     await bench.run(...all, "--exclude=diary.txt");
-    assert.match(await failureOf(bench, ...all), /other readers/);
+    assert.match(await failureOf(bench, ...all, "--unexclude=diary.txt"), /other readers/);
     change(local, "diary.txt", undefined);
     await once();
     change(local, "three", "public");

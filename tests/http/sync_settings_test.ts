@@ -52,7 +52,7 @@ Deno.test("freeing a subfolder keeps unsent edits, and selecting it again catche
     await run("sync", "--all", "--select=dora/video", root);
     assert.deepEqual(Object.values(filesIn(video)).sort(), ["a", "b", "d", "newer", "unsent"]);
     assert.match(await failureOf(bench, "sync", "--all", "--free=dora/x", root), /no such folder/);
-    assert.match(await failureOf(bench, "sync", "--free=dora/video", root), /not inside Skyring/);
+    assert.match(await failureOf(bench, "sync", "--free=team/x", root, "dora"), /not inside dora/);
   }));
 
 Deno.test("a freed share stays in the pool, and asks before it returns to a small disk", () =>
@@ -162,10 +162,9 @@ Deno.test("a choice without the usual arguments uploads nothing", () =>
     assert.match(await failureOf(bench, ...free), /not a synced folder/);
     await run("sync", "--all", "--once", "--exclude=secret", root);
     const names = await office.names();
-    assert.match(await failureOf(bench, ...free), /was synced with --exclude "secret"/);
     const elsewhere = ["sync", "--deselect=team/offers/video", root, "team/offers"];
-    assert.match(await failureOf(bench, ...elsewhere), /was synced with dora\//);
-    assert.match((await run(...free, "--exclude=secret")).said, /freed 7 B/);
+    assert.match(await failureOf(bench, ...elsewhere), /is synced with dora\//);
+    assert.match((await run(...free)).said, /freed 7 B/);
     assert.deepEqual(await office.names(), names);
   }));
 

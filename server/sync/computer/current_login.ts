@@ -1,21 +1,24 @@
 // Lets a running `sync` switch to a new key or address after `skyring login`. It refuses a login to
 // another pool or as another user, which would upload the folder to people who should not have it.
 
+import { lineageBeginning } from "../../../shared/base/ids.ts";
 import { waitFor, workIsOver } from "../../../shared/peer/wait.ts";
 import type { SkyringClient } from "../../../web/client/skyring_client.ts";
 import { homeFolder } from "../../platform/program/program.ts";
 import { retryMessageOf } from "../../command/cli_failure.ts";
 import { loginPath } from "../../command/login_file.ts";
-import type { SyncedAccount } from "../sync_state.ts";
-import {
-  fetchAccount,
-  fetchUserId,
-  type LoginSource,
-  matchesAccount,
-  requireFolderAccount,
-} from "./folder_account.ts";
+import { ifKnown } from "../../command/folder_reports.ts";
+import type { SavedBinding } from "../saved_binding.ts";
+import { requireSameReaders } from "../state_binding.ts";
 import { statusOf } from "../sync_proofs.ts";
-import type { SyncContext, SyncOptions } from "../sync_context.ts";
+import { cannotSync } from "../sync_root.ts";
+import type { SyncContext } from "../sync_context.ts";
+
+/** A pool, and the ID of a user or "" for the admin token. */
+interface Account {
+  readonly pool: string;
+  readonly user: string;
+}
 
 const checkMs = 2_000;
 const startRetryMs = 5_000;
@@ -40,12 +43,20 @@ export class CurrentLogin implements AsyncDisposable {
 
   /**
    * Waits for a working login that may sync the local folder `root`, and then starts following new
-   * logins. With --once, it only checks the node's version.
-   * @throws the signal's reason; with --once, as statusOf()
+   * logins. With --once, it only checks the current one.
+   * @throws the signal's reason; with --once, as statusOf() and requireSameReaders()
    */
-  async start(root: string): Promise<void> {
+  async start(root: string, binding: SavedBinding | undefined): Promise<void> {
     const { reconnect, now, options } = this.#context;
-    if (options.isOnce) return void await statusOf(this.#context);
+    const requireUser = (user: string): void => {
+      if (binding && !options.resets) {
+        requireSameReaders(root, { saved: binding, wanted: { user } });
+      }
+    };
+    if (options.isOnce) {
+      const [, user] = await Promise.all([statusOf(this.#context), this.userId()]);
+      return requireUser(user);
+    }
     if (reconnect === undefined) return;
     let [saved, triedAt] = [savedLogin(), now()];
     let first = saved;
@@ -56,31 +67,25 @@ export class CurrentLogin implements AsyncDisposable {
       }
       // A service may start before the user's first login, which then replaces nothing.
       first ??= saved;
-      const source = sourceOf(options, { saved, first });
-      const account = await requireFolderAccount(this.contextWith({}), { root, source });
+      const account = await fetchAccount(this.contextWith({}));
+      requireUser(account.user);
+      const isReplaced = saved !== first && !options.hasExplicitToken;
+      if (isReplaced && (binding?.user === undefined || options.resets)) {
+        const why = "the new login cannot be verified as the same user's; restart sync to use it";
+        throw cannotSync(root, why);
+      }
       [this.#userId, this.#isSuspect] = [account.user, false];
       this.#following = this.#follow(account, { reconnect, saved });
     });
   }
 
-  /**
-   * Retries a startup step until it succeeds, since a background service may start before its disk
-   * or network is ready. @throws the signal's reason; with --once, the step's first error
-   */
-  async retry<Result>(step: () => Promise<Result>): Promise<Result> {
-    const { signal, emit, options } = this.#context;
-    for (let warned = "";; await waitFor(startRetryMs, signal)) {
-      signal.throwIfAborted();
-      try {
-        return await step();
-      } catch (error) {
-        if (options.isOnce || signal.aborted) throw error;
-        const message = retryMessageOf(error);
-        if (message !== warned) emit({ kind: "warning", text: message });
-        warned = message;
+  /** As retryAtStartup(), and checks the login again after each failure. */
+  retry<Result>(step: () => Promise<Result>): Promise<Result> {
+    return retryAtStartup(this.#context, () =>
+      step().catch((error) => {
         this.recheck();
-      }
-    }
+        throw error;
+      }));
   }
 
   /** Returns the ID of the logged-in user, or "" for the admin token. */
@@ -117,7 +122,7 @@ export class CurrentLogin implements AsyncDisposable {
   }
 
   async #follow(
-    account: SyncedAccount,
+    account: Account,
     { reconnect, saved }: { reconnect: () => Promise<SkyringClient>; saved: string | undefined },
   ): Promise<void> {
     const { now, emit } = this.#context;
@@ -130,7 +135,7 @@ export class CurrentLogin implements AsyncDisposable {
       try {
         const client = await reconnect();
         const offered = await fetchAccount({ ...this.#context, client: client.withSignal(signal) });
-        if (matchesAccount(offered, account)) {
+        if (isSameAccount(offered, account)) {
           this.client = client;
           this.onSwitch?.();
         } else if (JSON.stringify(offered) !== refused) {
@@ -147,19 +152,45 @@ export class CurrentLogin implements AsyncDisposable {
   }
 }
 
+/**
+ * Retries a step until it succeeds, since a background service may start before its disk or network
+ * is ready. @throws the signal's reason; with --once, the step's first error
+ */
+export async function retryAtStartup<Result>(
+  { signal, emit, options }: SyncContext,
+  step: () => Promise<Result>,
+): Promise<Result> {
+  for (let warned = "";; await waitFor(startRetryMs, signal)) {
+    signal.throwIfAborted();
+    try {
+      return await step();
+    } catch (error) {
+      if (options.isOnce || signal.aborted) throw error;
+      const message = retryMessageOf(error);
+      if (message !== warned) emit({ kind: "warning", text: message });
+      warned = message;
+    }
+  }
+}
+
+async function fetchUserId({ client }: SyncContext): Promise<string> {
+  return String((await ifKnown(client.json("GET", "/api/me")))?.["id"] ?? "");
+}
+
+async function fetchAccount(context: SyncContext): Promise<Account> {
+  return { pool: (await statusOf(context)).roster.lineage, user: await fetchUserId(context) };
+}
+
+/** A user keeps their random ID in a restored pool. The next pass then asks about that pool. */
+function isSameAccount(one: Account, other: Account): boolean {
+  return one.user === other.user &&
+    (one.user !== "" || lineageBeginning(one.pool) === lineageBeginning(other.pool));
+}
+
 function savedLogin(): string | undefined {
   try {
     return Deno.readTextFileSync(loginPath(homeFolder()));
   } catch {
     return undefined; // The key may come from a flag, a variable or a local node instead.
   }
-}
-
-function sourceOf(
-  { explicitLogin }: SyncOptions,
-  { saved, first }: Record<"saved" | "first", string | undefined>,
-): LoginSource {
-  if (explicitLogin.token) return "explicit";
-  if (saved !== first) return "replaced";
-  return explicitLogin.node && saved === undefined ? "explicit" : "saved";
 }

@@ -93,10 +93,8 @@ export class DashboardLink implements AsyncDisposable {
   /** Starts polling for the dashboard's instructions. With --once, it fetches them only once. */
   async start(): Promise<void> {
     const signal = AbortSignal.any([this.#context.signal, this.#stop.signal]);
-    if (this.#context.options.isOnce) {
-      // Prefetch the user's ID to save a round trip. If that fails, the sync pass retries.
-      await Promise.all([this.#receive(signal), this.#options.login.userId().catch(() => "")]);
-    } else this.#polling = this.#keepPolling(signal);
+    if (this.#context.options.isOnce) await this.#receive(signal);
+    else this.#polling = this.#keepPolling(signal);
   }
 
   /** Replaces the current long poll, whose connection or key may no longer work. */

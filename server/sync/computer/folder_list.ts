@@ -6,7 +6,6 @@ import { foldersAbove } from "../../../shared/sync/sides.ts";
 import { infoAt } from "../../transfer/local/local_entry.ts";
 import { conditions } from "../state_database.ts";
 import { hasState, StateStore } from "../state_file.ts";
-import { borrowFolder } from "../sync_controls.ts";
 import type { SyncedFolder } from "../sync_pass.ts";
 import { lockRoot } from "../sync_root.ts";
 import { loadState, viewName } from "../sync_state.ts";
@@ -87,7 +86,6 @@ async function readLocalFolders(
   if (share?.isSelected === false) return { deselected: [share.folder], local: [] };
   const path = view && share?.name ? join(root, view.container, share.name) : root;
   if (!hasState(path)) return { deselected: [], local: [] };
-  using _turn = borrowFolder(root);
   using _lock = await lockRoot(path, signal);
   using opened = new StateStore(path).open();
   const state = loadState(opened.database);

@@ -8,6 +8,7 @@
 // A share's folder is identified by its marker and not by its name, so renaming, swapping or
 // replacing local folders never connects files to the wrong share. No user file is deleted here.
 
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as v from "valibot";
 import { sha256Text, toHex } from "../../../shared/base/hash.ts";
@@ -98,20 +99,24 @@ export interface Offer {
 
 /**
  * Reads or creates the state file of `sync --all` in the local folder `root`.
- * @throws {CliFailure} if the folder is synced with another user's account
+ * @throws {CliFailure} if the folder is synced with another user's account, unless `resets` is set
  */
-export function openView(root: string, user: ViewState["user"]): ViewState {
+export function openView(
+  root: string,
+  { user, resets }: { readonly user: ViewState["user"]; readonly resets: boolean },
+): ViewState {
   const { inode, born } = identityOf(root);
   const identity: ViewState["root"] = [inode, born];
   const old = infoAt(join(root, viewName)) && readView(root);
-  if (old && old.user.id !== user.id) {
+  const isOtherUser = old && old.user.id !== user.id;
+  if (isOtherUser && !resets) {
     const message = `Cannot sync ${root} as ${user.name}: it is synced with another account ` +
-      `(${old.user.name}); log in to that account, or choose another folder`;
+      `(${old.user.name}); log in to that account, choose another folder, or run sync --all once with --reset`;
     throw new CliFailure(exitCodes.failed, message);
   }
   const machine = machineId();
   const host = readHost();
-  if (old?.root.some((part, index) => part === identity[index])) {
+  if (!isOtherUser && old?.root.some((part, index) => part === identity[index])) {
     if (old.machine === undefined) return saveView(root, { ...old, machine, host });
     // A cloned disk keeps its inodes. The ID is derived instead of saved, so that a disk that moves
     // between two machines does not become a new computer each time.
@@ -122,6 +127,11 @@ export function openView(root: string, user: ViewState["user"]): ViewState {
   }
   const state = { container: containerName, shares: [], ...old, id: newId(), user, root: identity };
   return saveView(root, { ...state, machine, host });
+}
+
+/** Whether `sync --all` has used a local folder. */
+export function hasView(root: string): boolean {
+  return existsSync(join(root, viewName));
 }
 
 /** Reads the state file of `sync --all` from disk. @throws {CliFailure} if missing or damaged */

@@ -38,6 +38,7 @@ interface ReportFacts extends Overview {
 /** Generic texts for sync's confirmation prompts, sent to the dashboard with --hide-names. */
 const namelessQuestions: Readonly<Record<SyncQuestion["kind"], string>> = {
   deletion: "Many files were deleted on one side.",
+  pool: "The folder was synced with a pool that had another ID.",
   restore: "A restore reverted your changes, and this computer has further changes.",
   rollback: "Some synced files were either purged from the pool, or lost in a rollback.",
   upload: "Some uploads could bring back deleted files, or reach a folder with other readers.",

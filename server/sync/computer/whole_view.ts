@@ -36,6 +36,9 @@ import {
 import { ShareRemovals } from "./share_removals.ts";
 import { type Overview, syncIdOf } from "./status_report.ts";
 import { Wakeup } from "./wakeup.ts";
+import type { SavedBinding } from "../saved_binding.ts";
+import { requireSameReaders } from "../state_binding.ts";
+import type { HomeBinding, SyncHost } from "../sync_host.ts";
 import type { SyncControls } from "../sync_controls.ts";
 import { applyShareChoices, choicesFor, willStop } from "./share_choices.ts";
 import type { SyncContext } from "../sync_context.ts";
@@ -49,6 +52,7 @@ interface View {
   readonly removals: ShareRemovals;
   readonly wakeup: Wakeup;
   caller: Caller;
+  home: HomeBinding | undefined;
   latest?: Instructions;
   /** The dashboard instructions that were last applied, used to detect newer ones. */
   applied?: Instructions | undefined;
@@ -67,16 +71,16 @@ const checkMs = 10_000;
 /** Runs until the signal aborts, or for one pass with --once. @throws {CliFailure} */
 export async function syncWholeView(
   login: CurrentLogin,
-  { root, controls }: Pick<View, "root" | "controls">,
+  { root, controls, saved }: Pick<View, "root" | "controls"> & { saved: SavedBinding | undefined },
 ): Promise<ExitCode | void> {
   const context = login.contextWith({});
   const { signal, options } = context;
-  await login.start(root);
-  const caller = await login.retry(() => {
+  await login.start(root, saved);
+  const caller = await login.retry(async () => {
     if (!options.resets) requireItsDisk(root);
-    return fetchCaller(context.client, signal);
+    return await fetchCaller(context.client, signal);
   });
-  const state = openRoot(root, caller);
+  const state = openRoot(root, { caller, saved, resets: options.resets });
   const wakeup = new Wakeup();
   await using link = new DashboardLink(context, {
     login,
@@ -90,7 +94,7 @@ export async function syncWholeView(
   await using engines = new FolderEngines(context, { login, link });
   const removals = new ShareRemovals(context, root);
   const parts = { link, controls, engines, removals, wakeup };
-  const view: View = { context, root, ...parts, caller, warned: new Set() };
+  const view: View = { context, root, ...parts, caller, home: saved, warned: new Set() };
   await link.start();
   if (options.isOnce) {
     controls.requireResumed();
@@ -112,7 +116,14 @@ export async function syncWholeView(
 }
 
 /** Creates the local folder, and checks that the caller may sync it. @throws {CliFailure} */
-export function openRoot(root: string, caller: Caller): ViewState {
+export function openRoot(
+  root: string,
+  { caller, saved, resets = false }: {
+    readonly caller: Caller;
+    readonly saved: SavedBinding | undefined;
+    readonly resets?: boolean;
+  },
+): ViewState {
   const { id, name } = caller;
   if (id === undefined || name === undefined || !may(caller, "read", `${name}/`)) {
     throw misuse(
@@ -120,9 +131,12 @@ export function openRoot(root: string, caller: Caller): ViewState {
         'under "Connect a device", or sync a single folder without --all',
     );
   }
+  if (saved !== undefined && !resets) {
+    requireSameReaders(root, { saved, wanted: { user: id, folder: name, hidesNames: false } });
+  }
   createRoot(root);
   try {
-    return openView(root, { id, name });
+    return openView(root, { user: { id, name }, resets });
   } catch (cause) {
     throw cause instanceof CliFailure ? cause : cannotSync(root, reasonOf(cause), cause);
   }
@@ -157,7 +171,11 @@ async function update(view: View): Promise<number> {
   const active = shares.filter((one) =>
     one.isSelected && latest.shares.includes(one.folder) && !willStop(one, view.controls.choices)
   );
-  const host = { isReadOnly: () => !view.caller.mayWrite, choices: () => choicesFor(view) };
+  const host: SyncHost = {
+    isReadOnly: () => !view.caller.mayWrite,
+    choices: () => choicesFor(view),
+    onBound: (binding) => void (view.home = binding),
+  };
   await engines.run([
     { root, folder: user.name, skipped: [container], host },
     ...active.map((share) => planOf(view, { share, active, container })),
@@ -216,6 +234,7 @@ function planOf(view: View, { share, active, container }: {
     host: {
       restoresMissing,
       namedAt,
+      homeBinding: () => view.home,
       choices: () => choicesFor(view, id),
       onlyFolder: {
         read: () => readView(view.root).shares.find((one) => one.id === id)?.only,

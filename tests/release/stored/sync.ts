@@ -45,7 +45,23 @@ const renamedFreedFolder: Kind = {
   check: (place) => assertFreed(place, { root: "renamed", freed: "films" }),
 };
 
-export const syncKinds: Kinds = { syncedFolder, freedFolder, renamedFreedFolder };
+/** The pool folder and the exclusions of the last run apply without being repeated. */
+const boundFolder: Kind = {
+  since: "0.8.0",
+  async store({ cli, folder }) {
+    await Deno.mkdir(join(folder, "bound"));
+    await Deno.writeTextFile(join(folder, "bound/.env"), "secret");
+    await cli("sync", "--once", "--exclude", ".env", "bound", "elsewhere");
+  },
+  async check({ cli, pool, folder }) {
+    await Deno.writeTextFile(join(folder, "bound/new"), "new");
+    await cli("sync", "--once", "bound");
+    assert.match(await cli("ls", "elsewhere/"), /elsewhere\/new/);
+    await assertAbsent(pool.node(0), "/api/files/elsewhere/.env");
+  },
+};
+
+export const syncKinds: Kinds = { syncedFolder, freedFolder, renamedFreedFolder, boundFolder };
 
 async function syncAndFree({ pool, cli, folder }: Place, root: string): Promise<void> {
   for (const name of ["kept", "video/a"]) {

@@ -22,6 +22,8 @@ import {
 import { itemsOf, readPath } from "../../../platform/program/typed_values.ts";
 import { fetchCaller } from "../../../sync/computer/pool_updates.ts";
 import { openRoot } from "../../../sync/computer/whole_view.ts";
+import { hasView } from "../../../sync/computer/share_folders.ts";
+import { readBinding } from "../../../sync/saved_binding.ts";
 import { requireItsDisk } from "../../../sync/sync_root.ts";
 import { startDeno } from "../../launch/deno_program.ts";
 import { obtainKey } from "../base/browser_approval.ts";
@@ -69,7 +71,9 @@ async function connect(command: Command): Promise<ExitCode | void> {
   if (flags.has("no-sync")) return terminal.report(line, { urls, user: caller.name });
   terminal.remark(line);
   requireItsDisk(root.path);
-  openRoot(root.path, caller);
+  // A folder of `sync --all` names its user, and its running service may hold the lock for long.
+  const binding = hasView(root.path) ? undefined : await readBinding(root.path, signal);
+  openRoot(root.path, { caller, saved: binding });
   return await installSync(command, root.path);
 }
 

@@ -3,10 +3,7 @@
 import { resolve } from "node:path";
 import { MiB } from "../../../../shared/base/limits.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
-import {
-  type FolderChoice,
-  parseSyncRate,
-} from "../../../../shared/team/computers/sync_settings.ts";
+import { folderActions, parseSyncRate } from "../../../../shared/team/computers/sync_settings.ts";
 import { misuse } from "../../../command/cli_failure.ts";
 import type { Command } from "../../../command/command.ts";
 import { unchangedWords } from "../../../command/progress.ts";
@@ -14,38 +11,36 @@ import { agrees } from "../../../command/question.ts";
 import type { Terminal } from "../../../command/terminal.ts";
 import type { SyncContext, SyncEvent, SyncOptions } from "../../../sync/sync_context.ts";
 import type { Transfer } from "../../../sync/sync_summary.ts";
-import { excludesOf } from "../../../transfer/local/ignore_rules.ts";
+import { excludesOf, patternsOfFlag } from "../../../transfer/local/ignore_rules.ts";
 import { partBytesIn } from "../../../transfer/push_file.ts";
 import { transferContextOf } from "../../../transfer/transfer_context.ts";
 
-/** Reads the flags. Choosing folders implies --once. @throws {SkyringError} bad_setting */
+/** Reads what does not depend on the saved state. @throws {SkyringError} bad_setting */
 export function syncOptionsOf(
-  { args, userFolder }: Pick<Command, "args" | "userFolder">,
-  choices: readonly FolderChoice[] = [],
+  command: Pick<Command, "args" | "userFolder">,
 ): SyncOptions {
-  const { flags, operands: [typedRoot = ""] } = args;
+  const { flags, operands: [typedRoot = ""] } = command.args;
+  const root = resolve(command.userFolder, typedRoot);
   const rate = flags.get("limit-rate");
   const afterUndo = flags.get("after-undo");
   if (afterUndo !== undefined && afterUndo !== "replace" && afterUndo !== "upload") {
     throw misuse(`Cannot use --after-undo ${afterUndo}: expected replace or upload`);
   }
   return {
-    isOnce: flags.has("once") || choices.length > 0,
+    isOnce: ["once", "folders", ...folderActions].some((flag) => flags.has(flag)),
     isWholeView: flags.has("all"),
     isForced: flags.has("force"),
     resets: flags.has("reset"),
     hidesNames: flags.has("hide-names"),
-    excludes: excludesOf({ args, userFolder }, resolve(userFolder, typedRoot)),
-    choices,
+    excludes: excludesOf(command, root),
+    unexcludes: patternsOfFlag(command, { flag: "unexclude", root }),
+    savedExcludes: [],
+    choices: [],
     afterUndo,
     rate: rate === undefined ? undefined : parseSyncRate(rate),
     partBytes: partBytesIn(flags),
     typedRoot,
-    hasExplicitFolder: args.operands.length > 1,
-    explicitLogin: {
-      token: Boolean(flags.get("token") || Deno.env.get("SKYRING_TOKEN")),
-      node: Boolean(flags.get("node") || Deno.env.get("SKYRING_NODE")),
-    },
+    hasExplicitToken: Boolean(flags.get("token") || Deno.env.get("SKYRING_TOKEN")),
   };
 }
 

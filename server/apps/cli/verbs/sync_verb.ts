@@ -4,11 +4,11 @@ import { basename, resolve } from "node:path";
 import { hasCode } from "../../../../shared/base/errors.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
-import { excludeHelp } from "../../../transfer/local/ignore_rules.ts";
+import { ignoreFileName } from "../../../transfer/local/ignore_rules.ts";
 import { checkedNewName } from "../../../command/remote_file.ts";
 import { partSizeHelp } from "../../../transfer/push_file.ts";
 import { syncFolder } from "../../../sync/sync_loop.ts";
-import { CurrentLogin } from "../../../sync/computer/current_login.ts";
+import { CurrentLogin, retryAtStartup } from "../../../sync/computer/current_login.ts";
 import { DashboardLink } from "../../../sync/computer/dashboard_link.ts";
 import { syncIdOf } from "../../../sync/computer/status_report.ts";
 import { syncWholeView } from "../../../sync/computer/whole_view.ts";
@@ -21,7 +21,10 @@ import type { SyncedFolder } from "../../../sync/sync_pass.ts";
 import { formatSize } from "../../../../shared/base/units.ts";
 import { tableLines } from "../../../command/terminal.ts";
 import { syncContextOf, syncOptionsOf } from "./sync_terminal.ts";
-import type { SyncContext } from "../../../sync/sync_context.ts";
+import { hasView, readView } from "../../../sync/computer/share_folders.ts";
+import { readBinding, type SavedBinding } from "../../../sync/saved_binding.ts";
+import { requireItsDisk } from "../../../sync/sync_root.ts";
+import type { SyncContext, SyncOptions } from "../../../sync/sync_context.ts";
 
 /** Flags with which the command syncs nothing. */
 const standaloneFlags = ["folders", "pause", "resume"];
@@ -33,6 +36,7 @@ export const syncVerb: Verb = {
   group: "Files",
   usage: "sync [--all] [--once] [--exclude PATTERN] DIR [FOLDER]",
   help: "syncs a local folder with the pool, both ways, until Ctrl-C",
+  details: "DIR remembers its pool, user, FOLDER and exclusions.",
   examples: [
     "sync --all Skyring",
     "sync Documents",
@@ -40,12 +44,18 @@ export const syncVerb: Verb = {
     "sync --exclude node_modules/ Projects",
   ],
   operands: [1, 2],
-  flags: { exclude: "values", select: "values", deselect: "values", free: "values" },
+  flags: {
+    exclude: "values",
+    unexclude: "values",
+    select: "values",
+    deselect: "values",
+    free: "values",
+  },
   flagHelp: {
     "--all": "syncs your home folder and the folders shared with you into DIR",
     "--once": "exits once both sides are in sync",
     "--force": "skips the confirmation when most of a folder was deleted",
-    "--reset": "discards the sync state and merges both sides; deletes nothing",
+    "--reset": "merges both sides anew, even with another pool, user or FOLDER; deletes nothing",
     "--after-undo replace|upload": "what to do with local changes held back after a restore",
     "--folders FOLDER": "shows the size and selection of a pool folder's subfolders",
     "--deselect FOLDER": "stops syncing a pool folder here; repeatable, implies --once",
@@ -55,7 +65,9 @@ export const syncVerb: Verb = {
     "--resume": "resumes a paused sync, and exits",
     "--limit-rate RATE": "bandwidth limit in each direction, such as 2MB/s",
     ...partSizeHelp,
-    ...excludeHelp,
+    "--exclude PATTERN":
+      `skips paths that match (${ignoreFileName} syntax), in later runs too; repeatable`,
+    "--unexclude PATTERN": "removes a pattern that --exclude has saved; repeatable",
   },
   waitsForNode: ({ flags }) => !["once", ...syncControlFlags].some((flag) => flags.has(flag)),
   run: sync,
@@ -66,7 +78,7 @@ export function checkSyncArguments(command: Pick<Command, "args" | "userFolder">
   const { operands, flags } = command.args;
   syncOptionsOf(command);
   const alone = standaloneFlags.find((flag) => flags.has(flag));
-  const other = [...syncControlFlags, "once", "reset", "limit-rate"]
+  const other = [...syncControlFlags, "once", "reset", "limit-rate", "unexclude"]
     .find((flag) => flag !== alone && flags.has(flag));
   if (alone && other) throw misuse(`Cannot use --${alone} with --${other}: run two commands`);
   if (flags.has("all") && operands.length > 1) {
@@ -81,11 +93,6 @@ async function sync(command: Command): Promise<ExitCode | void> {
   const { args, args: { operands: [dir = ""], flags }, userFolder, terminal } = command;
   checkSyncArguments(command);
   const root = resolve(userFolder, dir);
-  const place = { root, userFolder, folder: args.operands[1] ?? basename(root) };
-  const listed = flags.get("folders");
-  if (listed !== undefined) {
-    return await printFolders(command, { root, folder: poolNameOf(listed, place) });
-  }
   if (flags.has("pause") || flags.has("resume")) {
     const isPaused = flags.has("pause");
     if (isPaused && !hasState(root) || infoAt(root) === undefined) {
@@ -98,25 +105,66 @@ async function sync(command: Command): Promise<ExitCode | void> {
   if (flags.has("free") && !hasState(root)) {
     throw misuse(`Cannot free up space in ${root}: it is not a synced folder`);
   }
+  const chooses = ["folders", ...folderActions].some((flag) => flags.has(flag));
+  using _turn = chooses ? borrowFolder(root) : undefined;
+  const given = syncOptionsOf(command);
+  const saved = await retryAtStartup(syncContextOf(command, given), async () => {
+    if (!given.resets && !flags.has("folders")) requireItsDisk(root);
+    return await readBinding(root, command.signal);
+  });
+  const name = args.operands[1] ?? (given.resets ? undefined : saved?.formerName) ?? saved?.folder;
+  const place = { root, userFolder, folder: name ?? basename(root) };
+  const listed = flags.get("folders");
+  if (listed !== undefined) {
+    return await printFolders(command, { root, folder: poolNameOf(listed, place) });
+  }
   const choices = folderActions.flatMap((action) =>
     (flags.get(action)?.split("\n") ?? []).map((one) => ({
       action,
       folder: poolNameOf(one, place),
     }))
   );
-  const context = syncContextOf(command, syncOptionsOf(command, choices));
+  const isWholeView = given.isWholeView ||
+    args.operands.length === 1 && hasView(root) && saved?.folder === readView(root).user.name;
+  const savedExcludes = remainingExcludes(command, { given, saved });
+  const context = syncContextOf(command, { ...given, choices, isWholeView, savedExcludes });
   const controls = new SyncControls(context, root);
-  const hasChoices = controls.choices.length > 0;
-  if (flags.has("limit-rate") && !flags.has("once") && !hasChoices && hasState(root)) {
+  if (flags.has("limit-rate") && !given.isOnce && hasState(root)) {
     terminal.remark(
       "--limit-rate starts a new sync, and limits only that one. To limit a sync that is already " +
         'running, press Ctrl-C and set the limit in the dashboard, under "Computers"',
     );
   }
-  using _turn = hasChoices ? borrowFolder(root) : undefined;
-  const code = await syncRoot(context, { root, name: args.operands[1], controls });
+  const code = await syncRoot(context, { root, name, controls, saved });
   if (!command.signal.aborted) controls.requireApplied();
   return code;
+}
+
+/**
+ * Returns and prints the saved exclusions that no flag names.
+ * @throws {SkyringError} bad_setting if --unexclude names a pattern that is not saved
+ */
+function remainingExcludes(
+  { terminal }: Command,
+  { given: { excludes, unexcludes }, saved }: {
+    given: SyncOptions;
+    saved: SavedBinding | undefined;
+  },
+): string[] {
+  const all = saved?.excludes ?? [];
+  const list = (patterns: readonly string[]) => patterns.map((one) => `"${one}"`).join(", ");
+  const both = unexcludes.filter((one) => excludes.includes(one));
+  if (both.length > 0) throw misuse(`Cannot both exclude and unexclude ${list(both)}`);
+  const unknown = unexcludes.filter((one) => !all.includes(one));
+  if (unknown.length > 0) {
+    const known = all.length > 0 ? `the saved patterns are ${list(all)}` : "no pattern is saved";
+    throw misuse(`Cannot unexclude ${list(unknown)}: ${known}`);
+  }
+  const remaining = all.filter((one) => !excludes.includes(one) && !unexcludes.includes(one));
+  if (remaining.length > 0) {
+    terminal.remark(`excluding ${list(remaining)}, as before; --unexclude removes a pattern`);
+  }
+  return remaining;
 }
 
 async function printFolders(command: Command, listed: SyncedFolder): Promise<void> {
@@ -134,23 +182,27 @@ async function printFolders(command: Command, listed: SyncedFolder): Promise<voi
 
 async function syncRoot(
   context: SyncContext,
-  { root, name, controls }: { root: string; name: string | undefined; controls: SyncControls },
+  { root, name, controls, saved }: {
+    readonly root: string;
+    readonly name: string | undefined;
+    readonly controls: SyncControls;
+    readonly saved: SavedBinding | undefined;
+  },
 ): Promise<ExitCode | void> {
   await using login = new CurrentLogin(context);
-  if (context.options.isWholeView) return await syncWholeView(login, { root, controls });
+  if (context.options.isWholeView) return await syncWholeView(login, { root, controls, saved });
   if (name === undefined && basename(root) === "") {
     throw misuse(`Cannot sync ${root}: it has no name; specify a folder in the pool`);
   }
   const folder = checkedNewName((name ?? basename(root)).replace(/\/+$/, ""));
-  // With a forgotten operand or --all, the pass would merge DIR with another pool folder.
   const stray = controls.choices.find((one) =>
-    !one.folder.normalize("NFC").startsWith(`${folder}/`)
+    ![folder, saved?.folder].some((top) => one.folder.normalize("NFC").startsWith(`${top}/`))
   );
   if (stray !== undefined) {
-    const advice = "use its full name in the pool, and the arguments with which you usually sync";
+    const advice = "use its full name in the pool";
     throw misuse(`Cannot ${stray.action} ${stray.folder}: it is not inside ${folder}/; ${advice}`);
   }
-  await login.start(root);
+  await login.start(root, saved);
   const overview = { id: syncIdOf(root), root };
   await using link = new DashboardLink(context, { login, controls, overview });
   const { host } = link.attach(folder);

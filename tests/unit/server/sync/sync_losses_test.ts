@@ -59,10 +59,8 @@ Deno.test("sync deletes nothing when its folder has another name, here or in the
       await bench.store("Post/empty", "");
       if (isOld) makeStateOld(bench.one);
       Deno.renameSync(bench.one, join(bench.folder, "Post"));
-      const { complaints } = await bench.run("sync", "--once", "Post");
-      if (!isOld) {
-        assert.match(complaints, /will be deleted: the local folder was synced with shared\//);
-      }
+      // The oldest state does not name its pool folder, so the local name applies.
+      await bench.run("sync", "--once", "Post", ...isOld ? [] : ["Post", "--reset"]);
       assert.deepEqual(textsOf(join(bench.folder, "Post")), { a: "1", b: "2", empty: "" });
       assert.equal(storedNames(bench).length, 6);
       for (const name of ["a", "b", "empty"]) {

@@ -154,7 +154,7 @@ async function badDay(bench: VerbBench, kind: string): Promise<void> {
   if (kind === "renamed root") {
     const state = Deno.readFileSync(join(one, ".skyring-sync"));
     Deno.renameSync(one, away);
-    await run("sync", "--once", "away");
+    await run("sync", "--once", "--reset", "away", "away");
     Deno.renameSync(away, one);
     Deno.writeFileSync(join(one, ".skyring-sync"), state);
     for (const name of pool.files().keys()) {
@@ -181,7 +181,7 @@ async function badDay(bench: VerbBench, kind: string): Promise<void> {
     }
   } else if (kind === "excluded") {
     await run("sync", "--once", "--exclude", "d", "--exclude", "*.txt", "one", "shared");
-    await run("sync", "--once", "one", "shared");
+    await run("sync", "--once", "--unexclude", "d", "--unexclude", "*.txt", "one", "shared");
   }
   assert.deepEqual({ here: contentsOf(one), there: storedNames(bench) }, before, kind);
 }

@@ -183,6 +183,7 @@ for (const command of arrivals) {
       await run("sync", "--once", "one", "shared");
       await run(...command);
       assert.equal(textsOf(two)[".skyringignore"], "other\n");
+      if (command.includes("--exclude")) await run("sync", "--once", "--unexclude=app/", "two");
       await syncBoth(bench);
       assertKept(bench);
     }));

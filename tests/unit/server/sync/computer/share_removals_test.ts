@@ -9,7 +9,7 @@ Deno.test("a share that is never idle does not undo old deletions along with new
   let now = Date.now();
   const clock = mock.method(Date, "now", () => now);
   using _ = { [Symbol.dispose]: () => clock.mock.restore() };
-  openView(root.path, { id: "1", name: "dora" });
+  openView(root.path, { user: { id: "1", name: "dora" }, resets: false });
   const offer = { shares: ["team/"], writable: ["team/"], now, moves: new Map() };
   const id = arrangeShares(root.path, offer).shares[0]?.id ?? "";
   const removals = new ShareRemovals({ options: { isOnce: false } }, root.path);
