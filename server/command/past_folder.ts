@@ -23,7 +23,7 @@ export async function pastFolderOf(
   const at = timeOf(text, Date.now());
   if (at === undefined || !checkOldName(operand).ok) return undefined;
   const isName = async () =>
-    (await files.find([operand])).length > 0 ||
+    (await files.find([operand], { stale: true })).length > 0 ||
     !(await files.list(`${operand}/`, { copies: false }).next()).done;
   if (await undefinedIf("forbidden", isName())) return undefined;
   // Today's date means the end of today, where nothing is left to restore.

@@ -8,7 +8,18 @@ import type { Doubts, FileInfo, KnownFile } from "../../web/client/file_info.ts"
 import type { ListOptions } from "../../web/client/files.ts";
 import type { SkyringClient } from "../../web/client/skyring_client.ts";
 import { CliFailure, exitCodes, misuse } from "./cli_failure.ts";
-import type { Command } from "./command.ts";
+import type { Command, Verb } from "./command.ts";
+
+/** The flag of the commands that read by name. */
+export const staleHelp = { "--stale": "uses the last known version if too few nodes respond" };
+
+/** Runs a verb with a client that accepts stale reads if the command has --stale. */
+export function withStaleFlag(run: Verb["run"]): Verb["run"] {
+  return (command) => {
+    if (!command.args.flags.has("stale")) return run(command);
+    return run({ ...command, client: command.client.withSignal(command.signal, { stale: true }) });
+  };
+}
 
 /** The warning for a single file that may have a newer version. */
 export const olderVersion = "too few voters responded, so this may be an older version";
@@ -81,7 +92,9 @@ export async function filesBelow(
     terminal.warn(`${bare}/ may have more files: ${renaming}${fewNodes}`);
     onStale();
   };
-  const files: KnownFile[] = [...past?.at === undefined ? await client.files.find([bare]) : []]
+  const files: KnownFile[] = [
+    ...past?.at === undefined ? await client.files.find([bare], { stale: true }) : [],
+  ]
     .filter((file) => kindOf(file) === "folder");
   for await (const file of client.files.list(`${bare}/`, { ...past, copies: false, onDoubts })) {
     if (!file.name.startsWith(`${bare}/`)) {
@@ -97,8 +110,8 @@ export async function filesBelow(
 }
 
 /** The error for a listing that the node marked as stale. */
-export function incompleteListing(folder: string): SkyringError {
+export function incompleteListing(folder: string, hint = ""): SkyringError {
   const rename = folder.endsWith("/") ? renaming : "";
-  const text = `Cannot list all files in ${folder}: ${rename}${fewNodes}`;
+  const text = `Cannot list all files in ${folder}: ${rename}${fewNodes}${hint}`;
   return new SkyringError("no_quorum", text, { retriable: true });
 }

@@ -123,7 +123,7 @@ async function fetchConfirmedContent(
   if (file === undefined) {
     throw base ? new Error("renamed or deleted in the pool") : changedMeanwhile(name);
   }
-  if (file.stale || file.size > 0 && file.replicas.least === 0) {
+  if (file.size > 0 && file.replicas.least === 0) {
     throw new Error("the pool cannot confirm a complete copy now");
   }
   return base?.cid === file.cid ? base : file;

@@ -1,6 +1,7 @@
 // Decides whether `push` sends a file, only changes its date, or does nothing, since the pool has
 // it. It asks before it replaces a different file.
 
+import { hasCode, undefinedIf } from "../../shared/base/errors.ts";
 import type { KnownFile } from "../../web/client/file_info.ts";
 import { forEachConcurrent } from "../platform/work/semaphore.ts";
 import { CliFailure, exitCodes } from "../command/cli_failure.ts";
@@ -46,9 +47,13 @@ export async function planPush(
 ): Promise<PushPlan> {
   const { args: { flags }, client } = command;
   const unreadable = new Set<"lost" | "offline">();
-  const found = await client.files.find(sources.map(({ name }) => name), {
+  let isStale = false;
+  const listed = await client.files.find(sources.map(({ name }) => name), {
     onUnreadableBlocks: (cause) => unreadable.add(cause),
+    stale: true,
+    onDoubts: ({ stale }) => void (isStale ||= stale),
   });
+  const found = isStale ? await confirmed(command, listed) : listed;
   // Counting copies costs a request per file, so it is done only in a pool that has lost blocks.
   const mayBeDamaged = async (file: KnownFile) =>
     unreadable.has("lost") && !await isReadable(command, file);
@@ -136,4 +141,21 @@ async function mayReplace(
     `Cannot upload to ${name}: the pool has a different file with this name, and there is no ` +
       "local file of that name; use --force to overwrite it",
   );
+}
+
+/**
+ * Reads each file through its own quorum, which most have even if the list is incomplete. The others
+ * are left out, so their uploads fail instead of being skipped as unchanged.
+ */
+async function confirmed({ client }: Command, files: readonly KnownFile[]): Promise<KnownFile[]> {
+  const current: KnownFile[] = [];
+  const isUnknown = (error: unknown) => hasCode(error, "not_found", "no_quorum");
+  await forEachConcurrent(files, hashedAtOnce, async ({ name }) => {
+    const file = await undefinedIf(
+      isUnknown,
+      client.files.info(name, { copies: false, patienceMs: 0 }),
+    );
+    if (file !== undefined) current.push({ ...file, name });
+  });
+  return current;
 }

@@ -27,18 +27,18 @@ export function planRows({ before, after }: Pick<PolicyPlan, "before" | "after">
     ...(before.limitedBy ?? after.limitedBy) === null
       ? []
       : [row("first to fill up", ({ limitedBy }) => limitedBy ?? "-")],
-    row("node failures that reads tolerate", failWords),
-    row("zone failure that reads tolerate", zoneWords),
+    row("node failures that the data survives", failWords),
+    row("zone failure that the data survives", zoneWords),
     ...before.writing && after.writing ? writingRows([before.writing, after.writing]) : [],
   ];
 }
 
-/** What may fail while writes go on, with a column for each state. */
+/** What may fail while reads and writes continue, with a column for each state. */
 export function writingRows(states: readonly Writing[]): string[][] {
   return [
     ["voters per file name", ...states.map(({ voters }) => String(voters))],
-    ["node failures that writes tolerate", ...states.map(failWords)],
-    ["zone failures that writes tolerate", ...states.map(writingZoneWords)],
+    ["node failures that requests tolerate", ...states.map(failWords)],
+    ["zone failures that requests tolerate", ...states.map(writingZoneWords)],
   ];
 }
 

@@ -18,6 +18,7 @@ export const settingLabels: Readonly<Record<string, string>> = {
   away: "Stop timeout",
   keep: "Cleanup delay",
   "repair-rate": "Repair limit",
+  "stale-reads": "Outdated reads",
   "log-level": "Log level",
 };
 

@@ -338,7 +338,7 @@ async function outlives(browser: Browser, pool: NodePool, digest: string): Promi
       new RegExp(`${keptName}.*(?<!\\d)(\\d+) of \\1(?!\\d)`, "s"),
     );
     for (const node of pool.nodes) if (node !== fresh) await node.kill();
-    const answer = await fetch(`${fresh.url}/api/files/${path}`, {
+    const answer = await fetch(`${fresh.url}/api/files/${path}?stale=1`, {
       signal: AbortSignal.timeout(60_000),
     });
     assert.equal(answer.status, 200);

@@ -33,15 +33,17 @@ async function assertGives(url: string, bytes: Uint8Array, init?: RequestInit): 
   assert.ok((await ask(url, init)).equals(bytes), `${url} gives other bytes`);
 }
 
-/** Reads the file of `storeCoded()` at a node, and compares it. */
+/** Reads the file of `storeCoded()` at a node, even if two of its voters are among the lost nodes. */
 export async function readInAllWays(url: string, { cid, link }: CodedFile): Promise<void> {
-  await readByName(url);
-  await assertGives(`${url}/api/files/again.bin`, content);
+  await assertGives(`${url}/api/files/coded.bin?stale=1`, content);
+  await assertGives(`${url}/api/files/again.bin?stale=1`, content);
   await assertGives(`${url}/ipfs/${cid}`, content);
   await assertGives(`${url}${link}`, content);
   for (const [first, last] of [[MiB - 10, 2 * MiB + 10], [5 * MiB + 7, 5 * MiB + 99]] as const) {
     const headers = { range: `bytes=${first}-${last}` };
-    await assertGives(`${url}/api/files/coded.bin`, content.subarray(first, last + 1), { headers });
+    await assertGives(`${url}/api/files/coded.bin?stale=1`, content.subarray(first, last + 1), {
+      headers,
+    });
   }
   const car = await CarReader.fromBytes(await ask(`${url}/ipfs/${cid}?format=car`));
   const [, ...leaves] = await Array.fromAsync(car.blocks());

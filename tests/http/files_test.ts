@@ -49,49 +49,6 @@ Deno.test("a list says that it may lack something, and only its first page asks 
   assert.deepEqual(asked, [true, false]);
 });
 
-Deno.test("a stale copy says so everywhere, and no condition or link is judged by it", async () => {
-  const pool = createFixturePool(Date.now);
-  const fixture = createFixture({}, {
-    pool: {
-      ...pool,
-      open: async (name) => {
-        const file = await pool.open(name);
-        return { ...file, info: { ...file.info, stale: true } };
-      },
-      stat: async (name) => ({ ...await pool.stat(name), stale: true }),
-      blocks: async (name, options) => ({ ...await pool.blocks(name, options), stale: true }),
-    },
-  });
-  const cid = await put(fixture, "x.txt", "abc");
-  const tag = { "if-none-match": `"${cid}"` };
-  for (
-    const [path, init] of [
-      ["/api/files/x.txt", {}],
-      ["/api/files/x.txt", { method: "HEAD" }],
-      ["/api/files/x.txt", { headers: tag }],
-      ["/api/files/x.txt?view=info", {}],
-      ["/api/files/x.txt?view=blocks", {}],
-      ["/ui/preview/x.txt", {}],
-    ] as const
-  ) {
-    const answer = await fixture.ask(path, init);
-    await answer.body?.cancel();
-    assert.deepEqual([answer.status, answer.headers.get("skyring-stale")], [200, "1"], path);
-  }
-  for (const match of [cid, "bafother"]) {
-    const headers = { "if-match": `"${match}"` };
-    assert.equal(await codeOf(await fixture.ask("/api/files/x.txt", { headers })), "503 no_quorum");
-  }
-  const link = await fixture.ask("/api/shares", {
-    method: "POST",
-    body: JSON.stringify({ name: "x.txt", expires: fixture.services.now() + 60_000 }),
-    headers: { "content-type": "application/json" },
-  });
-  assert.equal(await codeOf(link), "503 no_quorum");
-  const page = await fixture.ask("/ui/file?name=x.txt");
-  assert.match(await page.text(), /This may be an older version/);
-});
-
 Deno.test("copies that were counted before the others were heard are marked as unknown", async () => {
   const phaseOf = (phase: StatusSnapshot["phase"]["phase"], startedAt: number): StatusSnapshot => ({
     ...status,

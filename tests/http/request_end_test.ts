@@ -34,7 +34,6 @@ async function withFailing(error: Error, use: (served: Served) => Promise<void>)
         answer: createS3Face({
           hosts: { loopback: false, allowHosts: [], token: "t" },
           isInStep: () => true,
-          hasMajority: () => true,
           own: new OwnRecords(pool, pool.ports),
           pool,
           now: () => now,

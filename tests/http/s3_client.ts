@@ -41,7 +41,6 @@ export async function s3Client(
     now: () => now,
     hosts: { loopback: false, allowHosts: [], token: "t" },
     isInStep: () => true,
-    hasMajority: () => true,
     poolKeys: () => [new Uint8Array(32).fill(8)],
     formerKeys: () => undefined,
   });

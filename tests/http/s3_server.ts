@@ -89,7 +89,6 @@ export async function withS3Server(
     ) => withAudit({ ...services, caller }, deed, change),
     releaseBucket: (bucket: string, caller: Caller) =>
       releaseBucket({ ...services, caller }, bucket),
-    hasMajority: () => true,
     isInStep: () => state.isInStep,
   };
   const http = createHttpServer(async (asked, connection) => await app.fetch(asked, connection), {

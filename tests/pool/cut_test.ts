@@ -1,5 +1,5 @@
 // Five nodes on five machines. First two of them lose each other, and the rest reaches both. Then
-// all are cut 3/2: the three go on, the two serve reads and refuse writes, and after the cut all is
+// all are cut 3/2: the three go on, the two refuse writes and unconfirmed reads, and after the cut all is
 // one again without loss.
 
 import { GetObjectCommand } from "../packages/aws_s3.ts";
@@ -51,7 +51,7 @@ simulatedTest(
       s3Reads({ ...key, endpoint: pool.node(0).url }, ours),
     ]);
     assert.deepEqual(cutOff, theirs.map(() => "503 null"), "the three may have changed these");
-    assert.deepEqual(goingOn, ours.map(() => "200 1"));
+    assert.deepEqual(goingOn, ours.map(() => "503 null"), "the two may have changed these");
     const possible = new Map([...before].map(([name, text]) => [name, new Set([text])]));
     await goOn(three, { theirs, possible });
     await expelled;
@@ -138,17 +138,20 @@ async function readsOf(nodes: readonly LocalNode[], files: ReadonlyMap<string, s
     const list = await node.fetch("/api/files?prefix=cut/");
     assert.equal(list.headers.get("skyring-stale"), "1", "others may have written new names");
     await list.body?.cancel();
-    let stale = 0;
-    let served = 0;
+    let [refused, served] = [0, 0];
     await Promise.all([...files].map(async ([name, wanted]) => {
-      const { status, text, headers } = await get(node, name);
-      if (status === 504) return;
-      assert.deepEqual([status, text], [200, wanted], `${name} at ${node.name}`);
+      const plain = await get(node, name);
+      assert.equal(plain.headers.get("skyring-stale"), null, `${name} at ${node.name}`);
+      if (plain.status === 503) refused += 1;
+      const asked = await node.fetch(`${filePath(name)}?stale=1`);
+      const text = await asked.text();
+      if (asked.status === 504) return;
+      assert.deepEqual([asked.status, text], [200, wanted], `${name} at ${node.name}`);
+      assert.equal(asked.headers.has("skyring-stale"), plain.status === 503, name);
       served += 1;
-      if (headers.get("skyring-stale") === "1") stale += 1;
     }));
     assert.ok(served > files.size / 2, `${served} of ${files.size} files at ${node.name}`);
-    assert.ok(stale > 0, `${node.name} read without a quorum and did not say so`);
+    assert.ok(refused > 0, `${node.name} read without a quorum`);
   }
 }
 

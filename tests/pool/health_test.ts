@@ -80,7 +80,7 @@ async function throughFaults(pool: LocalPool, posts: readonly string[]): Promise
   const outage = await agreed(second, {
     withinMs: swimLonelyMs + detectionMs,
     codes: ["no_quorum", "node_down", "node_expelled", "few_copies"],
-    summary: /^Nothing can be saved until n0 is back\.$/,
+    summary: /^Nothing can be saved, and reads may fail, until n0 is back\.$/,
     ready: false,
   });
   assert.deepEqual(outage.expelled.map(({ name }) => name), ["n2"]);

@@ -24,9 +24,13 @@ async function push(node: LocalNode, index: number): Promise<Uint8Array> {
   return body;
 }
 
-async function assertReads(node: LocalNode, stored: readonly Uint8Array[]): Promise<void> {
+async function assertReads(
+  node: LocalNode,
+  stored: readonly Uint8Array[],
+  query = "",
+): Promise<void> {
   await Promise.all(stored.map(async (bytes, index) => {
-    const response = await node.fetch(`/api/files/${index}`);
+    const response = await node.fetch(`/api/files/${index}${query}`);
     assert.equal(response.status, 200, `file ${index} from ${node.name}`);
     assertSameBytes(await response.bytes(), bytes, `file ${index} from ${node.name}`);
   }));
@@ -82,7 +86,7 @@ simulatedTest("a pool of five heals the death of two, and of a disk", async () =
   const expelledMs = detectionMs + graceMs + reactionMs;
   await Promise.all([
     // A name that lost two of its voters is read from the catalog after the deadline.
-    within(operationDeadlineMs + reactionMs, assertReads(a, stored)),
+    within(operationDeadlineMs + reactionMs, assertReads(a, stored, "?stale=1")),
     within(detectionMs, until("two nodes to be seen dead", areDead)),
     within(expelledMs, untilMembers(a, 3)),
   ]);

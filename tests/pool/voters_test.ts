@@ -67,11 +67,11 @@ simulatedTest(
     await test.step("the plan of a code offers five voters, and a dry run sets none", async () => {
       await until("a plan with the whole council", async () => {
         const plan = await verb(first, "voters", "5", "--dry-run");
-        return /zone failures that writes tolerate +any one +any two/.test(plan.text);
+        return /zone failures that requests tolerate +any one +any two/.test(plan.text);
       });
       const { text } = await verb(first, "policy", "3+2", "--dry-run");
-      assert.match(text, /reads tolerate +any 2 +any 2/);
-      assert.match(text, /node failures that writes tolerate +any 1 +any 1/);
+      assert.match(text, /the data survives +any 2 +any 2/);
+      assert.match(text, /node failures that requests tolerate +any 1 +any 1/);
       assert.match(text, /Run `skyring voters 5` to prevent that/);
       assert.equal((await first.json("/api/voters")).count, 3);
     });

@@ -48,7 +48,7 @@ Deno.test("two of five die: red beyond the grace, until the page forgets them", 
     await reported(asked, codes);
     await asked.kill();
     await asked.start();
-    const summary = /^\d\d % of all files cannot be saved or deleted until n3 or n4 is back/;
+    const summary = /^\d\d % of all files cannot be read or changed until n3 or n4 is back/;
     const { problems: [blocked] } = await agreed(asked, { codes, summary });
     const names = Array.from({ length: 40 }, (_, index) => `tried-${index}`);
     const answers = await Promise.all(names.map((name) => put(asked, name, { body: name })));
@@ -176,7 +176,7 @@ Deno.test("an outage of two of three, over a crash: names, and nobody to forget"
     await Promise.all(pool.nodes.map((one) => one.kill()));
     await node.start();
     const codes = ["no_quorum", "node_down", "node_down"];
-    const summary = /^Nothing can be saved until n1 or n2 is back\.$/;
+    const summary = /^Nothing can be saved, and reads may fail, until n1 or n2 is back\.$/;
     const { problems } = await agreed(node, { codes, summary, ready: false });
     assert.deepEqual(problems.flatMap(({ forget }) => forget), []);
     assert.match((await cli(node, "nodes")).out, /^n1 +dead /m);

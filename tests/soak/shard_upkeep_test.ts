@@ -40,7 +40,7 @@ async function fill(node: NodeChild): Promise<void> {
 async function assertFiles(node: NodeChild): Promise<void> {
   for (const [name, bytes] of files) {
     const read = await until(`${node.name} to serve ${name}`, async () => {
-      const answer = await node.request(filePath(name));
+      const answer = await node.request(`${filePath(name)}?stale=1`);
       const body = new Uint8Array(await answer.arrayBuffer());
       return answer.ok && body;
     }, { everyMs: 500 });

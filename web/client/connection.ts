@@ -4,6 +4,7 @@
 // no such key: after a broken connection nobody knows whether it happened, and it is not repeated.
 
 import { type LateResponse, lateType } from "../../shared/api/late_response.ts";
+import { isReadByName, isUnaskedStale, staleRefusal } from "../../shared/api/stale_reads.ts";
 import { SkyringError } from "../../shared/base/errors.ts";
 import { toHex } from "../../shared/base/hash.ts";
 import { KiB, MiB } from "../../shared/base/limits.ts";
@@ -34,6 +35,8 @@ export interface ConnectionOptions extends NodeListOptions {
   readonly patienceMs?: number | undefined;
   /** Replaces the body of each upload, for example to limit its rate. */
   readonly wrapBody?: ((body: SentBody) => SentBody) | undefined;
+  /** The default for the `stale` option of each call. */
+  readonly stale?: boolean | undefined;
   /** Ends every request. */
   readonly signal?: AbortSignal | undefined;
 }
@@ -43,6 +46,8 @@ export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
   /** Replaces the client's own. Milliseconds. */
   readonly patienceMs?: number | undefined;
+  /** Lets a read by name return the last known version if no quorum responds. Default: false. */
+  readonly stale?: boolean | undefined;
   /** Called before each wait for a busy pool. */
   readonly onWait?: ((reason: SkyringError) => void) | undefined;
 }
@@ -175,7 +180,7 @@ export function bothOf(one?: AbortSignal, other?: AbortSignal): AbortSignal | un
 
 async function askAny(nodes: NodeList, given: Request): Promise<WholeAnswer> {
   const giveUpAt = performance.now() + (given.patienceMs ?? 10_000);
-  const request = withKey(given);
+  const request = withKey(withStaleQuery(given));
   let doubt = given.doubt && mayHaveHappened(given.doubt) ? given.doubt : undefined;
   for (;;) {
     let last: Failure | undefined;
@@ -251,6 +256,10 @@ async function askOne(
     // A downloaded file may have any type, so the type alone is not enough.
     if (acceptLate(request) && response.headers.get("content-type") === lateType) {
       response = unwrapLate(await readBody(response, onPiece));
+    }
+    if (response.ok && isUnaskedStale(request, response.headers)) {
+      await response.body?.cancel();
+      return { error: staleRefusal(nameIn(request.path)), waitMs: retryAfterMsDefault };
     }
     if (response.ok) {
       const bytes = request.isWhole ? await readBody(response, onPiece) : new Uint8Array();
@@ -338,6 +347,18 @@ function send(request: Request, { base, watch, mayFailOver }: {
 
 function isRead({ method }: Request): boolean {
   return method === "GET" || method === "HEAD";
+}
+
+function withStaleQuery(request: Request): Request {
+  const { path, stale } = request;
+  if (!stale || !path.startsWith("/api/") || !isRead(request) && !isReadByName(request)) {
+    return request;
+  }
+  return { ...request, path: `${path}${path.includes("?") ? "&" : "?"}stale=1` };
+}
+
+function nameIn(path: string): string {
+  return decodeURIComponent(/^\/api\/\w+\/([^?]+)/.exec(path)?.[1] ?? "these files");
 }
 
 function withKey(request: Request): Request {

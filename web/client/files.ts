@@ -294,10 +294,13 @@ export class Files {
   }
 
   /** The files under these names. One request asks for many, and no node counts copies. */
-  async find(names: readonly string[], { onUnreadableBlocks, ...options }: CallOptions & {
-    /** Called if the pool has unreadable blocks, in any file. A node of 0.9.0 does not say. */
-    readonly onUnreadableBlocks?: (cause: "lost" | "offline") => void;
-  } = {}): Promise<readonly KnownFile[]> {
+  async find(
+    names: readonly string[],
+    { onUnreadableBlocks, onDoubts, ...options }: CallOptions & Pick<ListOptions, "onDoubts"> & {
+      /** Called if the pool has unreadable blocks, in any file. A node of 0.9.0 does not say. */
+      readonly onUnreadableBlocks?: (cause: "lost" | "offline") => void;
+    } = {},
+  ): Promise<readonly KnownFile[]> {
     const found: KnownFile[] = [];
     for (let at = 0; at < names.length; at += namesAtOnceMax) {
       const asked = new Map<string, string>();
@@ -305,7 +308,8 @@ export class Files {
         asked.set(await this.#hidden(name, checkOldName), name);
       }
       const ask = { ...options, json: { names: [...asked.keys()] }, isRepeatable: true };
-      const { value } = await this.#connection.askJson("POST", "/api/files", ask);
+      const { value, headers } = await this.#connection.askJson("POST", "/api/files", ask);
+      onDoubts?.(doubtsOf(headers));
       const cause = value.unreadableBlocks;
       if (cause === "lost" || cause === "offline") onUnreadableBlocks?.(cause);
       for (const file of Array.isArray(value.items) ? value.items.map(readKnownFile) : []) {
@@ -371,7 +375,7 @@ export class Files {
     };
     if (!from.endsWith("/")) {
       // Unlike a POST, this PUT is repeated at another node when one fails.
-      await rename(await this.info(from, { ...call, copies: false }), to);
+      await rename(await this.info(from, { ...call, copies: false, stale: false }), to);
       return { files: 1, stayed: [] };
     }
     const move = { ...options, from, to: allowed(checkMark(to)) };

@@ -57,10 +57,10 @@ export class Keys {
   /** Reads a key; undefined when it does not exist. `stale` also takes an answer without quorum. */
   async get(
     key: string,
-    { stale = false, ...call }: CallOptions & { readonly stale?: boolean } = {},
+    call: CallOptions = {},
   ): Promise<KeyValue | undefined> {
     try {
-      const path = `${pathOf(key)}${stale ? "?stale=1" : ""}`;
+      const path = pathOf(key);
       const { response: answer, bytes } = await this.#connection.askWhole("GET", path, call);
       return {
         bytes,
@@ -108,7 +108,7 @@ export class Keys {
     call: CallOptions = {},
   ): Promise<string> {
     for (let tries = 0; tries < updatesMax; tries++) {
-      const old = await this.get(key, call);
+      const old = await this.get(key, { ...call, stale: false });
       const value = change(old?.text);
       try {
         const onlyIf = old === undefined ? "absent" : { etag: old.etag };

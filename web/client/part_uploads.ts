@@ -31,7 +31,7 @@ import {
   mayHaveHappened,
   newRequestKey,
 } from "./connection.ts";
-import { doubtsOf, type FileInfo, readFileInfo } from "./file_info.ts";
+import { type FileInfo, readFileInfo } from "./file_info.ts";
 import {
   blobPartsOf,
   bodyOfPart,
@@ -195,12 +195,11 @@ export class PartUploads {
     const { body, infoPath, query, signal } = upload;
     if (!isCutOff(error) || infoPath === undefined || body.isSpent) return undefined;
     try {
-      const ask = { ...afterFailure, signal };
-      const { value, headers } = await this.#connection.askJson("GET", infoPath, ask);
+      const ask = { ...afterFailure, signal, stale: false };
+      const { value } = await this.#connection.askJson("GET", infoPath, ask);
       const file = readFileInfo(value);
       const { cid, size, chunkBytes = MiB } = file;
-      const isLike = size === (body.size ?? size) && hasOptions(file, query) &&
-        !doubtsOf(headers).stale;
+      const isLike = size === (body.size ?? size) && hasOptions(file, query);
       return isLike && cid === await cidOfBody(body, chunkBytes) ? value : undefined;
     } catch {
       return undefined; // the caller reports the error of the upload

@@ -29,6 +29,7 @@ async function save(box: HTMLElement, secret: string): Promise<void> {
   try {
     const isKey = secret.startsWith("AGE-SECRET-KEY-");
     const content = await new SkyringClient(location.origin).files.get(name, {
+      stale: box.dataset["stale"] === "1",
       decrypt: isKey ? { identities: [secret] } : { passphrase: secret },
       onProgress: ({ done, total }) => say(`${formatSize(done)} of ${formatSize(total ?? done)}`),
     });

@@ -133,7 +133,7 @@ export class StoredFiles {
     if (!isEqual) return { kind: "different", stored };
     // Users delete what is reported as stored, so confirm that the file and all its blocks exist.
     const path = `/api/files/${encodeName(stored.name)}?view=info`;
-    const { value, headers } = await this.#connection.askJson("GET", path, { signal });
+    const { value, headers } = await this.#connection.askJson("GET", path, { signal, stale: true });
     const info = readFileInfo(value);
     if (doubtsOf(headers).stale || info.cid !== stored.cid) return { kind: "unknown" };
     return { kind: info.replicas.least > 0 ? "identical" : "damaged", stored };
@@ -158,6 +158,8 @@ export class StoredFiles {
   async #lookUp(names: readonly string[]): Promise<ReadonlyMap<string, StoredFile>> {
     const { value } = await this.#connection.askJson("POST", "/api/files", {
       json: { names },
+      // A match is confirmed through a quorum before it counts as stored.
+      stale: true,
       isRepeatable: true,
     });
     const { items } = value as { readonly items: readonly StoredFile[] };

@@ -3,6 +3,7 @@
 // Source: RFC 4918
 
 import { type App, openTo } from "../app/routes.ts";
+import { withStale } from "../../engine/files/pool_reads.ts";
 import type { Services } from "../app/services.ts";
 import { wrongMethod } from "../http/problems.ts";
 import { urlOf } from "../http/plain_request.ts";
@@ -55,13 +56,15 @@ export function routeDav(app: App, services: Services): void {
     log,
     room: (name) => driveRoom(services, name),
   };
+  const readPorts = { ...ports, pool: withStale(pool, services.config.staleReads === true) };
   // Windows asks here first, without a password, and connects to no drive without these headers.
   app.options("/", () => new Response(null, { status: 200, headers: abilities }));
   openTo(app, "member").all("/dav/*", async ({ req: { raw } }) => {
     const operation = Object.hasOwn(operations, raw.method) ? operations[raw.method] : undefined;
     if (operation === undefined) throw wrongMethod(raw.method, methods);
     try {
-      return await operation({ raw, path: pathOf(raw.url) }, ports);
+      const isRead = ["GET", "HEAD", "PROPFIND"].includes(raw.method);
+      return await operation({ raw, path: pathOf(raw.url) }, isRead ? readPorts : ports);
     } catch (error) {
       if (error instanceof DavError) return errorAnswer(error);
       throw error;

@@ -7,7 +7,7 @@
 // Source: RFC 4918, 6 and 7
 
 import { SkyringError } from "../../../shared/base/errors.ts";
-import { filePages, openIfThere, requireCurrent } from "../../engine/files/pool_reads.ts";
+import { filePages, openIfThere } from "../../engine/files/pool_reads.ts";
 import { locksHeader } from "../../../shared/files/file_labels.ts";
 import type { KnownFile } from "../../engine/files/pool.ts";
 import { element, repairedXml, text } from "../http/xml.ts";
@@ -70,7 +70,6 @@ export async function locksOver(
   const found = await Promise.all(lockRecordsOf(name).map((record) => openIfThere(record, pool)));
   return found.flatMap((file) => {
     if (file === undefined) return [];
-    requireCurrent(file.info);
     const record = file.info.name;
     const isOwn = record === name || record === `${name}/` ||
       (isMember && record === `${parentOf(name)}/`);

@@ -19,8 +19,8 @@ export function prefetch(
 ): DavPorts {
   const files = new Map<string, Promise<OpenFile>>();
   const pages = new Map<string, Promise<EntryPage>>();
-  const open: Pool["open"] = (name, version) =>
-    version ? ports.pool.open(name, version) : readOnce(files, name, () => ports.pool.open(name));
+  const open: Pool["open"] = (name, options) =>
+    options ? ports.pool.open(name, options) : readOnce(files, name, () => ports.pool.open(name));
   const entries = (query: EntryQuery) =>
     readOnce(pages, JSON.stringify(query), () => ports.pool.entries(query));
   for (const record of names.flatMap(lockRecordsOf)) void open(record);

@@ -46,6 +46,8 @@ export interface HttpConfig {
   readonly tls: boolean;
   /** `--public`: strangers may use /ipfs and /routing. */
   readonly isPublic: boolean;
+  /** `--stale-reads`: reads by name opt in to stale answers by default. */
+  readonly staleReads?: boolean;
   /** The address that people use, from --https or --advertise. */
   readonly publicUrl?: string | undefined;
   /** Returns the URL that the node announces to the pool. */

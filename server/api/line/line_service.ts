@@ -18,7 +18,6 @@ import { healReportShape } from "../../../shared/api/job_answers.ts";
 import { fileAnswer } from "../../../shared/api/file_answers.ts";
 import { urlComponent } from "../../../shared/base/well_formed.ts";
 import { piecesOf } from "../../engine/blocks/dag_blocks.ts";
-import { requireCurrent } from "../../engine/files/pool_reads.ts";
 
 export interface LineServiceOptions {
   /** Answers a request as a node does over HTTP. */
@@ -32,7 +31,7 @@ export interface LineServiceOptions {
 const memberSchema = fieldsOf(nodeAnswer, ["id", "line", "state"]);
 const ringSchema = fieldsOf(ringAnswer, ["slots"]);
 const fileSchema = v.object({
-  ...fieldsOf(fileAnswer, ["name", "size", "blocks", "replicas", "stale"]).entries,
+  ...fieldsOf(fileAnswer, ["name", "size", "blocks", "replicas"]).entries,
   cid: v.pipe(fileAnswer.entries.cid, v.transform(asCid)),
 });
 const pageSchema = listOf(fileSchema);
@@ -150,16 +149,10 @@ export function createLineService(options: LineServiceOptions) {
     /** An opened file; reading it throws when it cannot deliver all bytes. */
     pull: async (name: string, signal: AbortSignal) => {
       const { headers, body } = await ask(fileUrl(name), { signal });
-      // This protocol cannot mark an answer as stale.
-      requireCurrent({ name, stale: headers.has("skyring-stale") });
       return { size: Number(headers.get("content-length")), bytes: body ?? [] };
     },
     remove: (name: string) => ask(fileUrl(name), { method: "DELETE" }),
-    stat: async (name: string): Promise<LineStat> => {
-      const info = await read(fileSchema, `${fileUrl(name)}?view=info`);
-      requireCurrent(info);
-      return info;
-    },
+    stat: (name: string): Promise<LineStat> => read(fileSchema, `${fileUrl(name)}?view=info`),
   };
 }
 

@@ -14,6 +14,7 @@ import {
 } from "../../engine/access/links/link_records.ts";
 import type { LinkMaker } from "../../engine/access/links/new_links.ts";
 import { withAudit } from "../../engine/access/people/pending_commands.ts";
+import { withStale } from "../../engine/files/pool_reads.ts";
 import { servicesOf } from "../app/caller_services.ts";
 import type { Services } from "../app/services.ts";
 import { findSplit } from "../../engine/jobs/folders/split_folders.ts";
@@ -22,10 +23,13 @@ import { markOf } from "../../engine/access/auth/stored_keys.ts";
 /** The ports of links. */
 export function linkPortsOf(services: Services): LinkPorts {
   const { own, shareKey, accessKeys: poolKeys, now, links, accounts, pool } = services;
+  const forVisitors = (own: Services["pool"]) =>
+    withStale(own, services.config.staleReads === true);
   const rightsOf: LinkPorts["rightsOf"] = async (maker) => {
-    if (maker === undefined) return { pool, may: () => true };
+    if (maker === undefined) return { pool: forVisitors(pool), may: () => true };
     const { caller, isSuspended = false } = await accounts.findMaker(maker) ?? {};
-    return caller && { ...rightsWith(servicesOf(services, caller).pool, caller), isSuspended };
+    return caller &&
+      { ...rightsWith(forVisitors(servicesOf(services, caller).pool), caller), isSuspended };
   };
   const audited: LinkPorts["audited"] = (
     { verb, id, kind, folder, name, location, expiresAt },

@@ -129,7 +129,8 @@ function failurePage(error: SkyringError, request: Request): Response {
   return visitorPage(html, { status: statusOf(error.code), ...(script && { script, request }) });
 }
 
-function faultOf({ code, data: { fault } }: SkyringError): LinkFailure {
+function faultOf({ code, data: { fault, stale } }: SkyringError): LinkFailure {
+  if (stale === true) return "unconfirmed";
   if (fault === "expired" || fault === "ended" || fault === "deleted" || fault === "paused") {
     return fault;
   }

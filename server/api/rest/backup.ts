@@ -71,7 +71,7 @@ function routeRecords(app: App, { poolRecords, now }: Services): void {
   route(app, "GET /api/backup/records", {
     summary: "The metadata of all files, key-value entries and file sets, for a backup; " +
       "`renames` adds the targets of recent renames, so names can repeat",
-    query: { ...pageQuery, renames: isOn },
+    query: { ...pageQuery, renames: isOn, stale: isOn },
     gives: savedRecordsAnswer,
     handle: async ({ req }) => {
       const { limit, after: text } = pageOf(req.url);
@@ -81,7 +81,8 @@ function routeRecords(app: App, { poolRecords, now }: Services): void {
       if (after === undefined) throw invalidCursor();
       const startedAt = Math.floor(Number(time));
       const renamedSince = req.query("renames") === "1" ? startedAt : Infinity;
-      const { items, next } = await poolRecords.page({ after, limit, renamedSince });
+      const stale = req.query("stale") === "1";
+      const { items, next } = await poolRecords.page({ after, limit, renamedSince, stale });
       const cursor = encodeCursor(next && `${registerKey(next)}\0${startedAt}`);
       return jsonResponse({ items: items.map(jsonOfRecord), next: cursor });
     },

@@ -4,6 +4,7 @@
 // block. A body that fails breaks the connection: no client takes half a file for a whole one.
 
 import { atHeader } from "../../../shared/api/undo_answers.ts";
+import { namesFixedVersion } from "../../../shared/api/stale_reads.ts";
 import { joined } from "../../../shared/base/bytes.ts";
 import { SkyringError } from "../../../shared/base/errors.ts";
 import type { Cid } from "../../../shared/base/ids.ts";
@@ -43,7 +44,10 @@ export async function pullFile(
   const version = query.get("version");
   const { signal } = request;
   const file = version === null
-    ? await pool.open(name, { versionId: query.get("version-id") ?? undefined })
+    ? await pool.open(name, {
+      versionId: query.get("version-id") ?? undefined,
+      ...namesFixedVersion(query) && { stale: true },
+    })
     : await openVersion(name, { pool, cid: parseCid(version), signal });
   if (wantsBlockList(query)) return await sendBlockList(file, { query, pool });
   const [download, at] = [query.has("download"), query.get("at")];
@@ -90,11 +94,13 @@ export async function requireVisibleVersion(
   name: string,
   { pool, cid }: { readonly pool: Pool; readonly cid: Cid },
 ): Promise<number> {
-  const versions = await pool.versions(name);
+  const versions = await pool.versions(name, { stale: true });
   const writtenAt = versions.cid === cid
     ? versions.writtenAt
     : versions.items.find((version) => version.cid === cid)?.writtenAt;
   if (writtenAt === undefined || writtenAt === null) {
+    // Only a quorum can say that a version does not exist.
+    requireCurrent({ name, stale: versions.stale });
     throw new SkyringError("not_found", `Cannot find that version of ${name}`, {
       data: { name, cid },
     });

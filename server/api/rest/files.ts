@@ -22,6 +22,8 @@ import type { Services } from "../app/services.ts";
 import { renameCondition } from "./rename_condition.ts";
 import { isThumbnailView, thumbnailResponse } from "./thumbnail.ts";
 import { poolAsked, timeAsked } from "./undo.ts";
+import { asksStale } from "../../../shared/api/stale_reads.ts";
+import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import { assertNotSplit } from "../../engine/jobs/folders/split_folders.ts";
 
 /** The query of GET for one file. */
@@ -35,6 +37,7 @@ const downloadQuery = {
   "version-id": text,
   at: time,
   download: text,
+  stale: isOn,
   ...pageQuery,
 };
 
@@ -76,11 +79,14 @@ export function routeFiles(app: App, services: Services): void {
   route(app, "POST /api/files", {
     summary: "Looks up several files by name",
     access: "member",
+    query: { stale: isOn },
     body: findBody,
     gives: foundFilesAnswer,
     handle: async (context) => {
       const { names } = await readJson(context.req.raw, findBody, findBytesMax);
       const { items, stale } = await pool.find(names);
+      const isAsked = asksStale(urlOf(context.req.raw).searchParams, services.config.staleReads);
+      requireCurrent({ name: "these files", stale }, { stale: isAsked });
       const unreadableBlocks = items.length > 0 ? judgeUnreadableBlocks(services) : undefined;
       return jsonResponse({ items, unreadableBlocks }, { headers: staleHeader({ stale }) });
     },

@@ -1,5 +1,6 @@
 // /api/records: the pool's own records for a backup and a restore, and the unreadable ones.
 
+import { isOn } from "../../../shared/api/fields.ts";
 import { restoredRecordAnswer, savedRecordListAnswer } from "../../../shared/api/access_answers.ts";
 import { MiB } from "../../../shared/base/limits.ts";
 import { saveRecords, withShortLineages } from "../../engine/files/own/own_backup.ts";
@@ -21,11 +22,11 @@ export function routeOwnRecords(app: App, services: Services): void {
   const ports = keyPortsOf(services);
   route(app, "GET /api/records", {
     summary: "The pool's internal records, for a backup; those with secrets are encrypted",
-    query: pageQuery,
+    query: { ...pageQuery, stale: isOn },
     gives: savedRecordListAnswer,
     handle: async ({ req }) => {
       const { after: cursor, limit } = pageOf(req.url);
-      const page = await saveRecords(ports, { cursor, limit });
+      const page = await saveRecords(ports, { cursor, limit, stale: req.query("stale") === "1" });
       const items = maySeeLineage(services.caller) ? page.items : page.items.map(withShortLineages);
       return jsonResponse({ ...page, items, next: encodeCursor(page.next) });
     },

@@ -17,7 +17,8 @@ export const routeDetails: Readonly<Record<Operation["at"], string>> = {
     copy counts toward the quota.`,
   "PATCH /api/files/*": `If the conversion times out after a minute, repeat the request to resume
     it.`,
-  "GET /api/files/*": `"at" selects an earlier time. ?view=thumbnail returns a small JPEG or PNG, or
+  "GET /api/files/*": `After a 503, add ?stale=1 to get the last version that the node knows.
+    "at" selects an earlier time. ?view=thumbnail returns a small JPEG or PNG, or
     404 if there is none. ?view=preview returns a larger one, for a screen whose short side has
     "screen" pixels.`,
   "PUT /api/policies/*": `{"need": 4, "replicas": 3} selects the code 4+2; for copies, "need" is 1.

@@ -26,10 +26,14 @@ const proofHeader = "skyring-proof";
 export async function pullMember(
   id: string,
   index: string,
-  { request, sets }: { readonly request: Request; readonly sets: Sets },
+  { request, sets, stale }: {
+    readonly request: Request;
+    readonly sets: Sets;
+    readonly stale: boolean;
+  },
 ): Promise<Response> {
   refuseServiceWorker(request.headers);
-  const member = await sets.open(id, indexOf(index), request.signal);
+  const member = await sets.open(id, indexOf(index), request.signal, { stale });
   const asBytes = (request.headers.get("accept") ?? "").includes(bytesType);
   const headers = {
     ...staleHeader(member),

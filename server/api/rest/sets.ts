@@ -7,12 +7,13 @@ import {
   setAnswer,
   setListAnswer,
 } from "../../../shared/api/set_answers.ts";
-import { text, whole } from "../../../shared/api/fields.ts";
+import { isOn, text, whole } from "../../../shared/api/fields.ts";
 import { setMembersMax } from "../../../shared/base/limits.ts";
 import type { SetInfo, SetState } from "../../engine/files/sets/sets.ts";
 import { hexOf } from "../http/hex.ts";
 import { callerOf, decodeSegments, encodeCursor, pageOf } from "../http/requests.ts";
 import { inOtherForm, jsonResponse } from "../http/responses.ts";
+import { asksStale } from "../../../shared/api/stale_reads.ts";
 import { staleHeader } from "./file_pull.ts";
 import { type App, bytesType, pageQuery, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
@@ -22,7 +23,8 @@ import { batchBody, memberBody, pushBatch, pushHex, pushMember } from "./set_pus
 const memberParams = { index: whole(0, setMembersMax - 1) };
 
 /** Adds the routes. */
-export function routeSets(app: App, { sets }: Services): void {
+export function routeSets(app: App, { sets, config }: Services): void {
+  const staleIn = (url: string) => asksStale(new URL(url).searchParams, config.staleReads);
   route(app, "GET /api/sets", {
     summary: "File sets",
     query: { prefix: text, ...pageQuery },
@@ -37,9 +39,10 @@ export function routeSets(app: App, { sets }: Services): void {
   });
   route(app, "GET /api/sets/:id", {
     summary: "A set's Merkle root, or its missing members",
+    query: { stale: isOn },
     gives: setAnswer,
     handle: async ({ req: { url } }) => {
-      const state = await sets.stat(setIdIn(url));
+      const state = await sets.stat(setIdIn(url), { stale: staleIn(url) });
       return jsonResponse(shownState(state), { headers: staleHeader(state) });
     },
   });
@@ -59,11 +62,14 @@ export function routeSets(app: App, { sets }: Services): void {
   route(app, "GET /api/sets/:id/files/:index", {
     summary: "One file of a complete set, with its Merkle proof",
     params: memberParams,
+    query: { stale: isOn },
     gives: memberAnswer,
     statuses: [200, 206, 304],
     head: true,
     handle: async ({ req: { url, raw } }) =>
-      inOtherForm(await pullMember(setIdIn(url), memberIn(url), { request: raw, sets })),
+      inOtherForm(
+        await pullMember(setIdIn(url), memberIn(url), { request: raw, sets, stale: staleIn(url) }),
+      ),
   });
   route(app, "PUT /api/sets/:id/files/:index", {
     summary: "Adds a file of any size to a set",

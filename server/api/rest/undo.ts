@@ -13,6 +13,8 @@ import { SkyringError } from "../../../shared/base/errors.ts";
 import { culpritOf, keyIdsOf } from "../../../shared/jobs/undo/hold.ts";
 import { timeMax } from "../../../shared/base/times.ts";
 import type { Pool } from "../../engine/files/pool.ts";
+import { withStale } from "../../engine/files/pool_reads.ts";
+import { asksStale } from "../../../shared/api/stale_reads.ts";
 import { type App, route, routeAction } from "../app/routes.ts";
 import type { Services } from "../app/services.ts";
 import { urlOf } from "../http/plain_request.ts";
@@ -109,10 +111,13 @@ export function timeAsked(request: Request): number | undefined {
 /** The pool whose files a request opens: with `at`, those of that time. @throws as timeAsked() */
 export function poolAsked(services: Services, request: Request): Pool {
   const at = timeAsked(request);
-  if (at === undefined) return services.pool;
+  const stale = asksStale(urlOf(request).searchParams, services.config.staleReads);
+  if (at === undefined) return withStale(services.pool, stale);
   const cid = /^"(.+)"$/.exec(request.headers.get("if-range") ?? "")?.[1];
-  const open = (name: string) => services.undoFor(services.caller).at(at).open(name, { cid });
-  return { ...services.pool, open, stat: async (name) => (await open(name)).info };
+  const open = (name: string) =>
+    services.undoFor(services.caller).at(at).open(name, { cid, stale });
+  const stat = async (name: string) => (await open(name)).info;
+  return { ...withStale(services.pool, stale), open, stat };
 }
 
 /** A time as people and programs write it. @throws {SkyringError} bad_setting */

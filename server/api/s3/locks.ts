@@ -3,7 +3,6 @@
 
 import { managesBuckets } from "../../../shared/access/people/rights.ts";
 import type { DefaultRetention } from "../../../shared/files/buckets/versioning.ts";
-import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import { retentionModes, type VersionLock } from "../../../shared/files/file_record.ts";
 import { isoTime } from "../../../shared/base/times.ts";
 import { knownSettings } from "../../engine/files/buckets/settings.ts";
@@ -149,7 +148,6 @@ async function setLock(
 
 async function lockedFile(request: S3Request, ports: S3Ports): Promise<FileInfo> {
   const { info } = await openVersion(versionPlaceOf(request), ports);
-  requireCurrent(info);
   if ((await knownSettings(ports.own, request.bucket)).lock !== undefined) return info;
   // Clients know a bucket without object lock by these words.
   throw new S3Error("InvalidRequest", "Bucket is missing ObjectLockConfiguration");

@@ -44,11 +44,10 @@ interface Section {
 }
 
 /** The object that a request names. @throws {S3Error} NoSuchKey, NoSuchBucket, NoSuchVersion */
-export async function openObject(request: S3Request, ports: S3Ports): Promise<OpenFile> {
-  const file = await openVersion(versionPlaceOf(request), ports);
-  // S3 programs read no warning, and beyond a cut the others may have changed the object.
-  if (!ports.hasMajority()) requireCurrent(file.info);
-  return file;
+export function openObject(request: S3Request, ports: S3Ports): Promise<OpenFile> {
+  const isRead = request.method === "GET" || request.method === "HEAD";
+  const stale = isRead ? ports.staleReads === true : undefined;
+  return openVersion(versionPlaceOf(request), ports, { stale });
 }
 
 async function getObject(request: S3Request, ports: S3Ports): Promise<Response> {

@@ -6,7 +6,7 @@ import { hasCode } from "../../../shared/base/errors.ts";
 import { isVersionId } from "../../../shared/files/file_history.ts";
 import { retentionModes, type VersionLock } from "../../../shared/files/file_record.ts";
 import { httpDate, isoTime } from "../../../shared/base/times.ts";
-import type { KnownFile, OpenFile } from "../../engine/files/pool.ts";
+import type { KnownFile, OpenFile, ReadOptions } from "../../engine/files/pool.ts";
 import { requireBucket } from "./buckets.ts";
 import { noKey, S3Error } from "./s3_error.ts";
 import { nameOf, type S3Ports, type S3Request } from "./s3_request.ts";
@@ -42,9 +42,13 @@ export function versionPlaceOf({ bucket, key, query }: S3Request): VersionPlace 
 }
 
 /** Opens an object or a version. @throws {S3Error} as orNoVersion() */
-export function openVersion(place: VersionPlace, ports: S3Ports): Promise<OpenFile> {
+export function openVersion(
+  place: VersionPlace,
+  ports: S3Ports,
+  options?: ReadOptions,
+): Promise<OpenFile> {
   const { versionId } = place;
-  return orNoVersion(ports.pool.open(nameOf(place), { versionId }), { place, ports });
+  return orNoVersion(ports.pool.open(nameOf(place), { ...options, versionId }), { place, ports });
 }
 
 /**

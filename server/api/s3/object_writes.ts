@@ -3,7 +3,6 @@
 import { isBucketName } from "../../../shared/names/bucket_name.ts";
 import { tagsOf } from "../../../shared/files/buckets/tags.ts";
 import { writtenAtOf } from "../../engine/files/file_info.ts";
-import { requireCurrent } from "../../engine/files/pool_reads.ts";
 import { folderMode } from "../../engine/files/folder_marks.ts";
 import type { FileInfo } from "../../engine/files/pool.ts";
 import { text } from "../http/xml.ts";
@@ -153,7 +152,6 @@ export async function openSource(request: S3Request, ports: S3Ports): Promise<Fi
   const source = copySourceOf(request);
   if (!isBucketName(source.bucket)) throw noBucket(source.bucket);
   const { info } = await openObject({ ...request, ...source }, ports);
-  requireCurrent(info);
   checkSource(request, info);
   return info;
 }

@@ -54,8 +54,8 @@ export interface S3Ports {
   readonly own: OwnRecords;
   /** Wall time in ms. */
   readonly now: () => number;
-  /** Whether this node hears most of the pool. If not, the others may go on without it. */
-  readonly hasMajority: () => boolean;
+  /** `--stale-reads`: S3 clients cannot opt in by themselves. */
+  readonly staleReads?: boolean;
   readonly held: HeldChunks;
   readonly hosts: S3Hosts;
   /** Without them, all sums are made on the main thread. */

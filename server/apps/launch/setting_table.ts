@@ -408,6 +408,10 @@ export const settingTable = {
     readItem: readAddress,
   }),
   public: toggle("public", "allow reading by CID without a token"),
+  staleReads: toggle(
+    "stale-reads",
+    "without a quorum, serve the last known version of a file instead of an error",
+  ),
   accessKey: optional<string>("access-key", "ID", {
     allowed: chosenIdRule,
     help: "ID of an S3 key with full access (default: MINIO_ROOT_USER, if set)",

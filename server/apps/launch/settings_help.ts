@@ -8,7 +8,7 @@ const groups: Readonly<Record<string, readonly SettingKey[]>> = {
   "Common flags": ["data", "capacity", "host", "port", "join", "name"],
   "Pool and storage": [
     "group", "zone", "replicas", "graceMs", "awayMs", "keepMs", "keepVersionsMs", "versionsShare",
-    "repairRate", "backupFolder",
+    "repairRate", "backupFolder", "staleReads",
   ],
   "Secrets and access": [
     "secrets", "secretFile", "token", "tokenFile", "readToken", "public", "control", "lockMsMax",

@@ -14,7 +14,6 @@ import { createApp } from "./app.ts";
 import { guardedOrders } from "./guarded_orders.ts";
 import type { EventHub } from "../../api/app/event_hub.ts";
 import type { S3Handler } from "../../api/http/raw_request.ts";
-import { hearsCouncil } from "../../engine/cluster/membership/opinions.ts";
 import { blockFamilies } from "../../api/rest/block_metrics.ts";
 import { createS3Face } from "../../api/s3/s3_face.ts";
 import { codesOfNode, type LoginCodes } from "../../api/http/login_codes.ts";
@@ -250,6 +249,7 @@ function httpConfigOf(
     allowHosts: network.allowHosts,
     tls: config.tlsCert !== undefined,
     isPublic: config.public,
+    staleReads: config.staleReads,
     publicUrl: network.http.https?.publicUrl ?? publicUrlOf(config),
     nodeUrl() {
       const url = http();
@@ -289,7 +289,7 @@ export function makeS3Face(
     wanted: engines.wantedBuckets,
     lineage: () => network.netmap.roster()?.lineage,
     isInStep: () => engines.sync.canAuthenticate,
-    hasMajority: () => hearsCouncil(network.netmap),
+    staleReads: config.staleReads,
     pool: engines.pool,
     own: engines.own,
     buckets: engines.buckets,

@@ -26,6 +26,10 @@ import type { NodeEngines } from "./node_engines.ts";
 import type { NodeView } from "./node_view.ts";
 import type { NodeAddress } from "./node_address.ts";
 import { earlyPurgeRecords } from "../../../shared/upkeep/health/early_purge.ts";
+import {
+  type AdvisedMember,
+  staleReadsAdvice,
+} from "../../../shared/upkeep/health/stale_advice.ts";
 import { hideSecrets } from "../../platform/work/recent_log.ts";
 import type { CredentialUpkeep } from "../../engine/access/revocation/credential_upkeep.ts";
 import type { WorkerOptions, Workers } from "../../platform/work/workers.ts";
@@ -103,6 +107,7 @@ export function makeHealth(parts: HealthParts): NodeHealth {
     links: linksOf(network.host.peers()),
     noRelay: config.noRelay || undefined,
     needsDns: needsDns(parts) || undefined,
+    staleReads: config.staleReads,
   }));
   report.add(() => ({ metadataMax: Math.floor(engines.store.use().metadataBytesMax) }));
   report.add(() => notifier.ownReport());
@@ -141,6 +146,7 @@ function withAdvice(report: HealthReport, parts: HealthParts): HealthReport {
     ...emptyPoolWarning && isEmptyAndAlone(parts) ? [emptyPoolWarning] : [],
     // A node cannot know how many machines serve the domain of --https.
     ...config.https.length > 0 ? [] : address.pool.status().advice,
+    ...staleReadsAdvice(advisedMembers(parts)),
   ];
   return advice.length === 0 ? report : { ...report, advice: [...advice, ...report.advice ?? []] };
 }
@@ -148,6 +154,16 @@ function withAdvice(report: HealthReport, parts: HealthParts): HealthReport {
 function isEmptyAndAlone({ view, network, engines }: HealthParts): boolean {
   const zones = new Set(network.netmap.roster()?.members.map(({ zone }) => zone));
   return zones.size <= 1 && engines.store.use().blockBytes === 0 && view.fileCount() === 0;
+}
+
+function advisedMembers({ network: { netmap } }: HealthParts): AdvisedMember[] {
+  const { members = [], council = [] } = netmap.roster() ?? {};
+  return members.map(({ id, zone }) => ({
+    name: netmap.nameOf(id),
+    zone,
+    isInCouncil: council.includes(id),
+    servesStale: netmap.profileOf(id)?.report?.staleReads !== false,
+  }));
 }
 
 /** How this node reaches the members, if it needs a relay for any. */

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { version } from "../../../shared/base/version.ts";
 import { printable } from "../../../shared/base/visible.ts";
 import { type PoolLook, PoolNews } from "../../../shared/upkeep/health/pool_news.ts";
+import { secondMachineAdvice } from "../../../shared/upkeep/health/stale_advice.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
 import { lineHint } from "../../api/line/line_address.ts";
 import { isLoopback } from "../../platform/net/loopback.ts";
@@ -105,9 +106,11 @@ function tellNews(node: NodeFace, { seat }: Place): () => void {
   });
 }
 
-function nodeBanner(node: NodeFace, { seat }: Place): string {
+function nodeBanner(node: NodeFace, { seat, config }: Place): string {
   const token = tokenWords(seat);
   const isLocal = isLoopback(node.host);
+  const isOneMachine = config.join.length === 0 &&
+    new Set(node.look().nodes.map(({ zone }) => zone)).size <= 1;
   const local = `run \`deno task node\` again. For other machines, ${openAdvice}.`;
   return banner({
     title: `Skyring ${version}: node ${seat.name} is running.`,
@@ -115,6 +118,7 @@ function nodeBanner(node: NodeFace, { seat }: Place): string {
       Data: seat.lock.folder,
       ...token === undefined ? {} : { Token: token },
       ...isLocal ? { "More nodes": local } : {},
+      ...!isLocal && isOneMachine ? { Note: secondMachineAdvice } : {},
     },
     command: isLocal ? undefined : ["To add another machine, run there:", joinCommand(node)],
     link: node.dashboard(),

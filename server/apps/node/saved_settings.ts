@@ -45,6 +45,7 @@ const editable = [
   "awayMs",
   "keepMs",
   "repairRate",
+  "staleReads",
   "logLevel",
 ] as const;
 

@@ -13,6 +13,7 @@ import { labelsOfContent } from "../../../shared/files/file_labels.ts";
 import { visibleVersions } from "../../../shared/files/scopes.ts";
 import { hiddenFrom } from "../../../shared/names/own_names.ts";
 import type { DeletedFile, PastVersions, Pool, TrashPage, Viewer } from "./pool.ts";
+import { requireCurrent } from "./pool_reads.ts";
 import { deletedVersionOf } from "../../../shared/files/file_versions.ts";
 import type { Cutoffs } from "../names/index/index_writer.ts";
 import type { FoundRecord } from "../names/index/trash_queries.ts";
@@ -36,10 +37,12 @@ export function createPastFiles(
 ): Pick<Pool, "versions" | "deleted" | "followRenames" | "giveUp"> {
   const { now } = ports;
   return {
-    async versions(name, { mayRead, isOwnUpload: isOwn = () => true } = {}): Promise<PastVersions> {
+    async versions(name, reader = {}): Promise<PastVersions> {
+      const { mayRead, isOwnUpload: isOwn = () => true } = reader;
       await ports.assertReadable();
       await trashMoves.tryToFollow(name);
       const { value, last, stale } = await ports.histories.renames.read(name);
+      requireCurrent({ name, stale }, reader);
       const entry = decodeEntry(last);
       const { current: file } = entry;
       const items = (await versionsFor(ports, { name, entry, mayRead }))
@@ -109,7 +112,11 @@ export async function readByContent(
   const { current, expiring } = decodeEntry(last);
   if (current?.cid === cid) return { file: current, value, stale };
   const version = expiring.find((one) => one.cid === cid);
-  if (version === undefined) throw notFound(name);
+  if (version === undefined) {
+    // Only a quorum can say that a version does not exist.
+    requireCurrent({ name, stale });
+    throw notFound(name);
+  }
   // An earlier version records neither its writer nor its inner blocks.
   const blocks = Math.ceil(version.size / (version.chunkBytes || chunkBytesOf(version.size)));
   const file = { ...shown(version), blocks, writer: "" };

@@ -56,8 +56,17 @@ export interface FileInfo extends FileAttributes, VersionLock {
   readonly headers?: Readonly<Record<string, string>>;
 }
 
+/** How a read by name ends if no quorum responds. */
+export interface ReadOptions {
+  /**
+   * True returns the node's last known version, marked as stale. Otherwise the read fails with
+   * `no_quorum`. False means that the client could have opted in, so the error says how.
+   */
+  readonly stale?: boolean | undefined;
+}
+
 /** How stat() finds the copies of a file. */
-export interface StatOptions {
+export interface StatOptions extends ReadOptions {
   /**
    * `exact`, the default, looks up every block on every node. `estimate` has a bounded cost
    * (copy_counts.ts), and `none` looks up nothing. Only an exact count may permit a deletion.
@@ -492,7 +501,10 @@ export interface Pool extends IndexedReads, TrashViews {
    * A file by its name, or one of its kept versions. This reads no block of it. If a delete marker
    * is there, the error has its id as `data.marker`.
    */
-  open(name: string, options?: { readonly versionId?: string | undefined }): Promise<OpenFile>;
+  open(
+    name: string,
+    options?: ReadOptions & { readonly versionId?: string | undefined },
+  ): Promise<OpenFile>;
   /**
    * A file by its root CID, without a name. Its blocks are hashed, unless `bySums` lets the node
    * check those on its own disk by their checksums, as open() does.
@@ -554,7 +566,10 @@ export interface Pool extends IndexedReads, TrashViews {
   /** Earlier versions of a file, also of a deleted one. restore() brings them back. */
   versions(
     name: string,
-    reader?: { readonly mayRead?: MayRead | undefined; readonly isOwnUpload?: IsOwnUpload },
+    reader?: ReadOptions & {
+      readonly mayRead?: MayRead | undefined;
+      readonly isOwnUpload?: IsOwnUpload;
+    },
   ): Promise<PastVersions>;
   /** The trash: the last deleted file first. restore() brings them back. */
   deleted(
@@ -584,7 +599,11 @@ export interface Pool extends IndexedReads, TrashViews {
   ): Promise<"held" | "overridden" | "foreign" | void>;
   blocks(
     name: string,
-    options: { readonly after: number; readonly limit: number; readonly mayEstimate?: boolean },
+    options: ReadOptions & {
+      readonly after: number;
+      readonly limit: number;
+      readonly mayEstimate?: boolean;
+    },
   ): Promise<BlockPage>;
   /** One verified block from this node or from any holder. */
   block(cid: Cid, signal?: AbortSignal): Promise<Uint8Array>;

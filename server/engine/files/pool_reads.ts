@@ -1,22 +1,35 @@
 // Reads of a pool that many callers need: all pages of a list, and answers that must not be stale.
 
 import { nextTurn } from "../../platform/work/clock.ts";
+import { staleRefusal } from "../../../shared/api/stale_reads.ts";
 import { SkyringError, undefinedIf } from "../../../shared/base/errors.ts";
 import { allPages, type Paging } from "../../../shared/base/paging.ts";
-import type { EntryPage, EntryQuery, FileInfo, OpenFile, Pool } from "./pool.ts";
+import type { EntryPage, EntryQuery, FileInfo, OpenFile, Pool, ReadOptions } from "./pool.ts";
 
 type Abortable = Pick<Paging<string>, "signal">;
 
 const entriesAtOnce = 1_000;
 
-/**
- * Throws if the version may be stale. Conditions and links need the present version, as do answers
- * that cannot say "stale". @throws {SkyringError} no_quorum
- */
-export function requireCurrent({ name, stale }: Pick<FileInfo, "name" | "stale">): void {
-  if (!stale) return;
+/** The rule for every read by name: it is current, or it fails. @throws {SkyringError} no_quorum */
+export function requireCurrent(
+  { name, stale }: Pick<FileInfo, "name" | "stale">,
+  options: ReadOptions = {},
+): void {
+  if (!stale || options.stale) return;
+  if (options.stale === false) throw staleRefusal(name);
   const text = `Cannot determine the current version of ${name}: too few of its voters responded`;
   throw new SkyringError("no_quorum", text, { data: { name }, retriable: true });
+}
+
+/** The pool for a client that has, or has not, opted in to stale reads. */
+export function withStale(pool: Pool, stale: boolean): Pool {
+  return {
+    ...pool,
+    open: (name, options) => pool.open(name, { stale, ...options }),
+    stat: (name, options) => pool.stat(name, { stale, ...options }),
+    versions: (name, options) => pool.versions(name, { stale, ...options }),
+    blocks: (name, options) => pool.blocks(name, { stale, ...options }),
+  };
 }
 
 /**
@@ -68,6 +81,7 @@ export async function* filePages(
 export function openIfThere(
   name: string,
   pool: Pick<Pool, "open">,
+  options?: ReadOptions,
 ): Promise<OpenFile | undefined> {
-  return undefinedIf("not_found", pool.open(name));
+  return undefinedIf("not_found", pool.open(name, options));
 }

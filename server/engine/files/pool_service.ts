@@ -20,6 +20,7 @@ import { changeForm, prepare } from "./file_forms.ts";
 import { createFileRemoval } from "./file_removal.ts";
 import { createFileLists } from "./file_lists.ts";
 import type { OpenFile, Pool, StatOptions } from "./pool.ts";
+import { requireCurrent } from "./pool_reads.ts";
 import { createIndexedReads } from "./indexed_reads.ts";
 import { createTrashViews } from "./trash_views.ts";
 import { createPastFiles, readByContent } from "./past_files.ts";
@@ -55,9 +56,10 @@ export function createPool(given: PoolPorts): Pool {
     return count as CopyCount;
   }
 
-  const open: Pool["open"] = async (name, { versionId } = {}) => {
+  const open: Pool["open"] = async (name, options = {}) => {
     const startedAt = performance.now();
-    const { file, value, stale } = await read(name, versionId);
+    const { file, value, stale } = await read(name, options.versionId);
+    requireCurrent({ name, stale }, options);
     const info = infoOf(name, { file, value, stale, copies: ownersUsable(ports, file) });
     const earlier = () => decodeEntry(value).expiring;
     return { info, earlier, ...contentOf(ports, { file, startedAt }) };
@@ -121,6 +123,7 @@ export function createPool(given: PoolPorts): Pool {
       const { file, value, stale } = options.version === undefined
         ? await read(name)
         : await readByContent(ports, { name, cid: options.version });
+      requireCurrent({ name, stale }, options);
       return infoOf(name, { file, value, stale, copies: await countOf(file, options) });
     },
 
@@ -150,6 +153,7 @@ export function createPool(given: PoolPorts): Pool {
 
     async blocks(name, page) {
       const { file, stale } = await read(name);
+      requireCurrent({ name, stale }, page);
       return { ...await blockRows(ports, { file, ...page, loadInner }), stale };
     },
 

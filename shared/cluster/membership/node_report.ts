@@ -166,6 +166,8 @@ export const nodeReportShape = v.object({
   links: fact(v.object({ relayed: nodes, direct: nodes })),
   /** Present with --no-relay. */
   noRelay: fact(v.literal(true)),
+  /** Whether the node runs with --stale-reads. A node of 0.10.0 does not say, and always does. */
+  staleReads: fact(v.boolean()),
   /** Present while other sites can find the pool only at the IP address of this node's router. */
   needsDns: fact(v.literal(true)),
   /** Present if it can answer an mDNS name. Only nodes on the pool's port claim one. */

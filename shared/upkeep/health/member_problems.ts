@@ -40,7 +40,7 @@ function noQuorum(pool: Survey): Problem {
   const offline = nodes.length === 0 ? "the offline nodes" : verbFor(nodes, ["it", "them"]);
   return problem("no_quorum", {
     nodes,
-    message: `Nothing can be saved until ${who}.`,
+    message: `Nothing can be saved, and reads may fail, until ${who}.`,
     action: isRefused
       ? "Upgrade the nodes that run the older version. Keep their data folders."
       : `Start ${offline} again, or fix the network connection of ${pool.self.name}. If the ` +
@@ -66,7 +66,7 @@ function namesBlocked(pool: Survey): Problem[] {
   return [problem("names_blocked", {
     nodes,
     forget,
-    message: `${some} be saved or deleted until ${until}.`,
+    message: `${some} be read or changed until ${until}.`,
     action: `Start ${namesOf(nodes, nodes.length <= 2 ? "or" : "and")} again.${otherwise}`,
   })];
 }

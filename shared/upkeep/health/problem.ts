@@ -15,10 +15,10 @@ export const healthStatuses = ["ok", "info", "warning", "critical"] as const;
 
 /** Every problem, in the order in which people should read them. */
 export const problemKinds = {
-  no_quorum: { severity: "critical", title: "Read-only" },
+  no_quorum: { severity: "critical", title: "No quorum" },
   node_read_only: { severity: "critical", title: "Read-only" },
   blocks_unavailable: { severity: "critical", title: "Files unreadable" },
-  names_blocked: { severity: "critical", title: "Partly read-only" },
+  names_blocked: { severity: "critical", title: "Partly unavailable" },
   pool_full: { severity: "critical", title: "Full" },
   metadata_full: { severity: "critical", title: "Metadata full" },
   clock_wrong: { severity: "critical", title: "Wrong clock" },

@@ -45,6 +45,7 @@ const examples: Readonly<Record<string, string>> = {
   "keep-versions": "9",
   "versions-share": "9",
   "repair-rate": "1MB",
+  "stale-reads": "true",
   "log-level": "info",
   replicas: "3",
   group: "others",

@@ -93,7 +93,7 @@ Deno.test("headlineOf() is green only without a problem, and else tells the wors
     "held | Healthy | Every block has 3 copies. Any one node can be offline.",
     "off | Updating | The nodes are updating their copies.",
     "wanted | Cannot heal | 2 nodes cannot hold 3 copies.",
-    "risk | Read-only | Writes fail. Some files may be unreadable.",
+    "risk | No quorum | Writes fail. Some files may be unreadable.",
   ]);
 });
 

@@ -24,6 +24,11 @@ const failures = {
     "There are too many files for one download.",
     "Go back, and download the folders one by one.",
   ],
+  unconfirmed: [
+    "The current version cannot be confirmed right now.",
+    "Part of the server is offline, so try again later. Its admin can allow the last known " +
+    "version with --stale-reads.",
+  ],
   later: ["This link cannot be opened right now.", "Try again in a minute."],
 } as const;
 

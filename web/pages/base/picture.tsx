@@ -221,11 +221,12 @@ export function Refusal(
 
 /** Says that a majority did not answer, so that the page may show an old version or value. */
 export function MaybeOld(
-  { what }: { readonly what: "version" | "value" },
+  { what }: { readonly what: "version" | "value" | "list" },
 ) {
   return (
     <TextNotice sign="looking">
       <b>This may be an older {what}.</b> Part of the pool is offline, so a newer one may exist.
+      {what === "list" && " Downloads may be older versions, too."}
     </TextNotice>
   );
 }

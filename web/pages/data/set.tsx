@@ -6,7 +6,7 @@ import { formatSize } from "../../../shared/base/units.ts";
 import { places } from "../../charts/places.ts";
 import { proofKey, proofPath, type ProofStep } from "../../charts/proof.ts";
 import { Crumbs, Head, Live, Page, type PageProps } from "../base/frame.tsx";
-import { Command, Glyph, Picture, Refusal, Section } from "../base/picture.tsx";
+import { Command, Glyph, MaybeOld, Picture, Refusal, Section } from "../base/picture.tsx";
 import { Sheet } from "../base/sheet.tsx";
 import { memberHref, type MemberView, setHref, type SetView } from "./set_view.ts";
 import { counted, listed, whole } from "../base/words.ts";
@@ -60,6 +60,7 @@ export function SetPart({ view }: { readonly view: SetView }) {
           title={`${id} is complete: ${counted(count, "member")}.`}
           says="Its Merkle root covers all members and their order. Anyone who has the root can verify each member."
         />
+        {view.stale && <MaybeOld what="version" />}
         <Command text={root} />
       </>
     );
@@ -72,6 +73,7 @@ export function SetPart({ view }: { readonly view: SetView }) {
         title={`${id} is waiting for ${whole(lacking)} of ${counted(count, "member")}.`}
         says="The Merkle root and the proofs are computed when the last member arrives."
       />
+      {view.stale && <MaybeOld what="version" />}
       <Picture
         svg={places({
           count,

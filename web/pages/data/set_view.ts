@@ -28,6 +28,7 @@ export interface MemberView {
 export interface SetView {
   readonly now: number;
   readonly set: SetRow;
+  readonly stale: boolean;
   readonly missing: readonly number[];
   /** The member that is shown, when the set is complete. */
   readonly member: MemberView | null;

@@ -69,7 +69,12 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
         {(preview !== "none" || view.isEditable) && (
           <div class="content">
             <ContentLinks view={view} />
-            <Preview name={view.file.name} preview={view.preview} markdown={view.markdown} />
+            <Preview
+              name={view.file.name}
+              preview={view.preview}
+              markdown={view.markdown}
+              query={view.file.stale ? "?stale=1" : ""}
+            />
           </div>
         )}
         <div class={`facts ${preview === "none" ? "facts-wide" : ""}`}>
@@ -84,7 +89,7 @@ export function FilePage({ view, frame }: PageProps<FileView>) {
             : <About view={view} />}
           {frame.assets.offline && <KeepInTab name={file.name} frame={frame} />}
           {view.decryptScript !== null && (
-            <DecryptBox name={file.name} script={view.decryptScript} />
+            <DecryptBox name={file.name} script={view.decryptScript} stale={view.file.stale} />
           )}
         </div>
       </div>
@@ -133,9 +138,21 @@ function KeepInTab({ name, frame }: { readonly name: string; readonly frame: Fra
 }
 
 /** Its script comes when it is opened, and the key does not leave the browser. */
-function DecryptBox({ name, script }: { readonly name: string; readonly script: string }) {
+function DecryptBox(
+  { name, script, stale }: {
+    readonly name: string;
+    readonly script: string;
+    readonly stale: boolean;
+  },
+) {
   return (
-    <details class="fact" data-decrypt={name} data-script={script} hidden>
+    <details
+      class="fact"
+      data-decrypt={name}
+      data-script={script}
+      data-stale={stale ? "1" : undefined}
+      hidden
+    >
       <summary>Decrypt it in this browser…</summary>
       <p>For files that were encrypted before the upload. The key never leaves this browser.</p>
       <form class="acts">
@@ -189,7 +206,7 @@ function FileHead({ view }: { readonly view: FileView }) {
         says={home === undefined ? fileSentence(view) : facts}
       >
         <div class="acts">
-          <a class="btn btn-main" href={downloadHref(file.name)}>Download</a>
+          <a class="btn btn-main" href={downloadHref(file.name, file.stale)}>Download</a>
           {view.mayWrite && <a class="btn" href="#rename" data-sheet="rename">Rename…</a>}
           {view.mayWrite && (
             <form method="post" action="/ui/files/move">

@@ -138,8 +138,8 @@ export function FileGrid({ view }: { readonly view: FilesView }) {
               size,
               cid,
               bytes,
-              thumbnail: `${bytes}?view=thumbnail&v=${mark}`,
-              preview: `${bytes}?view=preview&v=${mark}`,
+              thumbnail: `${bytes}?view=thumbnail&v=${mark}${staleQuery(view.stale)}`,
+              preview: `${bytes}?view=preview&v=${mark}${staleQuery(view.stale)}`,
             }}
           >
             <label class="pick">
@@ -356,13 +356,15 @@ function Row({ file, view }: { readonly file: FileRow; readonly view: FilesView 
         view={view}
       />
       <td class="num">
-        {isAway
-          ? <span class="is-risk tone">cannot be read now</span>
-          : (
-            <a class="hide-s" href={downloadHref(file.name)} aria-label={`Download ${file.name}`}>
-              Download
-            </a>
-          )}
+        {isAway ? <span class="is-risk tone">cannot be read now</span> : (
+          <a
+            class="hide-s"
+            href={downloadHref(file.name, view.stale)}
+            aria-label={`Download ${file.name}`}
+          >
+            Download
+          </a>
+        )}
         <MenuLink name={file.name} view={view} />
       </td>
     </tr>
@@ -390,8 +392,13 @@ function Copies({ file, view }: { readonly file: FileRow; readonly view: FilesVi
 }
 
 /** Address of a file's bytes as a download. @throws never */
-export function downloadHref(name: string): string {
-  return `${bytesHref(name)}?download=1`;
+export function downloadHref(name: string, stale: boolean): string {
+  return `${bytesHref(name)}?download=1${staleQuery(stale)}`;
+}
+
+/** The end of a query that opts in to a stale read. Use it only on a page that warns of that. */
+export function staleQuery(stale: boolean): string {
+  return stale ? "&stale=1" : "";
 }
 
 /** Address of a file's bytes. @throws never */

@@ -24,7 +24,7 @@ import { FileJobNotice, UndoButton } from "./job.tsx";
 import { Head, Live, Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { EarlierTimes, HoldNotices } from "./times.tsx";
 import { FormResult } from "../base/outcome.tsx";
-import { Notice, Refusal } from "../base/picture.tsx";
+import { MaybeOld, Notice, Refusal } from "../base/picture.tsx";
 import { RenameForm } from "./row_menu.tsx";
 import type { ShareLink } from "../base/file_view.ts";
 import { LinkDays, type LinkToDeleted, ShareAddress, StillLinked } from "./share_box.tsx";
@@ -297,6 +297,7 @@ export function FilesPart({ view }: { readonly view: FilesView }) {
 function FileList({ view }: { readonly view: FilesView }) {
   return (
     <>
+      {view.stale && <MaybeOld what="list" />}
       <ListTools view={view}>
         <p class="sum">
           {filesSentence(view)} {view.home === undefined && copiesSentence(view)}{" "}

@@ -65,6 +65,8 @@ export interface FilesView extends ListView<FileRow> {
   /** Whether copies could be counted. Right after its start, a node cannot ask the others. */
   readonly copiesKnown: boolean;
   readonly writable: boolean;
+  /** True if some files may lack a quorum, so that their downloads may be outdated. */
+  readonly stale: boolean;
   /** What is attached to the folder; null in a search, at the top and in a poll. */
   readonly attached:
     | AttachedView & { readonly mayDetach: boolean; readonly paused: PausedView }

@@ -5,11 +5,11 @@ import type { LevelPage } from "../../../shared/names/folder_level.ts";
 import { isoTime } from "../../../shared/base/times.ts";
 import type { PreviewKind } from "../base/file_view.ts";
 import { Head, Page, type PageProps } from "../base/frame.tsx";
-import { Command, TextNotice } from "../base/picture.tsx";
+import { Command, MaybeOld, TextNotice } from "../base/picture.tsx";
 import { Table } from "../base/table.tsx";
 import { cliCommand, counted, exactTime } from "../base/words.ts";
 import { Preview } from "./file.tsx";
-import { bytesHref, filesHref, Pager } from "./file_list.tsx";
+import { bytesHref, filesHref, Pager, staleQuery } from "./file_list.tsx";
 import { pageRows } from "./files_view.ts";
 import { Icon } from "./photo_grid.tsx";
 import { pastHref, TimeControl, type TimesView, undoHref } from "./times.tsx";
@@ -22,6 +22,8 @@ export interface PastView extends TimesView {
   /** The first row that is shown. */
   readonly row: number;
   readonly mayRestore: boolean;
+  /** See FilesView. */
+  readonly stale: boolean;
   /** The file whose preview is open. */
   readonly file: { readonly name: string; readonly preview: PreviewKind } | null;
 }
@@ -52,6 +54,7 @@ export function PastPage({ view, frame }: PageProps<PastView>) {
       <section class="times" aria-label="Time">
         <TimeControl view={view} />
       </section>
+      {view.stale && <MaybeOld what="list" />}
       {level.unknown > 0 && (
         <TextNotice sign="looking" tone="wanted">
           <b>The history of {counted(level.unknown, "file")} has a gap at this time.</b>{" "}
@@ -63,7 +66,7 @@ export function PastPage({ view, frame }: PageProps<PastView>) {
           <h2 class="clip">{file.name.slice(prefix.length)}</h2>
           {file.preview === "none"
             ? <p class="caption">This kind of file has no preview.</p>
-            : <Preview {...file} query={`?at=${at}`} />}
+            : <Preview {...file} query={`?at=${at}${staleQuery(view.stale)}`} />}
         </section>
       )}
       {rows > 0 && <PastTable view={view} />}
@@ -94,7 +97,7 @@ function PastFolders({ prefix, at }: { readonly prefix: string; readonly at: num
   );
 }
 
-function PastTable({ view: { prefix, at, level, row } }: { readonly view: PastView }) {
+function PastTable({ view: { prefix, at, level, row, stale } }: { readonly view: PastView }) {
   const rows = [
     ...level.folders.map((one) => ({ ...one, name: one.prefix, size: one.bytes })),
     ...level.files.map((one) => ({ ...one, files: undefined })),
@@ -117,13 +120,14 @@ function PastTable({ view: { prefix, at, level, row } }: { readonly view: PastVi
           <td class="num">{formatSize(size)}</td>
           <td class="num hide-s">{exactTime(changedAt)}</td>
           <td class="num">
-            {files !== undefined
-              ? counted(files, "file")
-              : (
-                <a href={`${bytesHref(name)}?at=${at}&download=1`} aria-label={`Download ${name}`}>
-                  Download
-                </a>
-              )}
+            {files !== undefined ? counted(files, "file") : (
+              <a
+                href={`${bytesHref(name)}?at=${at}&download=1${staleQuery(stale)}`}
+                aria-label={`Download ${name}`}
+              >
+                Download
+              </a>
+            )}
           </td>
         </tr>
       ))}

@@ -5,6 +5,7 @@ import { folderOf } from "../../../shared/base/name.ts";
 import { Page, pageOfName, type PageProps } from "../base/frame.tsx";
 import { baseOf, fileHref } from "../base/words.ts";
 import { sharingHref } from "./share_mark.tsx";
+import { MaybeOld } from "../base/picture.tsx";
 import { downloadHref, filesHref } from "./file_list.tsx";
 import { Hidden } from "../base/fields.tsx";
 
@@ -14,21 +15,24 @@ interface RowMenuView {
   /** The folder that the list shows. */
   readonly folder: string;
   readonly mayChange: boolean;
+  /** See FilesView. */
+  readonly stale: boolean;
 }
 
 /** The whole page. */
 export function RowMenuPage({ view, frame }: PageProps<RowMenuView>) {
-  const { name, folder, mayChange } = view;
+  const { name, folder, mayChange, stale } = view;
   const isFolder = name.endsWith("/");
   return (
     <Page view={frame} title={baseOf(name)} page={pageOfName(name, frame)} look="stack transfer">
       <h1>{baseOf(name)}</h1>
+      {stale && !isFolder && <MaybeOld what="version" />}
       <form id="row-menu" class="row-menu" method="post" action="/ui/files/move">
         <Hidden pick={name} folder={folder} />
         <p class="clip">{baseOf(name)}</p>
         {isFolder
           ? <button type="submit" formaction="/ui/files/archive">Download as ZIP</button>
-          : <a href={downloadHref(name)}>Download</a>}
+          : <a href={downloadHref(name, stale)}>Download</a>}
         {mayChange && <a href="#row-rename">Rename</a>}
         {mayChange && <button type="submit">Move…</button>}
         <button type="submit" formaction="/ui/files/copy">Copy…</button>
@@ -54,7 +58,7 @@ export function RowMenuPage({ view, frame }: PageProps<RowMenuView>) {
 }
 
 /** The form that renames a row. `as` is the name of an attempt that was refused. */
-export function RenameForm({ id, name, folder, as }: Omit<RowMenuView, "mayChange"> & {
+export function RenameForm({ id, name, folder, as }: Pick<RowMenuView, "name" | "folder"> & {
   readonly id?: string;
   readonly as?: string;
 }) {

@@ -4,7 +4,7 @@
 import { npmInstallCommands } from "../../../shared/base/npm_install.ts";
 import { shellWord } from "../../../shared/base/shell.ts";
 import type { NodeSnapshot } from "../../../shared/cluster/membership/status.ts";
-import { SelectField, SizeField, TextField } from "../base/fields.tsx";
+import { Checkbox, SelectField, SizeField, TextField } from "../base/fields.tsx";
 import { Crumbs, Head, Live, Page, type PageProps } from "../base/frame.tsx";
 import { type FormOutcome, Outcome } from "../base/outcome.tsx";
 import { Command, TextNotice } from "../base/picture.tsx";
@@ -30,6 +30,8 @@ export interface Invitation {
 
 interface MachineView extends FormOutcome, Record<"system" | "name" | "data" | "capacity", string> {
   readonly site: string;
+  /** Whether the new node gets --stale-reads; null unless it is the pool's second machine. */
+  readonly staleReads: boolean | null;
   readonly invitation: Invitation | null;
 }
 
@@ -89,6 +91,17 @@ export function AddMachinePage({ view, frame }: PageProps<MachineView>) {
               value={data}
               placeholder="/mnt/disk/skyring"
             />
+            {view.staleReads !== null && (
+              <>
+                <Checkbox name="stale-reads" checked={view.staleReads}>
+                  Serve the last known versions while the first machine is off
+                </Checkbox>
+                <p class="caption">
+                  A second machine cannot confirm alone that a file is current. Without this, its
+                  drives, links and websites fail until the first machine is back.
+                </p>
+              </>
+            )}
             <div class="acts">
               <button type="submit" class="btn btn-main">Show the commands</button>
             </div>
@@ -131,6 +144,7 @@ function Steps(view: MachineView & Invitation) {
     : "sudo skyring service install";
   // sudo logs its arguments, so the command asks for the invitation instead.
   const join = isWindows ? token : "-";
+  const switches = `${hasLanHttps ? "--https-lan " : ""}${view.staleReads ? "--stale-reads " : ""}`;
   const flags = Object.entries({ host: "0.0.0.0", name, data, capacity, join })
     .flatMap(([flag, value]) => value === "" ? [] : `--${flag} ${quote(value, system)}`).join(" ");
   return (
@@ -164,7 +178,7 @@ function Steps(view: MachineView & Invitation) {
         <li>
           Join the pool, and run the node as a service
           {isWindows && ". This command contains the pool's secret, so keep it private"}:
-          <Command text={`${install} ${hasLanHttps ? "--https-lan " : ""}${flags}`} />
+          <Command text={`${install} ${switches}${flags}`} />
           {!isWindows && (
             <>
               When it asks, paste this invitation. It contains the pool's secret, so keep it

@@ -20,6 +20,11 @@ const placeholders: Readonly<Record<string, string>> = {
   "repair-rate": "no limit",
 };
 
+/** The values of the settings that are switches. */
+const choices: Readonly<Record<string, readonly (readonly [string, string])[]>> = {
+  "stale-reads": [["false", "Refuse"], ["true", "Allow"]],
+};
+
 const unitOptions = ["second", "minute", "hour", "day", "week", "month", "year"]
   .map((unit) => [`${unit}s`, `${unit}s`] as const);
 
@@ -28,9 +33,12 @@ export function SettingField({ flag, value }: Readonly<Record<"flag" | "value", 
   const label = settingLabels[flag] ?? flag;
   const placeholder = placeholders[flag] ?? "default";
   if (!durationFlags.includes(flag)) {
+    const options = choices[flag];
     return (
       <>
-        <TextField label={label} name="value" value={value} placeholder={placeholder} />
+        {options === undefined
+          ? <TextField label={label} name="value" value={value} placeholder={placeholder} />
+          : <SelectField label={label} name="value" value={value} options={options} />}
         <Shown field="value" value={value} />
       </>
     );

@@ -23,7 +23,7 @@ export function VotersSection(
   const { count, whyNotFive, writing } = state;
   const offersThree = count === 5 || (writing.voters === 3 && writing.zonesNeeded.length > 0);
   return (
-    <Section id="voters" title="Voters" small="the failures that writes tolerate">
+    <Section id="voters" title="Voters" small="the failures that reads and writes tolerate">
       <Table label="Voters" columns={[["Fact", "sr"], ["Now", "sr"]]}>
         {namedRows([writing], nodes).map(([label = "", now]) => (
           <tr>

@@ -47,8 +47,8 @@ async function setView(
   },
 ): Promise<SetView> {
   const asked = new URL(request.url).searchParams;
-  const { missing, ...info } = await sets.stat(asked.get("id") ?? "");
-  const base = { now, set: rowOf(info), missing, script: script };
+  const { missing, ...info } = await sets.stat(asked.get("id") ?? "", { stale: true });
+  const base = { now, set: rowOf(info), stale: info.stale, missing, script: script };
   const index = asked.get("index") ?? "0";
   if (info.root === undefined) return { ...base, member: null, refusal: null };
   try {
@@ -64,7 +64,7 @@ async function memberView(
   sets: Sets,
   { id, index }: { readonly id: string; readonly index: number },
 ): Promise<MemberView> {
-  const { size, leaf, proof } = await sets.open(id, index);
+  const { size, leaf, proof } = await sets.open(id, index, undefined, { stale: true });
   const nodes = nodesOfProof(leaf, proof, hashBlock);
   assert(nodes !== undefined, "a node's own proof has the right form");
   const places = proofPlaces(index, proof.treeSize);

@@ -7,6 +7,7 @@ import { listed } from "../../../../shared/base/words.ts";
 import { whyNotAccept } from "../../../../shared/jobs/undo/hold.ts";
 import { FileGone, FilePage, FilePart } from "../../../../web/pages/files/file.tsx";
 import { type ActionResult, FilesPage, FilesPart } from "../../../../web/pages/files/files.tsx";
+import { mayBeOutdated } from "../views/file_views.ts";
 import { RowMenuPage } from "../../../../web/pages/files/row_menu.tsx";
 import { baseOf } from "../../../../web/pages/base/words.ts";
 import { may } from "../../../../shared/access/people/rights.ts";
@@ -58,7 +59,12 @@ export function routeFilePages(app: App, ui: Ui): void {
   openTo(app, "member").get("/ui/files/menu", ({ req }) => {
     const name = nameOf(req.raw);
     const mayChange = may(services.caller, "write", name);
-    const view = { name, folder: req.query("folder") ?? "", mayChange };
+    const view = {
+      name,
+      folder: req.query("folder") ?? "",
+      mayChange,
+      stale: mayBeOutdated(services),
+    };
     return page(ui, req.raw, (frame) => RowMenuPage({ view, frame }));
   });
   openTo(app, "member").get(
@@ -82,7 +88,7 @@ export function routeFilePages(app: App, ui: Ui): void {
   openTo(app, "member").get("/ui/part/share", async ({ req }) => {
     const file = await undefinedIf(
       "not_found",
-      services.pool.stat(nameOf(req.raw), { copies: "estimate" }),
+      services.pool.stat(nameOf(req.raw), { copies: "estimate", stale: true }),
     );
     if (file === undefined) return part(req.raw, ShareGone());
     const copiesKnown = views.copiesKnown();

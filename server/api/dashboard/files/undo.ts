@@ -21,6 +21,7 @@ import { previewKind } from "../../http/previews.ts";
 import { queryInteger } from "../../http/requests.ts";
 import { readAt } from "../../rest/undo.ts";
 import { page, part, routeLive, type Ui } from "../base/page_routes.ts";
+import { mayBeOutdated } from "../views/file_views.ts";
 import { currentFolder } from "./file_pages.ts";
 import { deviceNames, findIncident, recoveryPage, routeRecoveryForms } from "./recovery.ts";
 import { planForForm } from "./restore_plan.ts";
@@ -112,8 +113,10 @@ async function pastView(services: Services, { url, signal }: Request): Promise<P
   const past = undo.at(at);
   const row = queryInteger(query.get("row") ?? "0", { name: "row", min: 0, max: 1e9 });
   const level = await past.level(prefix, { from: row, limit: pageRows });
-  const size = name === null ? 0 : (await past.open(name)).info.size;
+  const stale = mayBeOutdated(services);
+  const size = name === null ? 0 : (await past.open(name, { stale })).info.size;
   return {
+    stale,
     ...await undo.marks(prefix, signal, query.get("marks") === "all" ? 0 : at),
     prefix,
     now,

@@ -30,7 +30,9 @@ export function routeAddMachine(app: App, ui: Ui): void {
     render({ frame, outcome, fields, secret: invitation }) {
       const [system = "", name = "", data = "", capacity = "", site = ""] = fieldNames
         .map((field) => fieldOf({ fields }, field));
-      const view = { ...outcome, system, name, data, capacity, site, invitation };
+      const isSecond = new Set(services.nodes().map(({ zone }) => zone)).size === 1;
+      const staleReads = isSecond ? fieldOf({ fields }, "stale-reads") !== "" : null;
+      const view = { ...outcome, system, name, data, capacity, site, staleReads, invitation };
       return AddMachinePage({ frame, view });
     },
   });

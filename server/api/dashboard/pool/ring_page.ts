@@ -38,7 +38,11 @@ async function ringView(ui: Ui, request: Request): Promise<RingPageView> {
     return { ...base, lookup: { key, answer, first: null, missing: false } };
   }
   try {
-    const { items: [block] } = await services.pool.blocks(key, { after: -1, limit: 1 });
+    const { items: [block] } = await services.pool.blocks(key, {
+      after: -1,
+      limit: 1,
+      stale: true,
+    });
     const lies = block === undefined ? undefined : views.ring.lookup(block.cid);
     const first = block === undefined || lies === undefined
       ? null

@@ -35,7 +35,7 @@ async function ifSoon(part: Promise<ContentView>): Promise<ContentView> {
   return await undefinedIf(isSkyringError, within(part, waitMs)) ?? {};
 }
 
-async function partsOf({ name, size }: FileInfo, pool: Pool): Promise<ContentView> {
+async function partsOf({ name, size, stale }: FileInfo, pool: Pool): Promise<ContentView> {
   if (isShownPicture({ name, size })) return await pool.adjacentPictures(name);
   if (!mayBeText(name)) return {};
   const bytes = await readStart(await pool.open(name));
@@ -45,6 +45,6 @@ async function partsOf({ name, size }: FileInfo, pool: Pool): Promise<ContentVie
   return {
     isText: size > 0,
     isEditable: size <= textBytesMax,
-    markdown: isRendered ? await renderMarkdown(text, name) : undefined,
+    markdown: isRendered ? await renderMarkdown(text, name, { stale }) : undefined,
   };
 }

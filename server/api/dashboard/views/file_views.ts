@@ -28,6 +28,7 @@ import {
   viewPaused,
 } from "../../../engine/jobs/folders/folder_view.ts";
 import { allInOrder } from "../../../platform/work/all_in_order.ts";
+import { withStale } from "../../../engine/files/pool_reads.ts";
 import { contentView } from "./content.ts";
 import { isAlbum } from "../../../../shared/files/file_kind.ts";
 import { wordsCharactersMax, wordsOf } from "../../rest/file_views.ts";
@@ -70,7 +71,9 @@ export interface FileViews {
 
 /** The views of a node's files. @throws never */
 export function createFileViews(services: Services, views: Views): FileViews {
-  const { pool, caller } = services;
+  const { caller } = services;
+  // The page of a file warns if its version is stale.
+  const pool = withStale(services.pool, true);
   const sharesOf = createShareReader(services);
   const windows = createSharedAnswers<PieceRow[]>(services.now);
 
@@ -144,6 +147,7 @@ export function createFileViews(services: Services, views: Views): FileViews {
         may: { read: may(caller, "read", folder), write: may(caller, "write", folder) },
         ...await visitorOf(services),
         writable: takesChanges(services.status()),
+        stale: mayBeOutdated(services),
         attached: await attachedView(services, { request, prefix, level }),
       };
     },
@@ -282,6 +286,15 @@ async function levelPage(
   const page = await pool.list(query);
   const level: LevelView = { rows: folderCount + fileCount, isWhole, ...total };
   return { level, page, folders: { items: folders, isWhole }, isGrid };
+}
+
+/**
+ * Whether some files may lack a quorum. Pages then warn, and their downloads opt in to stale reads.
+ * In a pool that can write, one offline node never takes a name's quorum.
+ */
+export function mayBeOutdated({ status, nodes }: Pick<Services, "status" | "nodes">): boolean {
+  const offline = nodes().filter(({ state }) => state !== "alive").length;
+  return offline > 1 || offline === 1 && !takesChanges(status());
 }
 
 async function readWindow(pool: Pool, name: string, from: number): Promise<PieceRow[]> {

@@ -17,7 +17,11 @@ const idPrefix = "user-content-";
 const frontMatter = /^---[ \t]*\r?\n(?=[\w"'#-].*:)([^]*?)\r?\n(?:---|\.\.\.)[ \t]*(?:\r?\n|$)/;
 
 /** Safe HTML for the file with this name; undefined if it would be too large. */
-export async function renderMarkdown(text: string, name: string): Promise<string | undefined> {
+export async function renderMarkdown(
+  text: string,
+  name: string,
+  { stale = false } = {},
+): Promise<string | undefined> {
   const parser = await newParser(text);
   // The parser asks the rules of "blockquote" before each row whether the table ends there.
   parser.block.ruler.before("table", "limit", (state, _line, endLine, isAsked) => {
@@ -35,7 +39,7 @@ export async function renderMarkdown(text: string, name: string): Promise<string
   alignCells(blocks);
   for (const token of inner) {
     if (token.type === "link_open") pointLink(token, name);
-    if (token.type === "image") pointPicture(token, name);
+    if (token.type === "image") pointPicture(token, { from: name, stale });
   }
   const table = fields === undefined ? "" : fieldTable(fields, parser);
   return table + parser.renderer.render(blocks, parser.options, notes);
@@ -116,11 +120,14 @@ function pointLink(token: Token, from: string): void {
 }
 
 /** A picture from elsewhere would tell its server who reads the file, so its words stand for it. */
-function pointPicture(token: Token, from: string): void {
+function pointPicture(
+  token: Token,
+  { from, stale }: { readonly from: string; readonly stale: boolean },
+): void {
   const name = nameAt(String(token.attrGet("src")), from);
   if (name === undefined || /(^|\/)\.{0,2}(\/|$)/.test(name)) token.type = "text";
   else {
-    token.attrSet("src", bytesHref(name));
+    token.attrSet("src", bytesHref(name) + (stale ? "?stale=1" : ""));
     token.attrSet("loading", "lazy");
   }
 }

@@ -63,6 +63,9 @@ export function readBackupWish({ flags, operands }: CliArguments): BackupWish {
       "Cannot use --force with --every: run the backup once with --force, then schedule it",
     );
   }
+  if (flags.has("stale") && (action !== "run" || flags.has("keep") || flags.has("every"))) {
+    throw misuse("Cannot use --stale here: it applies only to a single backup run, without --keep");
+  }
   if (action === "prune" && !flags.has("keep")) throw misuse("Cannot prune: give --keep RULE");
   if (flags.has("keep") && !flags.has("key-file")) {
     throw misuse(

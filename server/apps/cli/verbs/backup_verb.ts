@@ -14,6 +14,7 @@ import {
   targetOf,
 } from "./backup_flags.ts";
 import { backUp, failureAt, readSkewMs, requireOwnRuns } from "../../../backup/backup_job.ts";
+import { withStaleFlag } from "../../../command/remote_file.ts";
 import { listRuns } from "./backup_list.ts";
 import { pruneBackup } from "../../../backup/backup_prune.ts";
 import { reportedName, Reporter } from "../../../backup/backup_reporter.ts";
@@ -49,6 +50,7 @@ export const backupVerb: Verb = {
     "--every TIME": "keeps running and repeats at this interval, e.g. 6h",
     "--check": "verifies the whole backup before the run and recopies corrupt blocks",
     "--sample SHARE": "verifies only a random sample, such as 5%",
+    "--stale": "saves what the node knows, even if too few nodes respond to confirm it",
     "--list": "lists the runs",
     "--prune": "prunes according to --keep, without a new run",
     "--force":
@@ -63,7 +65,7 @@ export const backupVerb: Verb = {
   },
   endMsMax: backupStopMsMax,
   waitsForNode: (args) => readBackupWish(args).everyMs !== undefined,
-  run: async (command) => {
+  run: withStaleFlag(async (command) => {
     const { everyMs, ...wish } = readBackupWish(command.args);
     if (wish.action === "forget") return await forgetBackup(command);
     const order = { ...wish, everyMs, target: targetOf(command) };
@@ -74,7 +76,7 @@ export const backupVerb: Verb = {
     return await withCacheFallback({ ...ports, target: order.target }, work).catch((error) => {
       throw failureAt(order.target, error);
     });
-  },
+  }),
 };
 
 async function useRuns(

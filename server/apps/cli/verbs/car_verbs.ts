@@ -8,7 +8,14 @@ import { kindOf } from "../../../../shared/files/file_attributes.ts";
 import { bodyOf } from "../../../../web/client/sent_body.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import { changesAtOnce, type Command, type Verb } from "../../../command/command.ts";
-import { checkedName, checkedNewName, filesBelow, statFile } from "../../../command/remote_file.ts";
+import {
+  checkedName,
+  checkedNewName,
+  filesBelow,
+  staleHelp,
+  statFile,
+  withStaleFlag,
+} from "../../../command/remote_file.ts";
 import { fileAt } from "./set_verb.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import { sha256 } from "../../../../shared/base/hash.ts";
@@ -28,7 +35,8 @@ export const exportVerb: Verb = {
   help: "exports a file or folder as a CAR file for IPFS",
   examples: ["export photo.jpg", "export photos/ - | ipfs dag import"],
   operands: [1, 2],
-  run: exportCar,
+  flagHelp: staleHelp,
+  run: withStaleFlag(exportCar),
 };
 
 /** Runs `export NAME [FILE]` for a file or a folder. @throws {CliFailure} */
@@ -53,10 +61,9 @@ async function carOf(command: Command, asked: string) {
     return { name: file.name, cid: file.cid, bytes: answer.body ?? new ReadableStream() };
   }
   const name = checkedName(asked.replace(/\/+$/, ""));
-  return {
-    name,
-    ...await folderCar(command, { folder: name, files: await filesBelow(command, name) }),
-  };
+  const onStale = command.args.flags.has("stale") ? () => undefined : undefined;
+  const files = await filesBelow(command, name, onStale);
+  return { name, ...await folderCar(command, { folder: name, files }) };
 }
 
 /** The file; undefined if the name is a folder. @throws {SkyringError} not_found */

@@ -21,9 +21,11 @@ import {
   checkedNewName,
   incompleteListing,
   olderVersion,
+  staleHelp,
   statFile,
+  withStaleFlag,
 } from "../../../command/remote_file.ts";
-import { type Terminal, timeText } from "../../../command/terminal.ts";
+import { timeText } from "../../../command/terminal.ts";
 
 /** The verb `ls`. */
 export const lsVerb: Verb = {
@@ -33,7 +35,8 @@ export const lsVerb: Verb = {
   examples: ["ls Pictures/", 'ls --words "summer lake"', "ls Pictures/@2h"],
   operands: [0, 1],
   flags: { words: "value" },
-  run: ls,
+  flagHelp: { "--stale": "accepts a list that may be incomplete if too few nodes respond" },
+  run: withStaleFlag(ls),
 };
 
 async function ls(command: Command): Promise<void> {
@@ -71,7 +74,7 @@ async function ls(command: Command): Promise<void> {
     if (files.length === 0 && gap === undefined) {
       terminal.remark(`${prefix} had no files at ${timeText(past.at)}`);
     }
-    tellDoubts(terminal, { ...doubts, copiesUnknown: false });
+    tellDoubts(command, { ...doubts, copiesUnknown: false });
     if (gap === undefined) return;
     throw new CliFailure(exitCodes.failed, `Cannot list all files: ${gap}`);
   }
@@ -83,15 +86,22 @@ async function ls(command: Command): Promise<void> {
   if (isEstimated && !doubts.copiesUnknown && !args.flags.has("json")) {
     terminal.remark("copy counts are estimated from the states of the nodes");
   }
-  tellDoubts(terminal, doubts, prefix);
+  tellDoubts(command, doubts, prefix);
 }
 
 /**
  * Tells the user if a listing's replica counts are unknown.
  * @throws {SkyringError} no_quorum if files may be missing from the listing
  */
-function tellDoubts(terminal: Terminal, { stale, copiesUnknown }: Doubts, prefix = ""): void {
-  if (stale) throw incompleteListing(prefix || "the pool");
+function tellDoubts(
+  { args, terminal }: Command,
+  { stale, copiesUnknown }: Doubts,
+  prefix = "",
+): void {
+  if (stale && !args.flags.has("stale")) {
+    throw incompleteListing(prefix || "the pool", ", or use --stale");
+  }
+  if (stale) terminal.warn("too few nodes responded, so this list may be incomplete or outdated");
   if (copiesUnknown) {
     terminal.remark(
       "some nodes have not responded, or are still being repaired: copy counts are unknown",
@@ -106,7 +116,8 @@ export const statVerb: Verb = {
   help: "shows a file, or a folder's permissions, keys, links and settings",
   examples: ["stat photo.jpg", "stat Pictures/"],
   operands: [1, 1],
-  run: stat,
+  flagHelp: staleHelp,
+  run: withStaleFlag(stat),
 };
 
 async function stat(command: Command): Promise<void> {
@@ -142,8 +153,8 @@ async function stat(command: Command): Promise<void> {
     ...file.by === undefined ? [] : [["by", file.by]],
   ];
   terminal.table(rows, file);
-  if (stale) terminal.remark(olderVersion);
-  tellDoubts(terminal, { stale: false, copiesUnknown });
+  if (stale) terminal.warn(olderVersion);
+  tellDoubts(command, { stale: false, copiesUnknown });
 }
 
 /** A script may delete its own copy on the basis of the JSON, so that gets an exact count. */

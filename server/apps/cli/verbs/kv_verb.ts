@@ -6,6 +6,7 @@ import { formatSize } from "../../../../shared/base/units.ts";
 import { printable } from "../../../../shared/base/visible.ts";
 import { CliFailure, exitCodes, misuse } from "../../../command/cli_failure.ts";
 import type { Command, Verb } from "../../../command/command.ts";
+import { olderVersion, staleHelp, withStaleFlag } from "../../../command/remote_file.ts";
 import { createFile } from "../../../transfer/local/new_file.ts";
 
 /** The verb `kv`. */
@@ -15,9 +16,10 @@ export const kvVerb: Verb = {
   help: "reads and writes the key-value store",
   details: "Use - as VALUE to read standard input.",
   examples: ["kv set lamp on", "kv get lamp"],
+  flagHelp: staleHelp,
   operands: [1, 3],
   takesTexts: true,
-  run: kv,
+  run: withStaleFlag(kv),
 };
 
 async function kv(command: Command): Promise<void> {
@@ -54,6 +56,7 @@ async function get(
   if (value === undefined) {
     throw new CliFailure(exitCodes.notFound, `Cannot find key ${printable(key)}: no such key`);
   }
+  if (value.stale) terminal.warn(olderVersion);
   if (target === "-") await terminal.writeBytes(value.bytes);
   else await createFile(resolve(userFolder, target), { pieces: [value.bytes] });
 }

@@ -17,6 +17,7 @@ import {
 } from "../../../../shared/api/node_answers.ts";
 import { fieldsOf } from "../../../../shared/api/fields.ts";
 import { addressesToInvite, encodeInvite } from "../../../../shared/peer/invite.ts";
+import { secondMachineAdvice } from "../../../../shared/upkeep/health/stale_advice.ts";
 import { holderOf } from "../../../platform/disk/folder_lock.ts";
 import { readSecret } from "../../../platform/disk/secret_file.ts";
 import { CliFailure, type ExitCode, exitCodes, misuse } from "../../../command/cli_failure.ts";
@@ -236,6 +237,8 @@ async function invite(command: Command): Promise<void> {
   terminal.give(answer);
   if (!terminal.quiet && !terminal.json && terminal.errorIsTerminal) {
     terminal.complain("This invitation contains the pool secret: anyone who has it can join.\n");
+    const nodes = folder === undefined ? await client.nodes.list() : [];
+    if (new Set(nodes.map(({ zone }) => zone)).size === 1) terminal.remark(secondMachineAdvice);
   }
 }
 

@@ -26,7 +26,14 @@ import { bodyOf, type Pulled, pullFile, type PullOptions } from "../../../transf
 import { planPull, type PullPlan, type Wanted } from "../../../transfer/pull_plan.ts";
 import { targetsOf } from "../../../transfer/pull_targets.ts";
 import { someOf } from "../../../command/question.ts";
-import { checkedName, filesBelow, olderVersion, statFile } from "../../../command/remote_file.ts";
+import {
+  checkedName,
+  filesBelow,
+  olderVersion,
+  staleHelp,
+  statFile,
+  withStaleFlag,
+} from "../../../command/remote_file.ts";
 import { decryptionOf } from "../../../command/secrets.ts";
 import { holeWords, newHoles, pastFolderOf } from "../../../command/past_folder.ts";
 import { flushNames } from "../../../platform/disk/flush.ts";
@@ -49,16 +56,19 @@ export const pullVerb: Verb = {
     "--skip-existing": "keeps existing local files that differ",
     "--decrypt": "decrypts with a passphrase (SKYRING_PASSPHRASE or a prompt)",
     "--identity KEYS": "decrypts with the age private keys in this file",
+    ...staleHelp,
     ...excludeHelp,
   },
-  run: (command) => command.args.flags.has("recursive") ? pullFolder(command) : pullSingle(command),
+  run: withStaleFlag((command) =>
+    command.args.flags.has("recursive") ? pullFolder(command) : pullSingle(command)
+  ),
 };
 
 async function pullSingle(command: Command): Promise<void> {
   const { args, client, terminal, userFolder } = command;
   const [name = "", target] = args.operands;
   const file = await statFile(client, name);
-  if (file.stale) terminal.remark(olderVersion);
+  if (file.stale) terminal.warn(olderVersion);
   // A progress line would mix with the file's content.
   const showsContent = target === "-" && terminal.outputIsTerminal;
   const progress = startProgress({
@@ -166,7 +176,7 @@ async function pullFolder(command: Command): Promise<void> {
   if (ignored > 0) terminal.remark(`skipped by ignore patterns: ${counted(ignored, "file")}`);
   requireNoneFailed(command, { verb: "download", failed, count: files.length - ignored });
   requireNoneKept(plan);
-  requireSure(root, { doubted, gap: holeWords(holes) });
+  requireSure(command, { root, doubted, gap: holeWords(holes) });
 }
 
 async function listDespiteRenames(list: () => Promise<KnownFile[]>): Promise<KnownFile[]> {
@@ -176,8 +186,9 @@ async function listDespiteRenames(list: () => Promise<KnownFile[]>): Promise<Kno
 }
 
 function requireSure(
-  root: string,
-  { doubted, gap }: {
+  { args, terminal }: Command,
+  { root, doubted, gap }: {
+    readonly root: string;
     readonly doubted: ReadonlySet<string>;
     readonly gap: string | undefined;
   },
@@ -186,8 +197,10 @@ function requireSure(
     throw new CliFailure(exitCodes.failed, `Cannot download all files: ${gap}`);
   }
   if (doubted.size === 0) return;
-  const message = `Cannot be sure that ${root} is up to date: the pool could not confirm ` +
-    `${someOf([...doubted])}; run the same command again later`;
+  const reason = `the pool could not confirm ${someOf([...doubted])}`;
+  if (args.flags.has("stale")) return terminal.warn(`${root} may be outdated: ${reason}`);
+  const message = `Cannot be sure that ${root} is up to date: ${reason}; ` +
+    "run the same command again later, or use --stale";
   throw new CliFailure(exitCodes.notEnough, message);
 }
 

@@ -24,7 +24,12 @@ import {
 import { withJobProgress } from "../../../command/job_progress.ts";
 import { agrees, someOf } from "../../../command/question.ts";
 import { readTime, timeOf } from "../../../command/read_time.ts";
-import { checkedName, incompleteListing } from "../../../command/remote_file.ts";
+import {
+  checkedName,
+  incompleteListing,
+  staleHelp,
+  withStaleFlag,
+} from "../../../command/remote_file.ts";
 import { timeText } from "../../../command/terminal.ts";
 import { pastFolderOf } from "../../../command/past_folder.ts";
 import { restoreFolder } from "./undo_verbs.ts";
@@ -51,8 +56,9 @@ export const versionsVerb: Verb = {
     "--delete": "deletes the version or delete marker with this ID",
     "--bypass": "deletes the version even if it is locked in governance mode",
     "--hold on|off": "sets or clears a legal hold",
+    ...staleHelp,
   },
-  run: versions,
+  run: withStaleFlag(versions),
 };
 
 async function versions(command: Command): Promise<void> {

@@ -310,7 +310,10 @@ async function fixedContentsOf(
 ): Promise<Cid[]> {
   if (record.kind !== "files" || record.fileId !== undefined || record.files === 0) return [];
   if (record.files === 1) return [asCid(record.subject)];
-  const files = await readLinkList(await own.files.open(linkLists.folder + id), signal);
+  const files = await readLinkList(
+    await own.files.open(linkLists.folder + id, { stale: true }),
+    signal,
+  );
   return files.map(({ cid }) => cid);
 }
 

@@ -4,7 +4,6 @@ import { SkyringError } from "../../../../shared/base/errors.ts";
 import type { Cid } from "../../../../shared/base/ids.ts";
 import { allowed, checkMark, checkOldName } from "../../../../shared/base/name.ts";
 import { allPages } from "../../../../shared/base/paging.ts";
-import { requireCurrent } from "../../files/pool_reads.ts";
 import { dateOf } from "../../../../shared/files/file_attributes.ts";
 import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { FileInfo, Pool } from "../../files/pool.ts";
@@ -125,7 +124,6 @@ export async function currentFiles(pool: Pool, { picks, folder }: Picked): Promi
   const first: PickedFile[] = [];
   await forEachConcurrent(picks.filter((pick) => !pick.endsWith("/")), readAtOnce, async (name) => {
     const file = await pool.stat(name, { copies: "none" });
-    requireCurrent(file);
     first.push(pickedFrom(folder, file));
   });
   const folders = picks.filter((pick) => pick.endsWith("/"));

@@ -116,7 +116,8 @@ function signed(pool: Pool, caller: Caller): Pool {
     by === author && may(caller, "create", name);
   return {
     ...pool,
-    versions: (name) => pool.versions(name, { mayRead, isOwnUpload: isOwnUploadTo(name) }),
+    versions: (name, options) =>
+      pool.versions(name, { ...options, mayRead, isOwnUpload: isOwnUploadTo(name) }),
     deleted: (query) => pool.deleted({ ...query, mayRead }),
     trashSize: (prefix, options) => pool.trashSize(prefix, { ...options, mayRead }),
     trashLevel: (prefixes, query) => pool.trashLevel(prefixes, { ...query, mayRead }),
@@ -169,7 +170,7 @@ function guardedReads(pool: Pool, { caller, content }: Guard): Reads {
       return info;
     },
     peek: async (name) => may(caller, "read", name) ? await pool.peek(name) : undefined,
-    versions: async (name) => noted(await pool.versions(readable(name))),
+    versions: async (name, options) => noted(await pool.versions(readable(name), options)),
     blocks: async (name, page) => noted(await pool.blocks(readable(name), page)),
     find: async (names, options) =>
       noted(await pool.find(names.filter((one) => may(caller, "read", one)), options)),

@@ -86,7 +86,7 @@ export async function withKeptRanges<Part extends ShortPart>(
 
 /** A missing file and a forbidden one look the same, since a key may write where it cannot read. */
 async function openBase(pool: Pool, name: string): Promise<OpenFile | undefined> {
-  return await undefinedIf(isRefusal, pool.open(name));
+  return await undefinedIf(isRefusal, pool.open(name, { stale: true }));
 }
 
 function badRanges(why: string): SkyringError {

@@ -6,6 +6,7 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { joined, only } from "../../../../shared/base/bytes.ts";
+import { staleHint } from "../../../../shared/api/stale_reads.ts";
 import { SkyringError } from "../../../../shared/base/errors.ts";
 import { idEnding, type NodeId } from "../../../../shared/base/ids.ts";
 import {
@@ -105,7 +106,8 @@ export function createKeys(ports: KeysPorts) {
       const record = value && decodeKeyRecord(value.body);
       if (value === undefined || record === undefined) throw notFound(key);
       const known = record.blocks !== undefined || value.content !== undefined;
-      if (found.stale && !(mayBeStale && known)) throw tooFewAnswers(key);
+      if (found.stale && !known) throw tooFewAnswers(key);
+      if (found.stale && !mayBeStale) throw tooFewAnswers(key, staleHint);
       const bytes = await bytesOf(ports, { key, record, found, signal });
       const { version, type, size, modifiedAt } = infoOf(key, value, record);
       return { key, version, type, size, modifiedAt, bytes, stale: found.stale };
@@ -267,9 +269,9 @@ function tooLarge(bytes: number): SkyringError {
   return new SkyringError("too_large", text, { data: { bytes, limit: valueBytesMax } });
 }
 
-function tooFewAnswers(key: string): SkyringError {
+function tooFewAnswers(key: string, hint = ""): SkyringError {
   const text = `Cannot determine the current value of key ${key}: too few of its voters responded`;
-  return new SkyringError("no_quorum", text, { data: { key }, retriable: true });
+  return new SkyringError("no_quorum", text + hint, { data: { key }, retriable: true });
 }
 
 function notFound(key: string): SkyringError {

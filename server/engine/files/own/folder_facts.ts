@@ -46,7 +46,8 @@ export class FolderFacts {
     // Every upload asks this. The marker is in memory, whereas a listing queries the database.
     const first = await this.#pool.peek(folder) ?? await this.#firstIn(folder, { fresh: false });
     if (first === undefined) return false;
-    return !isSure || await openIfThere(first.name, this.#pool) !== undefined;
+    // One name without a quorum must not block uploads to the rest of its folder.
+    return !isSure || await openIfThere(first.name, this.#pool, { stale: true }) !== undefined;
   }
 
   /** Whether the folder exists, even if another node has only just created it. */

@@ -12,7 +12,7 @@ import * as v from "valibot";
 import { hasCode, messageOf, SkyringError } from "../../../../shared/base/errors.ts";
 import { MiB } from "../../../../shared/base/limits.ts";
 import { allowed, checkOldName } from "../../../../shared/base/name.ts";
-import { requireWhole } from "../pool_reads.ts";
+import type { ReadOptions } from "../pool.ts";
 import { dateOf } from "../../../../shared/files/file_attributes.ts";
 import { subjectOfRecord } from "../../../../shared/names/own_subjects.ts";
 import type { RestoredRecord } from "../../../../shared/api/access_answers.ts";
@@ -84,14 +84,21 @@ interface BackupPorts {
  */
 export async function saveRecords(
   ports: BackupPorts,
-  { cursor, limit }: { readonly cursor: string | undefined; readonly limit: number },
+  { cursor, limit, stale }: ReadOptions & {
+    readonly cursor: string | undefined;
+    readonly limit: number;
+  },
 ): Promise<{ items: SavedRecord[]; unreadable: string[]; next: string | null }> {
   const after = cursor === undefined ? undefined : unsealed(cursor, ports);
   const [items, unreadable]: [SavedRecord[], string[]] = [[], []];
   let [count, bytes] = [0, 0];
   for (const prefix of savedFolders) {
     const page = await ports.own.files.entries({ prefix, after, limit, fresh: true });
-    requireWhole(page);
+    if (page.stale && !stale) {
+      const text = "Cannot list all files for the backup: too few nodes respond. To save what " +
+        "this node knows, run `skyring backup --stale`";
+      throw new SkyringError("no_quorum", text, { retriable: true });
+    }
     for (const { info } of page.items.filter((entry) => entry.kind === "file")) {
       try {
         const isSaved = !unsavedFolders.some((folder) => info.name.startsWith(folder));

@@ -7,7 +7,7 @@ import { nothing, utf8Of } from "../../../../shared/base/bytes.ts";
 import { hasCode, SkyringError, undefinedIf } from "../../../../shared/base/errors.ts";
 import { allowed, checkOldName } from "../../../../shared/base/name.ts";
 import { RecentMap } from "../../../../shared/base/recent_map.ts";
-import { openIfThere, requireCurrent, requireWhole } from "../pool_reads.ts";
+import { openIfThere, requireWhole } from "../pool_reads.ts";
 import { dateOf } from "../../../../shared/files/file_attributes.ts";
 import { ownFolder, type ownFolders, valueHeader } from "../../../../shared/names/own_names.ts";
 import { featuresOfOwnRecord } from "../../../../shared/files/record_features.ts";
@@ -138,7 +138,6 @@ export class OwnRecords {
     options: Tolerance = {},
   ): Promise<OwnRecord<Value> | undefined> {
     const info = (await openIfThere(kind.folder + id, this.files))?.info;
-    if (info !== undefined) requireCurrent(info);
     return info && accepted(readRecord(kind, info), options);
   }
 

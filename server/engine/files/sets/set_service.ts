@@ -29,6 +29,8 @@ import { type ReadSet, SetRegisters } from "./set_registers.ts";
 import { createSetSweep } from "./set_sweep.ts";
 import { SetTalk, type SetTalkPorts } from "./set_talk.ts";
 import { SetUploads, type UploadPorts } from "./set_uploads.ts";
+import type { ReadOptions } from "../pool.ts";
+import { requireCurrent } from "../pool_reads.ts";
 import type { OpenMember, SetInfo, SetList, SetState } from "./sets.ts";
 
 export interface SetPorts extends Omit<UploadPorts, "registers" | "completion" | "reader"> {
@@ -73,8 +75,14 @@ export function createSets(ports: SetPorts) {
     addAll: uploads.addAll.bind(uploads),
 
     /** @throws {SkyringError} set_unknown, set_incomplete, set_index_out_of_range */
-    async open(text: string, index: number, signal?: AbortSignal): Promise<OpenMember> {
+    async open(
+      text: string,
+      index: number,
+      signal?: AbortSignal,
+      options?: ReadOptions,
+    ): Promise<OpenMember> {
       const { id, set, stale } = await opened(text, signal);
+      requireCurrent({ name: `set ${id}`, stale }, options);
       const { count } = set;
       assertIndex(id, index, count);
       if (!isComplete(set)) {
@@ -97,11 +105,11 @@ export function createSets(ports: SetPorts) {
     },
 
     /** @throws {SkyringError} set_unknown */
-    async stat(text: string): Promise<SetState> {
+    async stat(text: string, options?: ReadOptions): Promise<SetState> {
       const { id, set, ...read } = await opened(text);
-      if (isComplete(set)) return { ...infoOf(ports, id, { set, ...read }), missing: [] };
-      const stale = !await ports.freshCatalog() || read.stale;
-      const missing = await missingOf(ports, id, set);
+      const stale = !isComplete(set) && !await ports.freshCatalog() || read.stale;
+      requireCurrent({ name: `set ${id}`, stale }, options);
+      const missing = isComplete(set) ? [] : await missingOf(ports, id, set);
       return { ...infoOf(ports, id, { set, ...read, stale }), missing };
     },
 

@@ -17,7 +17,6 @@ import type {
   Pool,
   WriteCondition,
 } from "../../files/pool.ts";
-import { requireCurrent } from "../../files/pool_reads.ts";
 import { guarded, isFolder, type Pair, type Unlocks } from "./work.ts";
 
 /** Who changes a file, and which WebDAV locks they hold. A replaced file keeps its locks. */
@@ -56,7 +55,6 @@ export async function transferFile(
   // A rename checks its source when it writes, so it needs no quorum read of a known name.
   const known = kind === "move" ? await pool.peek(from) : undefined;
   const opened = known ? undefined : (await pool.open(from)).info;
-  if (opened !== undefined) requireCurrent(opened);
   const name = (known ?? opened)?.name ?? from;
   if (name === to) return false; // It was requested in another Unicode form.
   if (opened && !conditionHolds(required, opened)) throw sourceChanged(kind, opened);

@@ -129,7 +129,7 @@ export class JobRecords {
   /** The parameters of a job; undefined if its node failed before it had stored them. */
   async paramsOf(id: string, record: JobRecord): Promise<BulkParams | undefined> {
     if (record.params !== undefined) return record.params;
-    const file = await openIfThere(paramsFolder + id, this.#own.files);
+    const file = await openIfThere(paramsFolder + id, this.#own.files, { stale: true });
     if (file === undefined) return undefined;
     const pieces = await Array.fromAsync(file.read({ start: 0, end: file.info.size }));
     return JSON.parse(new TextDecoder().decode(joined(pieces))) as BulkParams;

@@ -12,7 +12,7 @@ import { forEachConcurrent } from "../../../platform/work/semaphore.ts";
 import type { ChangedScanPorts } from "../../names/changed_scan.ts";
 import { conditionHolds } from "../../files/file_info.ts";
 import type { FileInfo, KnownFile, Pool, WriteCondition } from "../../files/pool.ts";
-import { openIfThere, requireCurrent, requireWhole } from "../../files/pool_reads.ts";
+import { openIfThere, requireWhole } from "../../files/pool_reads.ts";
 import { scanCatalog } from "../../names/catalog_scan.ts";
 import type { RenameRules } from "../../files/pool_ports.ts";
 import { entryOf } from "../../files/file_records.ts";
@@ -109,7 +109,6 @@ async function bareMarker(pool: Pool, folder: string): Promise<FileInfo | undefi
 /** A file by its exact name, read through a quorum. */
 export async function currentOf(pool: Pool, name: string): Promise<FileInfo | undefined> {
   const info = (await openIfThere(name, pool))?.info;
-  if (info !== undefined) requireCurrent(info);
   return info?.name === name ? info : undefined;
 }
 

@@ -161,7 +161,7 @@ async function readLinkedNames(
   const stop = new AbortController();
   const reading = forEachConcurrent(links, listsAtOnce, async (link) => {
     if (stop.signal.aborted) return;
-    const list = own.files.open(linkLists.folder + link.id).then((file) =>
+    const list = own.files.open(linkLists.folder + link.id, { stale: true }).then((file) =>
       readLinkList(file, stop.signal)
     );
     const files = await undefinedIf(isSkyringError, list);

@@ -17,7 +17,6 @@ import {
   type Work,
 } from "../bulk/work.ts";
 import type { Pool } from "../../files/pool.ts";
-import { requireCurrent } from "../../files/pool_reads.ts";
 import { type CheckPorts, type Plan, shownNames } from "./operation_kind.ts";
 import { hasOtherNames, overlapError, selfOverlapOf } from "./upward_moves.ts";
 import { folderAbove } from "./move_leftovers.ts";
@@ -115,7 +114,6 @@ export function filePasses(
     await changeEach(work, page.map(({ from, to }) => ({ name: from, to })), async (pair) => {
       try {
         const { info: file } = await work.pool.open(pair.name);
-        requireCurrent(file);
         if (file.name !== pair.to) items.push({ ...pair, name: file.name, file });
       } catch (error) {
         // After a crash, a file may be gone because this job has moved it.

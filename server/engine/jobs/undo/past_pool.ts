@@ -8,7 +8,8 @@ import { utcText } from "../../../../shared/jobs/undo/hold.ts";
 import type { PastFile } from "../../../../shared/jobs/undo/past_state.ts";
 import { infoOf, ownersUsable } from "../../files/file_info.ts";
 import { readRecord } from "../../files/file_records.ts";
-import type { FileInfo, FilePage, OpenFile } from "../../files/pool.ts";
+import type { FileInfo, FilePage, OpenFile, ReadOptions } from "../../files/pool.ts";
+import { requireCurrent } from "../../files/pool_reads.ts";
 import { type FolderViewpoint, PastFolder, type PastPorts } from "./past_folder.ts";
 
 /** A page of the files of a time. */
@@ -42,10 +43,14 @@ export function viewpointOf({ caller, at }: Looking, folder: string): FolderView
  */
 export async function openPast(
   ports: PastPorts,
-  { name, cid, ...looking }: Looking & { readonly name: string; readonly cid: string | undefined },
+  { name, cid, stale: mayBeStale, ...looking }: Looking & ReadOptions & {
+    readonly name: string;
+    readonly cid: string | undefined;
+  },
 ): Promise<OpenFile> {
   // A quorum cannot tell a renamed file's new name, so the catalog must be up to date.
   const [{ last, stale }] = await Promise.all([readRecord(ports, name), ports.freshCatalog()]);
+  requireCurrent({ name, stale }, { stale: mayBeStale });
   const files: PastFile[] = [];
   let why = "it did not exist then";
   for (const isLiteral of [false, true]) {

@@ -30,7 +30,7 @@ import {
 import { changeSettings } from "../../files/buckets/settings.ts";
 import type { BulkJobs } from "../bulk/bulk_jobs.ts";
 import { redactJob } from "../bulk/job_ids.ts";
-import type { DeletedFile, FileInfo, OpenFile } from "../../files/pool.ts";
+import type { DeletedFile, FileInfo, OpenFile, ReadOptions } from "../../files/pool.ts";
 import type { FolderPorts } from "../folders/attachments.ts";
 import { findNewName, recentRenames, trackFolder } from "../folders/new_names.ts";
 import { shownNames } from "../folders/operation_kind.ts";
@@ -77,7 +77,10 @@ interface RecoveryRequest extends Omit<RestoreRequest, "folder"> {
 
 /** The pool as it was at one time. */
 export interface PastPool {
-  open(name: string, listed?: { readonly cid?: string | undefined }): Promise<OpenFile>;
+  open(
+    name: string,
+    listed?: ReadOptions & { readonly cid?: string | undefined },
+  ): Promise<OpenFile>;
   list(
     query: { readonly prefix: string; readonly after: string | undefined; readonly limit: number },
   ): Promise<PastPage>;
@@ -362,10 +365,10 @@ function pastPool(
   { at, onOpen }: { readonly at: number; readonly onOpen: Parameters<UndoFor>[1] },
 ): PastPool {
   return {
-    async open(name, { cid } = {}) {
+    async open(name, { cid, stale } = {}) {
       assertMay(caller, "read", name);
       if (isOwnName(name)) throw ownNameRefused(name);
-      const file = await openPast(ports, { caller, at, name: storedForm(ports, name), cid });
+      const file = await openPast(ports, { caller, at, name: storedForm(ports, name), cid, stale });
       onOpen?.(file.info);
       return file;
     },

@@ -41,7 +41,7 @@ import type { PullPorts } from "../../blocks/pull.ts";
 import type { Activity } from "../../files/activity.ts";
 import { infoOf } from "../../files/file_info.ts";
 import { readPage, withPagesOf } from "../../files/history_changes.ts";
-import type { Pool } from "../../files/pool.ts";
+import type { Pool, ReadOptions } from "../../files/pool.ts";
 import type { Catalog } from "../../names/catalog.ts";
 import type { FreshCatalog } from "../../names/fresh_page.ts";
 import type { Offers } from "../../names/offers.ts";
@@ -101,6 +101,8 @@ export interface PoolRecords {
       readonly after: RecordKey | null;
       readonly limit: number;
       readonly renamedSince: number;
+      /** True lists what this node knows, even if other nodes may have later changes. */
+      readonly stale?: boolean;
     },
   ): Promise<
     { readonly items: readonly SavedRecord[]; readonly next: RecordKey | null }
@@ -116,14 +118,14 @@ const recordsAtOnce = 16;
 /** The records of a node's pool. */
 export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
   return {
-    async page({ after, limit, renamedSince }) {
+    async page({ after, limit, renamedSince, stale = false }) {
       const { catalog } = ports;
       await ports.assertReadable();
       // Behind a gateway, another node may have served the earlier pages.
-      await requireFresh(ports);
+      await requireFresh(ports, { stale });
       const page = catalog.page({ after: safeCursor(after), limit });
       const read = async (keys: readonly RecordKey[]) => {
-        await requireFresh(ports);
+        await requireFresh(ports, { stale });
         await catalog.preload(keys);
         return keys.flatMap((key) => catalog.getAny(key) ?? []);
       };
@@ -133,7 +135,7 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
         .map((entry) => withVersions(entry, (version) => retainedFrom(version) > since));
       const lacking = [...items.entries()].filter(([, item]) => item && lacksContent(item));
       await forEachConcurrent(lacking, recordsAtOnce, async ([at, item]) => {
-        items[at] = item && await readValue(ports, item.key);
+        items[at] = item && await readValue(ports, item.key, { stale });
       });
       const next = safeCursor(page.at(-1)?.key ?? null);
       return { items: items.flatMap((item) => item ?? []), next };
@@ -160,8 +162,8 @@ export function createPoolRecords(ports: PoolRecordsPorts): PoolRecords {
   };
 }
 
-async function requireFresh(ports: PoolRecordsPorts): Promise<void> {
-  if (await ports.freshCatalog() && !ports.catalog.rebuilding) return;
+async function requireFresh(ports: PoolRecordsPorts, { stale }: ReadOptions): Promise<void> {
+  if ((await ports.freshCatalog() || stale) && !ports.catalog.rebuilding) return;
   const text = "Cannot list all files for the backup: this node is still synchronizing; try again";
   throw new SkyringError("unavailable", text, { retriable: true });
 }
@@ -192,9 +194,10 @@ async function mapConcurrent<Item, Result>(
 async function readValue(
   { records }: PoolRecordsPorts,
   key: RecordKey,
+  options: ReadOptions,
 ): Promise<SavedRecord | undefined> {
   const { value, stale } = await records.read(key);
-  if (!stale) return value && { key, value };
+  if (!stale || options.stale && value?.content !== undefined) return value && { key, value };
   const text = `Cannot read key ${key.name}: most of the nodes that store it are offline`;
   throw new SkyringError("no_quorum", text, { retriable: true });
 }

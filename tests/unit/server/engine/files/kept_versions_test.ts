@@ -175,8 +175,10 @@ Deno.test("without a majority, a kept version of a deleted file can still be rea
     await pool.remove("box/a");
     const read = () => Promise.reject(new SkyringError("no_quorum", "Cannot decide"));
     const alone = createPool({ ...ports, records: { ...ports.records, read } });
-    const { info } = await alone.open("box/a", { versionId });
+    const { info } = await alone.open("box/a", { versionId, stale: true });
     assert.deepEqual([info.size, info.stale], [3, true]);
     await assert.rejects(alone.open("box/a"), { code: "no_quorum" });
-    await assert.rejects(alone.open("box/a", { versionId: "newer" }), { code: "no_quorum" });
+    await assert.rejects(alone.open("box/a", { versionId: "newer", stale: true }), {
+      code: "no_quorum",
+    });
   }));

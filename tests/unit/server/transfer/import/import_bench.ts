@@ -24,7 +24,6 @@ export function withStore(use: (store: Store) => Promise<void>, forge?: Forge): 
       accounts: testAccounts({ own, catalog: ports.catalog, now: Date.now, isInStep: () => true }),
       hosts: { loopback: false, allowHosts: [], token: "t" },
       isInStep: () => true,
-      hasMajority: () => true,
       poolKeys: () => [new Uint8Array(32).fill(8)],
       formerKeys: () => undefined,
     });

@@ -153,6 +153,7 @@ Deno.test("encodeProfile() keeps every fault of a node that has all faults at on
     unreached: others,
     links: { relayed: others, direct: others },
     noRelay: true,
+    staleReads: true,
     needsDns: true,
     mdns: { port: 65_535, state: "answering", name: "n".repeat(69) },
     awaited: others.map((node) => ({ node, name: "n".repeat(64) })),

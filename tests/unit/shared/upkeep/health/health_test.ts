@@ -135,12 +135,12 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
   [
     poolOf(three, { of: { attic: dead, desk: dead } }),
     "no_quorum node_down node_down",
-    "Nothing can be saved until attic or desk is back.",
+    "Nothing can be saved, and reads may fail, until attic or desk is back.",
   ],
   [
     poolOf("a b c d e", { of: { b: dead, c: dead, d: dead, e: dead }, hasFiles: false }),
     "no_quorum node_down node_down node_down node_down",
-    "Nothing can be saved until 2 of b, c, d and e are back.",
+    "Nothing can be saved, and reads may fail, until 2 of b, c, d and e are back.",
   ],
   [
     poolOf("a b c", {
@@ -148,7 +148,7 @@ const table: readonly (readonly [PoolFacts, string, string])[] = [
       undecided: { share: 0.3, waitsFor: [named("e"), named("d")] },
     }),
     "names_blocked node_expelled node_expelled",
-    "30 % of all files cannot be saved or deleted until d or e is back.",
+    "30 % of all files cannot be read or changed until d or e is back.",
   ],
   [
     poolOf(three, { count: { blocks: [7, 0, 0, 93], short: 7 } }),

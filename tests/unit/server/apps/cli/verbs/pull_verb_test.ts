@@ -75,7 +75,7 @@ Deno.test("pull -r says when the disk takes two names for one, and keeps the fir
   });
 });
 
-Deno.test("pull -r writes what may be old, and fails", async () => {
+Deno.test("pull -r fails on what may be old, unless --stale accepts it", async () => {
   let listed: unknown;
   for (const doubted of ["file", "list"]) {
     await withVerbs(async ({ folder, pool, store, run }) => {
@@ -86,8 +86,12 @@ Deno.test("pull -r writes what may be old, and fails", async () => {
       const stale = doubted === "file";
       records.read = async (...asked) => ({ ...await read(...asked), stale });
       listed = doubted === "list" ? file : undefined;
-      const message = /Cannot be sure that .* is up to date: the pool could not confirm .*dir\//;
-      await assert.rejects(run("pull", "-r", "dir"), { exitCode: 4, message });
+      const message = stale
+        ? /dir\/a: too few of its voters .* --stale/
+        : /could not confirm .*dir\//;
+      await assert.rejects(run("pull", "-r", "dir"), { message });
+      assert.deepEqual(await textsIn(folder), stale ? {} : { "dir/a": "text" });
+      await run("pull", "-r", "--stale", "dir");
       assert.deepEqual(await textsIn(folder), { "dir/a": "text" });
     }, ({ method, url }) => {
       if (listed === undefined || method !== "GET" || !url.includes("/api/files?")) return;

@@ -1,0 +1,63 @@
+// How a read by name opts in to an answer that no quorum has confirmed, and how it is refused.
+//
+// Nodes of 0.10.0 send such answers unasked, so clients, gateways and edge nodes check for them.
+
+import { SkyringError } from "../base/errors.ts";
+import { isOlderRelease } from "../base/version.ts";
+
+/** The method and the path with its query. */
+interface Target {
+  readonly method: string;
+  readonly path: string;
+}
+
+/** Headers, or the parameters of a query. */
+interface Fields {
+  get(name: string): string | null;
+}
+
+/** Continues an error message with the opt-ins of a single read. */
+export const staleHint =
+  ". To read the last known version, use --stale, ?stale=1 or the library's `stale` option";
+
+/** The refusal of a read that its caller could repeat with an opt-in. */
+export function staleRefusal(name: string): SkyringError {
+  const text = `Cannot determine the current version of ${name}: too few of its voters responded` +
+    `${staleHint}. For drives, S3, links and websites, start the node with --stale-reads`;
+  return new SkyringError("no_quorum", text, {
+    data: { stale: true, status: 503 },
+    retriable: true,
+  });
+}
+
+/** Whether a query opts in. If it has no `stale`, the node's --stale-reads decides. */
+export function asksStale(query: Fields, staleReads = false): boolean {
+  return (query.get("stale") ?? (staleReads ? "1" : "0")) === "1";
+}
+
+/** Whether a query names a version that cannot change. An upload can replace the version "null". */
+export function namesFixedVersion(query: Fields): boolean {
+  return query.get("version") !== null || (query.get("version-id") ?? "null") !== "null";
+}
+
+/** False for listings, which report that they are incomplete instead of failing. */
+export function isReadByName({ method, path }: Target): boolean {
+  if (method === "POST") return /^\/api\/files(\?|$)/.test(path);
+  if (method !== "GET" && method !== "HEAD") return false;
+  return !/^\/(api|ui)\//.test(path) || /^\/api\/(files|sets|kv)\/[^?]/.test(path);
+}
+
+/** Whether a response may be outdated although its request did not accept that. */
+export function isUnaskedStale(target: Target, headers: Fields): boolean {
+  if (headers.get("skyring-stale") === null || !isReadByName(target)) return false;
+  const query = {
+    get: (name: string) => new RegExp(`\\?(?:.*&)?${name}=([^&]*)`).exec(target.path)?.[1] ?? null,
+  };
+  return !asksStale(query) && !namesFixedVersion(query);
+}
+
+/** The same for a proxy, which passes on what a node's --stale-reads has allowed. */
+export function isUnallowedStale(target: Target, headers: Fields): boolean {
+  return isUnaskedStale(target, headers) &&
+    isOlderRelease(headers.get("skyring-version") ?? "", { than: "0.11.0" });
+}
