@@ -54,7 +54,7 @@ const outlook = v.object({
     v.array(v.object({ zone: text, lost: share })),
     v.description("For each zone, the fraction of all blocks that is lost if it fails"),
   ),
-  writing: v.optional(writing),
+  writing,
 });
 
 const plan = v.object({

@@ -29,7 +29,7 @@ export function planRows({ before, after }: Pick<PolicyPlan, "before" | "after">
       : [row("first to fill up", ({ limitedBy }) => limitedBy ?? "-")],
     row("node failures that the data survives", failWords),
     row("zone failure that the data survives", zoneWords),
-    ...before.writing && after.writing ? writingRows([before.writing, after.writing]) : [],
+    ...writingRows([before.writing, after.writing]),
   ];
 }
 

@@ -1,7 +1,7 @@
 // The addresses of a connection, and the order in which a request tries them.
 //
 // A *given* address comes from the caller. It is trusted without a proof, because it may be a
-// gateway, a proxy or an older node. A *learned* address comes from the pool
+// gateway or a proxy. A *learned* address comes from the pool
 // (shared/api/pool_addresses.ts), and is used only while its proof is valid. So is a *retired* one:
 // a given address that the pool has stopped listing. Until the client has learned an address, it
 // sends no probes, and tries the given ones in turn.

@@ -13,7 +13,7 @@ import { startWatch } from "./quiet_watch.ts";
 const headStartMs = 250;
 
 /**
- * "unproven" is a gateway or an older node, which gives no proof, or a proxy that relays the proof
+ * "unproven" is a gateway, which gives no proof, or a proxy that relays the proof
  * of another host. "foreign" is any other response, including a wrong proof.
  */
 export type ProbeResult = "proven" | "unproven" | "foreign" | "down" | "silent";

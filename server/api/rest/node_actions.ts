@@ -147,7 +147,7 @@ export function routeJobs(app: App, services: Services): void {
       });
     },
   });
-  for (const name of ["jobs", "copy"] as const) {
+  for (const name of ["jobs", "copy", "undo"] as const) {
     route(app, `GET /api/${name}/:id`, {
       summary: name === "jobs" ? "One job" : "Another name for /api/jobs/{id}",
       access: "member",

@@ -61,7 +61,7 @@ export function routeUndo(app: App, services: Services): void {
       const asked = { folder: req.query("folder") ?? "", at: readAt(req.query("at") ?? "") };
       const [by, trashesNewer] = [req.query("by"), req.query("trash-newer") === "1"];
       const plan = await undo.plan({ ...asked, by, trashesNewer }, req.raw.signal);
-      // Repeat the warnings in `obstacles`, where programs written for 0.6.0 expect them.
+      // In the API, `obstacles` includes the warnings.
       const obstacles = plan.obstacles?.concat(plan.warnings ?? []);
       return jsonResponse({ ...plan, ...obstacles && { obstacles } });
     },
@@ -93,12 +93,6 @@ export function routeUndo(app: App, services: Services): void {
       const asked = { since: since === undefined ? undefined : readAt(since), author };
       return jsonResponse(await undo.restores(folder, asked));
     },
-  });
-  route(app, "GET /api/undo/:id", {
-    summary: "The status of a restore job",
-    access: "member",
-    gives: jobAnswer,
-    handle: async ({ req }) => jsonResponse(await undo.job(req.param("id"))),
   });
 }
 

@@ -23,8 +23,8 @@ export interface Outlook extends Form {
   readonly nodesMayFail: number;
   /** For each zone, the part of all blocks that is lost with it: 0 if it may fail. */
   readonly zones: readonly { readonly zone: string; readonly lost: number }[];
-  /** What may fail while every write goes on. Nodes of 0.4.3 do not tell it. */
-  readonly writing?: Writing | undefined;
+  /** What may fail while every write goes on. */
+  readonly writing: Writing;
 }
 
 /** The stored contents that a change would convert. */
